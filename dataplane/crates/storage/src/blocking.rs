@@ -1,6 +1,7 @@
 //! Storage on ordinary blocking calls, which run in the runtime's thread pool. Used with kernels and seccomp
 //! profiles that do not allow io_uring.
 
+use std::cell::OnceCell;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -32,7 +33,7 @@ pub struct BlockingStorage;
 #[derive(Debug)]
 pub struct BlockingFile {
     file: Arc<File>,
-    durable: Arc<File>,
+    without_dsync: OnceCell<Option<Arc<File>>>,
     size_bytes: u64,
 }
 
@@ -87,8 +88,8 @@ impl Storage for BlockingStorage {
 
 impl BlockingFile {
     fn new(opened: direct::Opened) -> BlockingFile {
-        let direct::Opened { file, durable, size_bytes } = opened;
-        BlockingFile { file: Arc::new(file), durable: Arc::new(durable), size_bytes }
+        let direct::Opened { file, size_bytes } = opened;
+        BlockingFile { file: Arc::new(file), without_dsync: OnceCell::new(), size_bytes }
     }
 
     async fn write_to(
@@ -124,7 +125,9 @@ impl LogFile for BlockingFile {
         buffer: AlignedBuffer,
         position: u64,
     ) -> (io::Result<()>, AlignedBuffer) {
-        self.write_to(&self.file, buffer, position).await
+        let reopen = || direct::reopen_without_dsync(&*self.file).map(Arc::new);
+        let file = self.without_dsync.get_or_init(reopen).as_ref().unwrap_or(&self.file);
+        self.write_to(file, buffer, position).await
     }
 
     async fn write_durable_at(
@@ -132,7 +135,7 @@ impl LogFile for BlockingFile {
         buffer: AlignedBuffer,
         position: u64,
     ) -> (io::Result<()>, AlignedBuffer) {
-        self.write_to(&self.durable, buffer, position).await
+        self.write_to(&self.file, buffer, position).await
     }
 
     async fn read_at(

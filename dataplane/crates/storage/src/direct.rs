@@ -3,7 +3,7 @@
 
 use std::fs::File;
 use std::io;
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -12,22 +12,30 @@ use rustix::io::Errno;
 
 use crate::{BLOCK_BYTES, Extents, FILL_BYTES};
 
-/// A file that is opened twice: without and with O_DSYNC.
+/// rustix's own `DSYNC` has the value of O_SYNC, with which each write also waits for the file's modification time.
+const O_DSYNC: OFlags = OFlags::from_bits_retain(libc::O_DSYNC.cast_unsigned());
+
 pub(crate) struct Opened {
-    pub(crate) file: File,
     /// Opened with O_DSYNC. A write returns when it is durable, and needs one operation instead of a write and
     /// an fdatasync.
-    pub(crate) durable: File,
+    pub(crate) file: File,
     pub(crate) size_bytes: u64,
 }
 
 /// Opens an existing file with O_DIRECT. If the file system does not support that, as on a disk with blocks above
 /// [`BLOCK_BYTES`], uses the page cache and logs a warning once.
 pub(crate) fn open(path: &Path) -> io::Result<Opened> {
-    let file = open_with(path, OFlags::empty())?;
-    let durable = open_with(path, OFlags::DSYNC)?;
+    let file = open_with(path, O_DSYNC)?;
     let size_bytes = file.metadata()?.len();
-    Ok(Opened { file, durable, size_bytes })
+    Ok(Opened { file, size_bytes })
+}
+
+/// Opens a file again without O_DSYNC, for several writes that share one flush. Few logs need that, so the others keep
+/// only one descriptor. After `None`, as at the limit of open files, the caller makes each write durable.
+pub(crate) fn reopen_without_dsync(file: &impl AsRawFd) -> Option<File> {
+    // The file's own name may have changed.
+    let path = format!("/proc/self/fd/{}", file.as_raw_fd());
+    open_with(Path::new(&path), OFlags::empty()).ok()
 }
 
 /// Creates a file that reads as `size_bytes` of zeros, and syncs it. After an error no file is left.
@@ -140,8 +148,10 @@ mod tests {
         let block = crate::AlignedBuffer::zeroed(BLOCK_BYTES);
         let direct = open_as(&path, OFlags::DIRECT).map(File::from);
         let is_possible = direct.is_ok_and(|file| file.write_all_at(&block, 0).is_ok());
-        for file in [&opened.file, &opened.durable] {
+        let reopened = reopen_without_dsync(&opened.file).unwrap();
+        for (file, sync) in [(&opened.file, O_DSYNC), (&reopened, OFlags::empty())] {
             let flags = rustix::fs::fcntl_getfl(file).unwrap();
+            assert_eq!(flags & OFlags::SYNC, sync);
             assert_eq!(flags.contains(OFlags::DIRECT), is_possible);
             file.write_all_at(&block, 0).unwrap();
         }

@@ -3,9 +3,10 @@
 //! This is the only file that uses tokio-uring. Operations on names (opening, creating, listing, renaming) are
 //! rare and use the runtime's thread pool, as in [`blocking`](crate::blocking).
 
-use std::cell::Cell;
+use std::cell::{Cell, OnceCell};
 use std::fs::File;
 use std::io;
+use std::os::fd::{AsRawFd, BorrowedFd};
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -94,9 +95,7 @@ pub struct UringStorage {
 
 pub struct UringFile {
     file: tokio_uring::fs::File,
-    durable: tokio_uring::fs::File,
-    /// A duplicate of `durable`, for blocking calls.
-    blocking_file: Arc<File>,
+    without_dsync: OnceCell<Option<tokio_uring::fs::File>>,
     size_bytes: u64,
     durable_writes: Rc<Cell<usize>>,
 }
@@ -130,7 +129,7 @@ impl Storage for UringStorage {
 
     async fn open(&self, path: &Path) -> io::Result<UringFile> {
         let path = path.to_owned();
-        unblock(move || direct::open(&path)).await.and_then(|opened| self.file(opened))
+        unblock(move || direct::open(&path)).await.map(|opened| self.file(opened))
     }
 
     async fn create(
@@ -142,7 +141,7 @@ impl Storage for UringStorage {
         let path = path.to_owned();
         unblock(move || direct::create(&path, size_bytes, extents))
             .await
-            .and_then(|opened| self.file(opened))
+            .map(|opened| self.file(opened))
     }
 
     async fn rename(&self, source: &Path, target: &Path) -> io::Result<()> {
@@ -163,15 +162,23 @@ impl Storage for UringStorage {
 }
 
 impl UringStorage {
-    fn file(&self, opened: direct::Opened) -> io::Result<UringFile> {
-        let blocking_file = opened.durable.try_clone()?;
-        Ok(UringFile {
+    fn file(&self, opened: direct::Opened) -> UringFile {
+        UringFile {
             file: tokio_uring::fs::File::from_std(opened.file),
-            durable: tokio_uring::fs::File::from_std(opened.durable),
-            blocking_file: Arc::new(blocking_file),
+            without_dsync: OnceCell::new(),
             size_bytes: opened.size_bytes,
             durable_writes: Rc::clone(&self.durable_writes),
-        })
+        }
+    }
+}
+
+impl UringFile {
+    /// Returns a descriptor for a blocking call, which can outlive this file.
+    #[expect(unsafe_code, reason = "tokio-uring only offers the raw descriptor")]
+    fn duplicate(&self) -> io::Result<File> {
+        // SAFETY: `self.file` keeps the descriptor open until this function returns.
+        let descriptor = unsafe { BorrowedFd::borrow_raw(self.file.as_raw_fd()) };
+        descriptor.try_clone_to_owned().map(File::from)
     }
 }
 
@@ -188,8 +195,11 @@ impl LogFile for UringFile {
         if let Err(error) = check_bounds(self.size_bytes, position, buffer.len()) {
             return (Err(error), buffer);
         }
+        let reopen =
+            || direct::reopen_without_dsync(&self.file).map(tokio_uring::fs::File::from_std);
+        let file = self.without_dsync.get_or_init(reopen).as_ref().unwrap_or(&self.file);
         // This function also completes short and interrupted writes.
-        self.file.write_all_at(buffer, position).await
+        file.write_all_at(buffer, position).await
     }
 
     async fn write_durable_at(
@@ -202,12 +212,12 @@ impl LogFile for UringFile {
         }
         let is_alone = self.durable_writes.get() == 0;
         let _durable_writes = DurableWriteGuard::start(&self.durable_writes);
-        if is_alone {
+        if is_alone && let Ok(file) = self.duplicate() {
             // The kernel completes an O_DSYNC write of the ring in a work queue, which is sometimes late on an
             // idle machine. A thread that waits in a blocking call is not.
-            return blocking::write_all(&self.blocking_file, buffer, position).await;
+            return blocking::write_all(&Arc::new(file), buffer, position).await;
         }
-        self.durable.write_all_at(buffer, position).await
+        self.file.write_all_at(buffer, position).await
     }
 
     async fn read_at(
