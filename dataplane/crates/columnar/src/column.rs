@@ -11,7 +11,7 @@ use arrow_array::{
     Float32Array, Float64Array, Int8Array, Int16Array, Int32Array, Int64Array, ListArray, MapArray,
     StringArray, StructArray, Time64MicrosecondArray, TimestampMicrosecondArray,
 };
-use arrow_buffer::{Buffer, NullBufferBuilder, OffsetBuffer, ScalarBuffer};
+use arrow_buffer::{Buffer, OffsetBuffer, ScalarBuffer};
 use arrow_schema::{ArrowError, DataType, Field};
 use iceberg_table::Value;
 
@@ -19,6 +19,7 @@ use crate::dialect::Dialect;
 use crate::fields::Fields;
 use crate::hive_type::HiveType;
 use crate::json::Scalar;
+use crate::nulls::Nulls;
 use crate::parquet_int96;
 use crate::text::push_text;
 
@@ -31,7 +32,7 @@ pub(crate) struct Column {
     /// The number of plain values in one row.
     pub(crate) width: usize,
     pub(crate) values: Values,
-    pub(crate) nulls: NullBufferBuilder,
+    pub(crate) nulls: Nulls,
 }
 
 /// The values of a column. Where a row is null, plain types have a zero, and nested types have no parts.
@@ -66,6 +67,7 @@ impl Spans {
     }
 
     /// Ends a row.
+    #[inline(always)]
     pub(crate) fn push(&mut self, end: usize) {
         let end = i32::try_from(end).expect("a batch is far smaller than 2 GiB");
         self.0.push(end);
@@ -122,7 +124,7 @@ impl Column {
             is_required: !field.is_nullable(),
             width: type_.leaf_count(),
             values,
-            nulls: NullBufferBuilder::new(0),
+            nulls: Nulls::default(),
         }
     }
 

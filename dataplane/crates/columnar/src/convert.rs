@@ -21,7 +21,7 @@ use crate::schema::FileSchema;
 pub const RECORD_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// The number of rows, and their size in memory, at which a batch is written to the file.
-const BATCH_ROWS: usize = 8192;
+const BATCH_ROWS: usize = 1024;
 const BATCH_BYTES: usize = 8 * 1024 * 1024;
 /// The estimated memory for a value in addition to its text. The largest values of fixed size are decimals.
 const VALUE_BYTES: usize = 16;
@@ -200,7 +200,9 @@ impl Rows {
         if RECORD_BYTES_MAX < record.len() {
             return Err(Fault::value(format!("larger than {RECORD_BYTES_MAX} bytes")));
         }
-        let text = std::str::from_utf8(record).map_err(|error| Fault::not_utf8(&error))?;
+        // Only the slower check finds the position of an error.
+        let text = simdutf8::basic::from_utf8(record).or_else(|_| str::from_utf8(record));
+        let text = text.map_err(|error| Fault::not_utf8(&error))?;
         let mut json = Scanner::new(text);
         json.skip_byte_order_mark();
         let mut context = ReadContext {

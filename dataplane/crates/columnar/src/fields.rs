@@ -256,7 +256,7 @@ impl Column {
     }
 
     /// Reads the next value as a row. After an error, a part of the row may have been added.
-    #[inline]
+    #[inline(always)]
     fn read(&mut self, json: &mut Scanner<'_>, context: &mut ReadContext<'_>) -> Result<(), Fault> {
         if self.read_common(json) { Ok(()) } else { self.read_any(json, context) }
     }
@@ -297,11 +297,16 @@ impl Column {
 
     /// Reads the next value in one pass if it has the most common form for the column's type: a string without
     /// escapes, a short number, or a boolean. Returns false, and changes nothing, for all others.
+    #[inline(always)]
     fn read_common(&mut self, json: &mut Scanner<'_>) -> bool {
         json.peek();
         let is_read = match (&mut self.values, &self.type_) {
             (Values::Bytes(spans, bytes), HiveType::String) => {
-                json.take_plain_string(bytes).then(|| spans.push(bytes.len()))
+                if !json.take_plain_string(bytes) {
+                    return false;
+                }
+                spans.push(bytes.len());
+                Some(())
             }
             (Values::TinyInt(values), _) => json.take_integer().map(|value| values.push(value)),
             (Values::SmallInt(values), _) => json.take_integer().map(|value| values.push(value)),

@@ -63,7 +63,7 @@ impl<'a> Scanner<'a> {
 
     /// Skips the mark with which files from Windows begin.
     pub(crate) fn skip_byte_order_mark(&mut self) {
-        if self.text[self.at..].starts_with('\u{feff}') {
+        if self.bytes[self.at..].starts_with("\u{feff}".as_bytes()) {
             self.at += '\u{feff}'.len_utf8();
         }
     }
@@ -72,6 +72,7 @@ impl<'a> Scanner<'a> {
     pub(crate) fn peek(&mut self) -> Option<u8> {
         loop {
             match self.bytes.get(self.at) {
+                Some(next) if b' ' < *next => return Some(*next),
                 Some(b' ' | b'\n' | b'\t' | b'\r') => self.at += 1,
                 other => return other.copied(),
             }
@@ -142,29 +143,24 @@ impl<'a> Scanner<'a> {
     }
 
     /// Appends the next string to `out`. Returns false, and changes nothing, if the string has escapes or is invalid.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn take_plain_string(&mut self, out: &mut Vec<u8>) -> bool {
         let quote = self.at;
         if self.bytes.get(quote) != Some(&b'"') {
             return false;
         }
-        self.at += 1;
-        self.find_special();
-        if self.bytes.get(self.at) != Some(&b'"') {
-            self.at = quote;
-            return false;
-        }
-        let text = &self.bytes[quote + 1..self.at];
-        match self.bytes[quote + 1..].first_chunk::<16>() {
-            // Copying 16 bytes is faster than calling memcpy for fewer.
+        let rest = &self.bytes[quote + 1..];
+        let (text, [b'"', ..]) = rest.split_at(plain_length(rest)) else { return false };
+        match rest.first_chunk::<32>() {
+            // Copying 32 bytes is faster than calling memcpy for fewer.
             Some(chunk) if text.len() <= chunk.len() => {
                 let end = out.len() + text.len();
-                out.extend_from_slice(chunk);
+                out.extend(*chunk);
                 out.truncate(end);
             }
             _ => out.extend_from_slice(text),
         }
-        self.at += 1;
+        self.at = quote + text.len() + 2;
         true
     }
 
@@ -174,6 +170,7 @@ impl<'a> Scanner<'a> {
 
     /// Reads the next integer. Returns `None`, and consumes nothing, if it is not a number of this type with at most
     /// 18 digits.
+    #[inline(always)]
     pub(crate) fn take_integer<T: TryFrom<i64>>(&mut self) -> Option<T> {
         let number = self.short_number().filter(|number| number.fraction_digits == 0)?;
         let digits = if number.is_negative { -number.digits } else { number.digits };
@@ -183,6 +180,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads the next number. Returns `None`, and consumes nothing, if it has an exponent or many digits.
+    #[inline(always)]
     pub(crate) fn take_double(&mut self) -> Option<f64> {
         let number = self.short_number()?;
         // Both operands are exact, so the quotient is the nearest double.
@@ -193,6 +191,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Parses a number without an exponent, and with at most 18 digits, if it is next.
+    #[inline(always)]
     fn short_number(&self) -> Option<ShortNumber> {
         let is_negative = self.bytes.get(self.at) == Some(&b'-');
         let start = self.at + usize::from(is_negative);
@@ -338,20 +337,7 @@ impl<'a> Scanner<'a> {
     /// Moves to the next quote, backslash or control character, or to the end.
     #[inline]
     fn find_special(&mut self) {
-        while let Some(word) = self.bytes[self.at..].first_chunk::<8>() {
-            let special = special_bytes(u64::from_le_bytes(*word));
-            if special != 0 {
-                self.at += special.trailing_zeros() as usize / 8;
-                return;
-            }
-            self.at += 8;
-        }
-        while let Some(byte) = self.bytes.get(self.at) {
-            if matches!(byte, b'"' | b'\\' | 0..0x20) {
-                return;
-            }
-            self.at += 1;
-        }
+        self.at += plain_length(&self.bytes[self.at..]);
     }
 
     fn escape(&mut self) -> Result<char, SyntaxError> {
@@ -399,6 +385,19 @@ impl<'a> Scanner<'a> {
     pub(crate) fn error(&self, what: &'static str) -> SyntaxError {
         SyntaxError { position: self.at, what }
     }
+}
+
+/// The number of bytes before the first quote, backslash or control character.
+#[inline(always)]
+fn plain_length(bytes: &[u8]) -> usize {
+    let (words, rest) = bytes.as_chunks();
+    for (at, word) in words.iter().enumerate() {
+        let special = special_bytes(u64::from_le_bytes(*word));
+        if special != 0 {
+            return 8 * at + special.trailing_zeros() as usize / 8;
+        }
+    }
+    8 * words.len() + rest.iter().take_while(|byte| !matches!(byte, b'"' | b'\\' | 0..0x20)).count()
 }
 
 /// Sets the high bit of each byte that is a quote, a backslash or a control character. Only the lowest set bit

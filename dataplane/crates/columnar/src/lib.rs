@@ -18,6 +18,7 @@ mod fields;
 mod hive_type;
 mod joda;
 mod json;
+mod nulls;
 mod number;
 mod orc_file;
 mod parquet_file;

@@ -165,6 +165,9 @@ impl ParquetFile {
 
     /// Finishes the file, and returns its bytes and the metrics of its columns.
     pub(crate) fn finish(mut self) -> Result<(Vec<u8>, Vec<ColumnMetrics>), ParquetError> {
+        // A buffer that grows by doubling would copy the file once more.
+        let row_group_bytes = self.writer.in_progress_size();
+        self.writer.inner_mut().reserve(row_group_bytes);
         self.writer.flush()?;
         let groups = self.writer.flushed_row_groups().iter();
         let columns = groups.flat_map(|group| group.columns()).filter_map(metrics_of).collect();

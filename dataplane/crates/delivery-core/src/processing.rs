@@ -236,6 +236,18 @@ impl Processor {
         !self.expands() && self.query.is_none() && self.key.is_none()
     }
 
+    /// True when processing would return this record as it is, without partition keys.
+    #[must_use]
+    #[inline]
+    pub fn leaves_unchanged(&self, data: &[u8]) -> bool {
+        let is_split = self.splitter.is_some() || self.from_stream && data.starts_with(&KPL_MAGIC);
+        self.is_quick()
+            && !is_split
+            && !self.log_messages
+            && matches!(self.transform, Transform::None)
+            && self.delimiter.is_empty()
+    }
+
     /// Returns the maximum size of the records that are made of one source record.
     #[must_use]
     pub fn bytes_max(&self, data: &[u8]) -> usize {

@@ -209,6 +209,7 @@ pub struct Records<'a> {
 impl<'a> Iterator for Records<'a> {
     type Item = Record<'a>;
 
+    #[inline]
     fn next(&mut self) -> Option<Record<'a>> {
         let (partition_key, data, rest) = format::decode_record(self.payload)?;
         let record =

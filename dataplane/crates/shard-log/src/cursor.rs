@@ -17,6 +17,8 @@ use crate::format::{DecodeError, padded};
 
 /// The largest number of chunks that are requested at the same time. The disk reads the next ones while one is decoded.
 const READS_MAX: usize = 3;
+/// The size of a read after the bytes that the caller expected to need.
+const LATER_CHUNK_BYTES: usize = 128 << 10;
 
 /// Reads the batches in `[position, end_position)` of a file.
 pub(crate) struct Cursor<F> {
@@ -27,6 +29,8 @@ pub(crate) struct Cursor<F> {
     chunk_bytes: usize,
     /// Chunks that begin before this position are read in advance.
     ahead_until: u64,
+    /// The size of the chunks from `ahead_until` on.
+    later_chunk_bytes: usize,
     /// The bytes from `position` on, without gaps.
     chunks: VecDeque<Bytes>,
     /// The reads of the chunks that follow.
@@ -53,16 +57,17 @@ impl<F: LogFile> Cursor<F> {
             end_position,
             chunk_bytes: padded(chunk_bytes.max(1)),
             ahead_until: position,
+            later_chunk_bytes: padded(chunk_bytes.max(1)),
             chunks: VecDeque::new(),
             reads: FuturesOrdered::new(),
             read_until: position,
         }
     }
 
-    /// Reads the next `bytes` in advance, because the caller will probably need them.
+    /// Reads the next `bytes` in advance, because the caller will probably need them, and little more.
     pub(crate) fn with_read_ahead(self, bytes: usize) -> Self {
         let ahead_until = self.position.saturating_add(bytes as u64);
-        Cursor { ahead_until, ..self }
+        Cursor { ahead_until, later_chunk_bytes: self.chunk_bytes.min(LATER_CHUNK_BYTES), ..self }
     }
 
     pub(crate) fn position(&self) -> u64 {
@@ -170,7 +175,10 @@ impl<F: LogFile> Cursor<F> {
     fn start_read(&mut self, bytes_min: usize) {
         let position = self.read_until;
         let left = usize::try_from(self.limit().saturating_sub(position)).unwrap_or(usize::MAX);
-        let bytes = padded(bytes_min.max(self.chunk_bytes).min(left)).max(BLOCK_BYTES);
+        let expected = usize::try_from(self.ahead_until.saturating_sub(position));
+        let chunk_bytes =
+            expected.unwrap_or(usize::MAX).clamp(self.later_chunk_bytes, self.chunk_bytes);
+        let bytes = padded(bytes_min.max(chunk_bytes).min(left)).max(BLOCK_BYTES);
         self.read_until += bytes as u64;
         let file = Rc::clone(&self.file);
         self.reads.push_back(Box::pin(async move {

@@ -291,6 +291,7 @@ fn put_length(bytes: &mut Vec<u8>, length: usize) {
 }
 
 /// Decodes the first record of a payload. Returns its partition key, its data and the remaining bytes.
+#[inline]
 pub(crate) fn decode_record(payload: &[u8]) -> Option<(&str, &[u8], &[u8])> {
     let mut fields = Fields { bytes: payload };
     let key_bytes = usize::from(fields.u16()?);
@@ -301,6 +302,7 @@ pub(crate) fn decode_record(payload: &[u8]) -> Option<(&str, &[u8], &[u8])> {
 }
 
 /// Appends a record without its data to a payload. The caller appends `data_bytes` of data.
+#[inline]
 pub(crate) fn encode_record_head(partition_key: &str, data_bytes: usize, payload: &mut Vec<u8>) {
     let key_bytes = u16::try_from(partition_key.len()).expect("a partition key is at most 1 KiB");
     payload.reserve(RECORD_HEADER_BYTES + partition_key.len() + data_bytes);
@@ -316,6 +318,7 @@ struct Fields<'a> {
 }
 
 impl<'a> Fields<'a> {
+    #[inline]
     fn take(&mut self, count: usize) -> Option<&'a [u8]> {
         let (taken, rest) = self.bytes.split_at_checked(count)?;
         self.bytes = rest;
@@ -330,10 +333,12 @@ impl<'a> Fields<'a> {
         self.array().map(u8::from_le_bytes)
     }
 
+    #[inline]
     fn u16(&mut self) -> Option<u16> {
         self.array().map(u16::from_le_bytes)
     }
 
+    #[inline]
     fn u32(&mut self) -> Option<u32> {
         self.array().map(u32::from_le_bytes)
     }

@@ -1,5 +1,6 @@
 //! The handle through which any thread uses a shard.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -117,6 +118,14 @@ impl ReadReply {
             data: batch.slice(record.data),
             timestamp: batch.header().timestamp,
         })
+    }
+
+    /// Drops the records outside a range, which must be within the reply's records.
+    pub fn keep(&mut self, offsets: Range<Offset>) {
+        (self.from, self.end) = (offsets.start, offsets.end);
+        if offsets.is_empty() {
+            self.batches.clear();
+        }
     }
 
     fn records_of_batches(&self) -> impl Iterator<Item = (&Batch, Record<'_>)> {

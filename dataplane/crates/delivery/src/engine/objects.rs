@@ -81,6 +81,23 @@ enum Writer {
     Columns(Box<File>),
 }
 
+impl PartialObject {
+    #[inline]
+    fn push(&mut self, data: &[u8]) -> Result<Result<(), Refused>, FillError> {
+        match &mut self.writer {
+            Writer::Text(writer) => writer.push(data)?,
+            Writer::Columns(file) => {
+                if let Err(refused) = file.push(data) {
+                    return Ok(Err(refused));
+                }
+            }
+        }
+        self.source_bytes += data.len();
+        self.records += 1;
+        Ok(Ok(()))
+    }
+}
+
 /// An object that is ready to be uploaded.
 pub(crate) struct FullObject {
     pub(crate) store: Arc<dyn Store>,
@@ -138,17 +155,25 @@ impl ObjectSeries {
             self.filling = Some(PartialObject { key, writer, source_bytes: 0, records: 0 });
         }
         let Some(object) = &mut self.filling else { return Ok(Ok(())) };
-        match &mut object.writer {
-            Writer::Text(writer) => writer.push(data)?,
-            Writer::Columns(file) => {
-                if let Err(refused) = file.push(data) {
-                    return Ok(Err(PushError::Columns(refused)));
-                }
+        Ok(object.push(data)?.map_err(PushError::Columns))
+    }
+
+    /// Adds records to the current object, if there is one, and returns their number. Stops before a record that the
+    /// object refuses or that would complete it.
+    pub(crate) fn extend<'a>(
+        &mut self,
+        records: impl Iterator<Item = &'a [u8]>,
+        buffer_bytes: usize,
+    ) -> Result<usize, FillError> {
+        let Some(object) = &mut self.filling else { return Ok(0) };
+        let mut count = 0;
+        for data in records {
+            if buffer_bytes <= object.source_bytes + data.len() || object.push(data)?.is_err() {
+                break;
             }
+            count += 1;
         }
-        object.source_bytes += data.len();
-        object.records += 1;
-        Ok(Ok(()))
+        Ok(count)
     }
 
     /// The size of the records in the current object.

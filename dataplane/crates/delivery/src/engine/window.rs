@@ -140,6 +140,23 @@ impl Window {
         self.partitions.series().chain(self.refused.series()).chain([&self.copies])
     }
 
+    /// The fast path of [`take`](Self::take): adds records straight from the log to the current object, as long as they
+    /// need no processing and cause no upload. Returns their number. The others must go through `take`.
+    pub(crate) fn take_unprocessed<'a>(
+        &mut self,
+        records: impl Iterator<Item = &'a [u8]>,
+    ) -> Result<usize, WindowError> {
+        let Pipeline { processor, copies, buffer_bytes, metrics, .. } = &*self.pipeline;
+        let (None, Some(series)) = (copies, self.partitions.unpartitioned()) else { return Ok(0) };
+        let unchanged = records.take_while(|data| processor.leaves_unchanged(data));
+        let count = series.extend(unchanged, *buffer_bytes)?;
+        metrics.succeed_processing.inc_by(count as u64);
+        if self.partitions.converter.is_some() {
+            metrics.succeed_conversion.inc_by(count as u64);
+        }
+        Ok(count)
+    }
+
     /// Adds records to the window. Starts the upload of full objects, and delivers full batches.
     pub(crate) async fn take(&mut self, records: Vec<DeliveryRecord>) -> Result<(), WindowError> {
         let pipeline = Arc::clone(&self.pipeline);
@@ -221,7 +238,7 @@ impl Window {
     /// Processes records in groups that are small enough for the results to fit into memory.
     async fn process(&mut self, records: Vec<DeliveryRecord>) -> Result<(), WindowError> {
         let allowance = self.pipeline.context.memory.allowance();
-        let (mut some, mut bytes_max) = (Vec::new(), 0);
+        let (mut some, mut bytes_max) = (Vec::with_capacity(records.len()), 0);
         for record in records {
             let becomes = self.pipeline.processor.bytes_max(&record.data);
             if !some.is_empty() && allowance < bytes_max + becomes {

@@ -173,10 +173,12 @@ impl Worker {
             let now = Instant::now();
             let left = until.deadline.map(|deadline| deadline.saturating_duration_since(now));
             let wait = left.map_or(READ_WAIT, |left| left.min(READ_WAIT));
-            let reply = tokio::select! {
+            let mut reply = tokio::select! {
                 reply = self.reader.read(bytes_max, records_max, wait) => reply?,
                 () = stop_requested(&mut self.stopped) => return Ok(Some(WorkerEnd::Stopped)),
             };
+            let taken = window.take_unprocessed(reply.records().map(|(record, _)| record.data))?;
+            reply.keep(reply.from().advance(taken as u64)..self.reader.next());
             let records: Vec<DeliveryRecord> =
                 reply.owned_records().map(|record| self.delivery_record(record)).collect();
             drop(reply);
@@ -186,10 +188,11 @@ impl Worker {
                 let (stream, shard) = (&self.pipeline.name, self.shard.id);
                 tracing::error!(delivery_stream = %stream, %shard, "{expired} records expired before they were delivered and are lost");
             }
-            if records.is_empty() && self.reader.is_at_end() {
+            let is_empty = taken == 0 && records.is_empty();
+            if is_empty && self.reader.is_at_end() {
                 return Ok(Some(WorkerEnd::Finished));
             }
-            if !records.is_empty() {
+            if !is_empty {
                 let interval = self.pipeline.interval;
                 until.deadline.get_or_insert_with(|| Instant::now() + interval);
                 let end = self.reader.next();

@@ -69,6 +69,11 @@ impl Partitions {
         Ok((full, accepted))
     }
 
+    /// The series of records without partition keys, if there were any.
+    pub(super) fn unpartitioned(&mut self) -> Option<&mut ObjectSeries> {
+        self.series.get_mut(&PartitionKeys::default())
+    }
+
     /// Removes and returns all series, so that the caller can complete their last objects.
     pub(super) fn take(&mut self) -> impl Iterator<Item = ObjectSeries> + use<> {
         std::mem::take(&mut self.series).into_values()

@@ -374,3 +374,47 @@ async fn partition_keys_from_a_function_are_ignored_without_dynamic_partitioning
         assert_eq!(contents(&bucket).len(), objects, "{more}");
     }
 }
+
+/// Delivers 3 MB to a bucket, with records that are not JSON among them. Returns the objects, and the number of
+/// records on the fast path.
+async fn deliver_objects(spec: &str, tries_fast_path: bool) -> (Vec<(String, Vec<u8>)>, usize) {
+    let spec = format!(r#"{{"destination": {{"s3": {{"bucket": "lake"}}}}, {spec}}}"#);
+    let (bucket, statuses) = (TestBucket::default(), Statuses::default());
+    let secrets = Arc::new(TestSecrets::default());
+    let context = context(&bucket, secrets, &mut Registry::default(), &statuses);
+    let pipeline =
+        Arc::new(assemble::pipeline(Arc::new(context), &delivery_stream(&spec)).unwrap());
+    let id = pipeline.window_id(1, ShardId(0), Offset(0));
+    let mut window = Window::new(&pipeline, pipeline.shard_status(ShardId(0)), id);
+    let data =
+        |n: u64| if n % 97 == 50 { "{".to_owned() } else { format!(r#"{{"n": {n:10000}}}"#) };
+    let records: Vec<DeliveryRecord> = (0..300).map(|n| record(n, data(n))).collect();
+    let mut fast = 0;
+    for read in records.chunks(20) {
+        let offered = read.iter().filter(|_| tries_fast_path).map(|record| &record.data[..]);
+        let taken = window.take_unprocessed(offered).unwrap();
+        window.take(read[taken..].to_vec()).await.unwrap();
+        fast += taken;
+    }
+    window.finish().await.unwrap();
+    let objects = bucket.0.lock().unwrap();
+    (objects.iter().map(|(key, bytes)| (key.to_string(), bytes.to_vec())).collect(), fast)
+}
+
+#[tokio::test]
+async fn the_fast_path_writes_the_same_objects() {
+    let parquet = r#""buffering": {"sizeMiB": 64},
+        "formatConversion": {"schema": {"columns": [{"name": "n", "type": "int"}]}}"#;
+    let copies = r#""backup": {"mode": "AllRecords", "s3": {"bucket": "copies"}}"#;
+    for (spec, object_count, is_fast) in [
+        (r#""buffering": {"sizeMiB": 1}"#, 3, true),
+        (parquet, 2, true),
+        (r#""processing": {"appendDelimiter": "\n"}"#, 1, false),
+        (copies, 2, false),
+    ] {
+        let (want, _) = deliver_objects(spec, false).await;
+        let (objects, fast) = deliver_objects(spec, true).await;
+        assert_eq!((objects.len(), 0 < fast), (object_count, is_fast), "{spec}");
+        assert!(objects == want, "{spec}");
+    }
+}
