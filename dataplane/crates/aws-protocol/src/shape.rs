@@ -13,6 +13,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, ser};
 #[derive(Clone, Debug)]
 pub struct Text<'a>(Cow<'a, str>);
 
+impl<'a> From<&'a str> for Text<'a> {
+    fn from(text: &'a str) -> Text<'a> {
+        Text(Cow::Borrowed(text))
+    }
+}
+
 impl Deref for Text<'_> {
     type Target = str;
 
@@ -88,7 +94,10 @@ impl<'a> Blob<'a> {
         }
     }
 
-    fn of_base64(text: Cow<'a, [u8]>) -> Option<Blob<'a>> {
+    /// Returns `None` unless `text` is valid base64.
+    #[must_use]
+    #[inline]
+    pub fn of_base64(text: Cow<'a, [u8]>) -> Option<Blob<'a>> {
         STANDARD.check(&text).ok()?;
         let count = STANDARD.decoded_length(&text).ok()?;
         Some(Blob(BlobData::Base64(text, count)))

@@ -1,6 +1,7 @@
 //! Decimal numbers of a fixed length.
 
 /// Writes the digits of a number, with leading zeros. It is several times as fast as `write!`.
+#[inline(always)]
 pub(crate) fn put_digits(target: &mut [u8], mut number: u64) {
     let (first, eights) = target.as_rchunks_mut();
     for eight in eights.iter_mut().rev() {

@@ -24,15 +24,19 @@ impl HashKey {
     /// The hash keys of many partition keys. It takes a fraction of the time that [`of`](Self::of) takes for each.
     #[must_use]
     pub fn of_all(partition_keys: &[&str]) -> Vec<HashKey> {
-        let (groups, rest) = partition_keys.as_chunks::<{ parallel_md5::LANES }>();
         let mut hash_keys = Vec::with_capacity(partition_keys.len());
-        for group in groups {
-            match parallel_md5::digests(&group.map(str::as_bytes)) {
-                Some(digests) => hash_keys.extend(digests.map(u128::from_be_bytes).map(HashKey)),
-                None => hash_keys.extend(group.map(HashKey::of)),
+        for group in partition_keys.chunks(parallel_md5::LANES) {
+            let texts = std::array::from_fn(|lane| group.get(lane).unwrap_or(&"").as_bytes());
+            // A group takes the same time however many of its lanes are used.
+            let is_worthwhile = parallel_md5::LANES / 4 <= group.len();
+            match is_worthwhile.then(|| parallel_md5::digests(&texts)).flatten() {
+                Some(digests) => {
+                    let digests = digests[..group.len()].iter();
+                    hash_keys.extend(digests.map(|digest| HashKey(u128::from_be_bytes(*digest))));
+                }
+                None => hash_keys.extend(group.iter().copied().map(HashKey::of)),
             }
         }
-        hash_keys.extend(rest.iter().copied().map(HashKey::of));
         hash_keys
     }
 }
@@ -127,7 +131,7 @@ mod tests {
     #[test]
     fn a_partition_key_hashes_as_in_aws() {
         // MD5("a") = 0cc175b9c0f1b6a831c399e269772661.
-        let keys: Vec<String> = (0..19).map(|count| "a".repeat(4 * count)).collect();
+        let keys: Vec<String> = (0..75).map(|count| "a".repeat(count % 64)).collect();
         let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
         let one_by_one: Vec<HashKey> = keys.iter().copied().map(HashKey::of).collect();
         assert_eq!(HashKey::of_all(&keys), one_by_one);

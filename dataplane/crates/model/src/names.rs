@@ -97,6 +97,7 @@ impl FromStr for ShardId {
 impl ShardId {
     /// The id as in the AWS API. `to_string` returns the same, but is slower.
     #[must_use]
+    #[inline]
     pub fn text(self) -> [u8; SHARD_ID_PREFIX.len() + SHARD_ID_DIGITS] {
         let mut text = [0; SHARD_ID_PREFIX.len() + SHARD_ID_DIGITS];
         let (prefix, digits) = text.split_at_mut(SHARD_ID_PREFIX.len());

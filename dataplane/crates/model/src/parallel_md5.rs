@@ -1,10 +1,10 @@
 //! MD5 (RFC 1321) of several short texts at once.
 //!
 //! A step of MD5 needs the result of the step before it, so one text at a time leaves most of the processor idle. Here
-//! each step works on eight texts, and the compiler uses vector instructions for it.
+//! each step works on many texts, and the compiler uses vector instructions for it.
 
 /// The number of texts.
-pub(crate) const LANES: usize = 8;
+pub(crate) const LANES: usize = 32;
 /// The longest text. Longer ones do not fit one block with MD5's padding.
 pub(crate) const TEXT_BYTES_MAX: usize = BLOCK_BYTES - 9;
 
@@ -18,16 +18,17 @@ type Words = [u32; LANES];
 pub(crate) fn digests(texts: &[&[u8]; LANES]) -> Option<[[u8; 16]; LANES]> {
     let mut block = [[0; LANES]; BLOCK_BYTES / 4];
     for (lane, text) in texts.iter().enumerate() {
-        let mut padded = [0; BLOCK_BYTES];
-        padded
-            .get_mut(..text.len())
-            .filter(|_| text.len() <= TEXT_BYTES_MAX)?
-            .copy_from_slice(text);
-        padded[text.len()] = 0x80;
-        padded[BLOCK_BYTES - 8..].copy_from_slice(&(8 * text.len() as u64).to_le_bytes());
-        for (words, bytes) in block.iter_mut().zip(padded.as_chunks().0) {
+        if TEXT_BYTES_MAX < text.len() {
+            return None;
+        }
+        let (whole_words, rest) = text.as_chunks();
+        for (words, bytes) in block.iter_mut().zip(whole_words) {
             words[lane] = u32::from_le_bytes(*bytes);
         }
+        // The padding: a set bit, zeros, and the length in bits.
+        block[whole_words.len()][lane] =
+            rest.iter().rfold(0x80, |word, byte| (word << 8) | u32::from(*byte));
+        block[14][lane] = 8 * text.len() as u32;
     }
     let mut state = START.map(|word| [word; LANES]);
     round::<7, 12, 17, 22>(&mut state, &block, (0, 1), &SINES[0], |b, c, d| (b & c) | (!b & d));
@@ -52,28 +53,30 @@ fn round<const S0: u32, const S1: u32, const S2: u32, const S3: u32>(
     sines: &[u32; 16],
     mix: impl Fn(u32, u32, u32) -> u32 + Copy,
 ) {
-    let [a, b, c, d] = state;
-    for at in (0..16).step_by(4) {
-        let word = |step: usize| (&block[(first + stride * (at + step)) % 16], sines[at + step]);
-        step::<S0>(a, b, c, d, word(0), mix);
-        step::<S1>(d, a, b, c, word(1), mix);
-        step::<S2>(c, d, a, b, word(2), mix);
-        step::<S3>(b, c, d, a, word(3), mix);
+    for (at, sines) in sines.as_chunks().0.iter().enumerate() {
+        let words = [0, 1, 2, 3].map(|step| &block[(first + stride * (4 * at + step)) % 16]);
+        four_steps::<S0, S1, S2, S3>(state, words, *sines, mix);
     }
 }
 
-#[inline(always)]
-fn step<const SHIFT: u32>(
-    a: &mut Words,
-    b: &Words,
-    c: &Words,
-    d: &Words,
-    (word, sine): (&Words, u32),
+/// Not inlined, because the compiler would then unroll the loop instead of using vector instructions.
+#[inline(never)]
+fn four_steps<const S0: u32, const S1: u32, const S2: u32, const S3: u32>(
+    state: &mut [Words; 4],
+    words: [&Words; 4],
+    sines: [u32; 4],
     mix: impl Fn(u32, u32, u32) -> u32,
 ) {
+    let [a, b, c, d] = state;
     for lane in 0..LANES {
-        let added = mix(b[lane], c[lane], d[lane]).wrapping_add(word[lane]).wrapping_add(sine);
-        a[lane] = a[lane].wrapping_add(added).rotate_left(SHIFT).wrapping_add(b[lane]);
+        let step = |at: usize, shift: u32, [a, b, c, d]: [u32; 4]| {
+            let sum = a.wrapping_add(words[at][lane]).wrapping_add(sines[at]);
+            sum.wrapping_add(mix(b, c, d)).rotate_left(shift).wrapping_add(b)
+        };
+        a[lane] = step(0, S0, [a[lane], b[lane], c[lane], d[lane]]);
+        d[lane] = step(1, S1, [d[lane], a[lane], b[lane], c[lane]]);
+        c[lane] = step(2, S2, [c[lane], d[lane], a[lane], b[lane]]);
+        b[lane] = step(3, S3, [b[lane], c[lane], d[lane], a[lane]]);
     }
 }
 
@@ -163,11 +166,13 @@ mod tests {
     proptest! {
         #[test]
         fn digests_are_those_of_the_library(
-            texts in proptest::array::uniform8(proptest::collection::vec(any::<u8>(), 0..58)),
+            texts in proptest::array::uniform32(proptest::collection::vec(any::<u8>(), 0..56)),
         ) {
-            let are_short = texts.iter().all(|text| text.len() <= TEXT_BYTES_MAX);
             let want = texts.each_ref().map(|text| Md5::digest(text).into());
-            prop_assert_eq!(digests(&texts.each_ref().map(Vec::as_slice)), are_short.then_some(want));
+            let mut texts = texts.each_ref().map(Vec::as_slice);
+            prop_assert_eq!(digests(&texts), Some(want));
+            texts[5] = &[0; TEXT_BYTES_MAX + 1];
+            prop_assert_eq!(digests(&texts), None);
         }
     }
 }

@@ -62,6 +62,7 @@ pub enum SequenceNumberError {
 
 impl SequenceNumber {
     #[must_use]
+    #[inline]
     pub fn of_record(
         shard: ShardId,
         shard_created: UnixMillis,
@@ -81,6 +82,7 @@ impl SequenceNumber {
         SequenceNumber::new(shard, shard_created, INDEX_END, closed)
     }
 
+    #[inline]
     fn new(shard: ShardId, created: UnixMillis, index: u64, at: UnixMillis) -> SequenceNumber {
         SequenceNumber {
             created_seconds: created.as_seconds().min(SECONDS_MAX),

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use aws_protocol::{ApiError, Blob};
+use aws_protocol::{ApiError, Blob, ErrorCode};
 use aws_service::{internal, invalid_argument};
 use catalog::{DataKey, Distribution, Mode, ShardMetric, Stream};
 use futures_util::future::join_all;
 use model::{HashKey, SequenceNumber, ShardId, StreamName};
-use shard::AppendError;
+use shard::{AppendError, Appended};
 use shard_log::RecordBuffer;
 use tokio::time::Instant;
 
@@ -117,7 +117,9 @@ impl StreamsService {
         records: &[NewRecord<'_>],
     ) -> Result<Vec<Result<StoredRecord, ApiError>>, ApiError> {
         let deadline = Instant::now() + RESHARD_WAIT_MAX;
-        let mut results: Vec<Option<Result<StoredRecord, ApiError>>> = vec![None; records.len()];
+        // Each is replaced before the function returns.
+        let unwritten = |_| Err(ApiError::new(ErrorCode::InternalFailure, String::new()));
+        let mut results: Vec<_> = records.iter().map(unwritten).collect();
         let mut waiting: Vec<usize> = (0..records.len()).collect();
         loop {
             let stream = self.serving_stream(name)?;
@@ -135,26 +137,34 @@ impl StreamsService {
             waiting.clear();
             for ((shard, indices), appended) in by_shard.iter().zip(join_all(appends).await) {
                 match appended {
-                    Ok(puts) => {
-                        indices.iter().zip(puts).for_each(|(at, put)| results[*at] = Some(Ok(put)))
+                    Ok(Appended { first, timestamp }) => {
+                        let shard = *shard;
+                        let created =
+                            stream.shards.get(shard).map_or(stream.created, |it| it.created);
+                        for (at, number) in indices.iter().zip(0..) {
+                            let offset = first.advance(number);
+                            let sequence_number =
+                                SequenceNumber::of_record(shard, created, offset, timestamp);
+                            results[*at] = Ok(StoredRecord { shard, sequence_number });
+                        }
                     }
                     Err(AppendError::Closed) => waiting.extend(indices),
                     Err(error) => {
                         let error = self.append_error(*shard, name, &error);
-                        indices.iter().for_each(|at| results[*at] = Some(Err(error.clone())));
+                        indices.iter().for_each(|at| results[*at] = Err(error.clone()));
                     }
                 }
             }
             if waiting.is_empty() {
-                return Ok(results.into_iter().flatten().collect());
+                return Ok(results);
             }
             waiting.sort_unstable();
             let until = if is_starting { Instant::now() + START_PAUSE } else { deadline };
             let has_moved = self.wait_for_reshard(&stream, &records[waiting[0]], until).await;
             if !has_moved && deadline <= Instant::now() {
                 let error = errors::reshard_takes_long(name, self.identity());
-                waiting.iter().for_each(|at| results[*at] = Some(Err(error.clone())));
-                return Ok(results.into_iter().flatten().collect());
+                waiting.iter().for_each(|at| results[*at] = Err(error.clone()));
+                return Ok(results);
             }
         }
     }
@@ -169,7 +179,7 @@ impl StreamsService {
         stream: &Stream,
         shard: ShardId,
         records: impl Iterator<Item = &'a NewRecord<'a>> + Clone,
-    ) -> Result<Vec<StoredRecord>, AppendError> {
+    ) -> Result<Appended, AppendError> {
         let key = ShardKey { stream: stream.uid, shard };
         let handle = self.options.shards.get(key).ok_or(AppendError::Closed)?;
         if stream.settings.mode == Mode::OnDemand {
@@ -195,14 +205,7 @@ impl StreamsService {
         })?;
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingBytes, size as u64);
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingRecords, u64::from(count));
-        let created = stream.shards.get(shard).map_or(stream.created, |shard| shard.created);
-        let put = |number: u32| {
-            let offset = appended.first.advance(u64::from(number));
-            let sequence_number =
-                SequenceNumber::of_record(shard, created, offset, appended.timestamp);
-            StoredRecord { shard, sequence_number }
-        };
-        Ok((0..count).map(put).collect())
+        Ok(appended)
     }
 
     /// Waits until another shard owns the hash key of the record, or the stream is deleted.

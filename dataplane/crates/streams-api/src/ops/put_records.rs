@@ -1,5 +1,7 @@
 //! PutRecords. It writes up to 500 records, each with its own result.
 
+mod plain_json;
+
 use std::sync::Arc;
 
 use aws_protocol::validate::Violations;
@@ -7,7 +9,7 @@ use aws_protocol::{ApiError, Blob, EMPTY_BLOB, Encoding, ErrorCode, Text, displa
 use aws_service::{Body, IntoReply, Permission, Reply, invalid_argument};
 use catalog::Stream;
 use model::{HashKey, SequenceNumber, ShardId, limits};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::put_record::{DATA_BYTES_MAX, check_hash_key, check_size};
 use crate::errors::{check_dry_run, no_data_key_yet};
@@ -43,14 +45,15 @@ struct Entry<'a> {
 #[serde(rename_all = "PascalCase")]
 pub(crate) struct Output {
     failed_record_count: usize,
-    records: Vec<ResultEntry>,
+    #[serde(serialize_with = "as_entries")]
+    records: Vec<Result<StoredRecord, ApiError>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     encryption_type: Option<&'static str>,
 }
 
 #[derive(Default, Serialize)]
 #[serde(rename_all = "PascalCase")]
-struct ResultEntry {
+struct ResultEntry<'a> {
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "displayed")]
     sequence_number: Option<SequenceNumber>,
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "displayed")]
@@ -58,7 +61,7 @@ struct ResultEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     error_code: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    error_message: Option<String>,
+    error_message: Option<&'a str>,
 }
 
 pub(crate) const PERMISSION: Permission =
@@ -66,7 +69,10 @@ pub(crate) const PERMISSION: Permission =
 
 pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, Request<'a>), ApiError> {
     let mut checks = Violations::new();
-    let request: Request<'a> = call.decode()?;
+    let request = match call.encoding() {
+        Encoding::Json if let Some(request) = plain_json::decode(call.body()) => request,
+        _ => call.decode()?,
+    };
     let Request { stream_name, stream_arn, records, .. } = &request;
     let named = StreamRef::check(&mut checks, stream_name.as_deref(), stream_arn.as_deref());
     if let Some(records) = checks.required("records", records.as_ref()) {
@@ -90,13 +96,14 @@ pub(crate) async fn run(
     let partition_keys =
         entries.iter().map(|entry| entry.partition_key.as_deref().unwrap_or_default());
     let hash_keys = HashKey::of_all(&partition_keys.collect::<Vec<_>>());
-    let records = (1..).zip(entries.iter().zip(hash_keys));
-    let records = records.map(|(number, (entry, hash_key))| {
-        entry.outgoing(service, &stream, hash_key, &mut checks, number)
-    });
-    let records = records.collect::<Result<Vec<_>, ApiError>>();
+    let mut records = Vec::with_capacity(entries.len());
+    for (number, (entry, hash_key)) in (1..).zip(entries.iter().zip(hash_keys)) {
+        match entry.outgoing(service, &stream, hash_key, &mut checks, number) {
+            Ok(record) => records.push(record),
+            Err(error) => return checks.finish().and(Err(error)),
+        }
+    }
     checks.finish()?;
-    let records = records?;
     let total: usize = records.iter().map(NewRecord::bytes).sum();
     if limits::PUT_RECORDS_BYTES_MAX < total {
         return Err(invalid_argument(format!(
@@ -125,7 +132,7 @@ pub(crate) async fn run(
     }
     Ok(Output {
         failed_record_count: puts.iter().filter(|put| put.is_err()).count(),
-        records: puts.into_iter().map(ResultEntry::of).collect(),
+        records: puts,
         encryption_type: record_encryption(stream.settings.encryption.is_some()),
     })
 }
@@ -149,17 +156,18 @@ impl Output {
             json.extend(format!(",\"EncryptionType\":\"{encryption_type}\"").bytes());
         }
         json.extend_from_slice(b",\"Records\":[");
-        for entry in &self.records {
-            match (entry.sequence_number, entry.shard_id) {
-                (Some(number), Some(shard)) => {
+        for put in &self.records {
+            match put {
+                Ok(StoredRecord { sequence_number: number, shard }) => {
                     json.extend_from_slice(b"{\"SequenceNumber\":\"");
                     json.extend_from_slice(&number.digits());
                     json.extend_from_slice(b"\",\"ShardId\":\"");
                     json.extend_from_slice(&shard.text());
                     json.extend_from_slice(b"\"},");
                 }
-                _ => {
-                    serde_json::to_writer(&mut json, entry).expect("an entry has a JSON form");
+                Err(_) => {
+                    let entry = ResultEntry::of(put);
+                    serde_json::to_writer(&mut json, &entry).expect("an entry has a JSON form");
                     json.push(b',');
                 }
             }
@@ -214,8 +222,15 @@ impl Entry<'_> {
     }
 }
 
-impl ResultEntry {
-    fn of(put: Result<StoredRecord, ApiError>) -> ResultEntry {
+fn as_entries<S: Serializer>(
+    puts: &[Result<StoredRecord, ApiError>],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(puts.iter().map(ResultEntry::of))
+}
+
+impl ResultEntry<'_> {
+    fn of(put: &Result<StoredRecord, ApiError>) -> ResultEntry<'_> {
         match put {
             Ok(put) => ResultEntry {
                 sequence_number: Some(put.sequence_number),
@@ -228,7 +243,7 @@ impl ResultEntry {
                     ErrorCode::ProvisionedThroughputExceededException => error.code.name(),
                     _ => ErrorCode::InternalFailure.name(),
                 }),
-                error_message: Some(error.message),
+                error_message: Some(&error.message),
                 ..ResultEntry::default()
             },
         }
@@ -247,8 +262,7 @@ mod tests {
         let number = SequenceNumber::of_record(ShardId(3), UnixMillis(0), Offset(5), UnixMillis(0));
         let stored = Ok(StoredRecord { shard: ShardId(3), sequence_number: number });
         let refused = Err(ApiError::new(ErrorCode::InternalFailure, "a \"disk\" failed"));
-        let check = |puts: Vec<Result<StoredRecord, ApiError>>, encryption_type| {
-            let records = puts.into_iter().map(ResultEntry::of).collect();
+        let check = |records: Vec<Result<StoredRecord, ApiError>>, encryption_type| {
             let output = Output { failed_record_count: 1, records, encryption_type };
             let got: Value = serde_json::from_slice(&output.to_json()).unwrap();
             assert_eq!(got, json!(output));
