@@ -86,6 +86,16 @@ pub(crate) enum Values {
     Distinct(ArrayRef, EncodedRows),
 }
 
+impl Values {
+    pub(crate) fn array(&self) -> &ArrayRef {
+        let (Values::Plain(array)
+        | Values::Timed(array, _)
+        | Values::Encoded(array, _)
+        | Values::Distinct(array, _)) = self;
+        array
+    }
+}
+
 pub(crate) struct Aggregator {
     call: AggregateCall,
     converter: RowConverter,
@@ -121,10 +131,7 @@ impl Aggregator {
 
     /// Adds a row.
     pub(crate) fn add(&self, state: &mut State, values: &Values, row: usize) {
-        let (Values::Plain(array)
-        | Values::Timed(array, _)
-        | Values::Encoded(array, _)
-        | Values::Distinct(array, _)) = values;
+        let array = values.array();
         let function = self.call.function;
         let is_positional = matches!(function, Aggregate::First | Aggregate::Last);
         if array.is_null(row)

@@ -11,6 +11,7 @@ use crate::operator::lookup::Lookup;
 use crate::operator::merge::Merge;
 use crate::operator::number::Number;
 use crate::operator::over::Over;
+use crate::operator::pattern::Matcher;
 use crate::operator::project::{Filter, Project};
 use crate::operator::rank::Rank;
 use crate::operator::reorder::Reorder;
@@ -278,6 +279,7 @@ impl Pump {
                 (Box::new(GroupWindows::new(settings)), vec![input])
             }
             Plan::Sessions { input, settings } => (Box::new(Sessions::new(settings)), vec![input]),
+            Plan::Matches { input, pattern } => (Box::new(Matcher::new(pattern)), vec![input]),
             Plan::Number { input, numbering } => (Box::new(Number::new(numbering)), vec![input]),
         };
         self.operators.push(RunningOperator { operator, next });

@@ -13,6 +13,7 @@ pub(crate) mod lookup;
 pub(crate) mod merge;
 pub(crate) mod number;
 pub(crate) mod over;
+pub(crate) mod pattern;
 pub(crate) mod project;
 pub(crate) mod rank;
 pub(crate) mod reorder;

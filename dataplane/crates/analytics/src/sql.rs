@@ -155,6 +155,7 @@ pub(crate) enum Source {
     },
     /// `TABLE(TUMBLE(TABLE name, DESCRIPTOR(time), INTERVAL '1' MINUTE))` of Flink SQL
     Windows(Box<flink::WindowedSource>),
+    Matches(Box<flink::MatchRecognize>),
     Join {
         left: Box<Source>,
         right: Box<Source>,

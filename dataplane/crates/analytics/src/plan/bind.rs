@@ -18,6 +18,7 @@ use crate::expression::convert::can_cast;
 use crate::expression::{Expression, Function, Node, compare, datetime, number, text};
 use crate::operator::number::Numbering;
 use crate::operator::over::{Frame, WindowCall};
+use crate::operator::pattern::CaptureFunction;
 use crate::rows::Scalar;
 use crate::sql::dialect::{IN_UNIT, SUBSTRING_SIMILAR};
 use crate::sql::{Dialect, Name};
@@ -32,6 +33,8 @@ pub(super) struct FlinkWindows {
     pub(super) numbering: Option<(Numbering, Expression)>,
     /// The position of the columns that an old window function in GROUP BY adds.
     pub(super) group_window: Option<usize>,
+    /// Within `MATCH_RECOGNIZE`: the calls of `FIRST` and `LAST`, which take the place of window functions.
+    pub(super) navigations: Option<Vec<CaptureFunction>>,
 }
 
 /// Binds the expressions of one SELECT, and collects their calls of aggregate and window functions.

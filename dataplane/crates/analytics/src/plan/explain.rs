@@ -70,6 +70,9 @@ impl Application {
             Plan::Sessions { settings, .. } => {
                 format!("group sessions with a gap of {}", of(settings.gap))
             }
+            Plan::Matches { pattern, .. } => {
+                format!("match a pattern of {}", count(pattern.variables.len(), "variable"))
+            }
             Plan::Number { .. } => "number the rows of each window".to_owned(),
         }
     }

@@ -8,6 +8,7 @@ mod call;
 mod cast;
 mod function;
 mod join;
+mod pattern;
 mod select;
 mod table;
 #[cfg(test)]

@@ -10,6 +10,7 @@ use crate::operator::items::ItemsResult;
 use crate::operator::join::JoinSide;
 use crate::operator::number::Numbering;
 use crate::operator::over::{Frame, WindowCall};
+use crate::operator::pattern::Pattern;
 use crate::operator::rank::Ranking;
 use crate::operator::session::SessionSettings;
 use crate::operator::watermark::WatermarkSettings;
@@ -121,6 +122,10 @@ pub(crate) enum Plan {
         input: Box<Plan>,
         settings: SessionSettings,
     },
+    Matches {
+        input: Box<Plan>,
+        pattern: Pattern,
+    },
     /// Numbers the rows of each window.
     Number {
         input: Box<Plan>,
@@ -153,6 +158,7 @@ impl Plan {
             | Plan::Windows { input, .. }
             | Plan::GroupWindows { input, .. }
             | Plan::Sessions { input, .. }
+            | Plan::Matches { input, .. }
             | Plan::Number { input, .. } => vec![input],
         }
     }

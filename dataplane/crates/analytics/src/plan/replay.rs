@@ -85,6 +85,7 @@ impl Plan {
             | Plan::InOrder { .. }
             | Plan::GroupWindows { .. }
             | Plan::Sessions { .. }
+            | Plan::Matches { .. }
             | Plan::Number { .. }
             | Plan::Project { .. }
             | Plan::Stagger { .. }

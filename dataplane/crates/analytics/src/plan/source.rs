@@ -119,6 +119,11 @@ impl Catalog {
                 rename(&mut part, windowed.alias.as_ref())?;
                 Ok(part)
             }
+            Source::Matches(clause) => {
+                let mut part = self.matches(clause)?;
+                rename(&mut part, clause.alias.as_ref())?;
+                Ok(part)
+            }
             Source::Join { left, right, kind, condition } => {
                 let (left, right) = (self.part(left, windows)?, self.part(right, windows)?);
                 self.join(left, right, *kind, condition)

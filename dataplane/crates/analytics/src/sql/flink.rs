@@ -1,10 +1,12 @@
 //! The statements of Flink SQL: `CREATE TABLE`, `CREATE VIEW` and `INSERT INTO`.
 
+mod pattern;
 mod source;
 
 use sqlparser::ast::{DataType, Expr};
 use sqlparser::tokenizer::{Span, Token};
 
+pub(crate) use pattern::{AfterMatch, MatchRecognize, Quantifier};
 pub(crate) use source::WindowedSource;
 
 use super::parser::Code;

@@ -18,7 +18,7 @@ const CODE_BYTES_MAX: usize = 100 << 10;
 const NAME_CHARACTERS_MAX: usize = 128;
 
 /// The words that can follow an expression or a source.
-const CLAUSES: [&str; 28] = [
+const CLAUSES: [&str; 29] = [
     "AND",
     "CROSS",
     "EXCEPT",
@@ -32,6 +32,7 @@ const CLAUSES: [&str; 28] = [
     "JOIN",
     "LEFT",
     "LIMIT",
+    "MATCH_RECOGNIZE",
     "NATURAL",
     "ON",
     "OR",

@@ -60,6 +60,15 @@ impl Binder<'_> {
             other => Err(SqlError::new(format!("{name} cannot have the argument {other}"))),
         });
         let values = values.collect::<Result<Vec<&Expr>, SqlError>>()?;
+        if self.flink.navigations.is_some() {
+            if function.over.is_some() {
+                return Err(SqlError::new("MATCH_RECOGNIZE cannot have OVER")
+                    .hint("Calculate the value in a subquery"));
+            }
+            if let Some(call) = self.pattern_call(&name, &values)? {
+                return Ok(call);
+            }
+        }
         if let Some(column) = self.group_window_column(&name) {
             return column;
         }

@@ -42,12 +42,42 @@ fn errors_say_what_to_write() {
             "SELECT userId FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(id), INTERVAL '1' MINUTE))".to_owned(),
             "WATERMARK FOR time AS time",
         ),
-        ("SELECT userId FROM clicks MATCH_RECOGNIZE (x)".to_owned(), "LAG"),
         ("SELECT ts - ts FROM clicks".to_owned(), "TIMESTAMPDIFF(SECOND"),
         ("SELECT id FROM clicks".to_owned(), "a is of type STRING, and its value of type INTEGER. Convert it"),
     ] {
         let found = error(&query);
         assert!(found.contains(want), "{query}: {found}");
+    }
+}
+
+#[test]
+fn errors_in_patterns_say_what_to_write() {
+    let valid = "SELECT u FROM clicks MATCH_RECOGNIZE (PARTITION BY id ORDER BY ts MEASURES A.userId AS u \
+        ONE ROW PER MATCH AFTER MATCH SKIP TO LAST B PATTERN (A B) WITHIN INTERVAL '1' HOUR DEFINE B AS B.id > 1)";
+    assert!(error(valid).contains("match a pattern of 2 variables"), "{}", error(valid));
+    for (right, wrong, want) in [
+        ("ORDER BY ts", "", "expected ORDER BY with the event time"),
+        ("ORDER BY ts", "ORDER BY id", "WATERMARK FOR"),
+        ("ORDER BY ts", "ORDER BY ts DESC", "Remove DESC"),
+        ("BY id", "BY id + 1", "can only name columns"),
+        ("AS u", "AS id", "two columns id"),
+        ("ONE ROW", "ALL ROWS", "Write ONE ROW PER MATCH"),
+        ("LAST B", "LAST b", "It is called B"),
+        ("(A B)", "(A | B)", "without groups and alternatives"),
+        ("(A B)", "(A B+)", "cannot be greedy"),
+        ("(A B)", "(A* B?)", "without any row"),
+        ("(A B)", "(A B A)", "has A twice"),
+        ("(A B)", "(A{3,2} B)", "allows no rows"),
+        ("INTERVAL '1' HOUR", "5", "needs an interval"),
+        ("B.id > 1", "B.id > 1, B AS TRUE", "defined twice"),
+        ("B.id", "PREV(B.id)", "LAST(price, 1)"),
+        ("B.id", "LAST(B.id, 1001)", "from 0 to 1000"),
+        ("B.id", "SUM(A.id + B.id)", "several variables"),
+        ("B.id", "SUM(LAST(B.id))", "functions over several rows"),
+        ("B.id", "SUM(id) OVER (ORDER BY ts)", "cannot have OVER"),
+    ] {
+        let found = error(&valid.replace(right, wrong));
+        assert!(found.contains(want), "{wrong}: {found}");
     }
 }
 

@@ -48,6 +48,14 @@ impl Code {
     }
 
     pub(in crate::sql) fn flink_source(&mut self) -> Result<Source, SqlError> {
+        let source = self.table_or_query()?;
+        if !self.peek_word("MATCH_RECOGNIZE") {
+            return Ok(source);
+        }
+        Ok(Source::Matches(Box::new(self.match_recognize(source)?)))
+    }
+
+    fn table_or_query(&mut self) -> Result<Source, SqlError> {
         if self.take(&Token::LParen) {
             if self.peek_word("VALUES") {
                 return Err(SqlError::new("VALUES is not supported").at(self.span()));
@@ -77,11 +85,6 @@ impl Code {
         if self.take_words(&["FOR", "SYSTEM_TIME", "AS", "OF"]) {
             // A reference table has only its current rows.
             self.expression()?;
-        }
-        if self.peek_word("MATCH_RECOGNIZE") {
-            return Err(SqlError::new("MATCH_RECOGNIZE is not supported")
-                .at(self.span())
-                .hint("Compare rows with LAG(…) OVER (PARTITION BY … ORDER BY time)"));
         }
         let alias = self.alias()?;
         let view = self.views.iter().rev().find(|view| view.name == name.text).cloned();
@@ -180,6 +183,7 @@ impl Source {
             Source::Query { query, .. } | Source::Function { cursor: query, .. } => {
                 query.tables(found);
             }
+            Source::Matches(clause) => clause.source.tables(found),
             Source::Windows(windowed) => windowed.source.tables(found),
             Source::Join { left, right, .. } => {
                 left.tables(found);

@@ -1,0 +1,242 @@
+//! `MATCH_RECOGNIZE`: finds sequences of rows that fit a pattern. Returns a row with the captures of each match.
+//!
+//! Each row can begin a match, and all partial matches of a partition advance together. A complete match waits while one
+//! that began earlier is still partial, because `AFTER MATCH SKIP` of the earlier one can discard it.
+
+mod automaton;
+mod capture;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use arrow_array::UInt32Array;
+use arrow_ord::sort::{SortColumn, lexsort_to_indices};
+use arrow_schema::SortOptions;
+
+use super::keys::Keys;
+use super::{Operator, Output};
+use crate::expression::{Expression, Fault};
+use crate::rows::{Rows, Scalar, array};
+use crate::sql::flink::{AfterMatch, Quantifier};
+use automaton::{Automaton, CurrentRow, PartialMatch};
+pub(crate) use capture::{Capture, CaptureFunction};
+
+/// The limit for one partition. Each row is compared with all of them.
+const PARTIAL_MATCHES_MAX: usize = 10_000;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Pattern {
+    pub(crate) partition: Vec<Expression>,
+    /// The columns that order rows of the same time.
+    pub(crate) order: Vec<(usize, SortOptions)>,
+    pub(crate) variables: Vec<Variable>,
+    pub(crate) captures: Vec<Capture>,
+    /// The last row of a match is less than this many milliseconds after the first.
+    pub(crate) within: Option<i64>,
+    pub(crate) after_match: AfterMatch<usize>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Variable {
+    pub(crate) quantifier: Quantifier,
+    /// Its columns are the captures. `None` accepts each row.
+    pub(crate) condition: Option<Expression>,
+}
+
+pub(crate) struct Matcher {
+    pattern: Pattern,
+    keys: Keys,
+    automaton: Automaton,
+    /// Only those with partial matches.
+    partitions: HashMap<Arc<[u8]>, PartitionMatches>,
+    /// For each partition, the time at which its oldest partial match expires.
+    deadlines: BTreeSet<(i64, Arc<[u8]>)>,
+    held_bytes: usize,
+    /// The times and captures of the matches that are not returned yet.
+    results: Vec<(i64, Vec<Scalar>)>,
+}
+
+#[derive(Default)]
+struct PartitionMatches {
+    /// The number of the next row.
+    rows: u64,
+    /// In the order of their first rows.
+    partial: Vec<PartialMatch>,
+    /// The first complete match that began at each row.
+    complete: BTreeMap<u64, PartialMatch>,
+    complete_bytes: usize,
+}
+
+impl Matcher {
+    pub(crate) fn new(pattern: &Pattern) -> Matcher {
+        Matcher {
+            pattern: pattern.clone(),
+            keys: Keys::new(&pattern.partition),
+            automaton: Automaton::new(pattern),
+            partitions: HashMap::new(),
+            deadlines: BTreeSet::new(),
+            held_bytes: 0,
+            results: Vec::new(),
+        }
+    }
+
+    /// Orders the rows of each time. The operator before this one returns them in the same batch.
+    fn sorted(&self, rows: Rows) -> Rows {
+        if self.pattern.order.is_empty() {
+            return rows;
+        }
+        let mut columns = vec![SortColumn { values: Arc::new(rows.times.clone()), options: None }];
+        columns.extend(self.pattern.order.iter().map(|(at, options)| SortColumn {
+            values: Arc::clone(&rows.columns[*at]),
+            options: Some(*options),
+        }));
+        let arrival = UInt32Array::from_iter_values(0..rows.len() as u32);
+        columns.push(SortColumn { values: Arc::new(arrival), options: None });
+        rows.take(&lexsort_to_indices(&columns, None).expect("all types can be compared"))
+    }
+
+    fn add_row(&mut self, key: &[u8], row: CurrentRow<'_>, out: &mut Output) {
+        let mut partition = self.remove(key);
+        let new = PartialMatch::empty(partition.rows, row.time);
+        let mut found = Vec::new();
+        let extended = partition
+            .partial
+            .iter()
+            .chain([&new])
+            .try_for_each(|partial| self.automaton.extend(partial, row, &mut found));
+        match extended {
+            Ok(()) => partition.advance(found, &self.automaton),
+            // The matches continue as if the row did not exist.
+            Err(fault) => out.fail(row.time, fault),
+        }
+        if PARTIAL_MATCHES_MAX < partition.partial.len() {
+            partition.partial.clear();
+            let message = format!(
+                "a partition had more than {PARTIAL_MATCHES_MAX} partial matches, which were discarded. Add WITHIN to the \
+                 pattern, or a stricter condition for its first variable"
+            );
+            out.fail(row.time, Fault(message));
+        }
+        self.release(&mut partition, row.time, out);
+        self.insert(key, partition);
+    }
+
+    /// Discards the partial matches that no row from `now` on can continue.
+    fn expire(&mut self, now: i64, out: &mut Output) {
+        while let Some((deadline, key)) = self.deadlines.first().filter(|it| it.0 <= now).cloned() {
+            let mut partition = self.remove(&key);
+            partition.partial.retain(|partial| Some(deadline) < self.deadline(partial));
+            self.release(&mut partition, deadline, out);
+            self.insert(&key, partition);
+        }
+    }
+
+    /// Turns the complete matches that no earlier match can discard into results.
+    fn release(&mut self, partition: &mut PartitionMatches, now: i64, out: &mut Output) {
+        while let Some((start, complete)) = partition.complete.first_key_value()
+            && partition.partial.first().is_none_or(|partial| *start <= partial.start)
+        {
+            match self.automaton.results(complete) {
+                Ok(values) => self.results.push((now, values)),
+                Err(fault) => out.fail(now, fault),
+            }
+            let next = match self.pattern.after_match {
+                AfterMatch::PastLastRow => complete.end_of(usize::MAX),
+                AfterMatch::NextRow => 0,
+                AfterMatch::First(variable) => complete.end_of(variable),
+                AfterMatch::Last(variable) => complete.end_of(variable + 1).saturating_sub(1),
+            };
+            partition.discard_before(next.max(start + 1));
+        }
+    }
+
+    fn deadline(&self, partial: &PartialMatch) -> Option<i64> {
+        self.pattern.within.map(|within| partial.start_time.saturating_add(within))
+    }
+
+    fn remove(&mut self, key: &[u8]) -> PartitionMatches {
+        let Some((key, partition)) = self.partitions.remove_entry(key) else {
+            return PartitionMatches::default();
+        };
+        self.held_bytes -= key.len() + partition.bytes();
+        if let Some(deadline) = self.deadline(&partition.partial[0]) {
+            self.deadlines.remove(&(deadline, key));
+        }
+        partition
+    }
+
+    fn insert(&mut self, key: &[u8], partition: PartitionMatches) {
+        let Some(oldest) = partition.partial.first() else { return };
+        let key: Arc<[u8]> = key.into();
+        self.held_bytes += key.len() + partition.bytes();
+        if let Some(deadline) = self.deadline(oldest) {
+            self.deadlines.insert((deadline, Arc::clone(&key)));
+        }
+        self.partitions.insert(key, partition);
+    }
+
+    fn flush(&mut self, out: &mut Output) {
+        let mut results = std::mem::take(&mut self.results);
+        let times = results.iter().map(|(time, _)| *time).collect();
+        let columns = self.pattern.captures.iter().enumerate().map(|(at, capture)| {
+            array(
+                capture.kind(),
+                results
+                    .iter_mut()
+                    .map(|(_, values)| std::mem::replace(&mut values[at], Scalar::Null)),
+            )
+        });
+        out.push(Rows { times, columns: columns.collect() });
+    }
+}
+
+impl PartitionMatches {
+    /// Replaces the partial matches by those that include the next row.
+    fn advance(&mut self, mut found: Vec<PartialMatch>, automaton: &Automaton) {
+        self.rows += 1;
+        for complete in found.extract_if(.., |partial| automaton.is_complete(partial)) {
+            self.complete.entry(complete.start).or_insert_with(|| {
+                self.complete_bytes += complete.bytes();
+                complete
+            });
+        }
+        self.partial = found;
+    }
+
+    fn discard_before(&mut self, row: u64) {
+        self.partial.retain(|partial| row <= partial.start);
+        while let Some(first) = self.complete.first_entry().filter(|first| *first.key() < row) {
+            self.complete_bytes -= first.remove().bytes();
+        }
+    }
+
+    fn bytes(&self) -> usize {
+        size_of::<PartitionMatches>()
+            + self.complete_bytes
+            + self.partial.iter().map(PartialMatch::bytes).sum::<usize>()
+    }
+}
+
+impl Operator for Matcher {
+    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
+        out.for_valid(&self.sorted(rows), &mut |rows, out| {
+            let (keys, batch) = (self.keys.encode(rows)?, self.automaton.evaluate(rows)?);
+            for (index, time) in rows.times.values().iter().copied().enumerate() {
+                self.expire(time, out);
+                self.add_row(keys.key(index), CurrentRow { batch: &batch, index, time }, out);
+            }
+            Ok(())
+        });
+        self.flush(out);
+    }
+
+    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
+        self.expire(bound, out);
+        self.flush(out);
+        bound
+    }
+
+    fn held_bytes(&self) -> usize {
+        self.held_bytes
+    }
+}
