@@ -10,6 +10,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export CARGO_TERM_COLOR=never RUST_BACKTRACE=0
+# Go's compiler, Kubernetes and the S3 server collect less garbage. Programs that tests compile need no debug information.
+export GOGC=400 GOFLAGS="${GOFLAGS:-} -buildvcs=false -gcflags=all=-dwarf=false"
+export MAVEN_OPTS=-XX:TieredStopAtLevel=1
 case "$*" in
     "") ;;
     --long) export LEAT_TEST_LONG=1 ;;
@@ -60,10 +63,9 @@ run_tests() { cargo test --quiet --workspace "$@"; }
 kubernetes() {
     if [ "$(id -u)" = 0 ]; then
         # --foreground keeps the tests in the process group of the step, so that they are stopped with it.
-        LEAT_WAIT_FOR=target/steps/delivery.passed timeout --foreground 80m e2e/cluster-tests.sh
+        timeout --foreground 80m e2e/cluster-tests.sh
     else
         echo "SKIPPED: the tests on Kubernetes need root: run sudo e2e/cluster-tests.sh"
-        touch target/steps/pods.passed
     fi
 }
 
@@ -77,20 +79,21 @@ step servers clients e2e/destinations/install.sh
 step flink "servers python" e2e/flink/install.sh
 step build packages build
 
-# Gives other steps priority, so that a step can use the processor time that they leave.
-yielding() {
-    renice --priority 15 --pid "$BASHPID" >/dev/null
-    "$@"
+# niced NICENESS COMMAND...: like nice, but the command can be a function.
+niced() {
+    renice --priority "$1" --pid "$BASHPID" >/dev/null
+    "${@:2}"
 }
 
-# The tests on Kubernetes wait most of the time, so they run in parallel with others. `pods` is the part of them that starts
-# many pods.
+# The tests on Kubernetes take longest and wait most of the time. They have priority, and the others use the processor time
+# that they leave.
 step kubernetes "build python flink" kubernetes
-step unit build run_tests --lib --bins
-step end-to-end "build python clients" run_tests --test it -- --test-threads=4
-step delivery "end-to-end unit servers pods" run_tests --test delivery -- --test-threads=6
-step soak "end-to-end unit pods" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
-step fuzzing build yielding env -u RUSTC_WORKSPACE_WRAPPER dataplane/fuzz/run.sh 20
+step unit build niced 5 run_tests --lib --bins
+step end-to-end "build python clients" niced 5 run_tests --test it -- --test-threads=4
+step delivery "end-to-end servers" niced 5 run_tests --test delivery -- --test-threads=5
+step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
+# Optimising the fuzz targets fully would take longer than they run.
+step fuzzing build niced 15 env -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_RELEASE_OPT_LEVEL=1 dataplane/fuzz/run.sh 20
 step licences python e2e/deny.sh
 step installation build packaging/test.sh target/debug
 

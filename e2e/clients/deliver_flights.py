@@ -37,6 +37,7 @@ import collections
 import concurrent.futures
 import csv
 import datetime
+import gc
 import gzip
 import io
 import itertools
@@ -57,6 +58,7 @@ import nycflights
 from progress import Progress
 
 WRITERS = 4
+RETRY_SECONDS = 0.25
 # The maximum seconds without a new acknowledgment, and without a new flight in the destination. The second is longer
 # than the 3 minutes after which records are sent to Splunk's collector again.
 ACKNOWLEDGED_MAX = 180
@@ -105,7 +107,7 @@ def put_all(stream, rows, encode):
     """Puts all rows with several writers, and repeats refused rows with the number of earlier attempts in the column
     `again`. Returns the duration and the acknowledged rows, as pairs of their number and `again`."""
     once = Config(max_pool_connections=2 * WRITERS, retries={"total_max_attempts": 1}, connect_timeout=5,
-                  read_timeout=30)
+                  read_timeout=30, parameter_validation=False)
     client = boto3.client("firehose", config=once)
     deadline = time.monotonic() + 60
     while not is_active(client, stream):
@@ -127,7 +129,7 @@ def put_all(stream, rows, encode):
                 with lock:
                     failures[str(error)] += 1
                     assert not progress.is_stuck(len(acknowledged)), f"no flights are acknowledged: {failures}"
-                time.sleep(0.05)
+                time.sleep(RETRY_SECONDS)
                 continue
             assert len(answers) == len(batch)
             refused = [number for number, answer in enumerate(answers) if "ErrorCode" in answer]
@@ -137,7 +139,7 @@ def put_all(stream, rows, encode):
                 with lock:
                     failures[f"{answer['ErrorCode']}: {answer['ErrorMessage']}"] += len(refused)
                     assert not progress.is_stuck(len(acknowledged)), f"no flights are acknowledged: {failures}"
-                time.sleep(0.05)
+                time.sleep(RETRY_SECONDS)
             accepted = [row for number, row in enumerate(left) if number not in refused]
             left = [left[number] for number in refused]
             with lock:
@@ -590,13 +592,14 @@ def compare_acknowledged(file, wanted, reader):
 
     started, progress, count = time.monotonic(), Progress(ARRIVED_MAX), len(acknowledged)
     while (count := missing_count(count)) > 0 and not progress.is_stuck(count):
-        time.sleep(0.5)
+        progress.pause()
     delivered_seconds = time.monotonic() - started
     # Repeated flights may arrive late, and data that was already read may have been written again.
     time.sleep(float(os.environ.get("SECONDS_TO_SETTLE", 2)))
     reader.clear_cache()
-    lost, found, backed_up = len(missing()), list(reader.rows()), list(backup.rows() if backup else [])
+    found, backed_up = list(reader.rows()), list(backup.rows() if backup else [])
     times, backup_keys = collections.Counter(map(key, found)), set(map(key, backed_up))
+    lost = len(acknowledged - times.keys() - backup_keys)
     repeated = sum(count - 1 for count in times.values())
     different = [row for row in found + backed_up
                  if wanted.get(row["number"]) != {name: row[name] for name in row if name != "again"}]
@@ -611,6 +614,8 @@ def compare_acknowledged(file, wanted, reader):
 
 
 def main(archive, stream, reader, *arguments):
+    # The collector would walk through all flights again and again, and find no cycles.
+    gc.disable()
     count = os.environ.get("FLIGHTS")
     rows = list(itertools.islice(flights(archive), int(count) if count else None))
     if "AS_CLICKS" in os.environ:
@@ -630,7 +635,7 @@ def main(archive, stream, reader, *arguments):
         return
     started, progress = time.monotonic(), Progress(ARRIVED_MAX)
     while (count := reader.count()) < len(rows) and not progress.is_stuck(count):
-        time.sleep(0.5)
+        progress.pause()
     delivered_seconds = time.monotonic() - started
     # Repeated flights may arrive late, and data that was already read may have been written again.
     time.sleep(float(os.environ.get("SECONDS_TO_SETTLE", 2)))

@@ -26,7 +26,7 @@ CLIENT = boto3.client("kinesis", config=Config(max_pool_connections=2 * WRITERS)
 
 def flights(archive):
     """Each flight as a pair of its partition key and its line in the data set, with a number."""
-    lines = nycflights.lines(archive)
+    lines = list(nycflights.lines(archive))
     tail = next(csv.reader(io.StringIO(lines[0]))).index("tailnum")
     for number, row in enumerate(csv.reader(lines[1:])):
         key = row[tail] if row[tail] not in ("", "NA") else "unknown"

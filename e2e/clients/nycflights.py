@@ -3,13 +3,14 @@
 import io
 import tarfile
 import zipfile
+from collections.abc import Iterator
 
 
-def lines(archive):
-    """The lines of the data set. The first line has the names of the columns."""
+def lines(archive: str) -> Iterator[str]:
+    """The lines of the data set, unpacked as far as they are read. The first line has the names of the columns."""
     with tarfile.open(archive) as package:
-        member = next(m for m in package.getmembers() if m.name.endswith("flights.csv.zip"))
+        member = next(m for m in package if m.name.endswith("flights.csv.zip"))
         packed = io.BytesIO(package.extractfile(member).read())
     with zipfile.ZipFile(packed) as archive_of_one:
         name = next(name for name in archive_of_one.namelist() if name.endswith("flights.csv"))
-        return archive_of_one.read(name).decode().splitlines()
+        yield from (line.rstrip("\n") for line in io.TextIOWrapper(archive_of_one.open(name), encoding="utf-8"))

@@ -23,7 +23,11 @@ if [ ! -e "$target/home/lib" ]; then
 fi
 if [ ! -e "$target/java" ]; then
     modules=java.se,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.management,jdk.naming.dns,jdk.security.auth,jdk.security.jgss,jdk.unsupported,jdk.zipfs
-    jlink --add-modules "$modules" --strip-debug --no-header-files --no-man-pages --output "$target/java"
+    # Tests start Flink a dozen times, each for a minute. Without the optimising compiler, without checks of bytecode and
+    # with an archive of classes, a start takes less processor time.
+    jlink --add-modules "$modules" --strip-debug --no-header-files --no-man-pages --output "$target/java" \
+        --add-options="-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-PrintWarnings"
+    "$target/java/bin/java" -Xshare:dump >/dev/null
 fi
 for project in operator/flink e2e/flink; do
     sources=$(find "$project/pom.xml" "$project/src" -type f -exec sha256sum {} + | sort)

@@ -22,6 +22,8 @@ pub const ACCESS_KEY: &str = "leatkey";
 /// The secret access key of the S3 server.
 pub const SECRET_KEY: &str = "leatsecret";
 
+const EMPTY_SHA256: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
 /// The storage account of Azurite.
 pub const AZURE_ACCOUNT: &str = "devstoreaccount1";
 /// The public, documented account key of Azurite.
@@ -33,9 +35,10 @@ pub const SNOWFLAKE_USER: &str = "loader";
 /// The passphrase of the user's private key.
 pub const SNOWFLAKE_PASSPHRASE: &str = "leatphrase";
 
-/// An option for Java programs that run for a minute only. It halves the CPU time for the start of
-/// OpenSearch.
-const SHORT_LIVED_JAVA: &str = "-XX:TieredStopAtLevel=1";
+/// Options for Java programs that run for a minute only: no optimising compiler, and no checks of
+/// bytecode. They more than halve the CPU time for the start of OpenSearch.
+const SHORT_LIVED_JAVA: &str = "-XX:TieredStopAtLevel=1 -XX:-PrintWarnings \
+    -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
 
 /// Apache Iceberg's REST catalog.
 const ICEBERG: &str = "iceberg-open-api-1.10.0.jar";
@@ -293,7 +296,8 @@ service:
         std::fs::create_dir_all(directory)?;
         let port = free_ports(1)?[0];
         let mut command = Command::new(java_home()?.join("bin/java"));
-        command.args([SHORT_LIVED_JAVA, "-Xmx512m", "-jar"]).arg(servers().join(ICEBERG));
+        command.args(SHORT_LIVED_JAVA.split(' ')).args(["-Xmx512m", "-jar"]);
+        command.arg(servers().join(ICEBERG));
         command.env("CATALOG_REST_PORT", port.to_string());
         // With SQLite's default journal, an interrupted read blocks all commits until the catalog
         // is restarted.
@@ -415,24 +419,31 @@ service:
     /// # Panics
     /// The server does not become ready.
     pub fn create_bucket(&self, name: &str) {
-        let script = "import boto3, sys\n\
-            s3 = boto3.client('s3', endpoint_url=sys.argv[1], region_name='us-east-1',\n\
-            aws_access_key_id=sys.argv[2], aws_secret_access_key=sys.argv[3])\n\
-            s3.create_bucket(Bucket=sys.argv[4])\n\
-            s3.put_object(Bucket=sys.argv[4], Key='ready', Body=b'')\n\
-            s3.delete_object(Bucket=sys.argv[4], Key='ready')\n";
+        // The server accepts buckets before it can store objects.
+        let object = format!("{name}/ready");
         let started = Instant::now();
-        loop {
-            let output = Command::new(python_bin("python"))
-                .args(["-c", script, &self.endpoint(), ACCESS_KEY, SECRET_KEY, name])
-                .output();
-            let output = output.expect("e2e/test.sh installs Python");
-            if output.status.success() {
-                return;
+        for (method, path) in [("PUT", name), ("PUT", &object), ("DELETE", &object)] {
+            while let Err(error) = self.call_s3(method, path) {
+                assert!(started.elapsed() < SILENT_MAX, "{error:#}\n{}", self.logged());
+                std::thread::sleep(Duration::from_millis(200));
             }
-            let error = String::from_utf8_lossy(&output.stderr);
-            assert!(started.elapsed() < SILENT_MAX, "{error}\n{}", self.logged());
         }
+    }
+
+    /// Sends a request without a body. Unlike boto3, curl needs no second of processor time to start.
+    fn call_s3(&self, method: &str, path: &str) -> anyhow::Result<()> {
+        let output = Command::new("curl")
+            .args(["--silent", "--show-error", "--fail-with-body", "--noproxy", "*"])
+            .args(["--aws-sigv4", "aws:amz:us-east-1:s3"])
+            .args(["--user", &format!("{ACCESS_KEY}:{SECRET_KEY}")])
+            .args(["--header", &format!("x-amz-content-sha256: {EMPTY_SHA256}")])
+            .args(["--header", "content-length: 0"])
+            .args(["--request", method, &format!("{}/{path}", self.endpoint())])
+            .output()
+            .context("run curl; e2e/test.sh installs it")?;
+        let reply = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+        ensure!(output.status.success() || reply.contains("BucketAlreadyOwnedByYou"), "{reply}");
+        Ok(())
     }
 
     #[must_use]

@@ -30,7 +30,7 @@ pub fn wait<T>(
         let checked = Instant::now();
         let found = check();
         // Most checks start `kubectl`. Without a pause in proportion, waiting tests would keep the processors busy.
-        let pause = (checked.elapsed() * 4).clamp(CHECK_INTERVAL, CHECK_INTERVAL_MAX);
+        let pause = (checked.elapsed() * 8).clamp(CHECK_INTERVAL, CHECK_INTERVAL_MAX);
         if let Ok(Some(found)) = found {
             return Ok(found);
         }

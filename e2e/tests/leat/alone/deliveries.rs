@@ -18,8 +18,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// The maximum number of faults that hit no process, because the previous fault has already ended
 /// it.
 const WITHOUT_EFFECT_MAX: usize = 2;
-/// The minimum duration of the puts. It must be longer than all faults together.
-const PUT_SECONDS: u32 = 130;
+/// The minimum duration of the puts for each fault. They must last longer than all faults together.
+const PUT_SECONDS: u32 = 7;
 
 #[derive(Clone, Copy)]
 enum Fault {
@@ -63,6 +63,11 @@ const FAULTS: [Fault; 22] = [
     Fault::Process(1),
 ];
 
+/// The short run has the first half of the faults, which includes each kind.
+fn faults() -> &'static [Fault] {
+    if e2e::is_long_run() { &FAULTS } else { &FAULTS[..FAULTS.len() / 2] }
+}
+
 /// Injects the fault. Returns false if it had no effect.
 fn inject(site: &mut Site, fault: Fault) -> bool {
     let cluster = &installed().cluster;
@@ -97,7 +102,8 @@ fn script(site: &Site, stream: &str, reader: &[&str]) -> Command {
     script.arg(flights()).arg(stream).args(reader);
     script.env("AWS_ENDPOINT_URL_S3", site.s3.endpoint()).env("FLIGHTS", FLIGHTS.to_string());
     script.env("ACKNOWLEDGED", site.directory.path().join("acknowledged.json"));
-    let pause = f64::from(PUT_SECONDS) / f64::from(FLIGHTS / FLIGHTS_OF_A_PUT / WRITERS);
+    let seconds = f64::from(PUT_SECONDS) * faults().len() as f64;
+    let pause = seconds / f64::from(FLIGHTS / FLIGHTS_OF_A_PUT / WRITERS);
     script.env("SECONDS_BETWEEN_PUTS", pause.to_string()).env("SECONDS_TO_SETTLE", "10");
     script
 }
@@ -114,15 +120,15 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     site.wait_for_ready("flights");
     let mut puts = script(&site, "flights", &["nothing"]).spawn().unwrap();
     let mut injected = 0;
-    for fault in FAULTS {
+    for &fault in faults() {
         std::thread::sleep(PAUSE);
         injected += usize::from(inject(&mut site, fault));
     }
-    eprintln!("{injected} of {} faults had an effect", FAULTS.len());
+    eprintln!("{injected} of {} faults had an effect", faults().len());
     assert!(
-        FAULTS.len() - WITHOUT_EFFECT_MAX <= injected,
+        faults().len() - WITHOUT_EFFECT_MAX <= injected,
         "{injected} of {} faults had an effect",
-        FAULTS.len()
+        faults().len()
     );
     let is_in_progress = puts.try_wait().unwrap().is_none();
     succeeds(puts);
