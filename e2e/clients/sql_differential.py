@@ -196,4 +196,5 @@ def main(leat: str, archive: str) -> None:
         sys.exit(subprocess.run([leat, "sql", "test", *files]).returncode)
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -15,7 +15,7 @@ use e2e::destinations::{ACCESS_KEY, SECRET_KEY, python_bin};
 use model::{Clock, SystemClock};
 use serde_json::Value;
 
-use crate::deliveries::{Site, python};
+use crate::deliveries::{Site, flights, python, succeeds};
 use crate::load::read_all;
 use crate::{client, config, installed};
 
@@ -135,6 +135,14 @@ fn statements_of_flink_sql_run_as_one_job() {
         })
         .unwrap();
     }
+}
+
+#[test]
+fn queries_over_flights_have_the_results_of_flink() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/clients/flink_differential.py");
+    let mut command = Command::new(python_bin("python"));
+    command.arg(script).arg(leat::programs().unwrap().join("leat")).arg(flights());
+    succeeds(command.arg(if e2e::is_long_run() { "1" } else { "7" }).spawn().unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -25,12 +25,14 @@ pub(crate) use capture::{Capture, CaptureFunction};
 const PARTIAL_MATCHES_MAX: usize = 10_000;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Pattern {
+pub(crate) struct RowPattern {
     pub(crate) partition: Vec<Expression>,
     /// The columns that order rows of the same time.
     pub(crate) order: Vec<(usize, SortOptions)>,
     pub(crate) variables: Vec<Variable>,
     pub(crate) captures: Vec<Capture>,
+    /// The number of captures that a match returns. Only conditions read the later ones.
+    pub(crate) returned: usize,
     /// The last row of a match is less than this many milliseconds after the first.
     pub(crate) within: Option<i64>,
     pub(crate) after_match: AfterMatch<usize>,
@@ -44,7 +46,7 @@ pub(crate) struct Variable {
 }
 
 pub(crate) struct Matcher {
-    pattern: Pattern,
+    pattern: RowPattern,
     keys: Keys,
     automaton: Automaton,
     /// Only those with partial matches.
@@ -68,7 +70,7 @@ struct PartitionMatches {
 }
 
 impl Matcher {
-    pub(crate) fn new(pattern: &Pattern) -> Matcher {
+    pub(crate) fn new(pattern: &RowPattern) -> Matcher {
         Matcher {
             pattern: pattern.clone(),
             keys: Keys::new(&pattern.partition),
@@ -98,22 +100,20 @@ impl Matcher {
     fn add_row(&mut self, key: &[u8], row: CurrentRow<'_>, out: &mut Output) {
         let mut partition = self.remove(key);
         let new = PartialMatch::empty(partition.rows, row.time);
-        let mut found = Vec::new();
-        let extended = partition
-            .partial
-            .iter()
-            .chain([&new])
-            .try_for_each(|partial| self.automaton.extend(partial, row, &mut found));
-        match extended {
-            Ok(()) => partition.advance(found, &self.automaton),
-            // The matches continue as if the row did not exist.
-            Err(fault) => out.fail(row.time, fault),
+        let (mut found, mut extended) = (Vec::new(), Ok(()));
+        for partial in partition.partial.iter().chain([&new]) {
+            // A fault ends its partial match. An earlier row can be the cause, and would fail all later ones.
+            extended = extended.and(self.automaton.extend(partial, row, &mut found));
         }
+        if let Err(fault) = extended {
+            out.fail(row.time, fault);
+        }
+        partition.advance(found, &self.automaton);
         if PARTIAL_MATCHES_MAX < partition.partial.len() {
-            partition.partial.clear();
+            partition.partial.truncate(1);
             let message = format!(
-                "a partition had more than {PARTIAL_MATCHES_MAX} partial matches, which were discarded. Add WITHIN to the \
-                 pattern, or a stricter condition for its first variable"
+                "a partition had more than {PARTIAL_MATCHES_MAX} partial matches, and only the oldest was kept. Use a short \
+                 WITHIN, or a stricter condition for the first variable"
             );
             out.fail(row.time, Fault(message));
         }
@@ -136,7 +136,7 @@ impl Matcher {
         while let Some((start, complete)) = partition.complete.first_key_value()
             && partition.partial.first().is_none_or(|partial| *start <= partial.start)
         {
-            match self.automaton.results(complete) {
+            match self.automaton.results(complete, self.pattern.returned) {
                 Ok(values) => self.results.push((now, values)),
                 Err(fault) => out.fail(now, fault),
             }
@@ -178,14 +178,16 @@ impl Matcher {
     fn flush(&mut self, out: &mut Output) {
         let mut results = std::mem::take(&mut self.results);
         let times = results.iter().map(|(time, _)| *time).collect();
-        let columns = self.pattern.captures.iter().enumerate().map(|(at, capture)| {
-            array(
-                capture.kind(),
-                results
-                    .iter_mut()
-                    .map(|(_, values)| std::mem::replace(&mut values[at], Scalar::Null)),
-            )
-        });
+        let columns = self.pattern.captures[..self.pattern.returned].iter().enumerate().map(
+            |(at, capture)| {
+                array(
+                    capture.kind(),
+                    results
+                        .iter_mut()
+                        .map(|(_, values)| std::mem::replace(&mut values[at], Scalar::Null)),
+                )
+            },
+        );
         out.push(Rows { times, columns: columns.collect() });
     }
 }

@@ -10,7 +10,7 @@ use crate::operator::items::ItemsResult;
 use crate::operator::join::JoinSide;
 use crate::operator::number::Numbering;
 use crate::operator::over::{Frame, WindowCall};
-use crate::operator::pattern::Pattern;
+use crate::operator::pattern::RowPattern;
 use crate::operator::rank::Ranking;
 use crate::operator::session::SessionSettings;
 use crate::operator::watermark::WatermarkSettings;
@@ -124,7 +124,7 @@ pub(crate) enum Plan {
     },
     Matches {
         input: Box<Plan>,
-        pattern: Pattern,
+        pattern: RowPattern,
     },
     /// Numbers the rows of each window.
     Number {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use arrow_array::{ArrayRef, BooleanArray, NullArray};
 
 use super::capture::{Capture, CaptureFunction, CaptureWriter, Captured};
-use super::{Pattern, Variable};
+use super::{RowPattern, Variable};
 use crate::aggregate::Values;
 use crate::expression::{Expression, Fault, Node};
 use crate::rows::{Rows, Scalar, array};
@@ -46,8 +46,8 @@ pub(super) struct CurrentRow<'a> {
 }
 
 impl Automaton {
-    pub(super) fn new(pattern: &Pattern) -> Automaton {
-        let Pattern { variables, captures, .. } = pattern.clone();
+    pub(super) fn new(pattern: &RowPattern) -> Automaton {
+        let RowPattern { variables, captures, .. } = pattern.clone();
         let (mut row_conditions, mut needed) = (Vec::new(), Vec::new());
         for (variable, Variable { condition, .. }) in variables.iter().enumerate() {
             let (mut read, mut is_of_row) = (Vec::new(), true);
@@ -152,9 +152,17 @@ impl Automaton {
         self.variables.iter().zip(counts).all(|(variable, count)| variable.quantifier.min <= *count)
     }
 
-    /// The value of each capture.
-    pub(super) fn results(&self, complete: &PartialMatch) -> Result<Vec<Scalar>, Fault> {
-        self.writers.iter().zip(&complete.captured).map(|(writer, it)| writer.result(it)).collect()
+    /// The values of the first `count` captures.
+    pub(super) fn results(
+        &self,
+        complete: &PartialMatch,
+        count: usize,
+    ) -> Result<Vec<Scalar>, Fault> {
+        self.writers[..count]
+            .iter()
+            .zip(&complete.captured)
+            .map(|(writer, it)| writer.result(it))
+            .collect()
     }
 }
 

@@ -11,7 +11,7 @@ use super::window::{check_time, late_rows};
 use crate::aggregate::AggregateCall;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
-use crate::operator::pattern::{Capture, CaptureFunction, Pattern, Variable};
+use crate::operator::pattern::{Capture, CaptureFunction, RowPattern, Variable};
 use crate::plan::bind::{Binder, start};
 use crate::plan::operation::boolean;
 use crate::plan::scope::{ColumnRole, Scope, ScopeColumn, ScopeSource, hint_of_case};
@@ -83,6 +83,7 @@ impl Catalog {
                 .push(ScopeColumn { role, ..Column::new(&name.text, value.kind.clone()).into() });
             measures.push(value);
         }
+        let returned = captures.found.len();
         let variables = variables(clause, &mut captures)?;
         let after_match = match &clause.after_match {
             AfterMatch::PastLastRow => AfterMatch::PastLastRow,
@@ -94,8 +95,15 @@ impl Catalog {
         self.needs_event_time.set(true);
         let plan =
             Plan::InOrder { input: Box::new(plan), time, late: Some(late_rows(&rows.sources)) };
-        let pattern =
-            Pattern { partition, order, variables, captures: captures.found, within, after_match };
+        let pattern = RowPattern {
+            partition,
+            order,
+            variables,
+            captures: captures.found,
+            returned,
+            within,
+            after_match,
+        };
         let plan = Plan::Matches { input: Box::new(plan), pattern };
         Ok(single(
             Some(Plan::Project { input: Box::new(plan), columns: measures, time: None }),
@@ -262,7 +270,8 @@ impl Binder<'_> {
             ))
         };
         let (value, offset) = match (name, values) {
-            ("MATCH_ROWTIME" | "MATCH_PROCTIME", [] | [_]) => {
+            ("MATCH_ROWTIME", [] | [_]) => {
+                values.iter().try_for_each(|time| self.only(time, name).map(drop))?;
                 return Ok(Some(Expression::rowtime()));
             }
             ("PREV" | "NEXT", _) => {
