@@ -16,6 +16,8 @@ The names, by default all of them:
 - nats: `nats/main.go` writes batches of 500 messages to 4 JetStream streams in files, with the default sync interval:
   no sync before an acknowledgement. Needs go and nats-server; the one that comes first in PATH runs.
 
+With --baseline PROGRAM, another build of leat runs too, as baseline and baseline-verified.
+
 Every round measures all of them, one after the other, on an empty directory of the disk of target/. A ratio is the
 median of the ratios of the rounds. Processor time is that of the server alone, without the client.
 """
@@ -95,19 +97,19 @@ def leat_bench(port: int, records: int, connections: int, *arguments: str) -> fl
     return json.loads(output)["megabytes_per_second"]
 
 
-def leat(scale: float, credentials: pathlib.Path | None = None) -> Result:
+def leat(scale: float, credentials: pathlib.Path | None = None, program: pathlib.Path = LEAT) -> Result:
     port, records = free_port(), int(1_500_000 * scale)
     server_arguments = ["--credentials-file", credentials] if credentials else []
     client_arguments = [] if credentials else ["--unsigned-body"]
-    with Server(port, LEAT, "standalone", "--data-dir", DATA / "leat", "--listen", f"127.0.0.1:{port}",
+    with Server(port, program, "standalone", "--data-dir", DATA / "leat", "--listen", f"127.0.0.1:{port}",
                 *server_arguments) as server:
         return server.measure(records, lambda: leat_bench(port, records, 16, *client_arguments))
 
 
-def leat_verified(scale: float) -> Result:
+def leat_verified(scale: float, program: pathlib.Path = LEAT) -> Result:
     credentials = DATA / "credentials"
     credentials.write_text("[default]\naws_access_key_id = any\naws_secret_access_key = any\n")
-    return leat(scale, credentials)
+    return leat(scale, credentials, program)
 
 
 def disk(scale: float) -> Result:
@@ -195,7 +197,11 @@ def main() -> None:
     parser.add_argument("rounds", nargs="?", type=int, default=3, metavar="ROUNDS")
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--scale", type=float, default=1, help="write this fraction of the records, to try the program")
+    parser.add_argument("--baseline", type=pathlib.Path, metavar="PROGRAM", help="another build of leat to compare with")
     options = parser.parse_args()
+    if options.baseline:
+        MEASUREMENTS["baseline"] = lambda scale: leat(scale, program=options.baseline)
+        MEASUREMENTS["baseline-verified"] = lambda scale: leat_verified(scale, options.baseline)
     names = options.names or list(MEASUREMENTS)
     if unknown := set(names) - set(MEASUREMENTS):
         parser.error(f"unknown names: {', '.join(unknown)}")
@@ -214,7 +220,7 @@ def main() -> None:
             rate, used = MEASUREMENTS[name](options.scale)
             figures[name].append(rate)
             processor = "" if used is None else f"   {used:6.2f} ms of the server's processor time for each MB"
-            print(f"{name:<13} {rate:7.1f} MB/s{processor}", flush=True)
+            print(f"{name:<17} {rate:7.1f} MB/s{processor}", flush=True)
     shutil.rmtree(DATA)
     for name in names:
         if "leat" in names and name != "leat":
