@@ -15,9 +15,8 @@ const WRITERS: u32 = 4;
 /// The duration of an outage, and the pause after it.
 const AWAY: Duration = Duration::from_secs(4);
 const PAUSE: Duration = Duration::from_secs(2);
-/// The maximum number of faults that hit no process, because the previous fault has already ended
-/// it.
-const WITHOUT_EFFECT_MAX: usize = 2;
+/// One of this many faults may hit no process, because the previous fault has already ended it.
+const FAULTS_PER_MISS: usize = 11;
 /// The minimum duration of the puts for each fault. They must last longer than all faults together.
 const PUT_SECONDS: u32 = 7;
 
@@ -126,7 +125,7 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     }
     eprintln!("{injected} of {} faults had an effect", faults().len());
     assert!(
-        faults().len() - WITHOUT_EFFECT_MAX <= injected,
+        faults().len() - faults().len() / FAULTS_PER_MISS <= injected,
         "{injected} of {} faults had an effect",
         faults().len()
     );
