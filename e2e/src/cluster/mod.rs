@@ -280,7 +280,9 @@ impl Cluster {
     /// # Errors
     /// The API server does not become ready.
     pub fn start_api_server(&self) -> anyhow::Result<()> {
-        self.faults()?.start_api_server()
+        let local = self.faults()?;
+        local.start_api_server()?;
+        local.restart_controllers()
     }
 
     /// Installs a seccomp profile on all nodes, for `seccompProfile: {type: Localhost,

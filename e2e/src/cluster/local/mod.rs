@@ -243,6 +243,17 @@ impl Local {
         })
     }
 
+    /// Restarts the controller manager and the scheduler after an outage of the API server. Their watches would
+    /// resume up to a minute apart, and the controller of EndpointSlices would back off for minutes meanwhile.
+    pub(crate) fn restart_controllers(&self) -> anyhow::Result<()> {
+        let controllers = control::controllers(&self.state, &self.binaries, &self.pki);
+        for daemon in [controllers, control::scheduler(&self.state, &self.binaries)] {
+            self.processes.end(&daemon.name)?;
+            self.processes.ensure(&daemon)?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn stop_api_server(&self) -> anyhow::Result<()> {
         self.processes.end("kube-apiserver")
     }
