@@ -21,7 +21,7 @@ run_step() {
     local log=$steps_log/$1 name=$1 needed=$2 status user system
     shift 2
     for needed in $needed; do
-        until [ -e "$steps_log/$needed.passed" ]; do sleep 0.1; done
+        until [ -e "$steps_log/$needed.passed" ]; do sleep 1; done
     done
     echo "$name: started after $SECONDS s"
     local started=$SECONDS

@@ -13,6 +13,8 @@ export CARGO_TERM_COLOR=never RUST_BACKTRACE=0
 # Go's compiler, Kubernetes and the S3 server collect less garbage. Programs that tests compile need no debug information.
 export GOGC=400 GOFLAGS="${GOFLAGS:-} -buildvcs=false -gcflags=all=-dwarf=false"
 export MAVEN_OPTS=-XX:TieredStopAtLevel=1
+# Tests print no backtraces. Without debug information, programs are compiled, linked and copied into images faster.
+export CARGO_PROFILE_DEV_DEBUG=false
 case "$*" in
     "") ;;
     --long) export LEAT_TEST_LONG=1 ;;
@@ -79,21 +81,20 @@ step servers clients e2e/destinations/install.sh
 step flink "servers python" e2e/flink/install.sh
 step build packages build
 
-# niced NICENESS COMMAND...: like nice, but the command can be a function.
-niced() {
-    renice --priority "$1" --pid "$BASHPID" >/dev/null
-    "${@:2}"
+# Gives other steps priority, so that a step can use the processor time that they leave.
+yielding() {
+    renice --priority 15 --pid "$BASHPID" >/dev/null
+    "$@"
 }
 
-# The tests on Kubernetes take longest and wait most of the time. They have priority, and the others use the processor time
-# that they leave.
+# The tests on Kubernetes wait most of the time, so they run in parallel with others.
 step kubernetes "build python flink" kubernetes
-step unit build niced 5 run_tests --lib --bins
-step end-to-end "build python clients" niced 5 run_tests --test it -- --test-threads=4
-step delivery "end-to-end servers" niced 5 run_tests --test delivery -- --test-threads=5
+step unit build run_tests --lib --bins
+step end-to-end "build python clients" run_tests --test it -- --test-threads=4
+step delivery "end-to-end servers" run_tests --test delivery -- --test-threads=5
 step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
 # Optimising the fuzz targets fully would take longer than they run.
-step fuzzing build niced 15 env -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_RELEASE_OPT_LEVEL=1 dataplane/fuzz/run.sh 20
+step fuzzing build yielding env -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_RELEASE_OPT_LEVEL=1 dataplane/fuzz/run.sh 20
 step licences python e2e/deny.sh
 step installation build packaging/test.sh target/debug
 
