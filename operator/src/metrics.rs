@@ -18,7 +18,7 @@ pub(crate) struct Metrics {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]
-pub(crate) enum Kind {
+pub(crate) enum ReconciledKind {
     Stream,
     DeliveryStream,
     AnalyticsApp,
@@ -55,13 +55,13 @@ pub(crate) enum RequestOutcome {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(crate) struct ReconcileLabels {
-    pub(crate) kind: Kind,
+    pub(crate) kind: ReconciledKind,
     pub(crate) outcome: Outcome,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(crate) struct KindLabels {
-    pub(crate) kind: Kind,
+    pub(crate) kind: ReconciledKind,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]

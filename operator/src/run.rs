@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::args::RunArgs;
-use crate::controllers::shared::Parts;
+use crate::controllers::shared::ControllerParts;
 use crate::controllers::{analytics_app, delivery_stream, stream, video_stream};
 use crate::lease::Lease;
 use crate::metrics::Metrics;
@@ -94,7 +94,7 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
     let (caches, watches) = observe::start(&client);
     let watched = (Arc::clone(&caches), watches);
     let of_streams = Arc::clone(&trust);
-    let parts = || Parts {
+    let parts = || ControllerParts {
         client: all(),
         caches: Arc::clone(&caches),
         settings: settings(),

@@ -45,10 +45,10 @@ pub(crate) struct CameraStatus {
 pub(crate) struct Cameras {
     service: VideoService,
     secrets: Arc<dyn Secrets>,
-    running: HashMap<StreamUid, Running>,
+    running: HashMap<StreamUid, RunningCamera>,
 }
 
-struct Running {
+struct RunningCamera {
     settings: Rtsp,
     status: SharedStatus,
     stop: watch::Sender<bool>,
@@ -77,7 +77,7 @@ impl Cameras {
             Some((stream.uid, (stream, &ingest.rtsp)))
         });
         let wanted: HashMap<StreamUid, (&Arc<VideoStream>, &Rtsp)> = wanted.collect();
-        let is_ended = |uid: &StreamUid, it: &mut Running| {
+        let is_ended = |uid: &StreamUid, it: &mut RunningCamera| {
             wanted.get(uid).map(|it| it.1) != Some(&it.settings)
         };
         let ended: Vec<_> = self.running.extract_if(is_ended).collect();
@@ -89,7 +89,7 @@ impl Cameras {
         }
     }
 
-    fn start(&self, stream: &Arc<VideoStream>, settings: &Rtsp) -> Running {
+    fn start(&self, stream: &Arc<VideoStream>, settings: &Rtsp) -> RunningCamera {
         let (stop, stopped) = watch::channel(false);
         let status = SharedStatus::default();
         let recorder = Recorder {
@@ -100,7 +100,12 @@ impl Cameras {
             status: status.clone(),
             stopped,
         };
-        Running { settings: settings.clone(), status, stop, task: tokio::spawn(recorder.run()) }
+        RunningCamera {
+            settings: settings.clone(),
+            status,
+            stop,
+            task: tokio::spawn(recorder.run()),
+        }
     }
 
     /// The state of the camera of a video stream; `None` if it has no camera.
@@ -114,7 +119,7 @@ impl Cameras {
     }
 }
 
-impl Running {
+impl RunningCamera {
     async fn stop(mut self) {
         self.stop.send_replace(true);
         if tokio::time::timeout(STOP_MAX, &mut self.task).await.is_err() {
@@ -168,7 +173,7 @@ impl Recorder {
                 logged = Some(error);
             }
             tokio::select! {
-                () = is_stopped(&mut self.stopped) => return,
+                () = wait_for_stop(&mut self.stopped) => return,
                 () = tokio::time::sleep(pause) => {}
             }
             pause = PAUSE_MAX.min(2 * pause);
@@ -179,12 +184,12 @@ impl Recorder {
     async fn record(&mut self) -> Result<(), RecordError> {
         let settings = self.camera_settings()?;
         let mut camera = tokio::select! {
-            () = is_stopped(&mut self.stopped) => return Ok(()),
+            () = wait_for_stop(&mut self.stopped) => return Ok(()),
             camera = Camera::connect(&settings) => camera?,
         };
         let ended = loop {
             let next = tokio::select! {
-                () = is_stopped(&mut self.stopped) => break Ok(()),
+                () = wait_for_stop(&mut self.stopped) => break Ok(()),
                 next = camera.next_fragment() => next,
             };
             match next {
@@ -272,7 +277,7 @@ impl Recorder {
 }
 
 /// Completes when the camera has to stop.
-async fn is_stopped(stopped: &mut watch::Receiver<bool>) {
+async fn wait_for_stop(stopped: &mut watch::Receiver<bool>) {
     // An error means that the owner of the task has gone.
     let _ = stopped.wait_for(|is_stopped| *is_stopped).await;
 }

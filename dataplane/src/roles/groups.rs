@@ -24,9 +24,9 @@ pub(crate) fn find_shard(shards: &Shards) -> FindShard {
 }
 
 #[derive(Default)]
-pub(crate) struct Groups(HashMap<StreamUid, Running>);
+pub(crate) struct Groups(HashMap<StreamUid, RunningDelivery>);
 
-struct Running {
+struct RunningDelivery {
     /// The destination version, and the hash of the settings, that the delivery was started with.
     version: (u64, String),
     state: State,
@@ -83,14 +83,16 @@ impl Groups {
             Ok(group) => (State::Working(group), RunResult::Started),
             Err(error) => (State::Invalid, RunResult::Invalid(error)),
         };
-        self.0.insert(stream.uid, Running { version, state });
+        self.0.insert(stream.uid, RunningDelivery { version, state });
         result
     }
 
     /// Stops a deleted delivery stream without delivering the rest of its records. Returns true once it has stopped.
     pub(crate) async fn remove(&mut self, stream: StreamUid) -> bool {
         match self.0.remove(&stream) {
-            Some(Running { state: State::Working(group), .. }) => group.stop(Duration::ZERO).await,
+            Some(RunningDelivery { state: State::Working(group), .. }) => {
+                group.stop(Duration::ZERO).await
+            }
             Some(running) => {
                 if matches!(&running.state, State::Stopping(stopping) if !stopping.is_finished()) {
                     self.0.insert(stream, running);

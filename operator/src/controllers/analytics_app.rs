@@ -22,26 +22,26 @@ use resources::AnalyticsApp;
 use resources::analytics_app::Runtime;
 
 use super::flink::{self, LoadHistories};
-use super::shared::{Parts, PodSet, after_error};
+use super::shared::{ControllerParts, PodSet, after_error};
 use crate::events;
 use crate::execute::ExecuteError;
-use crate::metrics::{Kind, Outcome};
+use crate::metrics::{Outcome, ReconciledKind};
 
 const CONCURRENCY: u16 = 8;
 /// Changes within this time cause one reconcile. By then, the local copies have them too.
 const DEBOUNCE: Duration = Duration::from_millis(50);
-const KIND: Kind = Kind::AnalyticsApp;
+const KIND: ReconciledKind = ReconciledKind::AnalyticsApp;
 
 type Guarded = DeserializeGuard<AnalyticsApp>;
 
 struct Context {
-    parts: Parts,
+    parts: ControllerParts,
     all: Store<Guarded>,
     loads: LoadHistories,
 }
 
 /// Reconciles until a watch ends.
-pub(crate) async fn run(parts: Parts) {
+pub(crate) async fn run(parts: ControllerParts) {
     let api: Api<Guarded> = Api::all(parts.client.clone());
     let sets: Api<StatefulSet> = Api::all(parts.client.clone());
     let controller = Controller::new(api, watcher::Config::default());

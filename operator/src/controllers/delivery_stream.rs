@@ -23,10 +23,10 @@ use resources::{DeliveryStream, Stream, StreamShardState};
 use serde_json::json;
 use wire::LEASE;
 
-use super::shared::{Parts, PodSet, after_error};
+use super::shared::{ControllerParts, PodSet, after_error};
 use crate::events;
 use crate::execute::{self, ExecuteError};
-use crate::metrics::{Kind, Outcome};
+use crate::metrics::{Outcome, ReconciledKind};
 use crate::pod_requests::{self, Shards};
 
 const CONCURRENCY: u16 = 8;
@@ -38,17 +38,17 @@ const FORGET_PAUSE: Duration = Duration::from_secs(2);
 /// removed anyway.
 const FORGET_MAX: Duration = Duration::from_secs(300);
 
-const KIND: Kind = Kind::DeliveryStream;
+const KIND: ReconciledKind = ReconciledKind::DeliveryStream;
 
 type Guarded = DeserializeGuard<DeliveryStream>;
 
 struct Context {
-    parts: Parts,
+    parts: ControllerParts,
     all: Store<Guarded>,
 }
 
 /// Reconciles until a watch ends.
-pub(crate) async fn run(parts: Parts) {
+pub(crate) async fn run(parts: ControllerParts) {
     let client = parts.client.clone();
     let api: Api<Guarded> = Api::all(client.clone());
     let controller = Controller::new(api, watcher::Config::default());

@@ -21,17 +21,17 @@ use resources::{AnalyticsApp, DeliveryStream};
 use serde_json::{Value, json};
 use tokio_rustls::rustls::crypto::ring;
 
-use super::shared::Parts;
+use super::shared::ControllerParts;
 use crate::events;
 use crate::execute::{self, ExecuteError};
 use crate::job_manager::Job;
-use crate::metrics::{Kind, Outcome};
+use crate::metrics::{Outcome, ReconciledKind};
 
-const KIND: Kind = Kind::AnalyticsApp;
+const KIND: ReconciledKind = ReconciledKind::AnalyticsApp;
 
 pub(super) async fn reconcile(
     app: &AnalyticsApp,
-    parts: &Parts,
+    parts: &ControllerParts,
     namesake: Option<String>,
     loads: &LoadHistories,
 ) -> Result<(Action, Outcome), ExecuteError> {
@@ -109,7 +109,7 @@ impl LoadHistories {
         &self,
         app: &AnalyticsApp,
         job: &Job,
-        parts: &Parts,
+        parts: &ControllerParts,
     ) -> Option<ChosenParallelism> {
         let (mut load, streams) = match job.load().await {
             Ok(load) => load,
@@ -146,7 +146,10 @@ impl LoadHistories {
 }
 
 /// The streams and delivery streams of a namespace.
-async fn streams(parts: &Parts, namespace: &str) -> Result<Vec<NamedStream>, ExecuteError> {
+async fn streams(
+    parts: &ControllerParts,
+    namespace: &str,
+) -> Result<Vec<NamedStream>, ExecuteError> {
     let all = parts.caches.streams.state();
     let ours = all.iter().filter(|stream| stream.namespace().as_deref() == Some(namespace));
     let ours = ours.filter_map(|stream| stream.0.as_ref().ok()).map(|stream| NamedStream {
@@ -168,7 +171,7 @@ async fn streams(parts: &Parts, namespace: &str) -> Result<Vec<NamedStream>, Exe
 
 async fn children(
     app: &AnalyticsApp,
-    parts: &Parts,
+    parts: &ControllerParts,
     namespace: &str,
     name: &str,
 ) -> Result<FlinkChildren, ExecuteError> {
@@ -199,7 +202,7 @@ fn program_key(secret: Option<&Value>) -> ProgramKey {
 }
 
 /// Lets Kubernetes delete the ConfigMaps that Flink has created together with the application.
-async fn own_config_maps(app: &AnalyticsApp, parts: &Parts, namespace: &str) {
+async fn own_config_maps(app: &AnalyticsApp, parts: &ControllerParts, namespace: &str) {
     let api: Api<ConfigMap> = Api::namespaced(parts.client.clone(), namespace);
     let owner = json!({"metadata": {"ownerReferences": [{
         "apiVersion": resources::API_VERSION,

@@ -22,7 +22,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::execute::{self, ExecuteError};
-use crate::metrics::{Kind, KindLabels, Metrics, Outcome, ReconcileLabels};
+use crate::metrics::{KindLabels, Metrics, Outcome, ReconcileLabels, ReconciledKind};
 use crate::observe::{Caches, KINDS, api_of};
 use crate::trust::Trust;
 
@@ -32,7 +32,7 @@ const FAILURE_PAUSE: Duration = Duration::from_secs(5);
 const RECONCILE_MAX: Duration = Duration::from_secs(60);
 
 /// The parts that a controller uses.
-pub(crate) struct Parts {
+pub(crate) struct ControllerParts {
     pub(crate) client: Client,
     pub(crate) caches: Arc<Caches>,
     pub(crate) settings: Settings,
@@ -49,15 +49,15 @@ pub(super) struct PodSet<'a> {
     pub(super) owners: Vec<OwnerReference>,
 }
 
-impl Parts {
-    pub(super) fn count_write(&self, kind: Kind) {
+impl ControllerParts {
+    pub(super) fn count_write(&self, kind: ReconciledKind) {
         self.metrics.writes.get_or_create(&KindLabels { kind }).inc();
     }
 
     /// Runs `reconcile` for a resource that this version can parse, and reports the others. Counts the result.
     pub(super) async fn reconcile<K>(
         &self,
-        kind: Kind,
+        kind: ReconciledKind,
         guarded: &DeserializeGuard<K>,
         reconcile: impl AsyncFnOnce(&K) -> Result<(Action, Outcome), ExecuteError>,
     ) -> Result<Action, ExecuteError>
@@ -135,7 +135,7 @@ impl Parts {
     /// Adds the Secret of the pods to `changes`, if it has to be written, and applies all.
     pub(super) async fn apply(
         &self,
-        kind: Kind,
+        kind: ReconciledKind,
         set: PodSet<'_>,
         secret: Option<&Value>,
         changes: &mut Vec<ObjectChange>,
@@ -165,7 +165,7 @@ impl Parts {
     /// Merges a patch into the status of a resource. Does nothing without a patch.
     pub(super) async fn patch_status<K>(
         &self,
-        kind: Kind,
+        kind: ReconciledKind,
         resource: &K,
         patch: Option<&Value>,
     ) -> Result<(), ExecuteError>
@@ -187,7 +187,11 @@ impl Parts {
 }
 
 /// The next step after an error.
-pub(super) fn after_error<K: Resource>(kind: Kind, resource: &K, error: &ExecuteError) -> Action {
+pub(super) fn after_error<K: Resource>(
+    kind: ReconciledKind,
+    resource: &K,
+    error: &ExecuteError,
+) -> Action {
     if error.is_conflict() {
         return Action::requeue(CONFLICT_PAUSE);
     }

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use crate::events::{self, Note};
 use crate::execute::{self, ExecuteError};
 use crate::memory::Memory;
-use crate::metrics::{self, Kind, KindLabels, Metrics, ReconcileLabels};
+use crate::metrics::{self, KindLabels, Metrics, ReconcileLabels, ReconciledKind};
 use crate::observe::{self, Caches, Guarded, Triggers, Watches};
 use crate::pod_requests::{self, Shards};
 use crate::trust::Trust;
@@ -165,7 +165,7 @@ async fn reconcile(guarded: Arc<Guarded>, ctx: Arc<Context>) -> Result<Action, E
         Err(error) if error.is_conflict() => metrics::Outcome::Conflict,
         Err(_) => metrics::Outcome::Failed,
     };
-    let kind = Kind::Stream;
+    let kind = ReconciledKind::Stream;
     ctx.metrics.reconciles.get_or_create(&ReconcileLabels { kind, outcome }).inc();
     let seconds = started.elapsed().as_secs_f64();
     ctx.metrics.reconcile_seconds.get_or_create(&KindLabels { kind }).observe(seconds);
@@ -431,5 +431,5 @@ fn begin_io_uring_check(stream: &Stream, observed: &Observed, ctx: &Arc<Context>
 }
 
 fn count_write(ctx: &Context) {
-    ctx.metrics.writes.get_or_create(&KindLabels { kind: Kind::Stream }).inc();
+    ctx.metrics.writes.get_or_create(&KindLabels { kind: ReconciledKind::Stream }).inc();
 }

@@ -17,25 +17,25 @@ use operator_core::{VideoObserved, decide_video, video_members, video_status_pat
 use resource_rules::names;
 use resources::{Stream, VideoStream};
 
-use super::shared::{Parts, PodSet, after_error};
+use super::shared::{ControllerParts, PodSet, after_error};
 use crate::events;
 use crate::execute::ExecuteError;
-use crate::metrics::{Kind, Outcome};
+use crate::metrics::{Outcome, ReconciledKind};
 
 const CONCURRENCY: u16 = 8;
 /// Changes within this time cause one reconcile. By then, the local copies have them too.
 const DEBOUNCE: Duration = Duration::from_millis(50);
-const KIND: Kind = Kind::VideoStream;
+const KIND: ReconciledKind = ReconciledKind::VideoStream;
 
 type Guarded = DeserializeGuard<VideoStream>;
 
 struct Context {
-    parts: Parts,
+    parts: ControllerParts,
     all: Store<Guarded>,
 }
 
 /// Reconciles until a watch ends.
-pub(crate) async fn run(parts: Parts) {
+pub(crate) async fn run(parts: ControllerParts) {
     let api: Api<Guarded> = Api::all(parts.client.clone());
     let media: Api<DeserializeGuard<Stream>> = Api::all(parts.client.clone());
     let sets: Api<StatefulSet> = Api::all(parts.client.clone());

@@ -95,7 +95,7 @@ fn assemble(
     let Context { region, account, .. } = &*context;
     let environment = context.environment();
     let assembly = Assembly { region, account, environment, stream, settings };
-    let Parts { processor, transformer, output, backup, compaction } = assembly.parts()?;
+    let PipelineParts { processor, transformer, output, backup, compaction } = assembly.parts()?;
     let errors = match &output {
         Output::Objects(bucket, _) => Some(bucket.clone()),
         Output::Records(_) | Output::Tables(..) => backup.clone(),
@@ -126,7 +126,7 @@ fn assemble(
 }
 
 /// The parts of a pipeline that invalid settings prevent.
-struct Parts {
+struct PipelineParts {
     processor: Processor,
     transformer: Option<Transformer>,
     output: Output,
@@ -143,7 +143,7 @@ struct Assembly<'a> {
 }
 
 impl Assembly<'_> {
-    fn parts(&self) -> Result<Parts, SetupError> {
+    fn parts(&self) -> Result<PipelineParts, SetupError> {
         let processor = self.processor()?;
         let transformer = self.transformer()?;
         let backup = self.settings.backup.as_ref().map(|backup| {
@@ -153,7 +153,7 @@ impl Assembly<'_> {
         let backup = backup.transpose()?;
         let output = self.output()?;
         let compaction = self.compaction(&output)?;
-        Ok(Parts { processor, transformer, output, backup, compaction })
+        Ok(PipelineParts { processor, transformer, output, backup, compaction })
     }
 
     fn processor(&self) -> Result<Processor, SetupError> {

@@ -63,7 +63,7 @@ pub struct Splitter {
     is_over: bool,
 }
 
-type Step<T = ()> = Result<T, MediaError>;
+type SplitResult<T = ()> = Result<T, MediaError>;
 
 impl Splitter {
     #[must_use]
@@ -154,7 +154,7 @@ impl Splitter {
     }
 
     /// Handles an element once enough of it was collected.
-    fn step(&mut self) -> Step {
+    fn step(&mut self) -> SplitResult {
         let Some(head) = read_head(&self.collected).map_err(self.not_ebml())? else {
             self.wanted += 1;
             return Ok(());
@@ -174,7 +174,7 @@ impl Splitter {
     }
 
     /// The number of bytes of an element's value that must be collected. The rest is copied or skipped.
-    fn collected_bytes(&self, head: Head) -> Step<usize> {
+    fn collected_bytes(&self, head: Head) -> SplitResult<usize> {
         let is_document = matches!(self.level, Level::Start | Level::Document);
         let most = match head.id {
             ids::EBML => 4096,
@@ -198,7 +198,7 @@ impl Splitter {
     }
 
     /// Handles an element. `element` is what was collected of it.
-    fn handle(&mut self, head: Head, element: &[u8]) -> Step {
+    fn handle(&mut self, head: Head, element: &[u8]) -> SplitResult {
         let value = &element[head.length..];
         match head.id {
             ids::EBML => {
@@ -238,7 +238,7 @@ impl Splitter {
     }
 
     /// Copies or skips the rest of an element whose value begins with `value`.
-    fn pass(&mut self, head: Head, value: &[u8], is_kept: bool) -> Step {
+    fn pass(&mut self, head: Head, value: &[u8], is_kept: bool) -> SplitResult {
         let size = head.size.ok_or_else(|| self.invalid("an element has no size"))?;
         (self.passing, self.is_kept) = (size - value.len() as u64, is_kept);
         Ok(())
@@ -248,7 +248,7 @@ impl Splitter {
         self.level = Level::Segment;
     }
 
-    fn add_to_header(&mut self, id: u32, value: &[u8], element: &[u8]) -> Step {
+    fn add_to_header(&mut self, id: u32, value: &[u8], element: &[u8]) -> SplitResult {
         if self.fragment.is_some() || self.level == Level::Cluster {
             return Err(self.invalid("Info or Tracks follow a Cluster"));
         }
@@ -268,7 +268,7 @@ impl Splitter {
         self.extend_header(element)
     }
 
-    fn extend_header(&mut self, element: &[u8]) -> Step {
+    fn extend_header(&mut self, element: &[u8]) -> SplitResult {
         if self.limits.header_bytes_max < self.header.len() + element.len() {
             return Err(self.invalid("the header is too large"));
         }
@@ -276,7 +276,7 @@ impl Splitter {
         Ok(())
     }
 
-    fn add_tags(&mut self, value: &[u8], element: &[u8]) -> Step {
+    fn add_tags(&mut self, value: &[u8], element: &[u8]) -> SplitResult {
         self.leave_cluster();
         let summary = tags::summarize(value).map_err(self.not_ebml())?;
         if summary.is_of_file {
@@ -298,7 +298,7 @@ impl Splitter {
         Ok(())
     }
 
-    fn start_fragment(&mut self, element: &[u8]) -> Step {
+    fn start_fragment(&mut self, element: &[u8]) -> SplitResult {
         if self.tracks.is_empty() {
             return Err(self.invalid("a Cluster comes before the Tracks"));
         }
@@ -311,7 +311,7 @@ impl Splitter {
     }
 
     /// Ends the current fragment, if there is one. `has_tags` is true if the pending tags belong to it.
-    fn end_fragment(&mut self, has_tags: bool) -> Step {
+    fn end_fragment(&mut self, has_tags: bool) -> SplitResult {
         let Some(fragment) = &mut self.fragment else { return Ok(()) };
         if has_tags {
             fragment.own_tags.append(&mut self.tags);
@@ -334,7 +334,7 @@ impl Splitter {
         }
     }
 
-    fn add_to_cluster(&mut self, head: Head, element: &[u8]) -> Step {
+    fn add_to_cluster(&mut self, head: Head, element: &[u8]) -> SplitResult {
         let value = &element[head.length..];
         match head.id {
             ids::TIMECODE => self.set_timecode(value)?,
@@ -365,7 +365,7 @@ impl Splitter {
         }
     }
 
-    fn set_timecode(&mut self, value: &[u8]) -> Step {
+    fn set_timecode(&mut self, value: &[u8]) -> SplitResult {
         let timecode = unsigned(value).map_err(self.not_ebml())?;
         let timecode = to_ms(i128::from(timecode), self.scale).unsigned_abs();
         let Some(fragment) = &mut self.fragment else { return Ok(()) };
@@ -378,7 +378,7 @@ impl Splitter {
         Ok(())
     }
 
-    fn count_frame(&mut self, value: &[u8]) -> Step {
+    fn count_frame(&mut self, value: &[u8]) -> SplitResult {
         let number = read_number(value).map_err(self.not_ebml())?;
         let Some((Some(track), length)) = number else {
             return Err(self.invalid("a block is too short"));

@@ -253,12 +253,12 @@ pub(crate) async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mp
 struct Thread<S> {
     storage: S,
     context: Context,
-    shards: HashMap<PathBuf, Running>,
+    shards: HashMap<PathBuf, RunningShard>,
     /// The memory budget for the tail of each shard.
     tail_share: usize,
 }
 
-struct Running {
+struct RunningShard {
     handle: ShardHandle,
     task: JoinHandle<()>,
 }
@@ -299,7 +299,7 @@ impl<S: Storage> Thread<S> {
         tokio::task::spawn_local(or_abort(reads_task));
         let task = tokio::task::spawn_local(or_abort(actor.run()));
         let handle = ShardHandle { writes, reads, progress: watched, progress_requested: None };
-        self.shards.insert(directory, Running { handle: handle.clone(), task });
+        self.shards.insert(directory, RunningShard { handle: handle.clone(), task });
         self.context.metrics.shards.inc();
         handle
     }
@@ -336,7 +336,7 @@ impl<S: Storage> Thread<S> {
     }
 }
 
-impl Running {
+impl RunningShard {
     async fn stop(self) {
         let (reply, stopped) = oneshot::channel();
         if self.handle.writes.send(Write::Stop { reply }).await.is_ok() {

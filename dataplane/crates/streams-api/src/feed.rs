@@ -150,7 +150,7 @@ impl Feeds {
         }
         let (sender, receiver) = broadcast::channel(BATCHES_BUFFERED);
         by_shard.insert(key, sender.clone());
-        let feed = Feed {
+        let feed = SharedReader {
             feeds: self.clone(),
             key,
             handle: handle.clone(),
@@ -163,7 +163,7 @@ impl Feeds {
     }
 }
 
-struct Feed {
+struct SharedReader {
     feeds: Feeds,
     key: ShardKey,
     handle: ShardHandle,
@@ -172,7 +172,7 @@ struct Feed {
     record_bytes_max: usize,
 }
 
-impl Feed {
+impl SharedReader {
     async fn run(mut self) {
         loop {
             self.handle.wait_beyond(self.next, IDLE_CHECK).await;

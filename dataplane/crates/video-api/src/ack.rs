@@ -7,17 +7,17 @@ use crate::fragment_number::FragmentNumber;
 
 /// The acknowledgement of a step of a fragment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
+pub(crate) enum AckStage {
     Buffering,
     Received,
     Persisted,
 }
 
-pub(crate) fn of_step(step: Step, timecode: u64, number: FragmentNumber) -> Bytes {
+pub(crate) fn of_step(step: AckStage, timecode: u64, number: FragmentNumber) -> Bytes {
     let step = match step {
-        Step::Buffering => "BUFFERING",
-        Step::Received => "RECEIVED",
-        Step::Persisted => "PERSISTED",
+        AckStage::Buffering => "BUFFERING",
+        AckStage::Received => "RECEIVED",
+        AckStage::Persisted => "PERSISTED",
     };
     line(&format!(
         r#""EventType":"{step}","FragmentTimecode":{timecode},"FragmentNumber":"{number}""#
@@ -78,7 +78,7 @@ mod tests {
         let number = FragmentNumber::new(1_700_000_000_000, 0, StreamUid(7));
         let errors = [MediaError::TimecodeWentBack, MediaError::TooManyTracks];
         let errors = errors.iter().map(|error| of_error(error, Some(5), Some(number)));
-        let steps = [0, 1000, 1_700_000_000_000].map(|at| of_step(Step::Received, at, number));
+        let steps = [0, 1000, 1_700_000_000_000].map(|at| of_step(AckStage::Received, at, number));
         for ack in errors.chain(steps).chain([idle()]) {
             let size = format!("{:X}", ack.len());
             assert!(size.bytes().all(|digit| digit.is_ascii_digit()), "{size}");

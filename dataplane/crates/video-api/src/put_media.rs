@@ -14,7 +14,7 @@ use media::{Event, Limits, Refusal, Splitter};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use video_catalog::VideoStream;
 
-use crate::ack::{self, Step};
+use crate::ack::{self, AckStage};
 use crate::entry::OpenEntry;
 use crate::service::VideoService;
 use crate::store::FragmentStore;
@@ -164,7 +164,7 @@ impl PutMedia {
                     let number = self.state.next_number(now, random, self.stream.uid);
                     let producer_ms = self.base_ms.saturating_add(timecode);
                     self.current = Some((OpenEntry::new(number, now, producer_ms), timecode));
-                    self.acknowledge(ack::of_step(Step::Buffering, timecode, number)).await;
+                    self.acknowledge(ack::of_step(AckStage::Buffering, timecode, number)).await;
                 }
                 Event::Part(part) => {
                     let at = self.store.append_media(&part).await;
@@ -179,7 +179,7 @@ impl PutMedia {
                     let entry = entry.complete(&summary);
                     let stored = self.state.complete(&self.store, entry).await;
                     stored.map_err(|error: CompleteError| StorageError(error.to_string()))?;
-                    for step in [Step::Received, Step::Persisted] {
+                    for step in [AckStage::Received, AckStage::Persisted] {
                         self.acknowledge(ack::of_step(step, timecode, number)).await;
                     }
                 }

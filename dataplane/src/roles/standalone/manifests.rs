@@ -24,7 +24,7 @@ const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// The resources in the files.
 #[derive(Default)]
-pub(super) struct Wanted {
+pub(super) struct DesiredResources {
     pub(super) streams: Vec<ValidStream>,
     pub(super) deliveries: Vec<DeliveryStreamResource>,
     #[cfg(feature = "analytics")]
@@ -38,8 +38,8 @@ pub(super) struct Wanted {
 }
 
 /// Reads and validates all files. The error lists every fault.
-pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<Wanted> {
-    let mut wanted = Wanted::default();
+pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
+    let mut wanted = DesiredResources::default();
     let mut errors = Vec::new();
     for file in files {
         let path = file.display();
@@ -71,7 +71,7 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<Wanted> {
     bail!("nothing was applied:\n  {}", errors.join("\n  "))
 }
 
-impl Wanted {
+impl DesiredResources {
     fn take(&mut self, manifest: Manifest) -> Result<(), Vec<SpecError>> {
         match manifest {
             Manifest::Stream(stream) => {

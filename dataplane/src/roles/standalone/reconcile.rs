@@ -38,7 +38,7 @@ enum StepError {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Step {
+enum ReconcileStep {
     Done,
     Again,
 }
@@ -94,8 +94,8 @@ impl Reconciler {
             let mut stream = Some(stream);
             while let Some(current) = stream.take() {
                 match self.step(&current).await {
-                    Ok(Step::Done) => {}
-                    Ok(Step::Again) => stream = self.catalog.get(&current.name),
+                    Ok(ReconcileStep::Done) => {}
+                    Ok(ReconcileStep::Again) => stream = self.catalog.get(&current.name),
                     // The stream was changed meanwhile: read it again.
                     Err(StepError::Change(ChangeError::Conflict(_))) => {
                         stream = self.catalog.get(&current.name);
@@ -111,16 +111,16 @@ impl Reconciler {
         failed
     }
 
-    async fn step(&mut self, stream: &Stream) -> Result<Step, StepError> {
+    async fn step(&mut self, stream: &Stream) -> Result<ReconcileStep, StepError> {
         match stream.phase {
             Phase::Deleting => {
                 self.delete(stream).await?;
-                return Ok(Step::Done);
+                return Ok(ReconcileStep::Done);
             }
             Phase::Creating | Phase::Updating => {}
             Phase::Active => {
                 self.manager.configure(stream).await;
-                return Ok(Step::Done);
+                return Ok(ReconcileStep::Done);
             }
         }
         self.manager.configure(stream).await;
@@ -136,7 +136,7 @@ impl Reconciler {
             }
         }
         self.catalog.replace(changed).await?;
-        Ok(Step::Again)
+        Ok(ReconcileStep::Again)
     }
 
     /// Carries out the current reshard or creation, and returns the resulting shard map.

@@ -27,7 +27,7 @@ enum Value {
 }
 
 /// A column that was found in JSON.
-struct Found {
+struct FoundColumn {
     /// The names that lead to it.
     path: Vec<String>,
     /// True for a column of the elements of the array that becomes rows.
@@ -37,7 +37,7 @@ struct Found {
 
 #[derive(Default)]
 struct Finder {
-    columns: Vec<Found>,
+    columns: Vec<FoundColumn>,
     /// The array whose elements become rows. There can be only one.
     array: Option<Vec<String>>,
     /// True if reserved words can be names of columns.
@@ -113,14 +113,14 @@ impl Finder {
         let kind = kind_of(value);
         match self.columns.iter_mut().find(|column| column.path == path) {
             Some(column) => column.kind = common(column.kind.clone(), kind),
-            None => self.columns.push(Found { path: path.to_vec(), is_in_array, kind }),
+            None => self.columns.push(FoundColumn { path: path.to_vec(), is_in_array, kind }),
         }
     }
 
     fn into_columns(self) -> Vec<InputColumn> {
         let array = self.array.unwrap_or_default();
         let mut columns: Vec<InputColumn> = Vec::with_capacity(self.columns.len());
-        for Found { path, is_in_array, kind } in self.columns {
+        for FoundColumn { path, is_in_array, kind } in self.columns {
             let last = path.last().map(String::as_str).unwrap_or_default();
             let column_name = |name: &str| column_name(name, self.has_reserved_names);
             let mut name = column_name(last);

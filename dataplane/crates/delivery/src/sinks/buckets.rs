@@ -50,12 +50,12 @@ impl Stores for ObjectStores {
         let (bucket, region) = (bucket.clone(), self.region.clone());
         let secrets = Arc::clone(&self.secrets);
         let (found_region, client) = (OnceCell::new(), Mutex::default());
-        Arc::new(Remote { bucket, region, found_region, secrets, client })
+        Arc::new(RemoteBucket { bucket, region, found_region, secrets, client })
     }
 }
 
 /// A bucket that the first upload opens.
-struct Remote {
+struct RemoteBucket {
     bucket: Bucket,
     region: String,
     /// The region that S3 reported.
@@ -74,7 +74,7 @@ struct Client {
     is_preliminary: bool,
 }
 
-impl Store for Remote {
+impl Store for RemoteBucket {
     fn put<'a>(&'a self, key: &'a str, bytes: Bytes, metadata: ObjectMetadata<'a>) -> Putting<'a> {
         Box::pin(async move {
             let mut options = put_options(metadata.mark);
@@ -102,7 +102,7 @@ impl Store for Remote {
     }
 }
 
-impl Remote {
+impl RemoteBucket {
     async fn client(&self) -> Result<Client, StoreError> {
         let mut client = self.client.lock().await;
         if let Some(client) = &*client {

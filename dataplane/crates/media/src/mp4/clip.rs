@@ -5,7 +5,7 @@
 
 use super::boxes::{put, write, write_full};
 use super::samples::Sample;
-use super::track::{Described, write_movie_header, write_track};
+use super::track::{NumberedTrack, write_movie_header, write_track};
 use crate::codec::Codec;
 use crate::tracks::Track;
 
@@ -111,7 +111,7 @@ impl Clip {
 
 impl ClipTrack {
     fn write(&self, out: &mut Vec<u8>, id: u32, header_bytes: u64) {
-        let described = Described { id, track: &self.track, codec: &self.codec };
+        let described = NumberedTrack { id, track: &self.track, codec: &self.codec };
         let duration = self.duration_ms as u32;
         write_track(
             out,

@@ -2,7 +2,7 @@
 
 use super::boxes::{put, write, write_full};
 use super::samples::Sample;
-use super::track::{Described, write_movie_header, write_track};
+use super::track::{NumberedTrack, write_movie_header, write_track};
 use crate::codec::Codec;
 use crate::tracks::Track;
 
@@ -20,7 +20,7 @@ pub fn initialization(track: &Track, codec: &Codec) -> Vec<u8> {
     });
     write(&mut out, b"moov", |out| {
         write_movie_header(out, 0, TRACK_ID + 1);
-        let described = Described { id: TRACK_ID, track, codec };
+        let described = NumberedTrack { id: TRACK_ID, track, codec };
         write_track(
             out,
             &described,

@@ -18,7 +18,7 @@ pub(super) fn write_movie_header(out: &mut Vec<u8>, duration_ms: u32, next_track
 }
 
 /// A track with its number in the file.
-pub(super) struct Described<'a> {
+pub(super) struct NumberedTrack<'a> {
     pub(super) id: u32,
     pub(super) track: &'a Track,
     pub(super) codec: &'a Codec,
@@ -27,12 +27,12 @@ pub(super) struct Described<'a> {
 /// Writes a track. `edits` writes its edit list, and `table` the boxes of its samples.
 pub(super) fn write_track(
     out: &mut Vec<u8>,
-    described: &Described<'_>,
+    described: &NumberedTrack<'_>,
     duration_ms: u32,
     edits: impl FnOnce(&mut Vec<u8>),
     table: impl FnOnce(&mut Vec<u8>),
 ) {
-    let Described { id, track, codec } = described;
+    let NumberedTrack { id, track, codec } = described;
     let is_video = codec.is_video();
     write(out, b"trak", |out| {
         write_full(out, b"tkhd", 0, 3, |out| {

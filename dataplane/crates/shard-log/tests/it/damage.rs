@@ -4,14 +4,14 @@ use model::{Offset, UnixMillis};
 use shard_log::{OpenError, OpenMode, ReadError, ReadRequest};
 use storage::sim::{Faults, Sim};
 
-use crate::run::{LOG_ID, Run, Step, on_log_thread, open, segment_path};
+use crate::run::{LOG_ID, LogOperation, Run, on_log_thread, open, segment_path};
 
 /// Creates a log with several segments. The last one has several synced batches.
 async fn written() -> Run {
     let mut run = Run::new(7, Faults::default()).await;
     for _ in 0..20 {
-        assert!(run.step(&Step::Append(vec![100, 3_000])).await);
-        assert!(run.step(&Step::Sync).await);
+        assert!(run.step(&LogOperation::Append(vec![100, 3_000])).await);
+        assert!(run.step(&LogOperation::Sync).await);
     }
     run
 }
@@ -33,8 +33,8 @@ fn damage_before_the_last_batch_of_the_active_segment_is_refused() {
     on_log_thread(async {
         let mut run = Run::new(7, Faults::default()).await;
         for _ in 0..3 {
-            assert!(run.step(&Step::Append(vec![1_000])).await);
-            assert!(run.step(&Step::Sync).await);
+            assert!(run.step(&LogOperation::Append(vec![1_000])).await);
+            assert!(run.step(&LogOperation::Sync).await);
         }
         // The head and the batches are at 0, 4096, 8192 and 12288. Only the last batch could be a torn tail.
         for position in [0, 9, 30, 85, 4_096, 4_100, 4_200, 5_000, 8_192, 8_196, 8_300, 9_000] {
@@ -56,11 +56,11 @@ fn a_damaged_last_batch_is_refused_once_a_mark_follows_it() {
         for marked in [false, true] {
             let mut run = Run::new(7, Faults::default()).await;
             for _ in 0..2 {
-                assert!(run.step(&Step::Append(vec![1_000])).await);
-                assert!(run.step(&Step::Sync).await);
+                assert!(run.step(&LogOperation::Append(vec![1_000])).await);
+                assert!(run.step(&LogOperation::Sync).await);
             }
             if marked {
-                assert!(run.step(&Step::Mark).await);
+                assert!(run.step(&LogOperation::Mark).await);
             }
             run.sim.restart();
             run.sim.flip_bit(&segment_path(1), 8_300);
@@ -152,7 +152,7 @@ fn appends_succeed_again_after_the_disk_was_full() {
         let mut run = Run::new(7, Faults::default()).await;
         run.sim.set_space(0);
         let mut appended = 0;
-        while run.step(&Step::Append(vec![3_000])).await {
+        while run.step(&LogOperation::Append(vec![3_000])).await {
             appended += 1;
         }
         assert!(0 < appended, "the prepared segment is used first");
@@ -182,12 +182,12 @@ fn a_segment_that_cannot_be_removed_leaves_no_gap() {
         on_log_thread(async move {
             let mut run = Run::new(seed, Faults::default()).await;
             for round in 0..40 {
-                assert!(run.step(&Step::Append(vec![3_000])).await);
-                assert!(run.step(&Step::Sync).await);
-                assert!(run.step(&Step::Image).await);
+                assert!(run.step(&LogOperation::Append(vec![3_000])).await);
+                assert!(run.step(&LogOperation::Sync).await);
+                assert!(run.step(&LogOperation::Image).await);
                 let name_errors_per_mille = if round % 4 == 0 { 0 } else { 500 };
                 run.sim.set_faults(Faults { name_errors_per_mille, ..Faults::default() });
-                let _ = run.step(&Step::Trim(6)).await;
+                let _ = run.step(&LogOperation::Trim(6)).await;
                 run.sim.set_faults(Faults::default());
             }
             run.recover().await;

@@ -3,51 +3,55 @@
 use proptest::prelude::*;
 use storage::sim::Faults;
 
-use crate::run::{Run, Step, on_log_thread};
+use crate::run::{LogOperation, Run, on_log_thread};
 
-fn steps() -> impl Strategy<Value = Vec<Step>> {
+fn steps() -> impl Strategy<Value = Vec<LogOperation>> {
     let sizes = prop_oneof![4 => 0..200_usize, 2 => 3_000..6_000_usize, 1 => 20_000..40_000_usize];
     let step = prop_oneof![
-        10 => prop::collection::vec(sizes, 1..5).prop_map(Step::Append),
-        6 => (0..9_000_usize).prop_map(Step::AppendDurable),
-        3 => any::<u8>().prop_map(Step::Command),
-        2 => any::<u8>().prop_map(Step::HardState),
-        8 => Just(Step::Sync),
-        1 => Just(Step::Mark),
-        2 => Just(Step::Image),
-        2 => (0..12_u64).prop_map(Step::Trim),
-        2 => (0..4_u64).prop_map(Step::Truncate),
-        1 => Just(Step::Reopen),
+        10 => prop::collection::vec(sizes, 1..5).prop_map(LogOperation::Append),
+        6 => (0..9_000_usize).prop_map(LogOperation::AppendDurable),
+        3 => any::<u8>().prop_map(LogOperation::Command),
+        2 => any::<u8>().prop_map(LogOperation::HardState),
+        8 => Just(LogOperation::Sync),
+        1 => Just(LogOperation::Mark),
+        2 => Just(LogOperation::Image),
+        2 => (0..12_u64).prop_map(LogOperation::Trim),
+        2 => (0..4_u64).prop_map(LogOperation::Truncate),
+        1 => Just(LogOperation::Reopen),
     ];
     prop::collection::vec(step, 1..40)
 }
 
 /// A history with all operations, long enough to start new segments, to trim and to recycle.
-fn history() -> Vec<Step> {
+fn history() -> Vec<LogOperation> {
     let mut steps = Vec::new();
     for round in 0..12 {
-        steps.push(Step::Append(vec![100, 5_000, 1]));
-        steps.push(Step::Sync);
-        steps.push(Step::Command(round));
-        steps.push(Step::AppendDurable(200));
-        steps.push(Step::AppendDurable(4_000));
-        steps.push(Step::Append(vec![3_000]));
-        steps.push(Step::Sync);
+        steps.push(LogOperation::Append(vec![100, 5_000, 1]));
+        steps.push(LogOperation::Sync);
+        steps.push(LogOperation::Command(round));
+        steps.push(LogOperation::AppendDurable(200));
+        steps.push(LogOperation::AppendDurable(4_000));
+        steps.push(LogOperation::Append(vec![3_000]));
+        steps.push(LogOperation::Sync);
         match round % 4 {
-            0 => steps.push(Step::HardState(round)),
-            1 => steps.extend([Step::Image, Step::Trim(6)]),
-            2 => steps.extend([Step::Append(vec![10]), Step::Truncate(2), Step::Append(vec![20])]),
-            _ => steps.push(Step::Reopen),
+            0 => steps.push(LogOperation::HardState(round)),
+            1 => steps.extend([LogOperation::Image, LogOperation::Trim(6)]),
+            2 => steps.extend([
+                LogOperation::Append(vec![10]),
+                LogOperation::Truncate(2),
+                LogOperation::Append(vec![20]),
+            ]),
+            _ => steps.push(LogOperation::Reopen),
         }
     }
     // Segments for large batches are not filled with zeros, but can receive small ones.
-    steps.extend([40_000, 40_000, 100, 100, 40_000, 40_000, 1].map(Step::AppendDurable));
+    steps.extend([40_000, 40_000, 100, 100, 40_000, 40_000, 1].map(LogOperation::AppendDurable));
     steps
 }
 
 /// Runs a history with a power failure at disk operation `crash_at`. Returns true if the history was long enough
 /// for it.
-async fn crash_once(seed: u64, history: &[Step], crash_at: u64, faults: Faults) -> bool {
+async fn crash_once(seed: u64, history: &[LogOperation], crash_at: u64, faults: Faults) -> bool {
     let mut run = Run::new(seed, faults).await;
     let first = run.sim.operations();
     run.sim.crash_at(first + crash_at);

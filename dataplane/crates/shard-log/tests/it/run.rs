@@ -22,7 +22,7 @@ pub(crate) fn directory() -> PathBuf {
 
 /// An operation on a log.
 #[derive(Clone, Debug)]
-pub(crate) enum Step {
+pub(crate) enum LogOperation {
     /// Appends an entry with records of these sizes.
     Append(Vec<usize>),
     /// Appends a record of this size with `append_durable`.
@@ -88,12 +88,12 @@ impl Run {
     }
 
     /// Applies an operation. Returns false when the log failed and has to be opened again.
-    pub(crate) async fn step(&mut self, step: &Step) -> bool {
+    pub(crate) async fn step(&mut self, step: &LogOperation) -> bool {
         let Some(log) = &mut self.log else { return false };
         let writer = &mut log.writer;
         let model = &mut self.model;
         match step {
-            Step::AppendDurable(size) => {
+            LogOperation::AppendDurable(size) => {
                 let data = vec![model.end_offset as u8; *size];
                 let mut buffer = RecordBuffer::default();
                 buffer.push("key", &data);
@@ -110,7 +110,7 @@ impl Run {
                 }
                 appended
             }
-            Step::Append(sizes) => {
+            LogOperation::Append(sizes) => {
                 let mut buffer = RecordBuffer::default();
                 let mut data = Vec::new();
                 for (at, size) in sizes.iter().enumerate() {
@@ -132,7 +132,7 @@ impl Run {
                 assert_eq!(appended.offsets.end, Offset(model.end_offset));
                 true
             }
-            Step::Command(byte) => {
+            LogOperation::Command(byte) => {
                 let entry = Entry {
                     kind: EntryKind::Command,
                     term: 1,
@@ -143,37 +143,37 @@ impl Run {
                 model.push(ModelEntry::Command(*byte));
                 appended.is_ok()
             }
-            Step::HardState(byte) => {
+            LogOperation::HardState(byte) => {
                 model.hard_states.push(vec![*byte]);
                 writer.append_hard_state(&[*byte]).await.is_ok()
             }
-            Step::Sync => {
+            LogOperation::Sync => {
                 let synced = writer.sync().await.is_ok();
                 if synced {
                     model.synced();
                 }
                 synced
             }
-            Step::Mark => {
+            LogOperation::Mark => {
                 let marked = writer.mark_durable().await.is_ok();
                 if marked {
                     model.synced();
                 }
                 marked
             }
-            Step::Image => {
+            LogOperation::Image => {
                 model.image_index = model.last_index;
                 writer.set_image(model.last_index, model.commands_to(model.last_index));
                 true
             }
-            Step::Trim(ago) => {
+            LogOperation::Trim(ago) => {
                 let horizon = UnixMillis((1_000 + model.last_index).saturating_sub(*ago));
                 let trimmed = writer.trim_before(horizon).await;
                 self.check_reads().await;
                 trimmed.is_ok()
             }
-            Step::Truncate(count) => self.truncate(*count).await,
-            Step::Reopen => {
+            LogOperation::Truncate(count) => self.truncate(*count).await,
+            LogOperation::Reopen => {
                 let log = self.log.take().unwrap();
                 drop(log.reader);
                 let closed = log.writer.close().await.is_ok();

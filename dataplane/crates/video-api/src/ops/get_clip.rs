@@ -70,7 +70,7 @@ pub(crate) async fn run(
     }
     let tracks: Vec<(Track, Codec)> =
         [renditions.video, renditions.audio].into_iter().flatten().collect();
-    let parts = Parts { service: service.clone(), store, entries, tracks };
+    let parts = ClipFragments { service: service.clone(), store, entries, tracks };
 
     let mut clip = Clip::new(parts.tracks.clone());
     let mut start_ms = 0;
@@ -129,7 +129,7 @@ async fn select(
 }
 
 /// The fragments of a clip.
-struct Parts {
+struct ClipFragments {
     service: VideoService,
     store: FragmentStore,
     entries: Vec<FragmentEntry>,
@@ -144,7 +144,7 @@ struct ReadFragment {
     _memory: OwnedSemaphorePermit,
 }
 
-impl Parts {
+impl ClipFragments {
     /// The time from the start of a fragment to the next one. `None` if a gap follows.
     fn distance(&self, at: usize) -> Option<u64> {
         let (entry, next) = (&self.entries[at], self.entries.get(at + 1)?);

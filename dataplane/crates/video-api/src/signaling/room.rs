@@ -108,7 +108,10 @@ impl SignalingRooms {
         let client = Arc::clone(&self.clients).try_acquire_owned();
         let client = client.map_err(|_| RoomError::TooManyClients)?;
         let mut state = self.lock();
-        state.rooms.retain(|_, room| room.is_used(now));
+        state.rooms.retain(|_, room| {
+            room.waiting.retain(|(until, _)| now < *until);
+            room.is_used()
+        });
         state.last += 1;
         let connection = state.last;
         let room = state.rooms.entry(channel.to_owned()).or_default();
@@ -207,9 +210,7 @@ impl Drop for Seat {
 }
 
 impl Room {
-    /// Forgets expired messages. Returns false if nothing is left.
-    fn is_used(&mut self, now: UnixMillis) -> bool {
-        self.waiting.retain(|(until, _)| now < *until);
+    fn is_used(&self) -> bool {
         self.master.is_some() || !self.viewers.is_empty() || !self.waiting.is_empty()
     }
 }

@@ -23,12 +23,12 @@ const FIELDS: [(&str, &str); 15] = [
 const POLICY: &str = r#"resourcePolicy: '{"Version": "2012-10-17", "Statement": [{"Effect": "Deny",
     "Principal": "*", "Action": "kinesis:PutRecord", "Resource": "*"}]}'"#;
 
-fn wanted(spec: &str) -> Wanted {
+fn wanted(spec: &str) -> DesiredResources {
     let yaml = format!(
         "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: clicks}}\nspec: {}\n",
         if spec.starts_with('{') { spec.to_owned() } else { format!("{{{spec}}}") }
     );
-    let mut wanted = Wanted::default();
+    let mut wanted = DesiredResources::default();
     let manifests = resource_rules::parse_manifests(&yaml).unwrap();
     manifests.into_iter().for_each(|manifest| wanted.take(manifest).unwrap());
     wanted

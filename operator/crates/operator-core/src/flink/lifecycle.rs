@@ -85,7 +85,7 @@ pub enum JobRequest {
 
 /// The next step of an application.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Step {
+pub(super) struct Transition {
     pub(super) flink: FlinkStatus,
     /// AWS's `ApplicationStatus`.
     pub(super) phase: &'static str,
@@ -94,7 +94,7 @@ pub(super) struct Step {
 }
 
 /// The desired state of an application.
-struct Wanted<'a> {
+struct DesiredState<'a> {
     app: &'a AnalyticsApp,
     settings: RunSettings,
     digest: String,
@@ -121,11 +121,11 @@ pub(super) fn advance(
     mut flink: FlinkStatus,
     observed: &FlinkObserved,
     now: UnixMillis,
-) -> Step {
+) -> Transition {
     let settings = autoscaling::scaled(RunSettings::of(app, settings), app, &flink);
     let digest = settings.digest();
     let is_stopped = app.spec.state == Some(AppState::Stopped);
-    let wanted = Wanted { app, settings, digest, is_stopped, now };
+    let wanted = DesiredState { app, settings, digest, is_stopped, now };
     match flink.run.take() {
         Some(run) => continue_run(&wanted, run, flink, observed),
         None => begin_run(&wanted, flink, observed),
@@ -133,7 +133,11 @@ pub(super) fn advance(
 }
 
 /// Starts the next run when the pods of the last one are gone.
-fn begin_run(wanted: &Wanted<'_>, mut flink: FlinkStatus, observed: &FlinkObserved) -> Step {
+fn begin_run(
+    wanted: &DesiredState<'_>,
+    mut flink: FlinkStatus,
+    observed: &FlinkObserved,
+) -> Transition {
     flink.job_state = None;
     if wanted.is_stopped && observed.pods == 0 {
         flink.last_failure = None;
@@ -146,15 +150,15 @@ fn begin_run(wanted: &Wanted<'_>, mut flink: FlinkStatus, observed: &FlinkObserv
     if !wanted.is_stopped && observed.pods == 0 {
         flink.run = start(wanted, &mut flink);
     }
-    Step { flink, phase, request: None }
+    Transition { flink, phase, request: None }
 }
 
 fn continue_run(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     mut run: FlinkRun,
     mut flink: FlinkStatus,
     observed: &FlinkObserved,
-) -> Step {
+) -> Transition {
     let job = observed.job.clone().unwrap_or_default();
     flink.job_state = Some(job.state.clone()).filter(|state| !state.is_empty());
     note_progress(&mut run, observed.job.as_ref(), wanted.now);
@@ -210,12 +214,12 @@ fn continue_run(
             phase = if is_current { wanted.starting(&flink) } else { phase };
         }
     }
-    Step { flink, phase, request }
+    Transition { flink, phase, request }
 }
 
 /// Ends a run that has not worked yet if its settings cannot start. The next run has the previous ones.
 fn give_up(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     run: FlinkRun,
     flink: &mut FlinkStatus,
     job: JobObserved,
@@ -241,7 +245,7 @@ fn give_up(
     None
 }
 
-impl Wanted<'_> {
+impl DesiredState<'_> {
     fn stopping(&self) -> &'static str {
         if self.snapshots().skip == Some(true) { "FORCE_STOPPING" } else { "STOPPING" }
     }
@@ -308,7 +312,7 @@ fn note_origin(run: &FlinkRun, job: &JobObserved, flink: &mut FlinkStatus) {
 }
 
 /// The next run. `None` if the state that it should start from does not exist.
-fn start(wanted: &Wanted<'_>, flink: &mut FlinkStatus) -> Option<FlinkRun> {
+fn start(wanted: &DesiredState<'_>, flink: &mut FlinkStatus) -> Option<FlinkRun> {
     let has_failed = flink.failed_digest.as_ref() == Some(&wanted.digest);
     let returns_to = flink.previous_run.as_ref().filter(|_| has_failed).cloned();
     let state = if returns_to.is_some() {
@@ -352,7 +356,7 @@ fn start(wanted: &Wanted<'_>, flink: &mut FlinkStatus) -> Option<FlinkRun> {
 
 /// The state from which the run after `previous` starts; `None` for empty state. Fails if it does not exist.
 fn state_of_next(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     flink: &FlinkStatus,
     previous: Option<&FlinkRun>,
     was_stopped: bool,
@@ -388,7 +392,7 @@ fn state_of_next(
 
 /// Ends a run: with a snapshot if the job can take one, else at its newest checkpoint. Returns the run until it has ended.
 fn end(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     run: FlinkRun,
     flink: &mut FlinkStatus,
     observed: &FlinkObserved,
@@ -420,7 +424,7 @@ fn end(
 /// Ends a run at the newest state in the bucket. If the program stores its checkpoints elsewhere, and no snapshot was begun,
 /// it is the last checkpoint that Flink reported.
 fn end_at_newest_state(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     run: FlinkRun,
     name: String,
     has_snapshot: bool,
@@ -437,7 +441,7 @@ fn end_at_newest_state(
 
 /// Waits for a snapshot. Returns the run, unless the snapshot has stopped the job.
 fn follow_snapshot(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     pending: PendingSnapshot,
     run: FlinkRun,
     flink: &mut FlinkStatus,
@@ -475,7 +479,7 @@ fn follow_snapshot(
 
 /// Takes the snapshots that the spec asks for, and deletes the oldest ones above the limit.
 fn keep_snapshots(
-    wanted: &Wanted<'_>,
+    wanted: &DesiredState<'_>,
     run: &FlinkRun,
     flink: &mut FlinkStatus,
 ) -> Option<JobRequest> {

@@ -81,7 +81,7 @@ struct StatementId<'a> {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Described {
+struct DescribedStatement {
     status: String,
     error: Option<String>,
 }
@@ -140,7 +140,7 @@ impl DataApi {
         let mut skipped = 0;
         loop {
             let Executed { id, created_at } = self.execute(sql, *failures).await?;
-            let Described { status, error } = self.wait_for(&id, until).await?;
+            let DescribedStatement { status, error } = self.wait_for(&id, until).await?;
             if status == "FINISHED" {
                 return Ok(());
             }
@@ -176,17 +176,17 @@ impl DataApi {
     }
 
     /// Polls until the statement has ended.
-    async fn wait_for(&self, id: &str, until: Instant) -> Result<Described, LoadError> {
+    async fn wait_for(&self, id: &str, until: Instant) -> Result<DescribedStatement, LoadError> {
         let (mut pause, pause_max) = PAUSES;
         let mut failed_polls = 0;
         loop {
             match self.api.call("DescribeStatement", &StatementId { id }).await {
-                Ok(Described { status, error })
+                Ok(DescribedStatement { status, error })
                     if matches!(&*status, "FINISHED" | "FAILED" | "ABORTED") =>
                 {
-                    return Ok(Described { status, error });
+                    return Ok(DescribedStatement { status, error });
                 }
-                Ok(Described { .. }) => failed_polls = 0,
+                Ok(DescribedStatement { .. }) => failed_polls = 0,
                 Err(error) if FAILED_POLLS_MAX <= failed_polls => return Err(error.into()),
                 Err(_) => failed_polls += 1,
             }
