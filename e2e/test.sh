@@ -83,7 +83,7 @@ step build packages build
 
 # Gives other steps priority, so that a step can use the processor time that they leave.
 yielding() {
-    renice --priority 15 --pid "$BASHPID" >/dev/null
+    renice --priority 8 --pid "$BASHPID" >/dev/null
     "$@"
 }
 
