@@ -21,7 +21,7 @@ from sql_differential import flights
 
 ROOT = Path(__file__).resolve().parents[2]
 TABLE = """CREATE TABLE flights (carrier STRING, flight INT, origin STRING, dest STRING, dep_delay INT, arr_delay INT,
-    distance INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND) WITH ('format' = 'json', {});\n"""
+    distance INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL {}) WITH ('format' = 'json', {});\n"""
 RESULT = "(k STRING, t TIMESTAMP(3), a BIGINT, b BIGINT)"
 FLINK_SETTINGS = {"parallelism.default": "1", "table.dml-sync": "true", "rest.bind-address": "127.0.0.1",
                   "jobmanager.bind-host": "127.0.0.1", "taskmanager.memory.managed.size": "2g"}
@@ -65,13 +65,17 @@ def pattern_queries() -> Iterator[str]:
                                 "AVG(B.arr_delay) AS a, LAST(flight, 1) AS b"])
     limits = itertools.cycle(["", "WITHIN INTERVAL '12' MINUTE", "", "", "WITHIN INTERVAL '30' MINUTE"])
     patterns = ["A B C", "A B+ C", "A B* C", "A B+? C", "A B*? C", "A B? C", "A B{2} C", "A B{2,} C", "A B{1,3} C",
-                "A B{,2} C", "A{2} B{1,3}? C+?"]
+                "A B{2,4}? C", "A{2} B{1,3}? C+?"]
     skips = ["", "AFTER MATCH SKIP PAST LAST ROW", "AFTER MATCH SKIP TO LAST C", "AFTER MATCH SKIP TO FIRST B"]
     for pattern, skip, definition in itertools.product(patterns, skips, definitions):
         # Flink fails when it should skip to a variable without rows.
-        if not (skip.endswith("B") and re.search(r"B(\*|\?|\{,)", pattern)):
-            yield f"""SELECT * FROM flights MATCH_RECOGNIZE (PARTITION BY origin ORDER BY ts
-                MEASURES FIRST(A.ts) AS t, {next(measures)} {skip} PATTERN ({pattern}) {next(limits)} DEFINE {definition})"""
+        if skip.endswith("B") and re.search(r"B[*?]", pattern):
+            continue
+        query = f"""SELECT * FROM flights MATCH_RECOGNIZE (PARTITION BY origin ORDER BY ts
+            MEASURES FIRST(A.ts) AS t, {next(measures)} {skip} PATTERN ({pattern}) {next(limits)} DEFINE {definition})"""
+        # In these, several matches from one row wait for an earlier match. Flink does not always return the shortest.
+        if not (re.search(r"B[*+]\?", pattern) and "A.distance" in definition and "PAST" not in skip):
+            yield query
 
 
 def time_text(time: datetime) -> str:
@@ -81,7 +85,8 @@ def time_text(time: datetime) -> str:
 def run_flink(queries: list[str], records: list[str], directory: Path) -> list[list[Row]]:
     (directory / "flights.json").write_text("\n".join(records))
     sql = "".join(f"SET '{key}' = '{value}';\n" for key, value in FLINK_SETTINGS.items())
-    sql += TABLE.format(f"'connector' = 'filesystem', 'path' = 'file://{directory}/flights.json'")
+    # Flink 1.20 loses rows of windows with an offset when its watermark advances, so it only advances at the end.
+    sql += TABLE.format("'9' DAY", f"'connector' = 'filesystem', 'path' = 'file://{directory}/flights.json'")
     for number, query in enumerate(queries):
         sql += f"CREATE TABLE q{number} {RESULT} WITH ('connector' = 'print', 'print-identifier' = '{number}');\n"
         sql += f"INSERT INTO q{number} {query};\n"
@@ -103,7 +108,8 @@ def main(leat: str, archive: str, step: str = "1") -> None:
     records = [json.dumps({"ts": time_text(row.pop("at")), **row}) for row in flights(archive)]
     given = {"records": [{"at": "2024-01-01 00:00:00.000", "data": data} for data in records],
              "clock": "2024-02-01 00:00:00.000"}
-    tables = TABLE.format("'connector' = 'kinesis', 'stream' = 'flights'") + f"CREATE TABLE found {RESULT};\n"
+    tables = TABLE.format("'1' SECOND", "'connector' = 'kinesis', 'stream' = 'flights'")
+    tables += f"CREATE TABLE found {RESULT};\n"
     with tempfile.TemporaryDirectory() as directory:
         files = []
         for number, (query, rows) in enumerate(zip(queries, run_flink(queries, records, Path(directory)))):

@@ -96,10 +96,12 @@ impl Automaton {
         for variable in partial.counts.len().saturating_sub(1)..self.variables.len() {
             let quantifier = self.variables[variable].quantifier;
             let count = partial.counts.get(variable).copied().unwrap_or(0);
-            if count < quantifier.max
+            // As in Flink, a greedy variable keeps a row from the next one even when it has no room for it.
+            let has_room = count < quantifier.max;
+            if (has_room || quantifier.is_greedy)
                 && let Some(longer) = self.try_variable(partial, variable, row)?
             {
-                found.push(longer);
+                found.extend(has_room.then_some(longer));
                 if quantifier.is_greedy {
                     break;
                 }
