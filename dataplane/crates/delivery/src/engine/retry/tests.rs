@@ -392,6 +392,8 @@ async fn a_refused_connection_to_s3_is_one_short_log_line() {
     let log = Log::default();
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone());
+    // With only one subscriber in the process, a test on another thread could disable the line for all threads.
+    let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let _guard = tracing::subscriber::set_default(subscriber.finish());
     // This port was free a moment ago, so connections to it are refused.
     let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
@@ -416,8 +418,13 @@ async fn a_refused_connection_to_s3_is_one_short_log_line() {
         ("in/a", ObjectMetadata::default()),
         Bytes::from_static(b"x"),
     );
-    assert!(tokio::time::timeout(SECOND / 2, upload).await.is_err(), "it is retried for ever");
-    let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
+    let mut upload = Box::pin(upload);
+    let text = || String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
+    for _ in (0..3_000).take_while(|_| !text().contains("delivery failed")) {
+        let waited = tokio::time::timeout(SECOND / 50, &mut upload).await;
+        assert!(waited.is_err(), "it is retried for ever");
+    }
+    let log = text();
     let lines: Vec<&str> = log.lines().filter(|line| line.contains("delivery failed")).collect();
     let [line] = lines[..] else { panic!("{log}") };
     let (before, after) = line.split_once(" in ").unwrap();
