@@ -243,13 +243,17 @@ impl Local {
         })
     }
 
-    /// Restarts the controller manager and the scheduler after an outage of the API server. Their watches would
-    /// resume up to a minute apart, and the controller of EndpointSlices would back off for minutes meanwhile.
+    /// Restarts the controller manager, the scheduler and kube-proxy after an outage of the API server. Their watches
+    /// would resume up to a minute apart, and the controller of EndpointSlices would back off for minutes meanwhile.
     pub(crate) fn restart_controllers(&self) -> anyhow::Result<()> {
         let controllers = control::controllers(&self.state, &self.binaries, &self.pki);
         for daemon in [controllers, control::scheduler(&self.state, &self.binaries)] {
             self.processes.end(&daemon.name)?;
             self.processes.ensure(&daemon)?;
+        }
+        for node in &self.nodes {
+            self.processes.end(&format!("kube-proxy.{}", node.name()))?;
+            node.start(&self.processes, &self.binaries)?;
         }
         Ok(())
     }

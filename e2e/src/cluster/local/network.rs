@@ -48,6 +48,8 @@ pub(crate) fn up(nodes: u8) -> anyhow::Result<()> {
     // Without this route, packets to a Service would leave by the machine's default route until
     // kube-proxy redirects them.
     ip(&["route", "replace", SERVICES, "dev", BRIDGE])?;
+    // So would packets to a deleted pod, to which kube-proxy still redirects for a moment.
+    ip(&["route", "replace", "unreachable", PODS])?;
     run(Command::new("sysctl").args(["-qw", "net.ipv4.ip_forward=1"]))?;
     forward_rules()?;
     for number in 2..=nodes {
@@ -115,6 +117,7 @@ pub(crate) fn down() {
     if ip(&["link", "show", BRIDGE]).is_ok() {
         report(ip(&["link", "delete", BRIDGE]));
     }
+    let _ = ip(&["route", "delete", "unreachable", PODS]);
     forward_rules_down();
     for program in ["iptables", "ip6tables"] {
         for table in ["filter", "nat", "mangle"] {
