@@ -19,6 +19,8 @@ e2e/cluster.sh up
 cargo build --quiet --workspace --bins --test cluster --test leat
 cargo test --quiet --workspace --test cluster
 cargo test --quiet --workspace --test leat -- --skip alone:: --test-threads=3
+# Tests that need much of a small machine wait for this, because pods would not start in time beside them.
+if [ -d target/steps ]; then touch target/steps/pods.passed; fi
 cargo test --quiet --workspace --test leat -- alone:: --skip alone::flink --test-threads=1
 # Apache Flink needs the most processor time. It comes last, when the other steps of e2e/test.sh are ending.
 cargo test --quiet --workspace --test leat -- alone::flink

@@ -68,6 +68,7 @@ kubernetes() {
         timeout --foreground 80m e2e/cluster-tests.sh
     else
         echo "SKIPPED: the tests on Kubernetes need root: run sudo e2e/cluster-tests.sh"
+        touch target/steps/pods.passed
     fi
 }
 
@@ -87,11 +88,12 @@ yielding() {
     "$@"
 }
 
-# The tests on Kubernetes wait most of the time, so they run in parallel with others.
+# The tests on Kubernetes wait most of the time, so they run in parallel with others. `pods` is the part of them that starts
+# many pods.
 step kubernetes "build python flink" kubernetes
 step unit build run_tests --lib --bins
 step end-to-end "build python clients" run_tests --test it -- --test-threads=4
-step delivery "end-to-end servers" run_tests --test delivery -- --test-threads=5
+step delivery "end-to-end servers pods" run_tests --test delivery -- --test-threads=5
 step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
 # Optimising the fuzz targets fully would take longer than they run.
 step fuzzing build yielding env -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_RELEASE_OPT_LEVEL=1 dataplane/fuzz/run.sh 20
