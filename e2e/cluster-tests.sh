@@ -17,7 +17,7 @@ for record in target/cluster/pids/*; do
 done
 e2e/cluster.sh up
 cargo build --quiet --workspace --bins --test cluster --test leat
-cargo test --quiet --workspace --test cluster
+cargo test --quiet --workspace --test cluster -- --test-threads=3
 cargo test --quiet --workspace --test leat -- --skip alone:: --test-threads=3
 # Tests that need much of a small machine wait for this, because pods would not start in time beside them.
 if [ -d target/steps ]; then touch target/steps/pods.passed; fi

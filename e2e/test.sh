@@ -2,17 +2,16 @@
 # Installs all requirements and runs all tests: formatting, lints, unit and property tests, end-to-end tests with real
 # clients, kills and power cuts, bounded fuzzing, licences, and as root the tests on a real Kubernetes cluster.
 #
-#   e2e/test.sh          kills Leat 5 times in each delivery test, and delivers 30,000 records in most of them
-#   e2e/test.sh --long   kills Leat 20 times in each delivery test, and delivers 336,776 records in all of them
+#   e2e/test.sh          kills Leat 5 times in each delivery test, and delivers 12,000 records in most of them
+#   e2e/test.sh --long   kills Leat 20 times in each delivery test, and delivers 336,776 records in most of them;
+#                        fuzzes with AddressSanitizer
 #
 # Steps run in parallel, with their output in target/steps. The script stops at the first failure and shows the output
 # of the failed step. At the end, it prints a table of the steps and the number of tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export CARGO_TERM_COLOR=never RUST_BACKTRACE=0
-# Go's compiler, Kubernetes and the S3 server collect less garbage. Programs that tests compile need no debug information.
-export GOGC=400 GOFLAGS="${GOFLAGS:-} -buildvcs=false -gcflags=all=-dwarf=false"
-export MAVEN_OPTS=-XX:TieredStopAtLevel=1
+source e2e/short-lived.sh
 # Tests print no backtraces. Without debug information, programs are compiled, linked and copied into images faster.
 export CARGO_PROFILE_DEV_DEBUG=false
 case "$*" in
@@ -25,7 +24,7 @@ source e2e/steps.sh
 packages() {
     # The cluster needs root, because its nodes are processes on this machine.
     # shellcheck disable=SC2046  # One word for each package.
-    e2e/packages.sh python3-venv curl faketime openssl build-essential unzip ffmpeg postgresql systemd debhelper jq \
+    e2e/packages.sh python3-venv curl faketime openssl unzip ffmpeg postgresql systemd debhelper jq \
         javac:default-jdk-headless mvn:maven go:golang-go node:nodejs npm:npm \
         $([ "$(id -u)" != 0 ] || cat e2e/cluster-packages)
     # Ubuntu has no Debian package with this browser.
@@ -72,15 +71,26 @@ kubernetes() {
     fi
 }
 
+fuzz() {
+    unset RUSTC_WORKSPACE_WRAPPER
+    if [ -n "${LEAT_TEST_LONG:-}" ]; then
+        dataplane/fuzz/run.sh 20
+    else
+        # Full optimisation and the sanitizer would take longer than the targets run. The fuzzed crates have no unsafe code.
+        CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_DEBUG=false dataplane/fuzz/run.sh 20 --sanitizer none
+    fi
+}
+
 # Steps that wait for the network run in parallel with steps that compute. `clients` and `servers` both use Maven, so
 # they run one after the other.
-step packages "" packages
+step compiler "" e2e/packages.sh build-essential
+step packages compiler packages
 step python packages python
 step clients packages e2e/clients/build.sh
 step servers clients e2e/destinations/install.sh
 # Also uses Maven.
 step flink "servers python" e2e/flink/install.sh
-step build packages build
+step build compiler build
 
 # Gives other steps priority, so that a step can use the processor time that they leave.
 yielding() {
@@ -91,14 +101,13 @@ yielding() {
 # The tests on Kubernetes wait most of the time, so they run in parallel with others. `pods` is the part of them that starts
 # many pods.
 step kubernetes "build python flink" kubernetes
-step unit build run_tests --lib --bins
+step unit "build packages" run_tests --lib --bins
 step end-to-end "build python clients" run_tests --test it -- --test-threads=4
-step delivery "end-to-end servers pods" run_tests --test delivery -- --test-threads=5
+step delivery "end-to-end servers pods" run_tests --test delivery -- --test-threads=6
 step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
-# Optimising the fuzz targets fully would take longer than they run.
-step fuzzing build yielding env -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_RELEASE_OPT_LEVEL=1 dataplane/fuzz/run.sh 20
+step fuzzing "build python" yielding fuzz
 step licences python e2e/deny.sh
-step installation build packaging/test.sh target/debug
+step installation "build packages" packaging/test.sh target/debug
 
 finish_steps
 awk '/^test result:/ { passed += $4; failed += $6 } END { print passed " passed, " failed " failed" }' target/steps/*.log

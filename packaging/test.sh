@@ -12,10 +12,10 @@ done
 cp packaging/tests/* "$folder"
 
 echo "wheel"
-python3 -m venv "$folder/python"
+/usr/bin/python3 -m venv "$folder/python"
 export PIP_QUIET=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 LEAT_PROGRAMS=$folder "$folder/python/bin/pip" wheel --no-deps --wheel-dir "$folder" packaging/python
-"$folder/python/bin/pip" install "$(grep ^boto3= e2e/clients/requirements.txt)" pytest "$folder"/leat-*.whl
+"$folder/python/bin/pip" install --no-compile "$(grep ^boto3= e2e/clients/requirements.txt)" pytest "$folder"/leat-*.whl
 (cd "$folder" && PATH=$folder/python/bin:$PATH pytest --quiet -p no:cacheprovider test_wheel.py)
 
 echo "Debian package"

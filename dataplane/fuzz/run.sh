@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs every fuzz target for SECONDS seconds each: run.sh SECONDS. Failing inputs are saved in artifacts/.
+# Runs every fuzz target for SECONDS seconds each: run.sh SECONDS [OPTION...], with options of `cargo fuzz run`.
+# Failing inputs are saved in artifacts/.
 set -euo pipefail
 cd "$(dirname "$0")"
 seconds=${1:?run.sh SECONDS, for each target}
@@ -9,5 +10,5 @@ seconds=${1:?run.sh SECONDS, for each target}
 PATH=$(cd ../../e2e/.venv/bin && pwd):$PATH
 for target in $(cargo +nightly fuzz list); do
     echo "fuzzing $target for $seconds s"
-    cargo +nightly fuzz run "$target" -- -max_total_time="$seconds" -max_len=65536 -verbosity=0 -print_funcs=0
+    cargo +nightly fuzz run "${@:2}" "$target" -- -max_total_time="$seconds" -max_len=65536 -verbosity=0 -print_funcs=0
 done

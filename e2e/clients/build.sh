@@ -2,7 +2,7 @@
 # Builds the test clients in Go, JavaScript and Java. Skips clients that have not changed.
 set -euo pipefail
 cd "$(dirname "$0")"
-export MAVEN_OPTS=-XX:TieredStopAtLevel=1
+source ../short-lived.sh
 
 # maven DIRECTORY GOAL...
 maven() {

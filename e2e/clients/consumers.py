@@ -20,8 +20,9 @@ logs = tempfile.TemporaryDirectory()
 
 
 def java(classpath: str, *args: str, options: Sequence[str] = (), **more: Any) -> subprocess.Popen[str]:
-    # The processes run for a minute, so the optimising compiler would cost more time than it saves.
-    command = ["java", "-XX:TieredStopAtLevel=1", "-Xmx512m", *options, "-cp", classpath, *args]
+    # The processes run for a minute, so the optimising compiler and checks of bytecode would take most of their time.
+    command = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-PrintWarnings", "-XX:+UnlockDiagnosticVMOptions",
+               "-XX:-BytecodeVerificationRemote", "-Xmx512m", *options, "-cp", classpath, *args]
     process = subprocess.Popen(command, text=True, **more)
     processes.append(process)
     return process
@@ -48,7 +49,7 @@ def wait(seconds: float, what: str, holds: Callable[[], object], details: Callab
     deadline = time.monotonic() + seconds
     while not holds():
         assert time.monotonic() < deadline, f"waited {seconds} s for {what} {details()}"
-        time.sleep(0.2)
+        time.sleep(1)
 
 
 def put_until(stop: threading.Event, stream: str, acknowledged: dict[tuple[str, str], str]) -> None:

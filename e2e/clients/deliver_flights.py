@@ -21,7 +21,7 @@ With - as DELIVERY_STREAM, the script only reads. With `nothing` as READER, it o
 Environment:
 
     FLIGHTS               the number of flights; all when not set
-    SECONDS_BETWEEN_PUTS  the pause of each writer after a put
+    PUT_SECONDS           the minimum duration of all puts
     SECONDS_TO_SETTLE     the time to wait for late repetitions
     AS_LOGS               puts flights as for the reader `logs`
     AS_CLICKS             puts clicks, as in the examples of docs/delivery
@@ -50,6 +50,9 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+# The collector would walk through all modules and flights again and again, and find no cycles.
+gc.disable()
+
 import boto3
 import botocore.exceptions
 from botocore.config import Config
@@ -58,6 +61,8 @@ import nycflights
 from progress import Progress
 
 WRITERS = 4
+# The number of puts, unless they would have fewer than 100 flights or more than 500, which is the limit of a call.
+PUTS = 80
 RETRY_SECONDS = 0.25
 # The maximum seconds without a new acknowledgment, and without a new flight in the destination. The second is longer
 # than the 3 minutes after which records are sent to Splunk's collector again.
@@ -113,12 +118,14 @@ def put_all(stream, rows, encode):
     while not is_active(client, stream):
         assert time.monotonic() < deadline, "the delivery stream does not become active"
         time.sleep(0.1)
-    done, lock, pace = itertools.count(1), threading.Lock(), float(os.environ.get("SECONDS_BETWEEN_PUTS", 0))
+    size = min(max(len(rows) // PUTS, 100), 500)
+    pause = float(os.environ.get("PUT_SECONDS", 0)) / max(len(rows) // size // WRITERS, 1)
+    done, lock = itertools.count(1), threading.Lock()
     acknowledged, failures = set(), collections.Counter()
     progress = Progress(ACKNOWLEDGED_MAX)
 
     def put(start):
-        again, left = -1, rows[start:start + 500]
+        again, left = -1, rows[start:start + size]
         while left:
             again += 1
             # A put without a reply may have stored its records. `again` makes repeated records different from them.
@@ -144,17 +151,17 @@ def put_all(stream, rows, encode):
             left = [left[number] for number in refused]
             with lock:
                 acknowledged.update((row["number"], again) for row in accepted)
-        time.sleep(pace)
+        time.sleep(pause)
         with lock:
             batches = next(done)
         if batches % 200 == 0:
-            print(f"  put {batches * 500:,} of {len(rows):,}", flush=True)
+            print(f"  put {batches * size:,} of {len(rows):,}", flush=True)
 
     # Tests wait for this line before they inject faults.
     print("putting", flush=True)
     started = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(WRITERS) as pool:
-        list(pool.map(put, range(0, len(rows), 500)))
+        list(pool.map(put, range(0, len(rows), size)))
     for failure, times in failures.items():
         print(f"  {times} times: {failure}", flush=True)
     return time.monotonic() - started, acknowledged
@@ -614,8 +621,6 @@ def compare_acknowledged(file, wanted, reader):
 
 
 def main(archive, stream, reader, *arguments):
-    # The collector would walk through all flights again and again, and find no cycles.
-    gc.disable()
     count = os.environ.get("FLIGHTS")
     rows = list(itertools.islice(flights(archive), int(count) if count else None))
     if "AS_CLICKS" in os.environ:

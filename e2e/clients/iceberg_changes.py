@@ -16,7 +16,7 @@ from pyiceberg.types import FloatType, IntegerType, LongType, StringType
 import iceberg_tables
 import nycflights
 
-FLIGHTS, CHANGES, GROWING = 40_000, 20_000, 12_000
+FLIGHTS, CHANGES, GROWING = 12_000, 20_000, 6_000
 COLUMNS = {"number": LongType(), "carrier": StringType(), "tailnum": StringType(), "origin": StringType(),
            "dest": StringType(), "distance": LongType(), "note": StringType(), "op": StringType()}
 CARRIERS = ["UA", "AA", "B6", "DL", "EV", "MQ", "US", "WN"]

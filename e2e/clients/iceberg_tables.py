@@ -1,11 +1,14 @@
 """Creates Apache Iceberg tables with pyiceberg, writes to them through a delivery stream, and reads them with Iceberg's
 own Java library, because pyiceberg does not read tables with equality deletes."""
 
+import functools
 import json
 import os
 import shlex
 import subprocess
+import tempfile
 import time
+from typing import IO
 
 import boto3
 import botocore.exceptions
@@ -44,12 +47,25 @@ def create(endpoint, name, columns, partitions=()):
     tables.create_table(name, Schema(*fields), partition_spec=PartitionSpec(*parts))
 
 
+@functools.cache
+def start_reader(endpoint: str) -> tuple[subprocess.Popen[str], IO[str]]:
+    """Starts Iceberg's own reader once, because that takes seconds, and returns it with its log. It ends with this script."""
+    command = [*shlex.split(os.environ["ICEBERG_READER"]), endpoint, os.environ["AWS_ENDPOINT_URL_S3"]]
+    log = tempfile.TemporaryFile("w+")
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, encoding="utf-8"), log
+
+
 def read(endpoint, name):
     """The rows from Iceberg's own reader, without null values."""
-    command = [*shlex.split(os.environ["ICEBERG_READER"]), endpoint, os.environ["AWS_ENDPOINT_URL_S3"], name]
-    done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
-    assert done.returncode == 0, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()]
+    reader, log = start_reader(endpoint)
+    print(name, file=reader.stdin, flush=True)
+    rows = []
+    for line in reader.stdout:
+        if line == "\n":
+            return rows
+        rows.append(json.loads(line))
+    log.seek(0)
+    raise AssertionError(f"the reader has ended: {log.read()}")
 
 
 def put(stream, records):
@@ -81,7 +97,7 @@ def compare(endpoint, name, wanted, key):
         rows = read(endpoint, name)
         if {row[key]: row for row in rows} == wanted or progress.is_stuck(rows):
             break
-        time.sleep(1)
+        time.sleep(2)
     time.sleep(float(os.environ.get("SECONDS_TO_SETTLE", 2)))
     rows = read(endpoint, name)
     found = {row[key]: row for row in rows}

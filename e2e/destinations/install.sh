@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 
-export MAVEN_OPTS=-XX:TieredStopAtLevel=1
+source ../short-lived.sh
 # Search engines run as the user `nobody`, so the files must be readable for all users.
 cache=${LEAT_E2E_SERVERS:-/var/tmp/leat-e2e-servers}
 mkdir -p "$cache"
@@ -39,6 +39,10 @@ if ! cmp -s iceberg-reader/pom.xml "$cache/iceberg-reader/pom.xml"; then
         -DoutputDirectory="$cache/iceberg-reader"
     cp iceberg-reader/pom.xml "$cache/iceberg-reader/"
 fi
+if ! cmp -s iceberg-reader/Read.java "$cache/iceberg-reader/Read.java"; then
+    javac -proc:none -cp "$cache/iceberg-reader/*:$cache/$iceberg" -d "$cache/iceberg-reader" iceberg-reader/Read.java
+    cp iceberg-reader/Read.java "$cache/iceberg-reader/"
+fi
 
 # The OpenTelemetry Collector with receivers for Splunk's and Firehose's requests.
 if ! cmp -s collector.yaml "$cache/collector/built.yaml"; then
@@ -56,5 +60,5 @@ fi
 (cd gcs && go build -o "$cache/gcs" .)
 if [ ! -x "$cache/azurite-3.35.0/node_modules/.bin/azurite-blob" ]; then
     mkdir -p "$cache/azurite-3.35.0"
-    npm install --silent --no-audit --no-fund --prefix "$cache/azurite-3.35.0" azurite@3.35.0
+    npm install --silent --no-audit --no-fund --omit=optional --prefix "$cache/azurite-3.35.0" azurite@3.35.0
 fi

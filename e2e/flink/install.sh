@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 flink=1.20.5 plugin=1.20.1 target=$PWD/target/flink
-export MAVEN_OPTS=-XX:TieredStopAtLevel=1
+source e2e/short-lived.sh
 mkdir -p "$target"
 
 if [ ! -e "$target/home/lib" ]; then
@@ -25,7 +25,7 @@ if [ ! -e "$target/java" ]; then
     modules=java.se,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.management,jdk.naming.dns,jdk.security.auth,jdk.security.jgss,jdk.unsupported,jdk.zipfs
     # Tests start Flink a dozen times, each for a minute. Without the optimising compiler, without checks of bytecode and
     # with an archive of classes, a start takes less processor time.
-    jlink --add-modules "$modules" --strip-debug --no-header-files --no-man-pages --output "$target/java" \
+    jlink --add-modules "$modules" --no-header-files --no-man-pages --output "$target/java" \
         --add-options="-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-PrintWarnings"
     "$target/java/bin/java" -Xshare:dump >/dev/null
 fi

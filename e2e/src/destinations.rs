@@ -176,7 +176,8 @@ impl Server {
         std::fs::create_dir_all(&temporary)?;
         let prefix = if name == "opensearch" { "OPENSEARCH" } else { "ES" };
         let options = format!("-Xms512m -Xmx512m {SHORT_LIVED_JAVA}");
-        command.env(format!("{prefix}_JAVA_OPTS"), options);
+        // Elasticsearch is started by another program in Java.
+        command.env(format!("{prefix}_JAVA_OPTS"), options).env("CLI_JAVA_OPTS", SHORT_LIVED_JAVA);
         command.env(format!("{prefix}_JAVA_HOME"), java_home()?).env("HOME", directory);
         command.env(format!("{prefix}_TMPDIR"), &temporary);
         if rustix::process::geteuid().is_root() {
@@ -296,7 +297,7 @@ service:
         std::fs::create_dir_all(directory)?;
         let port = free_ports(1)?[0];
         let mut command = Command::new(java_home()?.join("bin/java"));
-        command.args(SHORT_LIVED_JAVA.split(' ')).args(["-Xmx512m", "-jar"]);
+        command.args(SHORT_LIVED_JAVA.split(' ')).args(["-XX:+UseSerialGC", "-Xmx512m", "-jar"]);
         command.arg(servers().join(ICEBERG));
         command.env("CATALOG_REST_PORT", port.to_string());
         // With SQLite's default journal, an interrupted read blocks all commits until the catalog
@@ -347,6 +348,8 @@ service:
     ) -> anyhow::Result<Server> {
         let log = directory.join("log");
         let output = std::fs::File::options().create(true).append(true).open(&log)?;
+        // Several servers share the machine. With one thread, those in Go need a quarter less processor time.
+        command.env("GOMAXPROCS", "1");
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let child = spawn(&mut command)?;
         let mut server = Server { command, child, ip: ip.to_owned(), port, log };
@@ -510,12 +513,10 @@ fn servers() -> PathBuf {
 /// Java is not installed.
 pub fn iceberg_reader() -> anyhow::Result<String> {
     let (java, servers) = (java_home()?.join("bin/java"), servers());
-    let reader =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("destinations/iceberg-reader/Read.java");
     Ok(format!(
-        "{} {SHORT_LIVED_JAVA} -Xmx512m -cp {at}/iceberg-reader/*:{at}/{ICEBERG} {}",
+        "{} {SHORT_LIVED_JAVA} -XX:+UseSerialGC -Xmx512m \
+         -cp {at}/iceberg-reader:{at}/iceberg-reader/*:{at}/{ICEBERG} Read",
         java.display(),
-        reader.display(),
         at = servers.display()
     ))
 }

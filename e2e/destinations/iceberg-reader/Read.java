@@ -1,5 +1,7 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.BufferedWriter;
+import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -14,10 +16,13 @@ import org.apache.iceberg.data.Record;
 import org.apache.iceberg.rest.RESTCatalog;
 import org.apache.iceberg.types.Types.NestedField;
 
-/** Prints the rows of a table with Apache Iceberg's own reader, each as a line of JSON without null columns. */
+/**
+ * Reads the names of tables from standard input. For each, it prints the current rows with Apache Iceberg's own reader, as
+ * lines of JSON without null columns, and then an empty line.
+ */
 class Read {
     public static void main(String[] args) throws Exception {
-        String catalogAt = args[0], s3At = args[1], name = args[2];
+        String catalogAt = args[0], s3At = args[1];
         Map<String, String> properties = Map.of(
             "uri", catalogAt,
             "io-impl", "org.apache.iceberg.aws.s3.S3FileIO",
@@ -30,11 +35,16 @@ class Read {
         OutputStreamWriter utf8 = new OutputStreamWriter(System.out, StandardCharsets.UTF_8);
         try (RESTCatalog catalog = new RESTCatalog(); PrintWriter out = new PrintWriter(new BufferedWriter(utf8))) {
             catalog.initialize("rest", properties);
-            Table table = catalog.loadTable(TableIdentifier.parse(name));
-            try (var rows = IcebergGenerics.read(table).build()) {
-                for (Record row : rows) {
-                    out.println(json.writeValueAsString(plain(row)));
+            BufferedReader names = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+            for (String name = names.readLine(); name != null; name = names.readLine()) {
+                Table table = catalog.loadTable(TableIdentifier.parse(name));
+                try (var rows = IcebergGenerics.read(table).build()) {
+                    for (Record row : rows) {
+                        out.println(json.writeValueAsString(plain(row)));
+                    }
                 }
+                out.println();
+                out.flush();
             }
         }
     }

@@ -11,7 +11,7 @@ use anyhow::{Context, bail};
 /// The shortest pause between two checks of a condition.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The longest pause between two checks of a condition.
-const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(1500);
+const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(2);
 /// The interval between two progress messages of a long operation.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 
@@ -30,7 +30,8 @@ pub fn wait<T>(
         let checked = Instant::now();
         let found = check();
         // Most checks start `kubectl`. Without a pause in proportion, waiting tests would keep the processors busy.
-        let pause = (checked.elapsed() * 8).clamp(CHECK_INTERVAL, CHECK_INTERVAL_MAX);
+        let pause = (checked.elapsed() * 8).max(started.elapsed() / 8);
+        let pause = pause.clamp(CHECK_INTERVAL, CHECK_INTERVAL_MAX);
         if let Ok(Some(found)) = found {
             return Ok(found);
         }

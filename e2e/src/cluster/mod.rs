@@ -162,7 +162,7 @@ impl Cluster {
     pub fn kubectl_command(&self) -> Command {
         let mut command = Command::new(local::kubectl());
         // A third of the processor time of a short call is garbage collection.
-        command.env("KUBECONFIG", self.kubeconfig()).env("GOGC", "off");
+        command.env("KUBECONFIG", self.kubeconfig()).envs([("GOGC", "off"), ("GOMAXPROCS", "1")]);
         command
     }
 

@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 
 use e2e::cluster::leat;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The defaults, all optional objects, and the other two sources of a certificate.
 const SETS: [&str; 4] = [
@@ -119,28 +119,29 @@ fn the_api_server_accepts_the_objects_of_the_chart() {
         !["ServiceMonitor", "Certificate", "DaemonSet"].iter().any(|kind| object["kind"] == **kind)
     };
     for values in SETS {
-        for mut object in rendered(values).into_iter().filter(is_supported) {
+        let mut objects: Vec<Value> = rendered(values).into_iter().filter(is_supported).collect();
+        for object in &mut objects {
             if !object["metadata"]["namespace"].is_null() {
                 object["metadata"]["namespace"] = namespace.name().into();
             }
-            let mut command = cluster.kubectl_command();
-            command.args([
-                "apply",
-                "--server-side",
-                "--force-conflicts",
-                "--dry-run=server",
-                "-f",
-                "-",
-            ]);
-            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-            let mut child = command.spawn().unwrap();
-            child.stdin.take().unwrap().write_all(object.to_string().as_bytes()).unwrap();
-            let output = child.wait_with_output().unwrap();
-            let message = text(&output);
-            let name = format!("{} {}", object["kind"], object["metadata"]["name"]);
-            assert!(output.status.success(), "{name}: {message}");
-            assert!(!message.contains("Warning"), "{name}: {message}");
         }
+        let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
+        let mut command = cluster.kubectl_command();
+        command.args([
+            "apply",
+            "--server-side",
+            "--force-conflicts",
+            "--dry-run=server",
+            "-f",
+            "-",
+        ]);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().unwrap();
+        child.stdin.take().unwrap().write_all(list.to_string().as_bytes()).unwrap();
+        let output = child.wait_with_output().unwrap();
+        let message = text(&output);
+        assert!(output.status.success() && !message.contains("Warning"), "{values}: {message}");
+        assert_eq!(message.matches("serverside-applied").count(), objects.len(), "{message}");
     }
 }
 

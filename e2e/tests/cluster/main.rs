@@ -12,7 +12,9 @@ mod operator;
 use std::io::Read;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{
+    Mutex, MutexGuard, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard,
+};
 use std::time::Duration;
 
 use e2e::cluster::{Cluster, Namespace, image, wait};
@@ -23,10 +25,29 @@ const REACHABLE_MAX: Duration = Duration::from_secs(30);
 const NODE_LOST_MAX: Duration = Duration::from_secs(60);
 const PROBE: &str = include_str!("probe.yaml");
 
-/// Returns the cluster. Only one test runs at a time, because faults affect all tests.
-fn cluster() -> (Cluster, MutexGuard<'static, ()>) {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+/// Faults affect all tests, so a test with faults holds this lock alone.
+static CLUSTER: RwLock<()> = RwLock::new(());
+
+/// Returns the cluster, which other tests use at the same time.
+fn cluster() -> (Cluster, RwLockReadGuard<'static, ()>) {
+    let guard = CLUSTER.read().unwrap_or_else(PoisonError::into_inner);
+    (with_probe_image(), guard)
+}
+
+/// Returns the cluster for a test with faults.
+fn cluster_alone() -> (Cluster, RwLockWriteGuard<'static, ()>) {
+    let guard = CLUSTER.write().unwrap_or_else(PoisonError::into_inner);
+    (with_probe_image(), guard)
+}
+
+/// Lets one test at a time use Leat's resources, because an operator reconciles those of all namespaces. Call it before
+/// [`cluster`].
+fn lock_resources() -> MutexGuard<'static, ()> {
+    static RESOURCES: Mutex<()> = Mutex::new(());
+    RESOURCES.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn with_probe_image() -> Cluster {
     let cluster = Cluster::current().unwrap();
     static LOADED: OnceLock<()> = OnceLock::new();
     LOADED.get_or_init(|| {
@@ -38,7 +59,7 @@ fn cluster() -> (Cluster, MutexGuard<'static, ()>) {
         image::build(&archive, &config, &entries).unwrap();
         cluster.load(&archive).unwrap();
     });
-    (cluster, guard)
+    cluster
 }
 
 /// Creates a StatefulSet of two probes, one on each node, each with a volume, and waits until they
@@ -174,6 +195,7 @@ fn privileged_pods_are_refused_in_restricted_namespaces() {
 
 #[test]
 fn the_example_resources_are_accepted() {
+    let _resources = lock_resources();
     let (cluster, _guard) = cluster();
     let crds = apply_crds(&cluster);
     let namespace = cluster.namespace("smoke").unwrap();
@@ -208,7 +230,7 @@ fn resource_metrics_of_pods_are_available() {
 
 #[test]
 fn a_killed_node_becomes_unreachable_and_recovers_with_its_data() {
-    let (cluster, _guard) = cluster();
+    let (cluster, _guard) = cluster_alone();
     let namespace = probes(&cluster);
     let pods = ["probe-0", "probe-1"];
     let victim = pods.into_iter().find(|pod| node_of(&namespace, pod) == "node-2").unwrap();
@@ -233,7 +255,7 @@ fn a_killed_node_becomes_unreachable_and_recovers_with_its_data() {
 
 #[test]
 fn a_cut_node_cannot_be_reached_until_it_is_healed() {
-    let (cluster, _guard) = cluster();
+    let (cluster, _guard) = cluster_alone();
     let namespace = probes(&cluster);
     let pods = ["probe-0", "probe-1"];
     let victim = pods.into_iter().find(|pod| node_of(&namespace, pod) == "node-2").unwrap();
@@ -253,7 +275,7 @@ fn a_cut_node_cannot_be_reached_until_it_is_healed() {
 
 #[test]
 fn pods_keep_running_without_the_api_server() {
-    let (cluster, _guard) = cluster();
+    let (cluster, _guard) = cluster_alone();
     let namespace = probes(&cluster);
     let path = "jsonpath={.status.podIP}";
     let address = namespace.kubectl(&["get", "pod", "probe-1", "-o", path]).unwrap();

@@ -9,7 +9,7 @@ use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::MutexGuard;
+use std::sync::{MutexGuard, Once, RwLockReadGuard};
 use std::time::Duration;
 
 use e2e::cluster::{Cluster, Namespace, wait};
@@ -93,15 +93,18 @@ impl Drop for Operator {
 struct Setup {
     namespace: Namespace,
     cluster: Cluster,
-    _guard: MutexGuard<'static, ()>,
+    _guard: RwLockReadGuard<'static, ()>,
+    _resources: MutexGuard<'static, ()>,
 }
 
 impl Setup {
     fn new() -> Setup {
+        let _resources = super::lock_resources();
         let (cluster, _guard) = super::cluster();
-        super::apply_crds(&cluster);
+        static DEFINITIONS: Once = Once::new();
+        DEFINITIONS.call_once(|| drop(super::apply_crds(&cluster)));
         let namespace = cluster.namespace("operator").unwrap();
-        Setup { namespace, cluster, _guard }
+        Setup { namespace, cluster, _guard, _resources }
     }
 
     fn operator(&self, identity: &str) -> Operator {

@@ -2,7 +2,7 @@
 
 use e2e::Leat;
 
-use crate::{CREDENTIALS, Site, buckets, kills, s3};
+use crate::{ALL_FLIGHTS, CREDENTIALS, Site, buckets, kills, s3};
 
 /// A spec that writes an object for each shard, carrier and second. The closing brace of
 /// `destination` is missing.
@@ -40,7 +40,7 @@ fn merge_and_kill(site: &Site, more: &str, reader: &str) {
 #[test]
 fn kills_neither_lose_nor_repeat_flights_while_objects_of_json_are_merged() {
     // With all flights, the objects of large carriers exceed the size for multipart uploads.
-    merge_and_kill(&Site::with_all_flights(), "", "json");
+    merge_and_kill(&Site::with_flights_min(ALL_FLIGHTS), "", "json");
 }
 
 #[test]

@@ -14,7 +14,7 @@ use e2e::destinations::{Server, free_ports};
 use e2e::fault_proxy::FaultProxy;
 use e2e::small_disk::SmallDisk;
 
-use crate::{CREDENTIALS, PutScript, Site, flights, pause_between_puts};
+use crate::{CREDENTIALS, PutScript, Site, flights};
 
 mod buckets;
 mod own_disk;
@@ -23,6 +23,7 @@ mod tables;
 
 /// The minimum number of faults in each test, between Leat and each server.
 const FAULTS_MIN: u32 = 20;
+/// Enough for requests that meet all faults, and for logs to reach the end of a segment while the disk is full.
 const FLIGHTS: u32 = 40_000;
 /// The time limit until a full disk causes errors. Some servers have a little reserved space.
 const FULL_MAX: Duration = Duration::from_secs(60);
@@ -125,8 +126,8 @@ impl FaultTest<'_> {
         let flights = flights();
         let args = [&[flights.to_str().unwrap(), stream], reader].concat();
         let mut script = site.script(&leat.endpoint(), "deliver_flights.py", &args);
-        let pause = pause_between_puts(FLIGHTS, f64::from(self.seconds));
-        script.env("FLIGHTS", FLIGHTS.to_string()).env("SECONDS_BETWEEN_PUTS", pause);
+        script.env("FLIGHTS", FLIGHTS.to_string());
+        script.env("PUT_SECONDS", self.seconds.to_string());
         script.env("ACKNOWLEDGED", site.directory.path().join("acknowledged.json"));
         script.env("BACKUP", self.backup).env("SECONDS_TO_SETTLE", "4");
         if self.repeats == Repeats::Counted {

@@ -7,7 +7,7 @@ use e2e::destinations::{Server, free_ports};
 use e2e::{Leat, Start};
 use rand::RngExt;
 
-use crate::{CREDENTIALS, PutScript, Site, flights, iceberg, pause_between_puts, redshift};
+use crate::{CREDENTIALS, PutScript, Site, flights, iceberg, redshift};
 
 /// The number of kills for each destination.
 const KILLS_SHORT: u32 = 5;
@@ -33,8 +33,8 @@ pub(crate) fn deliver(site: &Site, spec: &str, reader: &[&str]) {
     // buffering interval.
     let mut script = site.script(&leat.endpoint(), "deliver_flights.py", &args);
     let kills = e2e::repetitions(KILLS_SHORT, KILLS_LONG);
-    let pause = pause_between_puts(site.flights, f64::from(kills) * SECONDS_PER_KILL);
-    script.env("SECONDS_BETWEEN_PUTS", pause).env("SECONDS_TO_SETTLE", "5");
+    let seconds = f64::from(kills) * SECONDS_PER_KILL;
+    script.env("PUT_SECONDS", seconds.to_string()).env("SECONDS_TO_SETTLE", "5");
     run(leat, &start, script, kills).stop().unwrap();
 }
 

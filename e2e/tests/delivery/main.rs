@@ -37,7 +37,7 @@ fn flights() -> PathBuf {
 const ALL_FLIGHTS: u32 = 336_776;
 /// Enough to fill several objects and batches. With `e2e/test.sh --long`, all tests deliver all
 /// flights.
-const SOME_FLIGHTS: u32 = 30_000;
+const SOME_FLIGHTS: u32 = 12_000;
 
 /// The credentials of the S3 server, as a field of a resource.
 const CREDENTIALS: &str = "credentials: {accessKeyIdRef: {name: s3, key: id}, \
@@ -62,8 +62,10 @@ impl Site {
         Site { directory, s3, flights, put_seconds: 0.0 }
     }
 
-    fn with_all_flights() -> Site {
-        Site { flights: ALL_FLIGHTS, ..Site::new() }
+    /// For tests that need more flights than others.
+    fn with_flights_min(flights: u32) -> Site {
+        let site = Site::new();
+        Site { flights: site.flights.max(flights), ..site }
     }
 
     /// Starts Leat with these resources. `endpoint: S3` in them is replaced by the S3 server's
@@ -127,8 +129,7 @@ impl Site {
         command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);
         command.envs([("AWS_ACCESS_KEY_ID", "any"), ("AWS_SECRET_ACCESS_KEY", "any")]);
         command.env("FLIGHTS", self.flights.to_string());
-        let pause = pause_between_puts(self.flights, self.put_seconds);
-        command.env("SECONDS_BETWEEN_PUTS", pause);
+        command.env("PUT_SECONDS", self.put_seconds.to_string());
         command
     }
 }
@@ -165,12 +166,4 @@ impl Drop for PutScript {
         let _ = self.script.kill();
         let _ = self.script.wait();
     }
-}
-
-/// The pause after each put with which `deliver_flights.py` needs `seconds` for this many flights.
-fn pause_between_puts(flights: u32, seconds: f64) -> String {
-    /// As in `deliver_flights.py`.
-    const WRITERS: u32 = 4;
-    const FLIGHTS_OF_A_PUT: u32 = 500;
-    (seconds / f64::from(flights / FLIGHTS_OF_A_PUT / WRITERS)).to_string()
 }

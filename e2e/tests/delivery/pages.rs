@@ -276,7 +276,7 @@ fn the_page_about_compaction_works_as_pasted() {
         .with_short_interval("10")
         .replace("ageSecondsMin: 900", "ageSecondsMin: 0");
     // At least 3 objects: one each second.
-    let slowly = [("FLIGHTS", "6000"), ("SECONDS_BETWEEN_PUTS", "1.2")];
+    let slowly = [("FLIGHTS", "1200"), ("PUT_SECONDS", "3.6")];
     let leat = Leat::start(&page.start(&site)).unwrap();
     put_and_check(&site, &leat, "clicks-compacted", &slowly, &["json", "lake", "clicks/"]);
     leat.stop().unwrap();

@@ -18,7 +18,8 @@ impl SnowflakeSite {
         start: impl FnOnce(&std::path::Path) -> anyhow::Result<Server>,
         more: &str,
     ) -> SnowflakeSite {
-        let site = Site::new();
+        // Enough requests for the errors of the emulator, which come at fixed intervals.
+        let site = Site::with_flights_min(24_000);
         let directory = site.directory.path().join("snowflake");
         let server = start(&directory).unwrap();
         let key = std::fs::read_to_string(directory.join("private.pem")).unwrap();

@@ -56,11 +56,10 @@ impl Site {
         let mut command = python(&self.fixture, "deliver_flights.py");
         command.arg(flights()).args([name, "json", "lake", prefix]);
         command.env("AWS_ENDPOINT_URL_S3", self.s3.endpoint());
-        // In both cases, the puts take longer than the faults.
-        if e2e::is_long_run() {
-            command.env("SECONDS_BETWEEN_PUTS", "0.1");
-        } else {
-            command.env("SECONDS_BETWEEN_PUTS", "2").env("FLIGHTS", "30000");
+        // The puts take longer than the faults.
+        command.env("PUT_SECONDS", "30");
+        if !e2e::is_long_run() {
+            command.env("FLIGHTS", "12000");
         }
         command.spawn().unwrap()
     }

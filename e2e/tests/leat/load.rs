@@ -18,6 +18,8 @@ use tokio::task::JoinHandle;
 
 /// The maximum time without new records before the end of a shard.
 const STUCK_MAX: Duration = Duration::from_secs(120);
+/// The pause of a writer after each put, except in the long run. Without it, writers take all processor time.
+const PUT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Writers that put one record after the other, each with its own partition key.
 pub(crate) struct Load {
@@ -123,6 +125,9 @@ async fn write(client: Client, stream: String, writer: u32, stop: Arc<AtomicBool
                 assert!(!error.is_resource_not_found_exception(), "{error}");
                 written.refused += 1;
             }
+        }
+        if !e2e::is_long_run() {
+            tokio::time::sleep(PUT_PAUSE).await;
         }
     }
     written

@@ -30,6 +30,11 @@ struct Installed {
     endpoint: String,
 }
 
+/// The number of streams that fill the three pods of a pool.
+fn pool_streams() -> u32 {
+    e2e::repetitions(40, 100)
+}
+
 fn installed() -> &'static Installed {
     static INSTALLED: OnceLock<Installed> = OnceLock::new();
     INSTALLED.get_or_init(|| {
@@ -37,7 +42,7 @@ fn installed() -> &'static Installed {
         // Few shards in each pod of a pool, so that a test's pool has several pods, and short
         // intervals for on-demand streams.
         let values = [
-            "operator.pools.shardsPerPod=35",
+            &format!("operator.pools.shardsPerPod={}", pool_streams().div_ceil(3)),
             "operator.onDemand.intervalSeconds=2",
             "operator.onDemand.quietSeconds=10",
             &format!("flink.image={}", e2e::cluster::flink::IMAGE),

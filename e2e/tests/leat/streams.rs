@@ -310,7 +310,7 @@ async fn on_demand_streams_are_split_under_load_and_merged_when_idle() {
 #[tokio::test(flavor = "multi_thread")]
 async fn many_small_streams_share_the_pods_of_a_pool() {
     let fixture = Fixture::new("pool");
-    let count = 100;
+    let count = crate::pool_streams() as usize;
     let all: String =
         (0..count).map(|n| stream(&format!("s{n}"), "{pool: small}") + "---\n").collect();
     fixture.namespace.apply(&all).unwrap();

@@ -67,6 +67,10 @@ pub(crate) fn etcd(state: &Path) -> Daemon {
         format!("--initial-advertise-peer-urls={ETCD_PEER}"),
         format!("--initial-cluster=leat-e2e={ETCD_PEER}"),
         "--unsafe-no-fsync".to_owned(),
+        // A single member needs no heartbeats, and each commit of its database takes processor time.
+        "--heartbeat-interval=500".to_owned(),
+        "--election-timeout=2500".to_owned(),
+        "--backend-batch-interval=1s".to_owned(),
     ];
     daemon("etcd", Path::new("/usr/bin/etcd"), &flags)
 }
@@ -93,6 +97,7 @@ pub(crate) fn api_server(binaries: &Binaries, pki: &Pki) -> Daemon {
         "--authorization-mode=Node,RBAC".to_owned(),
         "--enable-admission-plugins=NodeRestriction".to_owned(),
         "--allow-privileged=true".to_owned(),
+        "--enable-priority-and-fairness=false".to_owned(),
         // For aggregated API servers, such as the metrics server.
         format!("--requestheader-client-ca-file={}", pki.text("ca.crt")),
         // Requests to them go directly to their pods: a Service would need kube-proxy on this

@@ -189,6 +189,8 @@ imageGCHighThresholdPercent: 100
 # Together with the controller manager's grace period, this detects a dead node soon.
 nodeStatusUpdateFrequency: 4s
 nodeLeaseDurationSeconds: 16
+# Only for a status without changes.
+nodeStatusReportFrequency: 5m
 "#,
             address = network::node_address(self.number),
             ca = pki.text("ca.crt"),

@@ -66,6 +66,8 @@ impl Processes {
         }
         let child = command
             .args(&daemon.command)
+            // A dozen programs in Go share the machine. With one thread each, they wake each other up less often.
+            .env("GOMAXPROCS", "1")
             .envs(daemon.env.iter().cloned())
             .current_dir("/")
             .stdin(Stdio::null())

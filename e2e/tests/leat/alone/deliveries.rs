@@ -8,17 +8,15 @@ use super::{ApiServerOutage, NetworkOutage};
 use crate::deliveries::{Site, flights, kill, python, succeeds};
 use crate::installed;
 
-const FLIGHTS: u32 = 60_000;
-/// As in `deliver_flights.py`.
-const FLIGHTS_OF_A_PUT: u32 = 500;
-const WRITERS: u32 = 4;
+/// The number of flights for each fault.
+const FLIGHTS: usize = 2_500;
 /// The duration of an outage, and the pause after it.
 const AWAY: Duration = Duration::from_secs(4);
 const PAUSE: Duration = Duration::from_secs(2);
 /// One of this many faults may hit no process, because the previous fault has already ended it.
 const FAULTS_PER_MISS: usize = 11;
 /// The minimum duration of the puts for each fault. They must last longer than all faults together.
-const PUT_SECONDS: u32 = 7;
+const PUT_SECONDS: usize = 7;
 
 #[derive(Clone, Copy)]
 enum Fault {
@@ -99,11 +97,11 @@ fn inject(site: &mut Site, fault: Fault) -> bool {
 fn script(site: &Site, stream: &str, reader: &[&str]) -> Command {
     let mut script = python(&site.fixture, "deliver_flights.py");
     script.arg(flights()).arg(stream).args(reader);
-    script.env("AWS_ENDPOINT_URL_S3", site.s3.endpoint()).env("FLIGHTS", FLIGHTS.to_string());
+    script.env("AWS_ENDPOINT_URL_S3", site.s3.endpoint());
+    script.env("FLIGHTS", (FLIGHTS * faults().len()).to_string());
     script.env("ACKNOWLEDGED", site.directory.path().join("acknowledged.json"));
-    let seconds = f64::from(PUT_SECONDS) * faults().len() as f64;
-    let pause = seconds / f64::from(FLIGHTS / FLIGHTS_OF_A_PUT / WRITERS);
-    script.env("SECONDS_BETWEEN_PUTS", pause.to_string()).env("SECONDS_TO_SETTLE", "10");
+    script.env("PUT_SECONDS", (PUT_SECONDS * faults().len()).to_string());
+    script.env("SECONDS_TO_SETTLE", "10");
     script
 }
 

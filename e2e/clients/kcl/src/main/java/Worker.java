@@ -36,7 +36,7 @@ public class Worker {
 
         RetrievalSpecificConfig how = mode.equals("fanout")
                 ? new FanOutConfig(kinesis).streamName(stream).applicationName(application)
-                : new PollingConfig(stream, kinesis).idleTimeBetweenReadsInMillis(250);
+                : new PollingConfig(stream, kinesis).idleTimeBetweenReadsInMillis(1_000);
         var oldest = InitialPositionInStreamExtended.newInitialPosition(InitialPositionInStream.TRIM_HORIZON);
         var retrieval = configs.retrievalConfig().retrievalSpecificConfig(how);
         // Short lease times, so that a test takes only a minute.
@@ -50,7 +50,7 @@ public class Worker {
         leases.workerUtilizationAwareAssignmentConfig().disableWorkerMetrics(true);
         var coordinator = configs.coordinatorConfig()
                 .parentShardPollIntervalMillis(500)
-                .shardConsumerDispatchPollIntervalMillis(100);
+                .shardConsumerDispatchPollIntervalMillis(500);
         Scheduler scheduler = new Scheduler(
                 configs.checkpointConfig(), coordinator, leases, configs.lifecycleConfig(),
                 configs.metricsConfig().metricsFactory(new NullMetricsFactory()), configs.processorConfig(),
