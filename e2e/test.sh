@@ -4,7 +4,7 @@
 #
 #   e2e/test.sh          kills Leat 5 times in each delivery test, and delivers 12,000 records in most of them
 #   e2e/test.sh --long   kills Leat 20 times in each delivery test, and delivers 336,776 records in most of them;
-#                        fuzzes with AddressSanitizer
+#                        fuzzes with AddressSanitizer; installs Leat with cargo
 #
 # Steps run in parallel, with their output in target/steps. The script stops at the first failure and shows the output
 # of the failed step. At the end, it prints a table of the steps and the number of tests.
@@ -108,6 +108,9 @@ step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
 step fuzzing "build python" yielding fuzz
 step licences python e2e/deny.sh
 step installation "build packages" packaging/test.sh target/debug
+if [ -n "${LEAT_TEST_LONG:-}" ]; then
+    step cargo-install python yielding packaging/test-cargo-install.sh
+fi
 
 finish_steps
 awk '/^test result:/ { passed += $4; failed += $6 } END { print passed " passed, " failed " failed" }' target/steps/*.log

@@ -5,6 +5,7 @@ pub mod cluster;
 pub mod destinations;
 pub mod fault_proxy;
 mod leat;
+pub mod manual;
 pub mod power_cut_fs;
 mod signaling;
 pub mod small_disk;

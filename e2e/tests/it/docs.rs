@@ -6,33 +6,23 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
 
+use e2e::manual::{Block, Page};
+
 use crate::camera;
 
 /// Printed before the output of each block.
 const MARK: &str = "@@ block\n";
 
-/// A code block of a page.
-struct Block<'a> {
-    language: &'a str,
-    text: &'a str,
+fn run_as_pasted(page: &str) {
+    run_blocks(&Page::read(page).blocks().collect::<Vec<_>>());
 }
 
-fn blocks(page: &str) -> Vec<Block<'_>> {
-    let fenced = page.split("\n```").skip(1).step_by(2);
-    fenced
-        .map(|block| block.split_once('\n').unwrap())
-        .map(|(language, text)| Block { language, text })
-        .collect()
-}
-
-/// Runs the `sh` blocks of a page in one shell, in an empty directory. If a `text` block follows,
+/// Runs the `sh` blocks in one shell, in an empty directory. If a `text` block follows,
 /// it must be the output of the commands before it.
 ///
 /// Leat uses free ports instead of those on the page, and is not installed again.
-fn run_as_pasted(page: &str) {
+fn run_blocks(blocks: &[Block<'_>]) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().unwrap();
-    let page = std::fs::read_to_string(root.join(page)).unwrap();
-    let blocks = blocks(&page);
     // Both sockets stay open until both ports are known, so that these differ.
     let sockets = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [first, second] = sockets.each_ref().map(|s| s.local_addr().unwrap().to_string());
@@ -81,7 +71,7 @@ fn run_as_pasted(page: &str) {
     let mut printed = printed.split(MARK).skip(1);
     let mut last = "";
     let mut compared = 0;
-    for block in &blocks {
+    for block in blocks {
         match block.language {
             "sh" => last = printed.next().unwrap(),
             "text" => {
@@ -97,6 +87,19 @@ fn run_as_pasted(page: &str) {
 #[test]
 fn the_commands_of_the_readme_work_as_pasted() {
     run_as_pasted("README.md");
+}
+
+#[test]
+fn a_backup_is_restored_with_the_commands_for_operations() {
+    let readme = Page::read("README.md");
+    let backup = Page::read("docs/operations.md").section("One process");
+    let backup = backup.replace("--data-dir restored", "--data-dir restored &");
+    let mut blocks: Vec<_> = readme.blocks().collect();
+    blocks.push(Block { language: "sh", text: "kill %1; wait" });
+    blocks.extend(backup.blocks());
+    // Reads the record again.
+    blocks.extend(readme.blocks().skip(1));
+    run_blocks(&blocks);
 }
 
 #[test]

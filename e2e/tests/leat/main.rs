@@ -9,6 +9,7 @@ mod analytics;
 mod deliveries;
 mod faults;
 mod load;
+mod manual;
 mod rights;
 mod streams;
 mod video;
