@@ -75,7 +75,7 @@ pub(crate) struct ServerOptions {
 
 /// The client of a connection.
 #[derive(Clone, Copy)]
-struct Peer {
+struct ClientInfo {
     ip: IpAddr,
     is_secure: bool,
 }
@@ -83,7 +83,7 @@ struct Peer {
 /// A connection: its client, and a signal to close it.
 #[derive(Clone)]
 struct Connection {
-    peer: Peer,
+    peer: ClientInfo,
     disconnect: Arc<Notify>,
 }
 
@@ -129,7 +129,7 @@ impl Server {
             tokio::select! {
                 (slot, accepted) = accepted => match accepted {
                     Ok((socket, peer)) => {
-                        let peer = Peer { ip: peer.ip(), is_secure: self.options.tls.is_some() };
+                        let peer = ClientInfo { ip: peer.ip(), is_secure: self.options.tls.is_some() };
                         let connection = self.clone().connection(socket, peer, graceful.watcher());
                         tokio::spawn(async move {
                             connection.await;
@@ -155,7 +155,7 @@ impl Server {
         }
     }
 
-    async fn connection(self, socket: TcpStream, peer: Peer, watcher: Watcher) {
+    async fn connection(self, socket: TcpStream, peer: ClientInfo, watcher: Watcher) {
         // Responses are written in one piece, so Nagle's algorithm would only delay them.
         let _ = socket.set_nodelay(true);
         let _ = rustix::net::sockopt::set_tcp_user_timeout(&socket, REPLY_STUCK_MILLIS_MAX);
@@ -175,7 +175,7 @@ impl Server {
     async fn http(
         self,
         socket: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send + 'static,
-        peer: Peer,
+        peer: ClientInfo,
         watcher: Watcher,
     ) {
         let mut builder = auto::Builder::new(TokioExecutor::new());

@@ -148,6 +148,24 @@ pub(crate) struct DeliveryParts {
 }
 
 impl Shared {
+    /// For pods that read and write records, but serve no API: they have no subscriptions, and need no master keys.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn for_clients_of_streams(
+        shards: Shards,
+        region: String,
+        registry: &mut prometheus_client::registry::Registry,
+    ) -> Shared {
+        Shared {
+            shards,
+            clock: Arc::new(model::SystemClock),
+            region,
+            keys: Arc::default(),
+            metrics: Metrics::register(registry),
+            event_bytes_max: 0,
+            load_counters: LoadCounters::default(),
+        }
+    }
+
     fn identity(&self, account: &str) -> Identity {
         Identity { region: self.region.clone(), account: account.to_owned() }
     }

@@ -9,10 +9,9 @@ use std::path::Path;
 use analytics::{Case, Outcome};
 use analytics_runner::unread_streams;
 use anyhow::{Context, bail};
-use model::Clock;
+use model::{Clock, SystemClock};
 use resource_rules::{Manifest, SpecError, parse_manifests};
 use resources::analytics_app::Runtime;
-use shard::SystemClock;
 
 use crate::args::SqlCommand;
 use crate::roles::applications::check as check_spec;

@@ -14,7 +14,7 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
 /// By the streams' uids.
 #[derive(Debug, Default)]
-pub(crate) struct Memory {
+pub(crate) struct ReconcileMemory {
     streams: Mutex<HashMap<String, Remembered>>,
 }
 
@@ -34,7 +34,7 @@ struct Remembered {
     loads_requested: Option<Instant>,
 }
 
-impl Memory {
+impl ReconcileMemory {
     fn lock(&self) -> MutexGuard<'_, HashMap<String, Remembered>> {
         self.streams.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -166,7 +166,7 @@ mod tests {
             stream.metadata.resource_version = Some(version.into());
             stream
         };
-        let memory = Memory::default();
+        let memory = ReconcileMemory::default();
         let check = |cached: &str, want: &str| {
             let newest = memory.newest(&stream(cached)).metadata.resource_version;
             assert_eq!(newest.as_deref(), Some(want), "{cached}");
@@ -181,7 +181,7 @@ mod tests {
 
     #[test]
     fn the_load_is_requested_once_in_each_interval() {
-        let memory = Memory::default();
+        let memory = ReconcileMemory::default();
         let stream = Stream::new("clicks", resources::StreamSpec::default());
         let (every, start) = (Duration::from_secs(15), Instant::now());
         let begins = [0, 14, 15, 29, 30];
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn requests_do_not_overlap_and_the_pause_after_failures_grows() {
-        let memory = Memory::default();
+        let memory = ReconcileMemory::default();
         let stream = Stream::new("clicks", resources::StreamSpec::default());
         assert!(memory.begin_requests(&stream));
         assert!(!memory.begin_requests(&stream));

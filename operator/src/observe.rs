@@ -28,7 +28,7 @@ use resources::Stream;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use crate::memory::Memory;
+use crate::memory::ReconcileMemory;
 
 /// A Stream, or the error if this version cannot parse it.
 pub(crate) type Guarded = DeserializeGuard<Stream>;
@@ -91,7 +91,7 @@ pub(crate) struct Caches {
 
 /// The watches that update the copies and trigger reconciles.
 pub(crate) struct Watches {
-    pub(crate) memory: Arc<Memory>,
+    pub(crate) memory: Arc<ReconcileMemory>,
     pub(crate) touched: BoxStream<'static, Result<Guarded, watcher::Error>>,
     /// One for each kind of objects.
     pub(crate) pumps: Vec<BoxFuture<'static, ()>>,
@@ -101,7 +101,7 @@ pub(crate) struct Watches {
 
 /// Creates the local copies. They are empty until the watches are polled.
 pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
-    let memory = Arc::new(Memory::default());
+    let memory = Arc::new(ReconcileMemory::default());
     let (triggers, triggered) = mpsc::channel(TRIGGERS_MAX);
     let (streams, touched) = streams(client, Arc::clone(&memory), triggers.clone());
     let mut children = Vec::new();
@@ -163,7 +163,7 @@ impl Caches {
     }
 
     /// The state of a stream, without a request to the API server.
-    pub(crate) fn observe(&self, stream: &Stream, memory: &Memory) -> Observed {
+    pub(crate) fn observe(&self, stream: &Stream, memory: &ReconcileMemory) -> Observed {
         let all = self.streams.state();
         let readable = all.iter().filter_map(|guarded| guarded.0.as_ref().ok());
         let near = readable.filter(|other| is_neighbour(stream, other));
@@ -185,7 +185,7 @@ impl Caches {
         stream: &Stream,
         neighbours: Vec<Stream>,
         is_partial: bool,
-        memory: &Memory,
+        memory: &ReconcileMemory,
     ) -> Observed {
         let namespace = stream.namespace().unwrap_or_default();
         let set = names::stateful_set(stream);
@@ -377,7 +377,7 @@ fn is_about_shards(managed: &ManagedFieldsEntry) -> bool {
 /// has the change.
 fn streams(
     client: &Client,
-    memory: Arc<Memory>,
+    memory: Arc<ReconcileMemory>,
     triggers: Triggers,
 ) -> (
     Store<Guarded>,

@@ -23,13 +23,13 @@ const REPLY_MAX: Duration = Duration::from_secs(10);
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
 /// Identifies the shards of a stream: its uid, and the StatefulSet that stores them.
-pub(crate) struct Shards {
+pub(crate) struct StreamLocation {
     pub(crate) stream: u64,
     pub(crate) stateful_set: String,
     pub(crate) namespace: String,
 }
 
-impl Shards {
+impl StreamLocation {
     fn peer(&self, pod: &str, tls: &Arc<ClientConfig>) -> Peer {
         let host = format!("{pod}.{}.{}.svc", self.stateful_set, self.namespace);
         Peer::new(Node { host, tls: Arc::clone(tls) })
@@ -39,7 +39,7 @@ impl Shards {
 /// Sends all requests at once. A pod that does not reply in time counts as failed.
 pub(crate) async fn send_requests(
     requests: Vec<ShardRequest>,
-    shards: &Shards,
+    shards: &StreamLocation,
     tls: Arc<ClientConfig>,
     metrics: &Metrics,
 ) -> BTreeMap<ShardId, PodReply> {
@@ -65,13 +65,13 @@ pub(crate) async fn send_requests(
 /// The pods that cannot use io_uring; `None` when a pod does not reply.
 pub(crate) async fn io_uring_refused(
     pods: Vec<String>,
-    shards: &Shards,
+    shards: &StreamLocation,
     tls: Arc<ClientConfig>,
 ) -> Option<Vec<String>> {
     let checks = pods.into_iter().map(|pod| {
         let peer = shards.peer(&pod, &tls);
         async move {
-            match tokio::time::timeout(REPLY_MAX, peer.call(Call::Look)).await {
+            match tokio::time::timeout(REPLY_MAX, peer.call(Call::GetNodeInfo)).await {
                 Ok(Ok(Reply::Node { is_io_uring_refused })) => Some((pod, is_io_uring_refused)),
                 _ => None,
             }
@@ -84,7 +84,7 @@ pub(crate) async fn io_uring_refused(
 /// The loads of these shards. Shards whose pods do not reply are left out.
 pub(crate) async fn loads(
     measured_shards: Vec<(ShardId, String)>,
-    shards: &Shards,
+    shards: &StreamLocation,
     quiet_for: Duration,
     tls: Arc<ClientConfig>,
 ) -> BTreeMap<ShardId, ShardLoad> {
@@ -106,7 +106,7 @@ pub(crate) async fn loads(
 /// Deletes a consumer's checkpoints in these shards. Returns the first error.
 pub(crate) async fn forget_consumer(
     shard_pods: Vec<(ShardId, String)>,
-    shards: &Shards,
+    shards: &StreamLocation,
     consumer: &str,
     tls: Arc<ClientConfig>,
 ) -> Result<(), String> {

@@ -5,11 +5,9 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures_util::future::try_join_all;
-use model::Clock;
+use model::{Clock, SystemClock};
 use prometheus_client::registry::Registry;
-use shard::{
-    Engine, EngineOptions, Metrics, Retention, ShardHandle, ShardOptions, SystemClock, Throughput,
-};
+use shard::{Engine, EngineOptions, Metrics, Retention, ShardHandle, ShardOptions, Throughput};
 use shard_log::{LogId, OpenMode, RecordBuffer};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;

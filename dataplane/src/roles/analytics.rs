@@ -27,8 +27,6 @@ use resource_rules::{names, secret_names};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, ReferenceDataSource};
 use serde_json::json;
-use shard::SystemClock;
-use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
 
@@ -77,16 +75,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let sources: Arc<dyn Catalog> =
         Arc::new(SourceStreams::new(streams, deliveries, &args.pod.namespace));
     let account = names::account_id(&args.pod.namespace);
-    let shared = Shared {
-        shards: shards.clone(),
-        clock: Arc::new(SystemClock),
-        region: args.region.clone(),
-        // Only StartStreamEncryption needs master keys.
-        keys: Arc::default(),
-        metrics: streams_api::Metrics::register(&mut registry),
-        event_bytes_max: 0,
-        load_counters: LoadCounters::default(),
-    };
+    let shared = Shared::for_clients_of_streams(shards.clone(), args.region.clone(), &mut registry);
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &args.pod.namespace));
     let parts = DeliveryParts {
         secrets: Arc::clone(&secrets) as _,

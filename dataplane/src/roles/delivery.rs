@@ -21,8 +21,7 @@ use resource_rules::{names, secret_names, validate_delivery_stream};
 use resources::DeliveryStream as DeliveryStreamResource;
 use resources::delivery_stream::DeliveryPod;
 use serde_json::json;
-use shard::SystemClock;
-use streams_api::{LoadCounters, Shards};
+use streams_api::Shards;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -69,16 +68,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let own = NamespaceCatalog::new(Arc::clone(&streams), &args.pod.namespace);
     let own: Arc<dyn Catalog> = Arc::new(own);
     let account = names::account_id(&args.pod.namespace);
-    let shared = Shared {
-        shards: shards.clone(),
-        clock: Arc::new(SystemClock),
-        region: args.region.clone(),
-        // Only StartStreamEncryption needs master keys.
-        keys: Arc::default(),
-        metrics: streams_api::Metrics::register(&mut registry),
-        event_bytes_max: 0,
-        load_counters: LoadCounters::default(),
-    };
+    let shared = Shared::for_clients_of_streams(shards.clone(), args.region.clone(), &mut registry);
     let readiness = Readiness::default();
     let admin = TcpListener::bind((args.pod.listen, ADMIN_PORT)).await;
     let admin = admin.with_context(|| format!("listen on port {ADMIN_PORT}"))?;

@@ -15,8 +15,8 @@ use anyhow::Context;
 #[cfg(feature = "analytics")]
 use catalog_kube::Applications;
 use catalog_kube::{DeliveryStreams, SignalingChannels, Streams, VideoStreams};
+use model::SystemClock;
 use prometheus_client::registry::Registry;
-use shard::SystemClock;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;

@@ -71,8 +71,12 @@ where
             Ok(Ok(_)) => {}
             // The resource was deleted in the meantime.
             Ok(Err(kube::Error::Api(error))) if error.code == 404 => {}
-            Ok(Err(error)) => tracing::warn!(%kind, resource, %error, "updating a status failed"),
-            Err(_) => tracing::warn!(%kind, resource, "updating a status timed out"),
+            Ok(Err(error)) => {
+                tracing::warn!(%kind, resource, %error, "updating a status failed, retrying with its next change")
+            }
+            Err(_) => {
+                tracing::warn!(%kind, resource, "updating a status timed out, retrying with its next change")
+            }
         }
         self.reported.insert(resource.to_owned(), (Instant::now(), status));
     }

@@ -16,12 +16,12 @@ use catalog::{Stream, StreamUid};
 use catalog_kube::{ShardPlacement, Streams};
 use encryption::MasterKeys;
 use futures_util::future::join_all;
-use model::{Clock, Passed, ShardLoad, ShardState};
+use model::{Clock, Passed, ShardLoad, ShardState, SystemClock};
 use node_config::{ADMIN_PORT, CONTROL_HOST, NodeConfig, WIRE_PORT, delivery_host};
 use peer::{Pending, set_up_socket};
 use prometheus_client::registry::Registry;
+use shard::ShardHandle;
 use shard::peers::{Host, ServeOptions, serve};
-use shard::{ShardHandle, SystemClock};
 use shard_log::{LogId, OpenMode};
 use streams_api::{LoadCounters, ShardKey, Shards};
 use telemetry::Readiness;
@@ -201,7 +201,7 @@ impl Node {
             let opened = missing.map(|shard| self.manager.open(&stream, shard, OpenMode::Existing));
             for (shard, handle) in join_all(opened).await {
                 if let Some(why) = handle.progress().unavailable {
-                    tracing::error!(stream = %stream.name, %shard, %why, "opening a shard failed");
+                    tracing::error!(stream = %stream.name, %shard, %why, "opening a shard failed, it refuses requests until a retry succeeds");
                 }
             }
             drop(guard);

@@ -21,8 +21,6 @@ use resource_rules::{names, secret_names};
 use resources::VideoStream;
 use resources::video_stream::VideoAnalysisProgress;
 use serde_json::json;
-use shard::SystemClock;
-use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
 use video_analysis::Announce;
@@ -64,16 +62,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let (shards, _) = route::start(Arc::clone(&streams), tls);
     let own: Arc<dyn Catalog> = Arc::new(NamespaceCatalog::new(Arc::clone(&streams), &namespace));
     let account = names::account_id(&namespace);
-    let shared = Shared {
-        shards,
-        clock: Arc::new(SystemClock),
-        region: args.region,
-        // Only StartStreamEncryption needs master keys.
-        keys: Arc::default(),
-        metrics: streams_api::Metrics::register(&mut registry),
-        event_bytes_max: 0,
-        load_counters: LoadCounters::default(),
-    };
+    let shared = Shared::for_clients_of_streams(shards, args.region, &mut registry);
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &namespace));
     let parts = DeliveryParts {
         secrets: Arc::clone(&secrets) as _,

@@ -11,8 +11,7 @@ use http::header::HeaderValue;
 use http::request::Parts;
 use http::{HeaderMap, Request, Response, header};
 use hyper::body::{Body, Incoming};
-use model::Clock;
-use shard::SystemClock;
+use model::{Clock, SystemClock};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
 use super::body::{
@@ -21,7 +20,7 @@ use super::body::{
 };
 use super::memory::RequestMemory;
 use super::response::{ReplyBody, error, plain, preflight, typed};
-use super::{Connection, Peer};
+use super::{ClientInfo, Connection};
 use crate::accounts::Accounts;
 
 /// Serves the AWS services of all accounts. Cheap to clone.
@@ -97,7 +96,7 @@ impl Endpoint {
         parts: &Parts,
         call: DispatchedCall<'_>,
         body: Incoming,
-        peer: Peer,
+        peer: ClientInfo,
     ) -> Result<Outcome, ApiError> {
         let DispatchedCall { service, operation, encoding } = call;
         let headers = signed_headers(parts);

@@ -11,8 +11,7 @@ use futures_util::stream;
 use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use model::Clock;
-use shard::SystemClock;
+use model::{Clock, SystemClock};
 use tokio::sync::mpsc;
 use video_api::{DECLARATION, Progress, PutMedia, session_account};
 

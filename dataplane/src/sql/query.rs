@@ -10,9 +10,8 @@ use analytics::{
 use anyhow::{Context, bail};
 use base64_simd::STANDARD;
 use kinesis_client::{Client, ClientArgs, DEFAULT_ENDPOINT};
-use model::Clock;
+use model::{Clock, SystemClock};
 use serde_json::{Value, json};
-use shard::SystemClock;
 use telemetry::LogFormat;
 
 use super::print;

@@ -27,7 +27,7 @@ use super::shared::{ControllerParts, PodSet, after_error};
 use crate::events;
 use crate::execute::{self, ExecuteError};
 use crate::metrics::{Outcome, ReconciledKind};
-use crate::pod_requests::{self, Shards};
+use crate::pod_requests::{self, StreamLocation};
 
 const CONCURRENCY: u16 = 8;
 /// Changes within this time cause one reconcile. By then, the local copies have them too.
@@ -207,7 +207,7 @@ async fn forget(stream: &DeliveryStream, ctx: &Context) -> Result<(), String> {
     let existing = shards.into_iter().filter(|shard| shard.state != StreamShardState::Pending);
     let shard_pods =
         existing.filter_map(|shard| Some((shard.shard_id.parse().ok()?, shard.pod))).collect();
-    let shards = Shards { stream: of, stateful_set, namespace };
+    let shards = StreamLocation { stream: of, stateful_set, namespace };
     pod_requests::forget_consumer(
         shard_pods,
         &shards,

@@ -23,10 +23,10 @@ use tokio::time::Instant;
 
 use crate::events::{self, Note};
 use crate::execute::{self, ExecuteError};
-use crate::memory::Memory;
+use crate::memory::ReconcileMemory;
 use crate::metrics::{self, KindLabels, Metrics, ReconcileLabels, ReconciledKind};
 use crate::observe::{self, Caches, Guarded, Triggers, Watches};
-use crate::pod_requests::{self, Shards};
+use crate::pod_requests::{self, StreamLocation};
 use crate::trust::Trust;
 use crate::turns::Turns;
 
@@ -50,7 +50,7 @@ pub(crate) struct Context {
     client: Client,
     settings: Settings,
     caches: Arc<Caches>,
-    memory: Arc<Memory>,
+    memory: Arc<ReconcileMemory>,
     trust: Arc<Trust>,
     metrics: Metrics,
     recorder: Recorder,
@@ -352,7 +352,7 @@ fn begin_requests(stream: &Stream, requests: Vec<ShardRequest>, ctx: &Arc<Contex
     if !ctx.memory.begin_requests(stream) {
         return;
     }
-    let shards = shards_of(stream, uid);
+    let shards = location_of(stream, uid);
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
         let tls = ctx.trust.material().tls();
@@ -366,8 +366,8 @@ fn begin_requests(stream: &Stream, requests: Vec<ShardRequest>, ctx: &Arc<Contex
     });
 }
 
-fn shards_of(stream: &Stream, uid: u64) -> Shards {
-    Shards {
+fn location_of(stream: &Stream, uid: u64) -> StreamLocation {
+    StreamLocation {
         stream: uid,
         stateful_set: names::stateful_set(stream),
         namespace: stream.namespace().unwrap_or_default(),
@@ -394,7 +394,7 @@ fn begin_load_request(
     {
         return;
     }
-    let shards = shards_of(stream, uid);
+    let shards = location_of(stream, uid);
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
         let loads =
@@ -419,7 +419,7 @@ fn begin_io_uring_check(stream: &Stream, observed: &Observed, ctx: &Arc<Context>
     if !is_whole || !ctx.memory.begin_io_uring_check(stream, &checked) {
         return;
     }
-    let shards = shards_of(stream, uid);
+    let shards = location_of(stream, uid);
     let pods = (0..pods).map(|ordinal| names::pod(&shards.stateful_set, ordinal)).collect();
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {

@@ -82,7 +82,8 @@ pub async fn call(service: &dyn Service, request: Request<'_>) -> Result<Reply, 
 /// Calls an operation of a service. `reserve` waits for the memory of the reply, which is returned with it.
 ///
 /// Clients take `ResourceNotFoundException` as final: KCL and Flink never read that shard again. So the operation is
-/// repeated if the resource turns out to exist. Nothing happens twice, because a missing resource was not changed.
+/// repeated if the resource turns out to exist. Nothing is stored twice: whatever the first call stored belonged to a
+/// resource that has been deleted since.
 ///
 /// # Errors
 /// The error for the client.

@@ -91,7 +91,9 @@ async fn retry<T>(attempt: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Resul
     for _ in 1..ATTEMPTS {
         match attempt().await {
             Ok(done) => return Ok(done),
-            Err(error) => tracing::warn!("will retry: {error:#}"),
+            Err(error) => {
+                tracing::warn!("a download failed, retrying in {RETRY_PAUSE:?}: {error:#}")
+            }
         }
         tokio::time::sleep(RETRY_PAUSE).await;
     }

@@ -11,7 +11,7 @@ use storage::{AlignedBuffer, BLOCK_BYTES, LogFile, Storage};
 
 use crate::Options;
 use crate::batch::Batch;
-use crate::error::AppendError;
+use crate::error::LogAppendError;
 use crate::format::{
     BATCH_BYTES_MAX, BatchHeader, BatchKind, HARD_STATE_BYTES_MAX, HEADER_BYTES, IMAGE_BYTES_MAX,
     LogId, encode_batch, padded,
@@ -70,7 +70,7 @@ pub enum EntryKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Appended {
+pub struct AppendedEntry {
     /// Empty for a command.
     pub offsets: Range<Offset>,
     pub index: u64,
@@ -89,7 +89,7 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
-    pub async fn append(&mut self, entry: Entry<'_>) -> Result<Appended, AppendError> {
+    pub async fn append(&mut self, entry: Entry<'_>) -> Result<AppendedEntry, LogAppendError> {
         self.append_entry(entry, Durability::Later).await
     }
 
@@ -104,7 +104,10 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
-    pub async fn append_durable(&mut self, entry: Entry<'_>) -> Result<Appended, AppendError> {
+    pub async fn append_durable(
+        &mut self,
+        entry: Entry<'_>,
+    ) -> Result<AppendedEntry, LogAppendError> {
         self.append_entry(entry, Durability::Now).await
     }
 
@@ -112,7 +115,7 @@ impl<S: Storage> Writer<S> {
         &mut self,
         entry: Entry<'_>,
         durability: Durability,
-    ) -> Result<Appended, AppendError> {
+    ) -> Result<AppendedEntry, LogAppendError> {
         let (kind, record_count) = match entry.kind {
             EntryKind::Records(0) | EntryKind::SealedRecords(0) => {
                 panic!("the group commit never forms an empty batch")
@@ -123,7 +126,7 @@ impl<S: Storage> Writer<S> {
         };
         let new = NewBatch { kind, record_count, term: entry.term, timestamp: entry.timestamp };
         let header = self.write_batch(new, entry.parts, durability).await?;
-        Ok(Appended {
+        Ok(AppendedEntry {
             offsets: header.base_offset..header.end_offset(),
             index: header.index,
             timestamp: header.timestamp,
@@ -140,7 +143,7 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
-    pub async fn append_hard_state(&mut self, hard_state: &[u8]) -> Result<(), AppendError> {
+    pub async fn append_hard_state(&mut self, hard_state: &[u8]) -> Result<(), LogAppendError> {
         assert!(hard_state.len() <= HARD_STATE_BYTES_MAX, "a hard state is a few numbers");
         self.write_batch(self.non_entry(BatchKind::HardState), &[hard_state], Durability::Later)
             .await?;
@@ -156,7 +159,7 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
-    pub async fn sync(&mut self) -> Result<(), AppendError> {
+    pub async fn sync(&mut self) -> Result<(), LogAppendError> {
         self.check_fence()?;
         let (file, end_position) = {
             let state = self.state();
@@ -190,7 +193,7 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
-    pub async fn mark_durable(&mut self) -> Result<(), AppendError> {
+    pub async fn mark_durable(&mut self) -> Result<(), LogAppendError> {
         if self.is_marked() {
             return self.check_fence();
         }
@@ -248,7 +251,7 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Errors
     /// As [`append`](Self::append). The files are closed nevertheless.
-    pub async fn close(mut self) -> Result<(), AppendError> {
+    pub async fn close(mut self) -> Result<(), LogAppendError> {
         let marked = match self.check_fence() {
             Ok(()) => self.mark_durable().await,
             fenced => fenced,
@@ -268,10 +271,10 @@ impl<S: Storage> Writer<S> {
         self.shared.state.borrow_mut()
     }
 
-    pub(crate) fn check_fence(&self) -> Result<(), AppendError> {
+    pub(crate) fn check_fence(&self) -> Result<(), LogAppendError> {
         match self.fenced {
             None => Ok(()),
-            Some(action) => Err(AppendError::Fenced { action, source: None }),
+            Some(action) => Err(LogAppendError::Fenced { action, source: None }),
         }
     }
 
@@ -287,7 +290,7 @@ impl<S: Storage> Writer<S> {
         new: NewBatch,
         parts: &[&[u8]],
         durability: Durability,
-    ) -> Result<BatchHeader, AppendError> {
+    ) -> Result<BatchHeader, LogAppendError> {
         self.check_fence()?;
         let length = HEADER_BYTES + parts.iter().map(|part| part.len()).sum::<usize>();
         assert!(length <= BATCH_BYTES_MAX, "the group commit keeps batches under the limit");
@@ -329,7 +332,7 @@ impl<S: Storage> Writer<S> {
 
     /// Writes zeros after the last batch if necessary. They clear the first block of an incomplete write (`recover.rs`
     /// explains why), and turn unwritten extents into written ones if the next batch is small.
-    async fn prepare_end(&mut self, bytes: usize) -> Result<(), AppendError> {
+    async fn prepare_end(&mut self, bytes: usize) -> Result<(), LogAppendError> {
         let (file, position, free_bytes) = {
             let state = self.state();
             let active = state.active();
@@ -352,7 +355,7 @@ impl<S: Storage> Writer<S> {
 
     /// Removes the fence after a write at the end of the log, also if the disk was full: such a write changes no
     /// earlier batch, so the log can continue at the same position.
-    fn finish_write(&mut self, written: io::Result<()>) -> Result<(), AppendError> {
+    fn finish_write(&mut self, written: io::Result<()>) -> Result<(), LogAppendError> {
         match written {
             Ok(()) => {
                 self.fenced = None;
@@ -361,7 +364,7 @@ impl<S: Storage> Writer<S> {
             Err(error) if is_full(&error) => {
                 self.fenced = None;
                 self.unclean_end = true;
-                Err(AppendError::NoSpace(error))
+                Err(LogAppendError::NoSpace(error))
             }
             Err(error) => Err(fenced("write")(error)),
         }
@@ -410,6 +413,6 @@ pub(crate) fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-pub(crate) fn fenced(action: &'static str) -> impl FnOnce(io::Error) -> AppendError {
-    move |source| AppendError::Fenced { action, source: Some(source) }
+pub(crate) fn fenced(action: &'static str) -> impl FnOnce(io::Error) -> LogAppendError {
+    move |source| LogAppendError::Fenced { action, source: Some(source) }
 }

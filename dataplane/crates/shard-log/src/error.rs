@@ -29,7 +29,7 @@ pub enum OpenError {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum AppendError {
+pub enum LogAppendError {
     /// The next segment could not be created, most likely because the disk is full. The entry was not written,
     /// and the same call succeeds once there is disk space.
     #[error("creating the next segment failed")]

@@ -36,9 +36,9 @@ mod state;
 mod tail;
 mod trim;
 
-pub use append::{Appended, Entry, EntryKind, Writer};
+pub use append::{AppendedEntry, Entry, EntryKind, Writer};
 pub use batch::{Batch, Record, RecordBuffer, Records};
-pub use error::{AppendError, Corruption, OpenError, ReadError, TrimError};
+pub use error::{Corruption, LogAppendError, OpenError, ReadError, TrimError};
 pub use format::LogId;
 pub use read::{ReadRequest, Reader};
 pub use recover::{Command, Cut, OpenMode, Opened, Recovered, open};

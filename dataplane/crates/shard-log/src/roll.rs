@@ -4,7 +4,7 @@ use storage::{BLOCK_BYTES, Extents, LogFile, Storage};
 
 use crate::Options;
 use crate::append::{NewBatch, Writer, fenced, is_full};
-use crate::error::AppendError;
+use crate::error::LogAppendError;
 use crate::format::{
     BatchHeader, BatchKind, HEADER_BYTES, PreviousSegment, SegmentHead, encode_batch, padded,
 };
@@ -15,7 +15,7 @@ const START_SEGMENT: &str = "start the next segment";
 
 impl<S: Storage> Writer<S> {
     /// Seals the active segment, and starts the next one with space for `bytes`.
-    pub(crate) async fn roll(&mut self, bytes: usize) -> Result<(), AppendError> {
+    pub(crate) async fn roll(&mut self, bytes: usize) -> Result<(), LogAppendError> {
         // The next head contains the end of this segment, which must be correct after any crash.
         self.sync().await?;
         let (previous, end) = {
@@ -37,7 +37,7 @@ impl<S: Storage> Writer<S> {
         previous: PreviousSegment,
         end: End,
         bytes: usize,
-    ) -> Result<(), AppendError> {
+    ) -> Result<(), LogAppendError> {
         let head = SegmentHead {
             previous: Some(previous),
             hard_state: self.hard_state.clone(),
@@ -52,7 +52,7 @@ impl<S: Storage> Writer<S> {
             .preparer
             .take(next, (head_bytes + bytes) as u64)
             .await
-            .map_err(AppendError::NextSegment)?;
+            .map_err(LogAppendError::NextSegment)?;
 
         let new = NewBatch {
             kind: BatchKind::Head,
@@ -72,7 +72,7 @@ impl<S: Storage> Writer<S> {
                 let removed = self.remove_file(number).await;
                 removed.map_err(|error| fenced(START_SEGMENT)(error.source))?;
                 self.fenced = None;
-                return Err(AppendError::NextSegment(error));
+                return Err(LogAppendError::NextSegment(error));
             }
             written => written.map_err(fenced(START_SEGMENT))?,
         }

@@ -13,7 +13,7 @@ use storage::Storage;
 
 use crate::append::Writer;
 use crate::cursor::{Cursor, CursorError};
-use crate::error::{AppendError, Corruption, ReadError, TrimError};
+use crate::error::{Corruption, LogAppendError, ReadError, TrimError};
 use crate::format::PreviousSegment;
 use crate::segment::{self, End};
 use crate::state::Shared;
@@ -192,7 +192,7 @@ fn failed(action: &'static str) -> impl FnOnce(io::Error) -> TrimError {
 #[derive(Debug, thiserror::Error)]
 pub enum TruncateError {
     #[error(transparent)]
-    Append(#[from] AppendError),
+    Append(#[from] LogAppendError),
     /// No entry was removed, because the remaining ones could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),

@@ -22,9 +22,9 @@ use tokio::time::Instant;
 use crate::error::{AppendError, OpenError, Unavailable, chain};
 use crate::handle::{ShardOptions, Write};
 use crate::leases::Leases;
-use crate::machine::Machine;
+use crate::machine::StateMachine;
 use crate::metrics::{Cause, UnwritableGuard};
-use crate::reads::ShardState;
+use crate::reads::SharedShard;
 use crate::throttle::Throttle;
 
 mod round;
@@ -51,11 +51,11 @@ pub(crate) struct LogLocation<S> {
 
 pub(crate) struct Actor<S: Storage> {
     location: LogLocation<S>,
-    state: Rc<ShardState<S>>,
+    state: Rc<SharedShard<S>>,
     mailbox: mpsc::Receiver<Write>,
     /// `None` while the log is not open.
     writer: Option<Writer<S>>,
-    machine: Machine,
+    machine: StateMachine,
     leases: Leases,
     /// Encrypts records, if the stream is encrypted. `Err` contains the number of the data key if this key is
     /// missing.
@@ -90,7 +90,7 @@ impl<S: Storage> Actor<S> {
     /// Opens the log. If that fails, the actor refuses all requests with the reason and retries.
     pub(crate) async fn open(
         location: LogLocation<S>,
-        state: Rc<ShardState<S>>,
+        state: Rc<SharedShard<S>>,
         mailbox: mpsc::Receiver<Write>,
     ) -> Actor<S> {
         let now = Instant::now();
@@ -99,7 +99,7 @@ impl<S: Storage> Actor<S> {
             state,
             mailbox,
             writer: None,
-            machine: Machine::default(),
+            machine: StateMachine::default(),
             leases: Leases::new(now),
             sealer: Ok(None),
             failure: None,
@@ -228,7 +228,7 @@ impl<S: Storage> Actor<S> {
         if let Some(offset) = unreadable {
             read_one(&reader, offset).await?;
         }
-        self.machine = Machine::recover(&recovered).map_err(ReopenError::Machine)?;
+        self.machine = StateMachine::recover(&recovered).map_err(ReopenError::StateMachine)?;
         writer.set_image(writer.durable_index(), self.machine.image());
         // Batches are counted from zero after each opening, so a new batch key is needed.
         self.sealer = Sealer::new(&self.state.options.borrow().keyring);
@@ -378,14 +378,14 @@ impl<S: Storage> Actor<S> {
     /// Handles the result of a call to the log. An error means that the log has failed or that the disk is full.
     fn check_result<T>(
         &mut self,
-        result: Result<T, shard_log::AppendError>,
+        result: Result<T, shard_log::LogAppendError>,
     ) -> Result<T, Unavailable> {
         let error = match result {
             Ok(value) => return Ok(value),
             Err(error) => error,
         };
         match &error {
-            shard_log::AppendError::NextSegment(_) | shard_log::AppendError::NoSpace(_) => {
+            shard_log::LogAppendError::NextSegment(_) | shard_log::LogAppendError::NoSpace(_) => {
                 if self.disk_full.is_none() {
                     tracing::error!(
                         directory = %self.location.directory.display(),
@@ -394,14 +394,14 @@ impl<S: Storage> Actor<S> {
                     );
                 }
                 self.disk_full = Some(DiskFull {
-                    needs_segment: matches!(error, shard_log::AppendError::NextSegment(_)),
+                    needs_segment: matches!(error, shard_log::LogAppendError::NextSegment(_)),
                     next_attempt: Instant::now() + DISK_FULL_PAUSE,
                     _counted: UnwritableGuard::new(&self.state.metrics, Cause::DiskFull),
                 });
                 self.publish(Some(Unavailable::DiskFull));
                 Err(Unavailable::DiskFull)
             }
-            shard_log::AppendError::Fenced { .. } => {
+            shard_log::LogAppendError::Fenced { .. } => {
                 let reason: Arc<str> = chain(&error).into();
                 let durable_index = self.writer.as_ref().map(Writer::durable_index);
                 self.fail(Cause::LogFailed, Arc::clone(&reason), durable_index, None);
@@ -442,7 +442,7 @@ enum ReopenError {
     #[error("the record that could not be read is still unreadable")]
     Read(#[from] shard_log::ReadError),
     #[error("the shard's state was written by another version")]
-    Machine(#[source] serde_json::Error),
+    StateMachine(#[source] serde_json::Error),
 }
 
 async fn read_one<S: Storage>(

@@ -5,7 +5,7 @@
 //! followers has the entries.
 
 use model::UnixMillis;
-use shard_log::{AppendError, Appended, Entry, EntryKind, Writer};
+use shard_log::{AppendedEntry, Entry, EntryKind, LogAppendError, Writer};
 use storage::Storage;
 
 use crate::fault::acknowledges_before_sync;
@@ -27,8 +27,8 @@ pub(crate) struct Proposal<'a> {
 pub(crate) async fn commit<S: Storage>(
     writer: &mut Writer<S>,
     entries: &[Proposal<'_>],
-    committed: &mut Vec<Appended>,
-) -> Result<(), AppendError> {
+    committed: &mut Vec<AppendedEntry>,
+) -> Result<(), LogAppendError> {
     let result = match entries {
         // Most commits have one entry, and need only one operation of the disk.
         [one] if !acknowledges_before_sync() => {
@@ -37,7 +37,7 @@ pub(crate) async fn commit<S: Storage>(
         }
         several => commit_several(writer, several, committed).await,
     };
-    if let Err(AppendError::Fenced { .. }) = &result {
+    if let Err(LogAppendError::Fenced { .. }) = &result {
         committed.clear();
     }
     result
@@ -47,13 +47,13 @@ pub(crate) async fn commit<S: Storage>(
 async fn commit_several<S: Storage>(
     writer: &mut Writer<S>,
     entries: &[Proposal<'_>],
-    committed: &mut Vec<Appended>,
-) -> Result<(), AppendError> {
+    committed: &mut Vec<AppendedEntry>,
+) -> Result<(), LogAppendError> {
     let mut full = Ok(());
     for proposal in entries {
         match writer.append(entry(proposal)).await {
             Ok(appended) => committed.push(appended),
-            Err(error @ (AppendError::NextSegment(_) | AppendError::NoSpace(_))) => {
+            Err(error @ (LogAppendError::NextSegment(_) | LogAppendError::NoSpace(_))) => {
                 full = Err(error);
                 break;
             }

@@ -18,7 +18,7 @@ use crate::actor::{Actor, LogLocation};
 use crate::error::Unavailable;
 use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
-use crate::reads::{self, ReadFailure, ShardState};
+use crate::reads::{self, ReadFailure, SharedShard};
 use crate::throttle::Throttle;
 
 /// The maximum number of messages that wait for one shard. Further senders wait.
@@ -278,7 +278,7 @@ impl<S: Storage> Thread<S> {
         let (reads, reads_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
         let (progress, watched) = watch::channel(Progress::default());
         let Context { clock, metrics, log, read_memory, .. } = &self.context;
-        let state = Rc::new(ShardState {
+        let state = Rc::new(SharedShard {
             reader: RefCell::default(),
             throttle: RefCell::new(Throttle::new(options.throughput, clock.now())),
             options: RefCell::new(options),

@@ -12,7 +12,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
 
 use crate::error::{AppendError, CloseError, ReadError, Unavailable};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, Machine};
+use crate::machine::{Command, StateMachine};
 
 /// The settings of a shard. They can change while the shard runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ pub struct Progress {
     pub commit_end: Offset,
     /// The arrival time of the last committed record, or zero when there is none.
     pub tip_timestamp: UnixMillis,
-    pub machine: Machine,
+    pub machine: StateMachine,
     /// The reason why the shard refuses writes, if it does.
     pub unavailable: Option<Unavailable>,
 }
@@ -202,7 +202,7 @@ pub(crate) enum Read {
 #[derive(Clone, Debug)]
 pub(crate) struct Committed {
     pub(crate) end: Offset,
-    pub(crate) machine: Machine,
+    pub(crate) machine: StateMachine,
 }
 
 impl ShardHandle {

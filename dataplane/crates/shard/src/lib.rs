@@ -11,7 +11,7 @@
 //!
 //! - Each shard is an *actor*: a task with a bounded mailbox and without locks. The tasks of different shards
 //!   share only the thread.
-//! - The replicated state of a shard is a small state machine ([`Machine`]): the end of the log, the closing
+//! - The replicated state of a shard is a small state machine ([`StateMachine`]): the end of the log, the closing
 //!   time, and the checkpoints of consumers.
 //! - `commit.rs` defines when an entry is permanent and may be acknowledged: once it is durable. Replication
 //!   would be implemented there.
@@ -42,7 +42,6 @@ pub use handle::{
     Throughput,
 };
 pub use leases::{Claim, Lease};
-pub use machine::{CONSUMERS_MAX, Machine};
+pub use machine::{CONSUMERS_MAX, StateMachine};
 pub use metrics::Metrics;
-pub use model::SystemClock;
 pub use wire::LEASE;

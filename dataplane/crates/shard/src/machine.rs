@@ -16,7 +16,7 @@ pub(crate) const CONSUMER_NAME_BYTES_MAX: usize = 128;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Machine {
+pub struct StateMachine {
     /// In Unix milliseconds.
     closed_at: Option<u64>,
     /// The checkpoints by name. Most of them are the offset that the consumer reads next.
@@ -47,15 +47,15 @@ pub(crate) fn belongs_to(name: &str, consumer: &str) -> bool {
     below.is_some_and(|below| below.is_empty() || below.starts_with('/'))
 }
 
-impl Machine {
+impl StateMachine {
     #[must_use]
     pub fn closed_at(&self) -> Option<UnixMillis> {
         self.closed_at.map(UnixMillis)
     }
 
     /// Returns the state of a shard in another process. The checkpoints of such a shard are not known here.
-    pub(crate) fn closed(at: Option<UnixMillis>) -> Machine {
-        Machine { closed_at: at.map(|at| at.0), checkpoints: BTreeMap::new() }
+    pub(crate) fn closed(at: Option<UnixMillis>) -> StateMachine {
+        StateMachine { closed_at: at.map(|at| at.0), checkpoints: BTreeMap::new() }
     }
 
     /// Returns the offset that `consumer` reads next.
@@ -86,9 +86,11 @@ impl Machine {
     ///
     /// # Errors
     /// Another version of this program has written the log.
-    pub(crate) fn recover(recovered: &shard_log::Recovered) -> Result<Machine, serde_json::Error> {
+    pub(crate) fn recover(
+        recovered: &shard_log::Recovered,
+    ) -> Result<StateMachine, serde_json::Error> {
         let mut machine = match recovered.image.as_slice() {
-            [] => Machine::default(),
+            [] => StateMachine::default(),
             image => serde_json::from_slice(image)?,
         };
         for command in &recovered.commands {
@@ -128,12 +130,12 @@ mod tests {
             Command::Close { at: 1_000 },
             Command::Close { at: 2_000 },
         ];
-        let mut whole = Machine::default();
+        let mut whole = StateMachine::default();
         for command in &commands {
             whole.apply(command.clone());
         }
         for cut in 0..=commands.len() {
-            let mut early = Machine::default();
+            let mut early = StateMachine::default();
             commands[..cut].iter().cloned().for_each(|command| early.apply(command));
             let rest = commands[cut..].iter().enumerate();
             let recovered = shard_log::Recovered {
@@ -146,7 +148,7 @@ mod tests {
                     .collect(),
                 ..shard_log::Recovered::default()
             };
-            assert_eq!(Machine::recover(&recovered).unwrap(), whole);
+            assert_eq!(StateMachine::recover(&recovered).unwrap(), whole);
         }
         assert_eq!(whole.checkpoint("delivery"), Some(Offset(9)));
         assert_eq!(whole.checkpoint("analytics"), None);
@@ -157,7 +159,7 @@ mod tests {
 
     #[test]
     fn checkpoints_are_bounded_and_the_image_fits_a_segment_head() {
-        let mut machine = Machine::default();
+        let mut machine = StateMachine::default();
         for number in 0..CONSUMERS_MAX {
             let consumer = format!("{number:0>width$}", width = CONSUMER_NAME_BYTES_MAX);
             assert!(machine.admits(&consumer));
@@ -173,6 +175,6 @@ mod tests {
             image: br#"{"closed_at":null,"checkpoints":{},"leader":3}"#.to_vec(),
             ..shard_log::Recovered::default()
         };
-        assert!(Machine::recover(&recovered).is_err());
+        assert!(StateMachine::recover(&recovered).is_err());
     }
 }

@@ -21,7 +21,7 @@ use crate::throttle::Throttle;
 const READS_IN_FLIGHT_MAX: usize = 64;
 
 /// The state that the actor and the reads of a shard share. Both run on one thread.
-pub(crate) struct ShardState<S: Storage> {
+pub(crate) struct SharedShard<S: Storage> {
     /// `None` while the log is not open.
     pub(crate) reader: RefCell<Option<Reader<S>>>,
     pub(crate) throttle: RefCell<Throttle>,
@@ -43,7 +43,7 @@ pub(crate) struct ReadFailure {
 
 /// Serves reads until the last handle is dropped.
 pub(crate) async fn run<S: Storage>(
-    state: Rc<ShardState<S>>,
+    state: Rc<SharedShard<S>>,
     mut mailbox: mpsc::Receiver<Read>,
     memory: Arc<Semaphore>,
 ) {
@@ -58,7 +58,7 @@ pub(crate) async fn run<S: Storage>(
 }
 
 async fn serve<S: Storage>(
-    state: Rc<ShardState<S>>,
+    state: Rc<SharedShard<S>>,
     read: Read,
     memory: Arc<Semaphore>,
     _slot: OwnedSemaphorePermit,
@@ -77,7 +77,7 @@ async fn serve<S: Storage>(
     }
 }
 
-impl<S: Storage> ShardState<S> {
+impl<S: Storage> SharedShard<S> {
     /// Returns the time before which records have expired.
     pub(crate) fn horizon(&self) -> UnixMillis {
         self.clock.now().saturating_sub(self.options.borrow().retention.age)

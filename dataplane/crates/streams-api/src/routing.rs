@@ -37,7 +37,6 @@ pub struct NewRecord<'a> {
     pub hash_key: HashKey,
     /// Stored with the record. It can be empty.
     pub partition_key: &'a str,
-    /// The payload.
     pub data: &'a Blob<'a>,
 }
 

@@ -173,7 +173,8 @@ impl Events {
         let zones: Vec<String> = object.zones.iter().map(|stay| stay.name.clone()).collect();
         let is_analysed = self.zones.is_empty() || !zones.is_empty();
         if is_analysed && !visit.has_appeared {
-            visit.has_appeared = self.is_due(EventType::Appeared, object, zones, now_ms);
+            visit.has_appeared =
+                self.try_start_cooldown(EventType::Appeared, object, zones, now_ms);
             happened.extend(visit.has_appeared.then_some(EventType::Appeared));
         }
         for at in 0..visit.zones.len() {
@@ -182,20 +183,21 @@ impl Events {
                 continue;
             };
             let entered = EventType::Entered { zone };
-            state.is_reported = self.is_due(entered.clone(), object, Vec::new(), now_ms);
+            state.is_reported =
+                self.try_start_cooldown(entered.clone(), object, Vec::new(), now_ms);
             happened.extend(state.is_reported.then_some(entered));
         }
         for event in moves {
             let is_end = matches!(event, EventType::Left { .. });
-            if is_end || self.is_due(event.clone(), object, Vec::new(), now_ms) {
+            if is_end || self.try_start_cooldown(event.clone(), object, Vec::new(), now_ms) {
                 happened.push(event);
             }
         }
         happened
     }
 
-    /// True if there was no such event of the same class in the same zones for the cooldown.
-    fn is_due(
+    /// Returns false while the cooldown of such an event of the same class in the same zones lasts.
+    fn try_start_cooldown(
         &mut self,
         event: EventType,
         object: &TrackedObject,

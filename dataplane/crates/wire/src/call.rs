@@ -80,7 +80,7 @@ pub enum Call {
     /// Delete the shard's log with all its records.
     Remove(ShardRef),
     /// Get the status of the node itself.
-    Look,
+    GetNodeInfo,
     /// Report the traffic that a gateway forwarded to the shard of an on-demand stream.
     Passed {
         shard: ShardRef,
@@ -120,7 +120,7 @@ mod kind {
     pub(super) const OPEN: u8 = 9;
     pub(super) const CLOSE: u8 = 10;
     pub(super) const REMOVE: u8 = 11;
-    pub(super) const LOOK: u8 = 12;
+    pub(super) const GET_NODE_INFO: u8 = 12;
     pub(super) const PASSED: u8 = 13;
     pub(super) const LOAD: u8 = 14;
     pub(super) const CLAIM: u8 = 15;
@@ -209,7 +209,7 @@ impl Call {
                 body
             }
             Call::Remove(shard) => of(kind::REMOVE, shard),
-            Call::Look => frame(kind::LOOK),
+            Call::GetNodeInfo => frame(kind::GET_NODE_INFO),
             Call::Passed { shard, passed } => {
                 let samples = &passed.samples[..passed.samples.len().min(SAMPLES_MAX)];
                 let mut body = begin(id, kind::PASSED, BODY_BYTES + samples.len() * KEY_BYTES);
@@ -242,8 +242,8 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
     if kind == kind::HELLO {
         return Some(Call::Hello { oldest: get_u16(body)?, newest: get_u16(body)? });
     }
-    if kind == kind::LOOK {
-        return Some(Call::Look);
+    if kind == kind::GET_NODE_INFO {
+        return Some(Call::GetNodeInfo);
     }
     let shard = get_shard(body)?;
     Some(match kind {

@@ -32,7 +32,7 @@ pub enum Reply {
         end: Offset,
         at: UnixMillis,
     },
-    /// To `Look`.
+    /// To `GetNodeInfo`.
     Node {
         /// True when the node's kernel refuses io_uring and the node uses blocking calls instead.
         is_io_uring_refused: bool,

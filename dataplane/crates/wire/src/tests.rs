@@ -51,7 +51,7 @@ fn call() -> impl Strategy<Value = Call> {
         shard().prop_map(Call::Open),
         (shard(), any::<u64>()).prop_map(|(shard, at)| Call::Close { shard, at: UnixMillis(at) }),
         shard().prop_map(Call::Remove),
-        Just(Call::Look),
+        Just(Call::GetNodeInfo),
         (shard(), any::<(u64, u64)>(), proptest::collection::vec(hash_key(), 0..20)).prop_map(
             |(shard, (bytes, records), samples)| {
                 Call::Passed { shard, passed: Passed { bytes, records, samples } }

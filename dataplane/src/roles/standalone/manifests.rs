@@ -11,11 +11,10 @@ use catalog::{
 };
 use delivery_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 use encryption::{MasterKeys, UnwrapError};
-use model::{Boundaries, Clock, ScaleLimits, StreamName};
+use model::{Boundaries, Clock, ScaleLimits, StreamName, SystemClock};
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
-use shard::SystemClock;
 
 use super::secrets::LocalSecrets;
 

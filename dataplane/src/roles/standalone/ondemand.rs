@@ -6,8 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{ChangeError, Entries, LocalCatalog, Mode, Phase, Stream};
-use model::{Clock, ScaleLimits, ShardId, ShardLoad};
-use shard::SystemClock;
+use model::{Clock, ScaleLimits, ShardId, ShardLoad, SystemClock};
 use streams_api::{LoadCounters, ShardKey};
 use tokio::task::JoinHandle;
 

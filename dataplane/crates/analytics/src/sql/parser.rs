@@ -87,7 +87,6 @@ impl Code {
         Ok(Code { parser, dialect, views: Vec::new(), depth: 0 })
     }
 
-    /// Reads an expression.
     pub(super) fn expression(&mut self) -> Result<Expr, SqlError> {
         Ok(self.parser.parse_expr()?)
     }

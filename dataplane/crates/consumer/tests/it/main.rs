@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use consumer::{ConsumerNames, HeldLease, ReaderError, ReaderOptions, ShardReader, Start};
-use model::{Offset, UnixMillis};
+use model::{Offset, SystemClock, UnixMillis};
 use prometheus_client::registry::Registry;
 use shard::{
     AppendError, Engine, EngineOptions, Lease, Metrics, Retention, ShardHandle, ShardOptions,
-    SystemClock, Throughput,
+    Throughput,
 };
 use shard_log::{LogId, OpenMode, RecordBuffer};
 use storage::Backend;

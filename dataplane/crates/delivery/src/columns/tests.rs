@@ -306,7 +306,7 @@ async fn deliver(fixture: &Fixture, start: u64, data: &[&[&str]]) {
             record(offset - 1, data)
         });
         let motion = SlowMotion::start();
-        window.take(records.collect()).await.unwrap();
+        window.add_records(records.collect()).await.unwrap();
         drop(motion);
         tokio::time::sleep(2 * AGE_MAX).await;
     }

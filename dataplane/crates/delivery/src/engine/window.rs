@@ -101,7 +101,7 @@ impl Window {
         self.first.map(|first| first.arrival)
     }
 
-    /// True when [`take`](Self::take) may deliver some of the window's records, so that the end of the window
+    /// True when [`add_records`](Self::add_records) may deliver some of the window's records, so that the end of the window
     /// has to be stored first.
     pub(crate) fn may_deliver(&self, records: &[DeliveryRecord]) -> bool {
         let pipeline = &self.pipeline;
@@ -140,9 +140,9 @@ impl Window {
         self.partitions.series().chain(self.refused.series()).chain([&self.copies])
     }
 
-    /// The fast path of [`take`](Self::take): adds records straight from the log to the current object, as long as they
-    /// need no processing and cause no upload. Returns their number. The others must go through `take`.
-    pub(crate) fn take_unprocessed<'a>(
+    /// The fast path of [`add_records`](Self::add_records): adds records straight from the log to the current object, as long as they
+    /// need no processing and cause no upload. Returns their number. The others must go through `add_records`.
+    pub(crate) fn add_unprocessed<'a>(
         &mut self,
         records: impl Iterator<Item = &'a [u8]>,
     ) -> Result<usize, WindowError> {
@@ -158,7 +158,10 @@ impl Window {
     }
 
     /// Adds records to the window. Starts the upload of full objects, and delivers full batches.
-    pub(crate) async fn take(&mut self, records: Vec<DeliveryRecord>) -> Result<(), WindowError> {
+    pub(crate) async fn add_records(
+        &mut self,
+        records: Vec<DeliveryRecord>,
+    ) -> Result<(), WindowError> {
         let pipeline = Arc::clone(&self.pipeline);
         self.memory.get_or_insert_with(|| pipeline.context.memory.hold());
         if self.first.is_none()
@@ -264,23 +267,23 @@ impl Window {
             Ok(transformed)
         });
         let Outcome { mut passed, failed, dropped } = prepared.await?;
-        self.fail(failed).await?;
+        self.back_up_failed(failed).await?;
         pipeline.metrics.dropped.inc_by(dropped as u64);
         if let Some(transformer) = &pipeline.transformer {
             let called = transformer.call(passed).await;
-            self.fail(called.failed).await?;
+            self.back_up_failed(called.failed).await?;
             pipeline.metrics.dropped.inc_by(called.dropped as u64);
             passed = called.passed;
         }
         let finished = run_step(&pipeline, passed, Processor::finish).await?;
-        self.fail(finished.failed).await?;
+        self.back_up_failed(finished.failed).await?;
         pipeline.metrics.succeed_processing.inc_by(finished.records.len() as u64);
         // Several parts of one source record may fail. The backup gets one document for the record.
         let mut failed = Failures::default();
         for keyed in finished.records {
             self.output(keyed, &mut failed).await?;
         }
-        self.fail(failed.into_all()).await
+        self.back_up_failed(failed.into_all()).await
     }
 
     /// Adds a processed record to its object, or to the batch.
@@ -323,7 +326,7 @@ impl Window {
     }
 
     /// Writes documents about records whose processing failed.
-    async fn fail(&mut self, failed: Vec<Failed>) -> Result<(), WindowError> {
+    async fn back_up_failed(&mut self, failed: Vec<Failed>) -> Result<(), WindowError> {
         let pipeline = Arc::clone(&self.pipeline);
         let converter = self.partitions.converter.clone();
         for failed in failed {

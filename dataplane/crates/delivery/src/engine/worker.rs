@@ -89,7 +89,7 @@ pub(crate) async fn run(
         return ended;
     }
     loop {
-        if let Err(ended) = worker.window().await {
+        if let Err(ended) = worker.deliver_window().await {
             return ended;
         }
     }
@@ -137,8 +137,8 @@ impl Worker {
         }
     }
 
-    /// Delivers one window.
-    async fn window(&mut self) -> Result<(), WorkerEnd> {
+    /// Returns `Err` whenever the worker ends, also at the regular end of its shard.
+    async fn deliver_window(&mut self) -> Result<(), WorkerEnd> {
         let start = self.reader.next();
         let (stored, version) = (self.reader.window_end(), self.reader.window_version());
         let mut until = WindowEnd { fixed: stored, stored, version, deadline: None };
@@ -177,7 +177,7 @@ impl Worker {
                 reply = self.reader.read(bytes_max, records_max, wait) => reply?,
                 () = stop_requested(&mut self.stopped) => return Ok(Some(WorkerEnd::Stopped)),
             };
-            let taken = window.take_unprocessed(reply.records().map(|(record, _)| record.data))?;
+            let taken = window.add_unprocessed(reply.records().map(|(record, _)| record.data))?;
             reply.keep(reply.from().advance(taken as u64)..self.reader.next());
             let records: Vec<DeliveryRecord> =
                 reply.owned_records().map(|record| self.delivery_record(record)).collect();
@@ -200,7 +200,7 @@ impl Worker {
                     self.reader.extend_window(end, until.version).await?;
                     until.stored = Some(end);
                 }
-                window.take(records).await?;
+                window.add_records(records).await?;
                 self.report_backlog(window.oldest());
             }
             window.call_if_due().await?;

@@ -12,7 +12,7 @@ use delivery::{
     Streams,
 };
 use delivery_catalog::{DeliveryPhase, DeliveryStream};
-use model::{Boundaries, Clock, ShardId, ShardState, StreamName, UnixMillis};
+use model::{Boundaries, Clock, ShardId, ShardState, StreamName, SystemClock, UnixMillis};
 use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use prometheus_client::registry::Registry;
@@ -20,7 +20,7 @@ use rand::RngExt;
 use resource_rules::delivery::Bucket;
 use resources::DeliveryStreamSpec;
 use resources::pods::SecretRef;
-use shard::{Engine, EngineOptions, Retention, ShardHandle, ShardOptions, SystemClock, Throughput};
+use shard::{Engine, EngineOptions, Retention, ShardHandle, ShardOptions, Throughput};
 use shard_log::{LogId, OpenMode, RecordBuffer};
 use storage::Backend;
 

@@ -1,6 +1,5 @@
 //! The boxes of MP4.
 
-/// Writes a box.
 pub(super) fn write(out: &mut Vec<u8>, kind: &[u8; 4], content: impl FnOnce(&mut Vec<u8>)) {
     let start = out.len();
     out.extend_from_slice(&[0; 4]);

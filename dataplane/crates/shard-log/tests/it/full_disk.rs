@@ -2,7 +2,7 @@
 
 use model::{Offset, UnixMillis};
 use shard_log::{
-    AppendError, Entry, EntryKind, OpenMode, ReadRequest, Reader, RecordBuffer, Writer,
+    Entry, EntryKind, LogAppendError, OpenMode, ReadRequest, Reader, RecordBuffer, Writer,
 };
 use storage::sim::{Faults, Sim, SimStorage};
 
@@ -17,7 +17,7 @@ async fn append(
     writer: &mut Writer<SimStorage>,
     number: u8,
     size: usize,
-) -> Result<(), AppendError> {
+) -> Result<(), LogAppendError> {
     let mut buffer = RecordBuffer::default();
     buffer.push("key", &vec![number; size]);
     let entry = Entry {
@@ -62,7 +62,7 @@ async fn crash_once(seed: u64, crash_at: u64) -> bool {
                 refused.clear();
             }
             Err(error) => {
-                let is_fenced = matches!(error, AppendError::Fenced { .. });
+                let is_fenced = matches!(error, LogAppendError::Fenced { .. });
                 assert!(!is_fenced || sim.is_crashed(), "{error}");
                 refused.push(number);
             }
@@ -116,7 +116,7 @@ fn a_log_with_a_torn_tail_can_be_read_while_the_disk_is_full() {
             assert_eq!(want[0], 1);
             cuts += usize::from(log.recovered.cut.is_some());
             let refused = append(&mut log.writer, 3, 100).await.unwrap_err();
-            assert!(!matches!(refused, AppendError::Fenced { .. }), "{refused}");
+            assert!(!matches!(refused, LogAppendError::Fenced { .. }), "{refused}");
             sim.set_space(u64::MAX);
             append(&mut log.writer, 4, 100).await.unwrap();
             want.push(4);

@@ -140,7 +140,7 @@ impl<S: Storage> Actor<S> {
     /// Applies committed entries to the state machine, publishes the progress and replies.
     fn acknowledge(
         &mut self,
-        proposed: Vec<(PendingEntry, shard_log::Appended)>,
+        proposed: Vec<(PendingEntry, shard_log::AppendedEntry)>,
         started: Instant,
     ) {
         self.last_append = Instant::now();
@@ -173,7 +173,7 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    fn count(&self, proposed: &[(PendingEntry, shard_log::Appended)], started: Instant) {
+    fn count(&self, proposed: &[(PendingEntry, shard_log::AppendedEntry)], started: Instant) {
         let metrics = &self.state.metrics;
         let bytes: usize = proposed.iter().map(|(entry, _)| entry.bytes()).sum();
         let records: u64 =

@@ -7,7 +7,7 @@ use wire::{ReceivedBatch, Records, Refusal};
 
 use crate::error::{AppendError, ReadError, Unavailable};
 use crate::handle::{Progress, ReadReply, ReadRequest};
-use crate::machine::Machine;
+use crate::machine::StateMachine;
 
 pub(super) fn refusal_of_append(error: AppendError) -> Refusal {
     match error {
@@ -90,7 +90,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
     Progress {
         commit_end: progress.commit_end,
         tip_timestamp: progress.tip_timestamp,
-        machine: Machine::closed(progress.closed_at),
+        machine: StateMachine::closed(progress.closed_at),
         unavailable: progress.unavailable.map(unavailable),
     }
 }

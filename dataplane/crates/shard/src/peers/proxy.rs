@@ -12,7 +12,7 @@ use super::convert;
 use crate::error::{AppendError, ReadError, Unavailable};
 use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, Machine};
+use crate::machine::{Command, StateMachine};
 
 const MAILBOX_MESSAGES_MAX: usize = 1024;
 /// The maximum number of concurrent calls for one shard.
@@ -173,10 +173,10 @@ impl Proxy {
         };
         match self.call(call).await {
             Ok(Reply::Closed { end, at }) => {
-                Ok(Committed { end, machine: Machine::closed(Some(at)) })
+                Ok(Committed { end, machine: StateMachine::closed(Some(at)) })
             }
             Ok(Reply::Done) => {
-                Ok(Committed { end: model::Offset::default(), machine: Machine::default() })
+                Ok(Committed { end: model::Offset::default(), machine: StateMachine::default() })
             }
             other => Err(convert::append_error(refusal(other))),
         }

@@ -188,7 +188,7 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
     }
     match call {
         Call::Hello { .. } | Call::Follow(_) => refused(Refusal::Failed("unexpected call".into())),
-        Call::Look => {
+        Call::GetNodeInfo => {
             let is_io_uring_refused = host.is_io_uring_refused();
             (Reply::Node { is_io_uring_refused }, None)
         }

@@ -8,13 +8,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use model::{HashKey, Offset, Passed, ShardId, ShardLoad, UnixMillis};
+use model::{HashKey, Offset, Passed, ShardId, ShardLoad, SystemClock, UnixMillis};
 use peer::{Connect, Connection, Peer, PeerError, Pending};
 use prometheus_client::registry::Registry;
 use shard::peers::{Host, ServeOptions, remote, serve};
 use shard::{
     AppendError, Claim, Engine, EngineOptions, LEASE, Lease, Metrics, ReadRequest, Retention,
-    ShardHandle, ShardOptions, SystemClock, Throughput, Unavailable,
+    ShardHandle, ShardOptions, Throughput, Unavailable,
 };
 use shard_log::{LogId, OpenMode, RecordBuffer};
 use storage::Backend;
@@ -314,7 +314,7 @@ async fn refusals_contain_the_reason() {
     let node = Node::new().await;
     let peer = node.peer();
     assert_eq!(peer.call(Call::Open(SHARD)).await, Ok(Reply::Done));
-    assert_eq!(peer.call(Call::Look).await, Ok(Reply::Node { is_io_uring_refused: true }));
+    assert_eq!(peer.call(Call::GetNodeInfo).await, Ok(Reply::Node { is_io_uring_refused: true }));
     assert_eq!(peer.call(Call::Open(OTHER)).await, Ok(Reply::Refused(Refusal::DiskFull)));
     assert_eq!(peer.call(Call::StartOffset(OTHER)).await, Ok(Reply::Refused(Refusal::NotHere)));
     let junk = Call::Append { shard: SHARD, record_count: 2, records: vec![1; 9].into() };

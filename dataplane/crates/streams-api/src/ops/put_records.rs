@@ -98,7 +98,7 @@ pub(crate) async fn run(
     let hash_keys = HashKey::of_all(&partition_keys.collect::<Vec<_>>());
     let mut records = Vec::with_capacity(entries.len());
     for (number, (entry, hash_key)) in (1..).zip(entries.iter().zip(hash_keys)) {
-        match entry.outgoing(service, &stream, hash_key, &mut checks, number) {
+        match entry.to_new_record(service, &stream, hash_key, &mut checks, number) {
             Ok(record) => records.push(record),
             Err(error) => return checks.finish().and(Err(error)),
         }
@@ -199,7 +199,7 @@ impl Entry<'_> {
         check_hash_key(checks, &path("explicitHashKey"), hash_key);
     }
 
-    fn outgoing(
+    fn to_new_record(
         &self,
         service: &StreamsService,
         stream: &Stream,

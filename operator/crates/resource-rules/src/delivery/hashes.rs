@@ -25,9 +25,6 @@ pub struct SettingsHashes {
     /// The hash covers the identity of the delivery stream and all settings that decide which
     /// records a shard yields.
     pub snowflake_channels: u128,
-    /// Part of the hash for Iceberg snapshots, because processing can change the result of the
-    /// routing.
-    pub processing: u128,
     /// Stored in Iceberg snapshots together with the positions of the records that a table has.
     /// Records are skipped as duplicates only if the routing has the same hash. 0 for other
     /// destinations.
@@ -43,7 +40,6 @@ impl SettingsHashes {
         SettingsHashes {
             object_names: object_names(spec),
             snowflake_channels: hash(&(uid, &spec.source, &spec.processing)),
-            processing,
             iceberg_snapshots: iceberg.map_or(0, |it| iceberg_snapshots_hash(it, processing)),
         }
     }
@@ -70,7 +66,8 @@ fn destination_compression(destination: &Destination) -> Option<ObjectCompressio
     s3.or(gcs).or(azure_blob).flatten()
 }
 
-/// See [`SettingsHashes::iceberg_snapshots`].
+/// See [`SettingsHashes::iceberg_snapshots`]. `processing` is the hash of these settings, which can change the result of the
+/// routing.
 #[must_use]
 pub fn iceberg_snapshots_hash(iceberg: &IcebergDestination, processing: u128) -> u64 {
     let tables = iceberg.tables.iter().flatten();

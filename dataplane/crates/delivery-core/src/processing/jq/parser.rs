@@ -37,7 +37,7 @@ enum Side {
 pub(super) fn parse_definitions<'a>(text: &'a str, texts: &'a Arena) -> Parsed<Vec<Def<&'a str>>> {
     let mut parser = Parser::new(text, texts, true);
     let mut definitions = Vec::new();
-    while !parser.is_next(Token::End)? {
+    while !parser.next_equals(Token::End)? {
         definitions.push(parser.definition()?);
     }
     Ok(definitions)
@@ -85,13 +85,13 @@ impl<'a> Parser<'a> {
         format!("expected {what} at byte {}", self.lexer.at)
     }
 
-    fn is_next(&mut self, token: Token<'_>) -> Parsed<bool> {
+    fn next_equals(&mut self, token: Token<'_>) -> Parsed<bool> {
         Ok(self.lexer.peek()? == token)
     }
 
     /// Skips the token if it is the next one.
     fn skip(&mut self, token: Token<'_>) -> Parsed<bool> {
-        let is_next = self.is_next(token)?;
+        let is_next = self.next_equals(token)?;
         if is_next {
             self.lexer.next()?;
         }
@@ -241,12 +241,13 @@ impl<'a> Parser<'a> {
         if self.skip(Token::Sign("]"))? {
             return Ok(Part::Range(None, None));
         }
-        let from = if self.is_next(Token::Sign(":"))? { None } else { Some(self.expression()?) };
+        let from =
+            if self.next_equals(Token::Sign(":"))? { None } else { Some(self.expression()?) };
         if !self.skip(Token::Sign(":"))? {
             self.sign("]")?;
             return Ok(from.map_or(Part::Range(None, None), Part::Index));
         }
-        let to = if self.is_next(Token::Sign("]"))? { None } else { Some(self.expression()?) };
+        let to = if self.next_equals(Token::Sign("]"))? { None } else { Some(self.expression()?) };
         self.sign("]")?;
         Ok(Part::Range(from, to))
     }
@@ -260,7 +261,7 @@ impl<'a> Parser<'a> {
         }
         let start = self.lexer.at;
         match self.lexer.next()? {
-            Token::Sign(".") if self.is_next(Token::Sign("\""))? => {
+            Token::Sign(".") if self.next_equals(Token::Sign("\""))? => {
                 let name = self.string(None)?;
                 Ok(Term::Path(Box::new(Term::Id), Path(vec![(Part::Index(name), Opt::Essential)])))
             }
@@ -279,7 +280,7 @@ impl<'a> Parser<'a> {
             }
             Token::Sign("{") => self.object(),
             Token::Number(digits) => Ok(Term::Num(digits)),
-            Token::Format(name) if self.is_next(Token::Sign("\""))? => self.string(Some(name)),
+            Token::Format(name) if self.next_equals(Token::Sign("\""))? => self.string(Some(name)),
             Token::Format(name) => Ok(Term::Call(name, Vec::new())),
             Token::Variable("$__loc__") => Ok(self.location(start)),
             Token::Variable("$ENV") => Ok(Term::Call("env", Vec::new())),
@@ -365,7 +366,7 @@ impl<'a> Parser<'a> {
                 }
                 _ => self.name()?,
             };
-            has_value |= self.is_next(Token::Sign(":"))?;
+            has_value |= self.next_equals(Token::Sign(":"))?;
             let value = if has_value {
                 self.sign(":")?;
                 Some(self.binary(PIPE, false)?)
@@ -402,7 +403,7 @@ impl<'a> Parser<'a> {
             }
             Token::Format(format) => {
                 self.lexer.next()?;
-                if self.is_next(Token::Sign("\""))? {
+                if self.next_equals(Token::Sign("\""))? {
                     return self.string(Some(format));
                 }
             }

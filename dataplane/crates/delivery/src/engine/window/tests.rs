@@ -63,7 +63,7 @@ impl Delivered {
         let id = pipeline.window_id(1, ShardId(0), Offset(0));
         let mut window = Window::new(&pipeline, status, id);
         let records = data.iter().zip(0..).map(|(data, offset)| record(offset, data)).collect();
-        window.take(records).await.unwrap();
+        window.add_records(records).await.unwrap();
         window.finish().await.unwrap();
         let took = started.elapsed();
         let objects: Vec<u8> = bucket.0.lock().unwrap().values().flatten().copied().collect();
@@ -258,7 +258,7 @@ async fn deliver_records(pipeline: Pipeline, records: Vec<DeliveryRecord>) {
     let pipeline = Arc::new(pipeline);
     let id = pipeline.window_id(1, ShardId(0), Offset(0));
     let mut window = Window::new(&pipeline, pipeline.shard_status(ShardId(0)), id);
-    window.take(records).await.unwrap();
+    window.add_records(records).await.unwrap();
     window.finish().await.unwrap();
 }
 
@@ -392,8 +392,8 @@ async fn deliver_objects(spec: &str, tries_fast_path: bool) -> (Vec<(String, Vec
     let mut fast = 0;
     for read in records.chunks(20) {
         let offered = read.iter().filter(|_| tries_fast_path).map(|record| &record.data[..]);
-        let taken = window.take_unprocessed(offered).unwrap();
-        window.take(read[taken..].to_vec()).await.unwrap();
+        let taken = window.add_unprocessed(offered).unwrap();
+        window.add_records(read[taken..].to_vec()).await.unwrap();
         fast += taken;
     }
     window.finish().await.unwrap();

@@ -58,7 +58,7 @@ impl Fixture {
         let id = self.pipeline.window_id(1, ShardId(0), Offset(5));
         let mut window = Window::new(&self.pipeline, status, id);
         window
-            .take((5..8).map(|offset| record(offset, "x".repeat(600 << 10))).collect())
+            .add_records((5..8).map(|offset| record(offset, "x".repeat(600 << 10))).collect())
             .await
             .unwrap();
         window.finish().await.unwrap();
@@ -165,7 +165,7 @@ async fn objects_in_upload_count_against_the_memory_share() {
     let id = fixture.pipeline.window_id(1, ShardId(0), Offset(5));
     let mut window = Window::new(&fixture.pipeline, fixture.pipeline.shard_status(ShardId(0)), id);
     let object = (5..7).map(|offset| record(offset, "x".repeat(600 << 10))).collect();
-    window.take(object).await.unwrap();
+    window.add_records(object).await.unwrap();
     assert!(!window.is_over());
     // The share is 1 MiB of 64 now, and the object, whose upload has not run yet, is larger.
     let memory = &fixture.pipeline.context.memory;
