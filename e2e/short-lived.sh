@@ -5,6 +5,7 @@ export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms256m -XX:-PrintW
 # Python compiles each module when it is first imported, and must keep the result.
 unset PYTHONDONTWRITEBYTECODE
 # Less garbage collection. Programs in Go are compiled without optimisation, inlining and debug information. The
-# other settings are those of the OpenTelemetry Collector's builder, so that all programs share the compiled packages.
+# other settings are those of the OpenTelemetry Collector's builder, so that the clients and emulators share its compiled
+# packages.
 export GOGC=400 CGO_ENABLED=0
 export GOFLAGS="${GOFLAGS:-} -buildvcs=false -trimpath '-gcflags=all=-N -l -dwarf=false' -ldflags=-w"

@@ -8,14 +8,19 @@ e2e/setup.sh python3-venv
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 git clone --quiet . "$folder/clone"
-port=$(e2e/.venv/bin/python -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
-# Another Leat may use the default port.
+# Cargo keeps a checkout of each git URL in its home. This one shares only the settings and the downloaded crates.
+cargo_home=${CARGO_HOME:-$HOME/.cargo}
+mkdir -p "$folder/cargo" "$cargo_home/registry"
+ln -s "$cargo_home"/{registry,config.toml} "$folder/cargo"
+# Another Leat may use the default port. Other tests use lower ports than this one, and outgoing connections higher ones.
+port=$((30000 + RANDOM % 2000))
 commands=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' README.md |
     sed "s/127.0.0.1:4567/127.0.0.1:$port/; s/^leat standalone/& --listen 127.0.0.1:$port/")
-unset RUSTC_WORKSPACE_WRAPPER
-export PATH=$folder/root/bin:$PWD/e2e/.venv/bin:$PATH AWS_EC2_METADATA_DISABLED=true
+unset RUSTC_WORKSPACE_WRAPPER AWS_PROFILE
+export PATH=$folder/root/bin:$PWD/e2e/.venv/bin:$PATH
+export AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true AWS_MAX_ATTEMPTS=10
 # The second build reuses the dependencies of the first one.
-export CARGO_INSTALL_ROOT=$folder/root CARGO_TARGET_DIR=$folder/target
+export CARGO_HOME=$folder/cargo CARGO_INSTALL_ROOT=$folder/root CARGO_TARGET_DIR=$folder/target
 
 # paste_in DIRECTORY COMMANDS
 paste_in() {
@@ -30,5 +35,5 @@ paste_in "$folder/clone" "$commands"
 rm -r "$folder/root"
 install=$(grep '^cargo install' <<<"$commands")
 (cd "$folder" && ${install/--path dataplane/--git file://$folder/clone dataplane})
-rm -rf "$folder/clone" "$folder/target"
+rm -rf "$folder/clone" "$folder/target" "$folder/cargo/git"
 paste_in "$folder" "$(grep -v '^cargo install' <<<"$commands")"

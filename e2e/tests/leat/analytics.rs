@@ -41,7 +41,7 @@ async fn results_are_complete_although_pods_are_killed() {
     }
     fixture.namespace.apply(APPLICATION).unwrap();
     fixture.kubectl(&["wait", "--for=condition=Ready", "aapp/counts", "--timeout=300s"]);
-    let load = Load::start(&fixture.client, "clicks", 2);
+    let load = Load::start(&fixture.client, "clicks", 8);
     for pod in ["counts-analytics-0", "clicks-stream-0", "counts-analytics-0"] {
         tokio::time::sleep(Duration::from_secs(3)).await;
         fixture.kubectl(&["delete", "pod", pod, "--grace-period=0", "--force", "--wait=false"]);

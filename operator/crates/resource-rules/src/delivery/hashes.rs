@@ -66,7 +66,7 @@ fn destination_compression(destination: &Destination) -> Option<ObjectCompressio
     s3.or(gcs).or(azure_blob).flatten()
 }
 
-/// See [`SettingsHashes::iceberg_snapshots`]. `processing` is the hash of these settings, which can change the result of the
+/// See [`SettingsHashes::iceberg_snapshots`]. `processing` is the hash of the processing settings, which can change the
 /// routing.
 #[must_use]
 pub fn iceberg_snapshots_hash(iceberg: &IcebergDestination, processing: u128) -> u64 {
