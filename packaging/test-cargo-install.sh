@@ -19,7 +19,6 @@ commands=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' README.md |
 unset RUSTC_WORKSPACE_WRAPPER AWS_PROFILE
 export PATH=$folder/root/bin:$PWD/e2e/.venv/bin:$PATH
 export AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true AWS_MAX_ATTEMPTS=10
-# The second build reuses the dependencies of the first one.
 export CARGO_HOME=$folder/cargo CARGO_INSTALL_ROOT=$folder/root CARGO_TARGET_DIR=$folder/target
 
 # paste_in DIRECTORY COMMANDS
@@ -32,7 +31,8 @@ paste_in() {
 
 paste_in "$folder/clone" "$commands"
 
-rm -r "$folder/root"
+# With the files of the first build, cargo would compile nothing.
+rm -r "$folder/root" "$folder/target"
 install=$(grep '^cargo install' <<<"$commands")
 (cd "$folder" && ${install/--path dataplane/--git file://$folder/clone dataplane})
 rm -rf "$folder/clone" "$folder/target" "$folder/cargo/git"
