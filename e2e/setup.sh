@@ -6,8 +6,7 @@ cd "$(dirname "$0")/.."
 
 e2e/packages.sh "$@"
 if ! cmp -s e2e/clients/requirements.txt e2e/.venv/installed; then
-    # The distribution's Python is optimised with profiles. One that comes first in PATH, as from pyenv, often is not, and
-    # needs half as much time again.
+    # The distribution's Python is optimised with profiles. One that comes first in PATH, as from pyenv, often is not.
     /usr/bin/python3 -m venv --clear e2e/.venv
     # uv installs them in a fifth of the time that pip needs.
     e2e/.venv/bin/pip install --quiet --no-compile uv==0.13.15

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests both ways to install with cargo, for the last commit: pastes the commands of the README in a fresh clone, then installs
-# from the clone's git URL, removes the clone, and pastes the other commands again. It takes about ten minutes.
+# from the clone's git URL, removes the clone, and pastes the other commands again. It builds Leat twice.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 e2e/setup.sh python3-venv
