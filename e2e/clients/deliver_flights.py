@@ -22,6 +22,7 @@ Environment:
 
     FLIGHTS               the number of flights; all when not set
     PUT_SECONDS           the minimum duration of all puts
+    STOP_FILE             a file: when it exists, a run that only puts leaves out the remaining flights
     SECONDS_TO_SETTLE     the time to wait for late repetitions
     AS_LOGS               puts flights as for the reader `logs`
     AS_CLICKS             puts clicks, as in the examples of docs/delivery
@@ -125,6 +126,8 @@ def put_all(stream, rows, encode):
     progress = Progress(ACKNOWLEDGED_MAX)
 
     def put(start):
+        if os.path.exists(os.environ.get("STOP_FILE", "")):
+            return
         again, left = -1, rows[start:start + size]
         while left:
             again += 1
@@ -630,7 +633,7 @@ def main(archive, stream, reader, *arguments):
     acknowledged_file = os.environ.get("ACKNOWLEDGED")
     put_seconds, acknowledged = (0, set()) if stream == "-" else put_all(stream, rows, encode)
     if reader is None:
-        print(f"  put {len(rows):,} flights in {put_seconds:.1f} s", flush=True)
+        print(f"  put {len(acknowledged):,} flights in {put_seconds:.1f} s", flush=True)
         if acknowledged_file:
             with open(acknowledged_file, "w", encoding="utf-8") as file:
                 json.dump(sorted(acknowledged), file)

@@ -8,15 +8,15 @@ use super::{ApiServerOutage, NetworkOutage};
 use crate::deliveries::{Site, flights, kill, python, succeeds};
 use crate::installed;
 
-/// The number of flights for each fault.
-const FLIGHTS: usize = 2_500;
+/// The maximum number of flights for each fault. The puts stop after the last fault.
+const FLIGHTS: usize = 10_000;
 /// The duration of an outage, and the pause after it.
 const AWAY: Duration = Duration::from_secs(4);
 const PAUSE: Duration = Duration::from_secs(2);
 /// One of this many faults may hit no process, because the previous fault has already ended it.
 const FAULTS_PER_MISS: usize = 11;
-/// The minimum duration of the puts for each fault. They must last longer than all faults together.
-const PUT_SECONDS: usize = 7;
+/// The time for putting [`FLIGHTS`]: four times as long as an average fault.
+const PUT_SECONDS: usize = 32;
 
 #[derive(Clone, Copy)]
 enum Fault {
@@ -115,7 +115,8 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     );
     site.apply("flights", &spec);
     site.wait_for_ready("flights");
-    let mut puts = script(&site, "flights", &["nothing"]).spawn().unwrap();
+    let stop = site.directory.path().join("stop");
+    let mut puts = script(&site, "flights", &["nothing"]).env("STOP_FILE", &stop).spawn().unwrap();
     let mut injected = 0;
     for &fault in faults() {
         std::thread::sleep(PAUSE);
@@ -128,6 +129,7 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
         faults().len()
     );
     let is_in_progress = puts.try_wait().unwrap().is_none();
+    std::fs::write(stop, "").unwrap();
     succeeds(puts);
     assert!(is_in_progress, "the puts ended before the last fault: increase PUT_SECONDS");
     succeeds(script(&site, "-", &["json", "lake", "flights/"]).spawn().unwrap());
