@@ -7,7 +7,7 @@ use std::process::Command;
 use e2e::destinations::{
     ACCESS_KEY, AZURE_ACCOUNT, AZURE_KEY, SECRET_KEY, SNOWFLAKE_PASSPHRASE, Server,
 };
-use e2e::{Leat, Start};
+use e2e::{Leat, Start, manual};
 
 use crate::{Site, buckets, flights, redshift};
 
@@ -24,10 +24,8 @@ struct Page {
 
 impl Page {
     fn about(destination: &str) -> Page {
-        let page = directory().join(destination).with_extension("md");
-        let text = std::fs::read_to_string(page).unwrap();
-        let blocks = text.split("```yaml\n").skip(1);
-        let manifests = blocks.map(|block| block.split_once("```").unwrap().0);
+        let page = manual::Page::read(&format!("docs/delivery/{destination}.md"));
+        let manifests = page.code("yaml").map(|manifest| format!("{manifest}\n"));
         Page { manifests: manifests.collect::<Vec<_>>().join("---\n") }
     }
 
