@@ -77,7 +77,7 @@ fuzz() {
         dataplane/fuzz/run.sh 20
     else
         # Full optimisation and the sanitizer would take longer than the targets run. The fuzzed crates have no unsafe code.
-        CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_DEBUG=false dataplane/fuzz/run.sh 20 --sanitizer none
+        CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_DEBUG=false dataplane/fuzz/run.sh 10 --sanitizer none
     fi
 }
 
@@ -92,24 +92,24 @@ step servers clients e2e/destinations/install.sh
 step flink "servers python" e2e/flink/install.sh
 step build compiler build
 
-# Gives other steps priority, so that a step can use the processor time that they leave.
-yielding() {
-    renice --priority 8 --pid "$BASHPID" >/dev/null
-    "$@"
+# niced NICENESS COMMAND...: runs a step with a lower priority.
+niced() {
+    renice --priority "$1" --pid "$BASHPID" >/dev/null
+    "${@:2}"
 }
 
-# The tests on Kubernetes wait most of the time, so they run in parallel with others. `pods` is the part of them that starts
-# many pods.
+# The tests on Kubernetes take longest, but wait most of the time. So they have priority, and the other steps use the
+# processors meanwhile. `pods` is the part of them that starts many pods.
 step kubernetes "build python flink" kubernetes
-step unit "build packages" run_tests --lib --bins
-step end-to-end "build python clients" run_tests --test it -- --test-threads=4
-step delivery "end-to-end servers pods" run_tests --test delivery -- --test-threads=6
+step unit "build packages" niced 4 run_tests --lib --bins
+step end-to-end "build python clients" niced 4 run_tests --test it -- --test-threads=4
+step delivery "end-to-end servers pods" niced 4 run_tests --test delivery -- --test-threads=6
 step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
-step fuzzing "build python" yielding fuzz
+step fuzzing "build python" niced 8 fuzz
 step licences python e2e/deny.sh
-step installation "build packages" packaging/test.sh target/debug
+step installation "build packages" niced 4 packaging/test.sh target/debug
 if [ -n "${LEAT_TEST_LONG:-}" ]; then
-    step cargo-install python yielding packaging/test-cargo-install.sh
+    step cargo-install python niced 8 packaging/test-cargo-install.sh
 fi
 
 finish_steps

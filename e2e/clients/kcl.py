@@ -87,13 +87,12 @@ def share(mode, dynamodb, options):
         for _ in range(3):
             restart_server()
             time.sleep(3)
-        workers[0].process.send_signal(signal.SIGKILL)
+        # The first worker is the leader, which assigns leases. Its successor must wait two minutes for KCL's lock.
+        workers[0 if "LEAT_TEST_LONG" in os.environ else 1].process.send_signal(signal.SIGKILL)
         time.sleep(5)
     finally:
         stop.set()
         putting.join()
-    # The killed worker was the leader, which assigns leases. KCL's lock for the leader lasts two minutes. Only then does
-    # another worker assign the leases of the killed one.
     wait(300, "all acknowledged records", lambda: acknowledged.keys() <= seen(),
          lambda: collections.Counter(shard for shard, _ in acknowledged.keys() - seen()))
     for worker in workers:

@@ -11,6 +11,7 @@ use aws_sdk_kinesis::config::retry::RetryConfig;
 use aws_sdk_kinesis::primitives::Blob;
 use aws_sdk_kinesis::types::ShardIteratorType;
 use e2e::cluster::wait;
+use tokio::task::JoinSet;
 
 use crate::load::{Load, read_all};
 use crate::{Fixture, READY_MAX, client, config, installed};
@@ -54,14 +55,16 @@ async fn put_probe(client: &Client, stream: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn api_server_down_data_keeps_flowing() {
+async fn without_the_api_server_data_keeps_flowing_and_a_killed_pod_comes_back() {
+    let killed = tokio::spawn(Fixture::with_clicks("copy", 2, "{shardCount: 2}"));
     let fixture = Fixture::with_clicks("away", 2, "{shardCount: 2}").await;
-    cache_permissions(&fixture).await;
+    let killed = killed.await.unwrap();
+    tokio::join!(cache_permissions(&fixture), cache_permissions(&killed));
     let load = Load::start(&fixture.client, "clicks", 4);
     tokio::time::sleep(Duration::from_secs(2)).await;
     let outage = ApiServerOutage::new();
     let meanwhile = Load::start_writers(&fixture.client, "clicks", 4..5);
-    tokio::time::sleep(Duration::from_secs(30)).await;
+    tokio::join!(tokio::time::sleep(Duration::from_secs(30)), check_killed_pod(&killed));
     let meanwhile = meanwhile.finish().await;
     let read = read_all(&fixture.client, "clicks").await.len();
     drop(outage);
@@ -82,22 +85,17 @@ async fn cache_permissions(fixture: &Fixture) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn api_server_down_a_killed_pod_comes_back() {
-    let fixture = Fixture::with_clicks("copy", 2, "{shardCount: 2}").await;
-    cache_permissions(&fixture).await;
-    let put = fixture.client.put_record().stream_name("clicks").partition_key("k");
-    put.data(Blob::new("before")).send().await.unwrap();
-    let _outage = ApiServerOutage::new();
-    installed().cluster.kill_pod(fixture.namespace.name(), "clicks-stream-0").unwrap();
-    // The pod reads its shards from the copy of the configuration on its disk.
-    let deadline = Instant::now() + READY_MAX;
-    loop {
+/// Kills the pod of the stream, which then reads its shards from the copy of the configuration on its disk.
+async fn check_killed_pod(fixture: &Fixture) {
+    let put = |data: &str| {
         let put = fixture.client.put_record().stream_name("clicks").partition_key("k");
-        match put.data(Blob::new("after")).send().await {
-            Ok(_) => break,
-            Err(error) => assert!(Instant::now() < deadline, "{:?}", error.into_service_error()),
-        }
+        put.data(Blob::new(data)).send()
+    };
+    put("before").await.unwrap();
+    installed().cluster.kill_pod(fixture.namespace.name(), "clicks-stream-0").unwrap();
+    let deadline = Instant::now() + READY_MAX;
+    while let Err(error) = put("after").await {
+        assert!(Instant::now() < deadline, "{:?}", error.into_service_error());
     }
     let read = read_all(&fixture.client, "clicks").await;
     assert!(read.iter().any(|record| record == "before"), "{read:?}");
@@ -105,10 +103,13 @@ async fn api_server_down_a_killed_pod_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn gateways_restarted_under_load_lose_no_request() {
+async fn restarted_gateways_lose_no_request_and_find_the_end_of_a_shard() {
+    let idle = tokio::spawn(Fixture::with_clicks("tip", 1, "{shardCount: 1}"));
     let fixture = Fixture::with_clicks("gateways", 2, "{shardCount: 2}").await;
+    let idle = idle.await.unwrap();
     let load = Load::start(&fixture.client, "clicks", 8);
     restart_gateways();
+    check_latest_iterators(&idle).await;
     let report = load.finish().await;
     println!("{} put, {} refused", report.total(), report.refused);
     assert!(100 < report.total(), "{report:?}");
@@ -116,10 +117,8 @@ async fn gateways_restarted_under_load_lose_no_request() {
     report.check(&fixture.client, "clicks").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn restarted_gateways_return_iterators_to_the_end_of_a_shard() {
-    let fixture = Fixture::with_clicks("tip", 1, "{shardCount: 1}").await;
-    restart_gateways();
+/// Checks iterators of each gateway, for a stream that it has not seen yet.
+async fn check_latest_iterators(fixture: &Fixture) {
     for _ in 0..10 {
         let client = client(&fixture.key);
         let iterator = client.get_shard_iterator().stream_name("clicks");
@@ -200,18 +199,22 @@ async fn calls_to_an_unreachable_node_end_within_seconds() {
     }
     let outage = NetworkOutage::new();
     let (mut refused, mut accepted) = (0, 0);
-    for key in 0..8 {
+    // The first round uses the gateway's open connection to the pod. The second needs a new one.
+    for _ in 0..2 {
         let started = Instant::now();
-        match put(key).await {
-            Ok(_) => accepted += 1,
-            Err(error) => {
-                let error = error.into_service_error();
-                let code = error.meta().code();
-                assert!(
-                    matches!(code, Some("InternalFailure" | "ServiceUnavailable")),
-                    "{error:?}"
-                );
-                refused += 1;
+        let calls: JoinSet<_> = (0..8).map(put).collect();
+        for reply in calls.join_all().await {
+            match reply {
+                Ok(_) => accepted += 1,
+                Err(error) => {
+                    let error = error.into_service_error();
+                    let code = error.meta().code();
+                    assert!(
+                        matches!(code, Some("InternalFailure" | "ServiceUnavailable")),
+                        "{error:?}"
+                    );
+                    refused += 1;
+                }
             }
         }
         assert!(started.elapsed() < REPLY_MAX, "{:?}", started.elapsed());

@@ -354,7 +354,7 @@ fn time_and_memory_are_limited() {
         format!("def f: null | ({}) | f; f", vec![".+."; 1000].join("+")),
         format!("def f: null | [{}, f]; f", vec![".a"; 1000].join("//")),
         "def f($n): if $n == 0 then repeat(0) else try f($n-1) catch . end; last(f(1000))".to_owned(),
-        "def f($n): if $n == 0 then [range(10000)] | repeat(.[]) else try f($n-1) catch . end; last(f(5000))".to_owned(),
+        "def f($n): if $n == 0 then [range(10000)] | repeat(.[]) else try f($n-1) catch . end; last(f(500))".to_owned(),
         "def f: if length > 5000 then . else . + [0] | f | . end; [] | f | length".to_owned(),
         "[range(1000)] | def f: .[] |= f; f".to_owned(),
         "[range(300)] | def f: (.[] |= .) | [f, f]; f".to_owned(),
@@ -375,7 +375,7 @@ fn time_and_memory_are_limited() {
         "def f: (.,.) | f; f".to_owned(),
         "def f: (f,f) | .; f".to_owned(),
         "def f: [.[]?,.]|(.,f); last(limit(100000;f))".to_owned(),
-        "def f($n): if $n == 0 then range(1000000) else try f($n-1) catch . end; last(f(5000))".to_owned(),
+        "def f($n): if $n == 0 then range(1000000) else try f($n-1) catch . end; last(f(500))".to_owned(),
         "def f($n): if $n == 0 then repeat(0) else first(f($n-1)|try error catch 1) end; f(5000)".to_owned(),
         "\"a\" * 1000000 | [range(1000)] as $x | [$x[] as $i | test(\"a{90}b\")] | length".to_owned(),
         "\"a\" * 8000 | [match(\"a+b|a\"; \"g\")] | length".to_owned(),
@@ -405,6 +405,8 @@ fn time_and_memory_are_limited() {
     memory_bytes();
     // `e2e/test.sh --long` also runs these until they reach a limit, which takes a minute.
     let long = [
+        "def f($n): if $n == 0 then [range(10000)] | repeat(.[]) else try f($n-1) catch . end; last(f(5000))".to_owned(),
+        "def f($n): if $n == 0 then range(1000000) else try f($n-1) catch . end; last(f(5000))".to_owned(),
         "\"a\" * 20000 | [match(\"a+b|a\"; \"g\")] | length".to_owned(),
         "\"x\" * 30000000 | [range(1000) as $i | length] | length".to_owned(),
         "\"x\" * 30000000 | [range(1000) as $i | @uri | 1] | length".to_owned(),
