@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 
 use crate::args::Args;
 use crate::check;
-use crate::record::record;
+use crate::record::fill_record;
 use kinesis_client::{CallResult, Client};
 
 /// The pause before records that failed are sent again.
@@ -293,10 +293,13 @@ impl Connection {
         let mut body =
             format!("{{\"StreamName\":{},\"Records\":[", Value::from(&*self.stream)).into_bytes();
         body.reserve(numbers.len() * record_bytes);
+        let mut record = vec![0; self.size];
         for number in numbers {
-            let head = format!("{{\"PartitionKey\":\"{number}\",\"Data\":\"");
-            body.extend_from_slice(head.as_bytes());
-            STANDARD.encode_append(record(*number, self.size), &mut body);
+            body.extend_from_slice(b"{\"PartitionKey\":\"");
+            serde_json::to_writer(&mut body, number).expect("a number has a JSON form");
+            body.extend_from_slice(b"\",\"Data\":\"");
+            fill_record(*number, &mut record);
+            STANDARD.encode_append(&record, &mut body);
             body.extend_from_slice(b"\"},");
         }
         body.pop();

@@ -3,17 +3,23 @@
 
 use anyhow::{Context, bail};
 
-pub(crate) fn record(number: u64, size: usize) -> Vec<u8> {
-    let mut bytes = vec![0; size];
-    let mut state = number;
-    let mut chunks = bytes.chunks_exact_mut(8);
-    for chunk in &mut chunks {
-        chunk.copy_from_slice(&state.to_le_bytes());
-        state =
-            state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+/// Overwrites `bytes` with the record of this number. The words of the pattern are a constant step apart, which vector
+/// instructions can compute: the client often shares its processors with the server.
+pub(crate) fn fill_record(number: u64, bytes: &mut [u8]) {
+    let step =
+        number.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407) | 1;
+    let mut word = number;
+    let (words, rest) = bytes.as_chunks_mut();
+    for bytes in words {
+        *bytes = word.to_le_bytes();
+        word = word.wrapping_add(step);
     }
-    let rest = chunks.into_remainder();
-    rest.copy_from_slice(&state.to_le_bytes()[..rest.len()]);
+    rest.copy_from_slice(&word.to_le_bytes()[..rest.len()]);
+}
+
+fn record(number: u64, size: usize) -> Vec<u8> {
+    let mut bytes = vec![0; size];
+    fill_record(number, &mut bytes);
     bytes
 }
 
