@@ -4,7 +4,8 @@
 #
 #   e2e/test.sh          kills Leat 5 times in each delivery test, and delivers 12,000 records in most of them
 #   e2e/test.sh --long   kills Leat 20 times in each delivery test, and delivers 336,776 records in most of them;
-#                        fuzzes with AddressSanitizer; installs Leat with cargo
+#                        kills the leader of KCL's workers; runs the slowest jq programs; fuzzes with AddressSanitizer;
+#                        installs Leat with cargo
 #
 # Steps run in parallel, with their output in target/steps. The script stops at the first failure and shows the output
 # of the failed step. At the end, it prints a table of the steps and the number of tests.
@@ -98,12 +99,12 @@ niced() {
     "${@:2}"
 }
 
-# The tests on Kubernetes take longest, but wait most of the time. So they have priority, and the other steps use the
-# processors meanwhile. `pods` is the part of them that starts many pods.
+# The tests on Kubernetes take longest, but wait most of the time. `pods` is the part of them that starts many pods.
+# It has priority over the steps that use the processors meanwhile.
 step kubernetes "build python flink" kubernetes
 step unit "build packages" niced 4 run_tests --lib --bins
 step end-to-end "build python clients" niced 4 run_tests --test it -- --test-threads=4
-step delivery "end-to-end servers pods" niced 4 run_tests --test delivery -- --test-threads=6
+step delivery "end-to-end servers pods" run_tests --test delivery -- --test-threads=6
 step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
 step fuzzing "build python" niced 8 fuzz
 step licences python e2e/deny.sh

@@ -119,7 +119,8 @@ def put_all(stream, rows, encode):
     while not is_active(client, stream):
         assert time.monotonic() < deadline, "the delivery stream does not become active"
         time.sleep(0.1)
-    size = min(max(len(rows) // PUTS, 100), 500)
+    # Small puts leave only short pauses, in which a fault would meet no record.
+    size = 100 if "STOP_FILE" in os.environ else min(max(len(rows) // PUTS, 100), 500)
     pause = float(os.environ.get("PUT_SECONDS", 0)) / max(len(rows) // size // WRITERS, 1)
     done, lock = itertools.count(1), threading.Lock()
     acknowledged, failures = set(), collections.Counter()
@@ -594,7 +595,9 @@ def compare_acknowledged(file, wanted, reader):
 
     def missing_count(before: int) -> int:
         try:
-            return len(missing())
+            # Counting is much cheaper than reading all rows.
+            counted = reader.count() + (backup.count() if backup else 0)
+            return len(acknowledged) - counted if counted < len(acknowledged) else len(missing())
         except (OSError, botocore.exceptions.BotoCoreError, botocore.exceptions.ClientError) as error:
             # A server that has just been started may not be ready.
             print(f"  reading failed, retrying: {error}", flush=True)
@@ -619,7 +622,7 @@ def compare_acknowledged(file, wanted, reader):
           flush=True)
     if lost or different or (repeated and os.environ.get("REPEATS") != "counted"):
         sys.exit("the delivered flights differ from those that were put")
-    if len(times) < len(acknowledged) / 10:
+    if len(times) <= len(acknowledged) / 10:
         sys.exit("less than a tenth of the flights arrived in the destination")
 
 

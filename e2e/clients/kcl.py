@@ -62,6 +62,17 @@ def open_shards(stream):
     return kinesis.list_shards(StreamName=stream, ShardFilter={"Type": "AT_LATEST"})["Shards"]
 
 
+def wait_for_reader(workers: list[Worker]) -> Worker:
+    """Returns one of the workers when it has received a new record, and so holds a lease."""
+    before = {worker: len(worker.lines) for worker in workers}
+
+    def readers() -> list[Worker]:
+        return [worker for worker in workers if any(line[0] == "record" for line in worker.lines[before[worker]:])]
+
+    wait(150, "a record for a worker that is not the leader", readers)
+    return readers()[0]
+
+
 def share(mode, dynamodb, options):
     stream = f"kcl-{mode}"
     kinesis.create_stream(StreamName=stream, ShardCount=SHARDS)
@@ -88,7 +99,8 @@ def share(mode, dynamodb, options):
             restart_server()
             time.sleep(3)
         # The first worker is the leader, which assigns leases. Its successor must wait two minutes for KCL's lock.
-        workers[0 if "LEAT_TEST_LONG" in os.environ else 1].process.send_signal(signal.SIGKILL)
+        victim = workers[0] if "LEAT_TEST_LONG" in os.environ else wait_for_reader(workers[1:])
+        victim.process.send_signal(signal.SIGKILL)
         time.sleep(5)
     finally:
         stop.set()

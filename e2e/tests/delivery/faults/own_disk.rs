@@ -84,6 +84,6 @@ fn faults_lose_no_flights_to_another_stream() {
         proxies: Vec::new(),
         outages: &OUTAGES_TO_STREAM,
     };
-    let output = test.run(&site, &mut |leat| fill(&disk, || is_full(leat)));
-    assert!(output.contains("disk"), "{output}");
+    // `fill` fails unless a shard reports the full disk. It can be one of the destination, which writers do not notice.
+    test.run(&site, &mut |leat| fill(&disk, || is_full(leat)));
 }

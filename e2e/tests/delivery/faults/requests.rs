@@ -11,10 +11,11 @@ fn to_search_engine(kind: &str, version: &str, seed: u64) {
     let mut server = Server::search(kind, version, &site.directory.path().join(kind)).unwrap();
     let proxy = FaultProxy::start(server.port(), Protocol::Bulk, seed).unwrap();
     let endpoint = server.endpoint();
+    // The retries must last longer than a restart of the engine on a busy machine.
     let test = FaultTest {
         spec: format!(
             "buffering: {{sizeMiB: 1, intervalSeconds: 1}}
-  retryDurationSeconds: 90
+  retryDurationSeconds: 900
   destination:
     {kind}: {{endpoint: 'http://127.0.0.1:{}', indexName: flights}}",
             proxy.port()

@@ -1,6 +1,7 @@
 //! Faults of a delivery stream on Kubernetes: the pods of the delivery stream and of its Stream, a
 //! node's network, the API server and the destination fail and recover again and again.
 
+use std::io::{BufRead, BufReader};
 use std::process::Command;
 use std::time::Duration;
 
@@ -117,6 +118,8 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     site.wait_for_ready("flights");
     let stop = site.directory.path().join("stop");
     let mut puts = script(&site, "flights", &["nothing"]).env("STOP_FILE", &stop).spawn().unwrap();
+    // The script prints its first line when it begins to put.
+    BufReader::new(puts.stdout.as_mut().unwrap()).read_line(&mut String::new()).unwrap();
     let mut injected = 0;
     for &fault in faults() {
         std::thread::sleep(PAUSE);

@@ -403,7 +403,7 @@ fn time_and_memory_are_limited() {
     let _alone = ALONE.lock();
     // The maximum so far is that of other tests.
     memory_bytes();
-    // `e2e/test.sh --long` also runs these until they reach a limit, which takes a minute.
+    // `e2e/test.sh --long` also runs these until they reach a limit, which is slow.
     let long = [
         "def f($n): if $n == 0 then [range(10000)] | repeat(.[]) else try f($n-1) catch . end; last(f(5000))".to_owned(),
         "def f($n): if $n == 0 then range(1000000) else try f($n-1) catch . end; last(f(5000))".to_owned(),
