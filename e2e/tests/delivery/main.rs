@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+use std::ffi::OsStr;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -122,14 +123,20 @@ impl Site {
 
     fn script(&self, endpoint: &str, script: &str, args: &[&str]) -> Command {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients").join(script);
-        let mut command = Command::new(python_bin("python"));
-        command.arg(script).args(args).env("AWS_ENDPOINT_URL_S3", self.s3.endpoint());
+        let mut command = self.client(python_bin("python"), endpoint);
+        command.arg(script).args(args).env("FLIGHTS", self.flights.to_string());
+        command.env("PUT_SECONDS", self.put_seconds.to_string());
+        command
+    }
+
+    /// A program whose AWS clients call the S3 server, and Leat at this endpoint.
+    fn client(&self, program: impl AsRef<OsStr>, endpoint: &str) -> Command {
+        let mut command = Command::new(program);
+        command.env("AWS_ENDPOINT_URL_S3", self.s3.endpoint());
         command.env("AWS_ENDPOINT_URL_FIREHOSE", endpoint);
         command.env("AWS_ENDPOINT_URL_KINESIS", endpoint);
         command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);
         command.envs([("AWS_ACCESS_KEY_ID", "any"), ("AWS_SECRET_ACCESS_KEY", "any")]);
-        command.env("FLIGHTS", self.flights.to_string());
-        command.env("PUT_SECONDS", self.put_seconds.to_string());
         command
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use e2e::destinations::{
-    ACCESS_KEY, AZURE_ACCOUNT, AZURE_KEY, SECRET_KEY, SNOWFLAKE_PASSPHRASE, Server,
+    ACCESS_KEY, AZURE_ACCOUNT, AZURE_KEY, SECRET_KEY, SNOWFLAKE_PASSPHRASE, Server, python_bin,
 };
 use e2e::{Leat, Start, manual};
 
@@ -94,6 +94,19 @@ fn put_and_check(
     eprintln!("{stream}: {out}");
 }
 
+/// Runs the `sh` blocks of a page, and returns their output.
+fn run_commands(site: &Site, leat: &Leat, page: &manual::Page) -> String {
+    let commands = page.code("sh").collect::<Vec<_>>().join("\n");
+    let commands = commands.replace("http://127.0.0.1:4567", &leat.endpoint());
+    let aws = python_bin("aws");
+    let script = format!("set -euo pipefail\naws() {{ '{}' \"$@\"; }}\n{commands}", aws.display());
+    let mut bash = site.client("bash", &leat.endpoint());
+    bash.envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)]);
+    let output = bash.args(["-c", &script]).output().unwrap();
+    assert!(output.status.success(), "{script}\n{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
 #[test]
 fn every_page_with_a_manifest_is_tested() {
     for entry in std::fs::read_dir(directory()).unwrap() {
@@ -116,6 +129,10 @@ fn the_page_about_s3_works_as_pasted() {
     let objects = |kind: &'static str, prefix: &'static str| [kind, "lake", prefix];
     put_and_check(&site, &leat, "clicks-to-lake", &clicks, &objects("json", "clicks/"));
     put_and_check(&site, &leat, "clicks-by-customer", &clicks, &objects("json", "customer="));
+    for (page, wanted) in [("docs/delivery.md", "RecordId"), ("docs/delivery/s3.md", " clicks/")] {
+        let printed = run_commands(&site, &leat, &manual::Page::read(page));
+        assert!(printed.contains(wanted), "{page}: {printed}");
+    }
     leat.stop().unwrap();
 }
 
@@ -231,6 +248,8 @@ fn the_page_about_streams_works_as_pasted() {
         &clicks,
         &["stream", "purchases", "customer"],
     );
+    let printed = run_commands(&site, &leat, &manual::Page::read("docs/delivery/stream.md"));
+    assert!(printed.contains("RecordId") && printed.contains("PartitionKey"), "{printed}");
     leat.stop().unwrap();
 }
 

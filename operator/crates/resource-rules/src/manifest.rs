@@ -325,7 +325,9 @@ mod tests {
 
     #[test]
     fn manifests_in_the_manual_are_valid() {
-        assert!(!check_pages("").is_empty(), "the pages were not found");
+        for folder in ["", "analytics", "video"] {
+            assert!(!check_pages(folder).is_empty(), "no manifests were found in docs/{folder}");
+        }
     }
 
     #[test]
