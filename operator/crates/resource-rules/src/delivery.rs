@@ -1,8 +1,7 @@
 //! The parsed spec of a delivery stream: every default is applied, and every choice is an enum.
 //!
-//! Code that runs or describes a delivery stream reads [`DeliverySettings`] and not the spec, so
-//! each default is defined in one place. Only the hashes ([`SettingsHashes`]) are computed from the
-//! spec itself.
+//! Code that runs a delivery stream reads [`DeliverySettings`], and the Firehose API takes its defaults from here, so
+//! each default is defined in one place. The hashes ([`SettingsHashes`]) are computed from the spec itself.
 
 mod bucket;
 mod catalog;

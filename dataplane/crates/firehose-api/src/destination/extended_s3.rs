@@ -2,7 +2,8 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
-use resources::delivery_stream::{BackupMode, DynamicPartitioning};
+use resource_rules::delivery::partitions_max;
+use resources::delivery_stream::{BackupMode, DeliveryStreamSpec};
 
 use super::s3::{COMPRESSIONS, EncryptionConfiguration, HINTS};
 use super::{Destination, DestinationKind, S3};
@@ -119,20 +120,18 @@ impl ExtendedS3 {
             S3BackupMode: BUCKETS.describe(described),
             S3BackupConfiguration: backup::describe_bucket(described, BACKUP),
             DataFormatConversionConfiguration: DataFormatConversion::describe(described),
-            DynamicPartitioningConfiguration: spec
-                .dynamic_partitioning
-                .as_ref()
-                .map(describe_partitioning),
+            DynamicPartitioningConfiguration: describe_partitioning(spec),
             FileExtension: bucket.file_extension.clone(),
             CustomTimeZone: bucket.custom_time_zone.clone(),
         })
     }
 }
 
-fn describe_partitioning(partitioning: &DynamicPartitioning) -> DynamicPartitioningConfiguration {
+fn describe_partitioning(spec: &DeliveryStreamSpec) -> Option<DynamicPartitioningConfiguration> {
+    let partitioning = spec.dynamic_partitioning.as_ref()?;
     let seconds = partitioning.retry_duration_seconds.unwrap_or(PARTITION_RETRY_SECONDS);
-    DynamicPartitioningConfiguration {
+    Some(DynamicPartitioningConfiguration {
         RetryOptions: Some(RetryOptions { DurationInSeconds: Some(i64::from(seconds)) }),
-        Enabled: Some(partitioning.enabled.unwrap_or(false)),
-    }
+        Enabled: Some(partitions_max(spec).is_some()),
+    })
 }

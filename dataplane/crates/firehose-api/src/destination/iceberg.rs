@@ -2,6 +2,7 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Each, Nested, NestedOnCreate, OneOf, shapes};
+use resource_rules::delivery::IcebergSettings;
 use resources::delivery_stream::{
     BackupMode, GlueCatalog, IcebergCatalog, IcebergDestination, IcebergTable,
 };
@@ -196,7 +197,7 @@ impl Iceberg {
             S3BackupMode: DATA.describe(described),
             RetryOptions: RetryOptions::describe(described),
             RoleARN: described.aws_only("RoleARN"),
-            AppendOnly: Some(iceberg.append_only.unwrap_or(false)),
+            AppendOnly: IcebergSettings::of(iceberg).map(|settings| settings.append_only),
             CatalogConfiguration: Some(CatalogConfiguration::describe(described, &iceberg.catalog)),
             S3Configuration: backup::describe_bucket(described, BUCKET),
         })
