@@ -37,7 +37,6 @@ impl Start {
         }
     }
 
-    /// Adds environment variables.
     #[must_use]
     pub fn with_environment(mut self, variables: &[(&str, &str)]) -> Start {
         let owned = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());

@@ -112,7 +112,6 @@ impl Cameras {
         self.running.get(&stream).map(|running| running.status.lock().clone())
     }
 
-    /// Stops all cameras.
     pub(crate) async fn stop(&mut self) {
         join_all(self.running.drain().map(|(_, running)| running.stop())).await;
     }

@@ -57,7 +57,7 @@ fn resources_of_a_released_version_mean_the_same() {
         ("AWS_ACCESS_KEY_ID", ACCESS_KEY),
         ("AWS_SECRET_ACCESS_KEY", SECRET_KEY),
     ]);
-    // The other kinds are supported on Kubernetes only, and the tests there apply them.
+    // That version ran no other kinds. The tests on Kubernetes apply them.
     for name in ["stream.yaml", "deliverystream.yaml"] {
         let mut yaml = std::fs::read_to_string(released("examples").join(name)).unwrap();
         for server in [

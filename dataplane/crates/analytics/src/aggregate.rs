@@ -129,7 +129,6 @@ impl Aggregator {
         })
     }
 
-    /// Adds a row.
     pub(crate) fn add(&self, state: &mut State, values: &Values, row: usize) {
         let array = values.array();
         let function = self.call.function;

@@ -60,7 +60,6 @@ pub trait Service: Send + Sync {
 /// The future of [`Service::refresh`].
 pub type Refresh<'a> = Pin<Box<dyn Future<Output = Result<bool, ChangeError>> + Send + 'a>>;
 
-/// A running operation.
 pub struct RunningOperation<'a> {
     pub operation: &'static str,
     /// Completes with the response.

@@ -25,7 +25,8 @@ const ZEROS_AHEAD_BYTES: u64 = 1 << 20;
 
 /// The only writer of a log.
 ///
-/// Each append returns when the batch is *written*; only [`sync`](Self::sync) makes it *durable*.
+/// [`append`](Self::append) returns when the batch is *written*. [`sync`](Self::sync) and
+/// [`append_durable`](Self::append_durable) make it *durable*.
 pub struct Writer<S: Storage> {
     pub(crate) shared: Rc<Shared<S>>,
     pub(crate) options: Options,

@@ -97,7 +97,7 @@ impl Leases {
     }
 
     /// True when this process was the last holder of the lease, even if the lease has expired.
-    pub(crate) fn is_held(&self, lease: &Lease) -> bool {
+    pub(crate) fn is_last_holder(&self, lease: &Lease) -> bool {
         self.taken.get(&lease.consumer).is_some_and(|taken| taken.holder == lease.holder)
     }
 }
@@ -118,15 +118,15 @@ mod tests {
         let mut leases = Leases::new(start);
         let at = |seconds: u64| start + Duration::from_secs(seconds);
         let now = Duration::ZERO;
-        assert!(!leases.is_held(&of(1)));
+        assert!(!leases.is_last_holder(&of(1)));
         assert_eq!(leases.claim(&of(1), now, at(0)), GRANTED);
         assert_eq!(leases.claim(&of(2), now, at(9)), Claim::Held);
         assert_eq!(leases.claim(&of(1), now, at(9)), Claim::Granted { is_wanted: true });
         assert_eq!(leases.claim(&of(1), now, at(9)), GRANTED);
         assert_eq!(leases.claim(&of(2), now, at(18)), Claim::Held);
-        assert!(leases.is_held(&of(1)), "it may be renewed late");
+        assert!(leases.is_last_holder(&of(1)), "it may be renewed late");
         assert_eq!(leases.claim(&of(2), now, at(19)), GRANTED);
-        assert!(leases.is_held(&of(2)) && !leases.is_held(&of(1)));
+        assert!(leases.is_last_holder(&of(2)) && !leases.is_last_holder(&of(1)));
         leases.release(&of(1), at(20));
         assert_eq!(leases.claim(&of(1), now, at(20)), Claim::Held);
         assert!(leases.is_taken("delivery/intent", at(20)) && !leases.is_taken("other", at(20)));

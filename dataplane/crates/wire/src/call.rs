@@ -45,7 +45,6 @@ pub enum Call {
         /// Claim the lease only if no other process has held it for this number of milliseconds.
         vacant_for: u64,
     },
-    /// Release a lease.
     Release {
         shard: ShardRef,
         consumer: String,

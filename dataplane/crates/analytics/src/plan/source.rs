@@ -45,7 +45,6 @@ pub(super) struct PlannedSession {
     pub(super) partition: Option<Vec<Expression>>,
 }
 
-/// A planned source.
 pub(super) struct PlannedSource {
     /// `None` for a reference table.
     pub(super) plan: Option<Plan>,

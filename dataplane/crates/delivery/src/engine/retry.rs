@@ -94,8 +94,7 @@ pub(crate) async fn deliver(
     undelivered
 }
 
-/// Uploads an object, and retries until it succeeds. The caller reads no more records meanwhile. `encoding` is the
-/// Content-Encoding of the bytes.
+/// Uploads an object, and retries until it succeeds. `encoding` is the Content-Encoding of the bytes.
 pub(crate) async fn put(
     context: &Context,
     status: &ShardStatus,

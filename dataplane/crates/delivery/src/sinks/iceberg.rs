@@ -128,7 +128,7 @@ struct TableBatch<'a> {
     table: &'a Arc<TableName>,
     batch: &'a Batch,
     /// The hash of the settings that select the table of a record.
-    routes: u64,
+    routing_hash: u64,
     /// The operations of all records of the batch.
     operations: &'a [TableOperation],
     /// The indexes of the records in the batch. There is at least one.
@@ -206,8 +206,9 @@ impl IcebergSink {
         }
         for (table, indexes) in &by_table {
             let (indexes_of, operations) = (indexes.clone(), &operations[..]);
-            let routes = self.identity.iceberg_snapshots;
-            let table_batch = TableBatch { table, batch, routes, operations, indexes: indexes_of };
+            let routing_hash = self.identity.iceberg_snapshots;
+            let table_batch =
+                TableBatch { table, batch, routing_hash, operations, indexes: indexes_of };
             match self.deliver_to_table(&table_batch).await {
                 Ok(refused) => attempt.refused.extend(refused),
                 Err(error) => {
@@ -277,7 +278,7 @@ impl IcebergSink {
         let changes = !self.appends_only && rules.has_keys(&loaded.metadata);
         for index in &table_batch.indexes {
             let position = table_batch.position(*index);
-            match delivered.schema_of(position, table_batch.routes) {
+            match delivered.schema_of(position, table_batch.routing_hash) {
                 Some(schema) => repeated.entry(schema).or_default().push(*index),
                 // The record went to the backup before a crash, and later records were delivered.
                 None if changes && delivered.is_overtaken(position) => {

@@ -125,7 +125,7 @@ impl<S: Storage> Actor<S> {
             }
             Command::Close { .. } | Command::Forget { .. } => return Ok(()),
         };
-        if !lease.is_some_and(|lease| lease.covers(name) && self.leases.is_held(lease)) {
+        if !lease.is_some_and(|lease| lease.covers(name) && self.leases.is_last_holder(lease)) {
             return Err(AppendError::NotHeld);
         }
         self.machine.admits(name).then_some(()).ok_or(AppendError::TooManyConsumers)

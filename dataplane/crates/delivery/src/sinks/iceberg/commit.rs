@@ -54,8 +54,9 @@ impl Commit<'_> {
         let uuid = loaded.metadata.table_uuid.clone();
         let (first, last) = self.range();
         // The snapshot id is derived from the added files, so a retried commit is detected as a duplicate.
-        let (uid, routes) = (identity.uid, self.table_batch.routes);
-        let id = guid_of(format!("{uuid}/{uid:016x}/{routes:016x}/{first}/{last}").as_bytes());
+        let (uid, routing_hash) = (identity.uid, self.table_batch.routing_hash);
+        let id =
+            guid_of(format!("{uuid}/{uid:016x}/{routing_hash:016x}/{first}/{last}").as_bytes());
         let snapshot_id = (id >> 65) as i64;
         let text = |name: &str, value: String| (name.to_owned(), value);
         let summary = BTreeMap::from([
@@ -77,7 +78,7 @@ impl Commit<'_> {
                 return Ok(());
             }
             let since = self.table_batch.batch.since.as_ref().map(RecordPosition::from);
-            let delivered = delivered.with((first, last), (schema.id, routes), since).text();
+            let delivered = delivered.with((first, last), (schema.id, routing_hash), since).text();
             let properties = &BTreeMap::from([(self.table_batch.property(identity), delivered)]);
             let delta = Delta { properties, ..delta };
             let request = self.request(&delta, &loaded, &manifests, clock).await?;
@@ -106,8 +107,9 @@ impl Commit<'_> {
     /// True when an earlier attempt was committed, but its response was lost.
     fn is_committed(&self, delivered: &DeliveredRanges) -> Result<bool, TableDeliveryError> {
         let table_batch = self.table_batch;
-        let schema_of =
-            |index: usize| delivered.schema_of(table_batch.position(index), table_batch.routes);
+        let schema_of = |index: usize| {
+            delivered.schema_of(table_batch.position(index), table_batch.routing_hash)
+        };
         let is_delivered = |index: &&usize| schema_of(**index).is_some();
         match self.undelivered.iter().filter(is_delivered).count() {
             0 => Ok(false),

@@ -26,8 +26,8 @@ struct DeliveredRange {
     schema: i32,
     /// A hash of the settings that select the table of a record. Within a range there may be records of other
     /// tables.
-    #[serde(default)]
-    routes: u64,
+    #[serde(default, rename = "routes")]
+    routing_hash: u64,
 }
 
 impl DeliveredRanges {
@@ -46,9 +46,9 @@ impl DeliveredRanges {
 
     /// Returns the schema that was current when a record was added or refused; `None` if the record was neither,
     /// with these routing settings.
-    pub(super) fn schema_of(&self, position: RecordPosition, routes: u64) -> Option<i32> {
+    pub(super) fn schema_of(&self, position: RecordPosition, routing_hash: u64) -> Option<i32> {
         let holds = |part: &&DeliveredRange| {
-            part.from <= position && position <= part.to && part.routes == routes
+            part.from <= position && position <= part.to && part.routing_hash == routing_hash
         };
         self.0.iter().rev().find(holds).map(|part| part.schema)
     }
@@ -62,11 +62,11 @@ impl DeliveredRanges {
     pub(super) fn with(
         &self,
         (from, to): (RecordPosition, RecordPosition),
-        (schema, routes): (i32, u64),
+        (schema, routing_hash): (i32, u64),
         since: Option<RecordPosition>,
     ) -> DeliveredRanges {
         let needed = self.0.iter().filter(|part| since <= Some(part.to)).cloned();
-        DeliveredRanges(needed.chain([DeliveredRange { from, to, schema, routes }]).collect())
+        DeliveredRanges(needed.chain([DeliveredRange { from, to, schema, routing_hash }]).collect())
     }
 }
 
