@@ -304,7 +304,8 @@ service:
         // is restarted.
         let database = directory.join("catalog.db");
         let database = format!("jdbc:sqlite:{}?journal_mode=WAL", database.display());
-        command.env("CATALOG_URI", database);
+        // With a second connection to SQLite, concurrent requests can make commits fail.
+        command.env("CATALOG_URI", database).env("CATALOG_CLIENTS", "1");
         command.envs([
             ("CATALOG_CATALOG__IMPL", "org.apache.iceberg.jdbc.JdbcCatalog"),
             ("CATALOG_WAREHOUSE", "s3://lake/tables"),

@@ -131,6 +131,7 @@ struct Schedule {
     /// The number of requests before the next fault.
     requests_until_fault: u32,
     counts: BTreeMap<Fault, u32>,
+    faults_max: u32,
     /// True if the port must be closed for a while.
     closes_listener: bool,
 }
@@ -147,6 +148,7 @@ impl FaultProxy {
             remaining: Vec::new(),
             requests_until_fault: 0,
             counts: BTreeMap::new(),
+            faults_max: u32::MAX,
             closes_listener: false,
         };
         let shared = Arc::new(Shared { protocol, server_port, schedule: Mutex::new(schedule) });
@@ -161,6 +163,11 @@ impl FaultProxy {
     #[must_use]
     pub fn port(&self) -> u16 {
         self.port
+    }
+
+    /// Forwards all requests unchanged once this number of faults has happened since the start.
+    pub fn limit_faults(&self, count: u32) {
+        self.shared.schedule().faults_max = count;
     }
 
     /// The number of times that each fault has happened, including 0.
@@ -182,6 +189,9 @@ impl Shared {
     /// affect it.
     fn next_fault(&self, is_possible: impl Fn(Fault) -> bool) -> Option<Fault> {
         let mut schedule = self.schedule();
+        if schedule.faults_max <= schedule.counts.values().sum() {
+            return None;
+        }
         let Schedule { random, remaining, requests_until_fault, .. } = &mut *schedule;
         if 0 < *requests_until_fault {
             *requests_until_fault -= 1;

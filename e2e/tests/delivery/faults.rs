@@ -31,7 +31,7 @@ const FULL_MAX: Duration = Duration::from_secs(60);
 const AWAY: Duration = Duration::from_secs(6);
 
 /// The outages while flights are written, with their seconds from the start. The proxy injects
-/// faults all the time.
+/// faults all this time.
 const OUTAGES: [(u64, Outage); 6] = [
     (3, Outage::Leat),
     (7, Outage::Server),
@@ -103,6 +103,8 @@ impl FaultTest<'_> {
         }
         // The script fails when no write is acknowledged for a long time.
         let status = puts.script.wait().unwrap();
+        // After an outage, retries are minutes apart, and further faults could make several of them fail.
+        self.proxies.iter().for_each(|proxy| proxy.limit_faults(FAULTS_MIN));
         let output = puts.output();
         assert!(status.success(), "{output}\n{}", leat.log());
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();

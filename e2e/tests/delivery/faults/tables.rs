@@ -148,7 +148,7 @@ fn faults_neither_lose_nor_repeat_flights_to_iceberg() {
     let backup = format!("refused s3+{}/lake refused/", site.s3.endpoint());
     let test = FaultTest {
         spec: format!(
-            "buffering: {{sizeMiB: 1, intervalSeconds: 1}}\n  retryDurationSeconds: 900\n  {spec}"
+            "buffering: {{sizeMiB: 1, intervalSeconds: 1}}\n  retryDurationSeconds: 90\n  {spec}"
         ),
         reader: vec!["iceberg", &endpoint, "air.flights"],
         backup: &backup,
