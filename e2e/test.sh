@@ -105,7 +105,7 @@ step kubernetes "build python flink" kubernetes
 step unit "build packages" niced 4 run_tests --lib --bins
 step end-to-end "build python clients" niced 4 run_tests --test it -- --test-threads=4
 step delivery "end-to-end servers pods" run_tests --test delivery -- --test-threads=6
-step soak "delivery unit" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
+step soak "build python" e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat
 step fuzzing "build python" niced 8 fuzz
 step licences python e2e/deny.sh
 step installation "build packages" niced 4 packaging/test.sh target/debug

@@ -22,6 +22,7 @@ Environment:
 
     FLIGHTS               the number of flights; all when not set
     PUT_SECONDS           the minimum duration of all puts
+    PUT_SIZE              the number of flights in a put
     STOP_FILE             a file: when it exists, a run that only puts leaves out the remaining flights
     SECONDS_TO_SETTLE     the time to wait for late repetitions
     AS_LOGS               puts flights as for the reader `logs`
@@ -119,8 +120,7 @@ def put_all(stream, rows, encode):
     while not is_active(client, stream):
         assert time.monotonic() < deadline, "the delivery stream does not become active"
         time.sleep(0.1)
-    # Small puts leave only short pauses, in which a fault would meet no record.
-    size = 100 if "STOP_FILE" in os.environ else min(max(len(rows) // PUTS, 100), 500)
+    size = int(os.environ.get("PUT_SIZE", min(max(len(rows) // PUTS, 100), 500)))
     pause = float(os.environ.get("PUT_SECONDS", 0)) / max(len(rows) // size // WRITERS, 1)
     done, lock = itertools.count(1), threading.Lock()
     acknowledged, failures = set(), collections.Counter()

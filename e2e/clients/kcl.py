@@ -1,4 +1,4 @@
-"""Tests the Kinesis Client Library with the server: kcl.py polling|fanout|kpl
+"""Tests the Kinesis Client Library with the server: kcl.py polling|fanout|kpl DYNAMODB_PORT
 
 polling, fanout: three workers share the shards of a stream while records are put, a shard is split, two shards are
 merged and one worker is killed. The workers must receive every acknowledged record at least once, in order per shard.
@@ -21,11 +21,8 @@ KCL = pathlib.Path(__file__).parent / "kcl"
 WORKERS, SHARDS = 3, 4
 
 
-def start_dynamodb():
-    """Starts DynamoDB Local on a free port, and returns its endpoint."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
+def start_dynamodb(port: int) -> str:
+    """Starts DynamoDB Local, and returns its endpoint."""
     libraries = KCL / "dynamodb/target/lib"
     java(f"{libraries}/*", "software.amazon.dynamodb.services.local.main.ServerRunner", "-inMemory", "-port", str(port),
          "-disableTelemetry", options=[f"-Dsqlite4java.library.path={libraries}"],
@@ -136,7 +133,7 @@ def produce(dynamodb, options):
     print(f"{count} records of the KPL in {stored} records of the stream, all received")
 
 
-def main(mode):
+def main(mode: str, dynamodb_port: int) -> None:
     options = []
     if os.environ["AWS_ENDPOINT_URL_KINESIS"].startswith("https"):
         # Java ignores AWS_CA_BUNDLE.
@@ -146,7 +143,7 @@ def main(mode):
         subprocess.run(["keytool", "-importcert", "-noprompt", "-alias", "leat", "-file", bundle, "-keystore", store,
                         "-storepass", "changeit"], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         options = [f"-Djavax.net.ssl.trustStore={store}", "-Djavax.net.ssl.trustStorePassword=changeit"]
-    dynamodb = start_dynamodb()
+    dynamodb = start_dynamodb(dynamodb_port)
     if mode == "kpl":
         produce(dynamodb, options)
     else:
@@ -155,4 +152,4 @@ def main(mode):
 
 
 with cleanup():
-    main(sys.argv[1])
+    main(sys.argv[1], int(sys.argv[2]))

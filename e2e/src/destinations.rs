@@ -1,6 +1,6 @@
 //! Real servers for tests of delivery streams. Each is a process on free ports of this machine.
 
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
+
+use crate::{free_port, free_ports};
 
 /// The time limit without a new log line during the start. Servers in Java need minutes on a busy
 /// machine.
@@ -74,7 +76,7 @@ impl Server {
                 "credentials": [{{"accessKey": "{ACCESS_KEY}", "secretKey": "{SECRET_KEY}"}}]}}]}}"#
         );
         std::fs::write(&identities, identity)?;
-        let ports = free_ports(8)?;
+        let ports = free_ports::<8>()?;
         let mut command = Command::new(python_bin("weed"));
         command.arg("server").arg(format!("-dir={}", directory.display()));
         command.args([format!("-ip={ip}"), format!("-ip.bind={ip}")]);
@@ -98,7 +100,7 @@ impl Server {
     pub fn gcs(directory: &Path) -> anyhow::Result<Server> {
         let unfinished = directory.join("unfinished");
         std::fs::create_dir_all(&unfinished)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let mut command = Command::new(servers().join("gcs"));
         command.arg(format!("127.0.0.1:{port}")).arg(directory.join("buckets"));
         // Otherwise, temporary files that a kill leaves behind would appear in a bucket.
@@ -113,7 +115,7 @@ impl Server {
     /// The server does not start.
     pub fn azure(directory: &Path) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let mut command =
             Command::new(servers().join("azurite-3.35.0/node_modules/.bin/azurite-blob"));
         // The client library that reads the results may use a newer API version.
@@ -143,7 +145,7 @@ impl Server {
     /// The server does not start.
     pub fn search(name: &str, version: &str, directory: &Path) -> anyhow::Result<Server> {
         let home = servers().join(format!("{name}-{version}"));
-        let ports = free_ports(2)?;
+        let ports = free_ports::<2>()?;
         let config = directory.join("config");
         std::fs::create_dir_all(&config)?;
         for entry in std::fs::read_dir(home.join("config"))? {
@@ -199,7 +201,7 @@ impl Server {
     /// The server does not start.
     pub fn collector(directory: &Path) -> anyhow::Result<(Server, u16)> {
         std::fs::create_dir_all(directory)?;
-        let ports = free_ports(2)?;
+        let ports = free_ports::<2>()?;
         let config = format!(
             "extensions: {{ack: {{}}}}
 receivers:
@@ -231,7 +233,7 @@ service:
     /// The server does not start.
     pub fn redshift(directory: &Path, s3: &Server, sql: &str) -> anyhow::Result<(Server, u16)> {
         std::fs::create_dir_all(directory)?;
-        let ports = free_ports(2)?;
+        let ports = free_ports::<2>()?;
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("destinations/redshift.py");
         let mut command = Command::new(python_bin("python"));
         command.arg(script).args(ports.iter().map(u16::to_string));
@@ -251,7 +253,7 @@ service:
         (redshift, postgres): (&Server, u16),
     ) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("destinations/redshift_data.py");
         let mut command = Command::new(python_bin("python"));
         command.arg(script).args([port, redshift.port, postgres].map(|port| port.to_string()));
@@ -265,7 +267,7 @@ service:
     /// The server does not start.
     pub fn moto(directory: &Path) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let mut command = Command::new(python_bin("moto_server"));
         command.args(["-H", "127.0.0.1", "-p", &port.to_string()]);
         Server::start(command, port, directory)
@@ -279,7 +281,7 @@ service:
     pub fn snowpipe(directory: &Path, flags: &[&str]) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
         snowflake_key(directory)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("destinations/snowpipe.py");
         let mut command = Command::new(python_bin("python"));
         command.arg(script).arg(port.to_string()).arg(directory.join("public.pem"));
@@ -295,7 +297,7 @@ service:
     /// The server does not start.
     pub fn iceberg(directory: &Path, s3: &Server) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let mut command = Command::new(java_home()?.join("bin/java"));
         command.args(SHORT_LIVED_JAVA.split(' ')).args(["-XX:+UseSerialGC", "-Xmx512m", "-jar"]);
         command.arg(servers().join(ICEBERG));
@@ -327,7 +329,7 @@ service:
     pub fn fakesnow(directory: &Path) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
         snowflake_key(directory)?;
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         // The `fakesnow` program itself does not store data.
         let script = "import sys, uvicorn, fakesnow.server as server\n\
             from fakesnow.instance import FakeSnow\n\
@@ -354,7 +356,7 @@ service:
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let child = spawn(&mut command)?;
         let mut server = Server { command, child, ip: ip.to_owned(), port, log };
-        // Another program may use one of the server's ports for a moment.
+        // A server that stalls on a busy machine gets two more attempts.
         for _ in 0..2 {
             if server.wait_until_listening().is_ok() {
                 return Ok(server);
@@ -551,22 +553,4 @@ fn snowflake_key(directory: &Path) -> anyhow::Result<()> {
 #[must_use]
 pub fn python_bin(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(".venv/bin").join(name)
-}
-
-/// Returns different ports without a listener.
-///
-/// # Errors
-/// There are not enough free ports.
-pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
-    // Below the range for outgoing connections: one of them could take the port before the server
-    // does.
-    let mut listeners = Vec::new();
-    for _ in 0..1_000 {
-        if listeners.len() == count {
-            break;
-        }
-        listeners.extend(TcpListener::bind(("127.0.0.1", rand::random_range(10_000..30_000))));
-    }
-    ensure!(listeners.len() == count, "no free ports");
-    listeners.iter().map(|listener| Ok(listener.local_addr()?.port())).collect()
 }

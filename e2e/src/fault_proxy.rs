@@ -23,7 +23,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
-use crate::destinations::free_ports;
+use crate::free_port;
 
 /// Longer than the pause before Leat's first retry.
 const REFUSED: Duration = Duration::from_millis(2_500);
@@ -142,7 +142,7 @@ impl FaultProxy {
     /// # Errors
     /// No port is free.
     pub fn start(server_port: u16, protocol: Protocol, seed: u64) -> anyhow::Result<FaultProxy> {
-        let port = free_ports(1)?[0];
+        let port = free_port()?;
         let schedule = Schedule {
             random: StdRng::seed_from_u64(seed),
             remaining: Vec::new(),

@@ -6,11 +6,15 @@ pub mod destinations;
 pub mod fault_proxy;
 mod leat;
 pub mod manual;
+mod ports;
 pub mod power_cut_fs;
+mod put_script;
 mod signaling;
 pub mod small_disk;
 
 pub use leat::{Leat, Start, program};
+pub use ports::{free_port, free_ports};
+pub use put_script::PutScript;
 pub use signaling::SignalingPeer;
 
 /// The number of repetitions of a fault: `long` of them in `e2e/test.sh --long`, `short` of them in an ordinary run.

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{MutexGuard, Once, RwLockReadGuard};
@@ -42,9 +42,7 @@ impl Operator {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let program = root.join("target/debug/leat-operator");
         assert!(program.exists(), "{} is missing: cargo build -p operator", program.display());
-        // The port was free a moment ago, and no other process knows it.
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let listen = format!("127.0.0.1:{port}");
+        let listen = format!("127.0.0.1:{}", e2e::free_port().unwrap());
         let log = root.join(format!("target/cluster/operator-{identity}.log"));
         let arguments = ["run", "--namespace", setup.namespace.name(), "--identity", identity];
         let images = ["--image", "leat.dev/leat:none", "--image-pull-policy", "Never"];

@@ -9,12 +9,12 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use e2e::Leat;
-use e2e::destinations::{Server, free_ports};
+use e2e::destinations::Server;
 use e2e::fault_proxy::FaultProxy;
 use e2e::small_disk::SmallDisk;
+use e2e::{Leat, PutScript};
 
-use crate::{CREDENTIALS, PutScript, Site, flights};
+use crate::{CREDENTIALS, Site, flights};
 
 mod buckets;
 mod own_disk;
@@ -86,10 +86,10 @@ impl FaultTest<'_> {
             self.spec
         ));
         first.stop().unwrap();
-        let address = format!("127.0.0.1:{}", free_ports(1).unwrap()[0]);
+        let address = format!("127.0.0.1:{}", e2e::free_port().unwrap());
         let start = site.start(&["--listen", &address]);
         let mut leat = Leat::start(&start).unwrap();
-        let mut puts = PutScript::start(self.script(site, &leat, "flights", &["nothing"]));
+        let mut puts = PutScript::start(self.script(site, &leat, "flights", &["nothing"])).unwrap();
         let started = Instant::now();
         for &(at, affected) in self.outages {
             std::thread::sleep(Duration::from_secs(at).saturating_sub(started.elapsed()));
@@ -102,10 +102,9 @@ impl FaultTest<'_> {
             }
         }
         // The script fails when no write is acknowledged for a long time.
-        let status = puts.script.wait().unwrap();
+        let (status, output) = puts.wait().unwrap();
         // After an outage, retries are minutes apart, and further faults could make several of them fail.
         self.proxies.iter().for_each(|proxy| proxy.limit_faults(FAULTS_MIN));
-        let output = puts.output();
         assert!(status.success(), "{output}\n{}", leat.log());
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let read = self.script(site, &leat, "-", &self.reader).output().unwrap();

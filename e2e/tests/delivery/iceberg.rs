@@ -5,7 +5,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use e2e::destinations::{Server, free_ports, iceberg_reader};
+use e2e::destinations::{Server, iceberg_reader};
 use e2e::{Leat, Start};
 
 use crate::{CREDENTIALS, Site, flights, kills};
@@ -90,7 +90,7 @@ impl TableChanges {
              backup: {{s3: {{bucket: lake, endpoint: S3, errorOutputPrefix: refused/, {CREDENTIALS}}}}}\n  {spec}\n"
         ));
         first.stop().unwrap();
-        let address = format!("127.0.0.1:{}", free_ports(1).unwrap()[0]);
+        let address = format!("127.0.0.1:{}", e2e::free_port().unwrap());
         let start = site.start(&["--listen", &address]);
         let leat = Leat::start(&start).unwrap();
         TableChanges { site, catalog, start, leat }

@@ -3,11 +3,11 @@
 use std::process::Command;
 use std::time::Duration;
 
-use e2e::destinations::{Server, free_ports};
-use e2e::{Leat, Start};
+use e2e::destinations::Server;
+use e2e::{Leat, PutScript, Start};
 use rand::RngExt;
 
-use crate::{CREDENTIALS, PutScript, Site, flights, iceberg, redshift};
+use crate::{CREDENTIALS, Site, flights, iceberg, redshift};
 
 /// The number of kills for each destination.
 const KILLS_SHORT: u32 = 5;
@@ -24,7 +24,7 @@ pub(crate) fn deliver(site: &Site, spec: &str, reader: &[&str]) {
          spec:\n  {backup}\n  {spec}\n"
     ));
     first.stop().unwrap();
-    let address = format!("127.0.0.1:{}", free_ports(1).unwrap()[0]);
+    let address = format!("127.0.0.1:{}", e2e::free_port().unwrap());
     let start = site.start(&["--listen", &address]);
     let leat = Leat::start(&start).unwrap();
     let flights = flights();
@@ -42,11 +42,11 @@ pub(crate) fn deliver(site: &Site, spec: &str, reader: &[&str]) {
 /// last Leat process.
 pub(crate) fn run(mut leat: Leat, start: &Start, script: Command, kills_wanted: u32) -> Leat {
     // The script fails by itself when it makes no progress.
-    let mut puts = PutScript::start(script);
+    let mut puts = PutScript::start(script).unwrap();
     let mut kills = 0;
     let status = loop {
         std::thread::sleep(Duration::from_millis(rand::rng().random_range(200..1_200)));
-        if let Some(status) = puts.script.try_wait().unwrap() {
+        if let Some(status) = puts.try_wait().unwrap() {
             break status;
         }
         if kills < kills_wanted {
@@ -55,7 +55,7 @@ pub(crate) fn run(mut leat: Leat, start: &Start, script: Command, kills_wanted: 
             kills += 1;
         }
     };
-    eprintln!("{}", puts.output());
+    eprintln!("{}", puts.wait().unwrap().1);
     assert!(status.success(), "{status} after {kills} kills\n{}", leat.log());
     assert_eq!(kills, kills_wanted, "the script ended before the last kill");
     leat

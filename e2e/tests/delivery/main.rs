@@ -3,9 +3,8 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::ffi::OsStr;
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::Command;
 
 use e2e::destinations::{ACCESS_KEY, AZURE_KEY, SECRET_KEY, Server, python_bin};
 use e2e::{Leat, Start};
@@ -138,39 +137,5 @@ impl Site {
         command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);
         command.envs([("AWS_ACCESS_KEY_ID", "any"), ("AWS_SECRET_ACCESS_KEY", "any")]);
         command
-    }
-}
-
-/// A script of `e2e/clients` that puts records in the background. It ends with the test.
-struct PutScript {
-    script: Child,
-    output: BufReader<ChildStdout>,
-}
-
-impl PutScript {
-    /// Starts the script and waits for its first put: on a busy machine, starting Python takes
-    /// longer than some faults last.
-    fn start(mut script: Command) -> PutScript {
-        let mut script = script.stdout(Stdio::piped()).spawn().unwrap();
-        let mut output = BufReader::new(script.stdout.take().unwrap());
-        let mut line = String::new();
-        // A script that ends without this line has failed; the caller checks its exit status.
-        while output.read_line(&mut line).unwrap() != 0 && line != "putting\n" {
-            line.clear();
-        }
-        PutScript { script, output }
-    }
-
-    /// The rest of the script's output; waits for its end.
-    fn output(&mut self) -> String {
-        std::io::read_to_string(&mut self.output).unwrap()
-    }
-}
-
-impl Drop for PutScript {
-    fn drop(&mut self) {
-        // After a successful test, the script has already ended.
-        let _ = self.script.kill();
-        let _ = self.script.wait();
     }
 }

@@ -1,13 +1,11 @@
 //! The analysis of video: detections, alerts and notifications in streams and at a webhook, images in a bucket.
 
-use e2e::destinations::free_ports;
-
 use crate::{CREDENTIALS, Site};
 
 #[test]
 fn a_moving_object_is_detected_and_reported() {
     let site = Site::new();
-    let port = free_ports(1).unwrap()[0];
+    let port = e2e::free_port().unwrap();
     let yaml = format!(
         "apiVersion: leat.dev/v1alpha1
 kind: Stream

@@ -1,7 +1,7 @@
 //! Cameras with RTSP. A real server, which ffmpeg feeds, is the camera.
 
 use std::collections::BTreeSet;
-use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -212,13 +212,7 @@ fn wait<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
 }
 
 fn free_ports() -> Ports {
-    let rtsp = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let rtp = std::iter::repeat_with(|| {
-        let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
-        let port = socket.local_addr().unwrap().port() & !1;
-        let is_free = |port| UdpSocket::bind(("127.0.0.1", port)).is_ok();
-        drop(socket);
-        (is_free(port) && is_free(port + 1)).then_some(port)
-    });
-    Ports { rtsp, rtp: rtp.take(100).flatten().next().unwrap() }
+    let [rtsp, others @ ..] = e2e::free_ports::<6>().unwrap();
+    let rtp = others.into_iter().find(|port| port % 2 == 0 && others.contains(&(port + 1)));
+    Ports { rtsp, rtp: rtp.unwrap() }
 }

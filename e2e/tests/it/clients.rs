@@ -164,10 +164,14 @@ fn run_with_restarts(mut command: Command) {
     assert_eq!(restarts, 3);
 }
 
-fn share_by_kcl(mode: &str) {
+fn kcl(mode: &str) -> Command {
     let mut command = python("kcl.py");
-    command.arg(mode);
-    run_with_restarts(command);
+    command.arg(mode).arg(e2e::free_port().unwrap().to_string());
+    command
+}
+
+fn share_by_kcl(mode: &str) {
+    run_with_restarts(kcl(mode));
 }
 
 #[test]
@@ -193,8 +197,8 @@ fn the_kcl_reads_records_that_the_kpl_aggregated() {
     let start = Start::on(&directory.path().join("data"));
     let start = start.with(&["--tls-cert", &certificate, "--tls-key", &key]);
     let leat = Leat::start(&start).unwrap();
-    let mut command = python("kcl.py");
-    command.arg("kpl").env("AWS_CA_BUNDLE", certificate);
+    let mut command = kcl("kpl");
+    command.env("AWS_CA_BUNDLE", certificate);
     run_on(leat, "https", command);
 }
 

@@ -2,7 +2,6 @@
 //! there.
 
 use std::fmt::Write;
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
 
@@ -23,10 +22,7 @@ fn run_as_pasted(page: &str) {
 /// Leat uses free ports instead of those on the page, and is not installed again.
 fn run_blocks(blocks: &[Block<'_>]) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().unwrap();
-    // Both sockets stay open until both ports are known, so that these differ.
-    let sockets = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    let [first, second] = sockets.each_ref().map(|s| s.local_addr().unwrap().to_string());
-    drop(sockets);
+    let [first, second] = e2e::free_ports().unwrap().map(|port| format!("127.0.0.1:{port}"));
     let mut script = format!(
         "set -euo pipefail
         trap 'kill $(jobs -p) || true' EXIT

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use e2e::cluster::{Namespace, leat};
-use e2e::destinations::{free_ports, python_bin};
+use e2e::destinations::python_bin;
 use e2e::manual::Page;
 
 use crate::installed;
@@ -45,7 +45,7 @@ fn run(namespace: &Namespace, options: &str, pages: &[&Page]) -> String {
 fn the_commands_for_kubernetes_work_as_pasted() {
     let namespace = installed().cluster.namespace("manual").unwrap();
     let page = Page::read("docs/kubernetes.md");
-    let port = free_ports(1).unwrap()[0];
+    let port = e2e::free_port().unwrap();
     let access = page
         .section("Give clients access")
         .replace("=default:", &format!("={}:", namespace.name()))

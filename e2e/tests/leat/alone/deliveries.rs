@@ -1,9 +1,10 @@
 //! Faults of a delivery stream on Kubernetes: the pods of the delivery stream and of its Stream, a
 //! node's network, the API server and the destination fail and recover again and again.
 
-use std::io::{BufRead, BufReader};
 use std::process::Command;
 use std::time::Duration;
+
+use e2e::PutScript;
 
 use super::{ApiServerOutage, NetworkOutage};
 use crate::deliveries::{Site, flights, kill, python, succeeds};
@@ -117,9 +118,10 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     site.apply("flights", &spec);
     site.wait_for_ready("flights");
     let stop = site.directory.path().join("stop");
-    let mut puts = script(&site, "flights", &["nothing"]).env("STOP_FILE", &stop).spawn().unwrap();
-    // The script prints its first line when it begins to put.
-    BufReader::new(puts.stdout.as_mut().unwrap()).read_line(&mut String::new()).unwrap();
+    let mut puts = script(&site, "flights", &["nothing"]);
+    // Small puts leave only short pauses, in which a fault would meet no record.
+    puts.env("STOP_FILE", &stop).env("PUT_SIZE", "100");
+    let mut puts = PutScript::start(puts).unwrap();
     let mut injected = 0;
     for &fault in faults() {
         std::thread::sleep(PAUSE);
@@ -133,7 +135,8 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     );
     let is_in_progress = puts.try_wait().unwrap().is_none();
     std::fs::write(stop, "").unwrap();
-    succeeds(puts);
+    let (status, output) = puts.wait().unwrap();
+    assert!(status.success(), "{output}");
     assert!(is_in_progress, "the puts ended before the last fault: increase PUT_SECONDS");
     succeeds(script(&site, "-", &["json", "lake", "flights/"]).spawn().unwrap());
 }
