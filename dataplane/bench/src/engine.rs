@@ -67,11 +67,11 @@ impl Fixture {
         Ok(Fixture { runtime, shards, registry, engine, _directory: directory })
     }
 
-    /// Fills every shard beyond `bytes_max`. Later appends recycle segments, as in a stream that has reached its
-    /// retention.
+    /// Fills every shard until the segments that expire beyond `bytes_max` are as large as new ones. Later appends
+    /// recycle segments, as in a stream that has reached its retention.
     pub(crate) fn fill(&self, bytes_max: u64) -> anyhow::Result<()> {
         const RECORDS: u32 = 512;
-        let appends = bytes_max * 5 / 4 / (u64::from(RECORDS) * RECORD_BYTES as u64);
+        let appends = bytes_max * 5 / 2 / (u64::from(RECORDS) * RECORD_BYTES as u64);
         let filling = self.shards.iter().map(|shard| async move {
             for _ in 0..appends {
                 shard.append(records(RECORDS)).await?;
