@@ -1,13 +1,14 @@
 //! The engine: the log threads, and the assignment of shards to them.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
+use futures_util::future::join_all;
 use model::Clock;
 use shard_log::OpenMode;
 use storage::{Backend, Storage};
@@ -25,6 +26,8 @@ use crate::throttle::Throttle;
 const MAILBOX_MESSAGES_MAX: usize = 1_024;
 /// The maximum number of requests that wait for one log thread.
 const JOBS_MAX: usize = 1_024;
+/// The number of logs that a thread opens at a time. Each mostly waits for the disk, and needs a few MiB meanwhile.
+const CONCURRENT_OPENS_MAX: usize = 4;
 /// The smallest budget for reads: two of the largest reads.
 const READ_BYTES_MIN: usize = 32 << 20;
 
@@ -60,19 +63,16 @@ struct LogThread {
 }
 
 pub(crate) enum Job {
-    Open {
-        directory: PathBuf,
-        mode: OpenMode,
-        options: ShardOptions,
-        reply: oneshot::Sender<ShardHandle>,
-    },
-    Delete {
-        directory: PathBuf,
-        reply: oneshot::Sender<io::Result<()>>,
-    },
-    CloseAll {
-        reply: oneshot::Sender<()>,
-    },
+    Open(OpenJob),
+    Delete { directory: PathBuf, reply: oneshot::Sender<io::Result<()>> },
+    CloseAll { reply: oneshot::Sender<()> },
+}
+
+pub(crate) struct OpenJob {
+    directory: PathBuf,
+    mode: OpenMode,
+    options: ShardOptions,
+    reply: oneshot::Sender<ShardHandle>,
 }
 
 impl Engine {
@@ -124,7 +124,7 @@ impl Engine {
         options: ShardOptions,
     ) -> Result<ShardHandle, Unavailable> {
         let thread = self.place(&directory);
-        self.ask(thread, |reply| Job::Open { directory, mode, options, reply }).await
+        self.ask(thread, |reply| Job::Open(OpenJob { directory, mode, options, reply })).await
     }
 
     /// Stops the shard in `directory` if it runs, and deletes its log if there is one.
@@ -231,11 +231,20 @@ fn pin(number: usize) {
 /// Opens, closes and deletes the shards of one thread until the engine is dropped.
 pub(crate) async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receiver<Job>) {
     let mut thread = Thread { storage, context, shards: HashMap::new(), tail_share: 0 };
-    while let Some(job) = jobs.recv().await {
+    let mut next = None;
+    while let Some(job) = if next.is_some() { next.take() } else { jobs.recv().await } {
         // Sending a reply fails when the caller no longer waits for it.
         match job {
-            Job::Open { directory, mode, options, reply } => {
-                let _ = reply.send(thread.open(directory, mode, options).await);
+            Job::Open(first) => {
+                let mut opens = vec![first];
+                while opens.len() < CONCURRENT_OPENS_MAX && next.is_none() {
+                    match jobs.try_recv() {
+                        Ok(Job::Open(open)) => opens.push(open),
+                        Ok(other) => next = Some(other),
+                        Err(_) => break,
+                    }
+                }
+                thread.open_all(opens).await;
             }
             Job::Delete { directory, reply } => {
                 thread.close(&directory).await;
@@ -264,16 +273,22 @@ struct RunningShard {
 }
 
 impl<S: Storage> Thread<S> {
-    async fn open(
-        &mut self,
-        directory: PathBuf,
-        mode: OpenMode,
-        options: ShardOptions,
-    ) -> ShardHandle {
-        if let Some(running) = self.shards.get(&directory) {
-            return running.handle.clone();
+    /// Starts the shards that do not run yet, concurrently, and replies to all jobs.
+    async fn open_all(&mut self, jobs: Vec<OpenJob>) {
+        let mut new = BTreeMap::new();
+        for job in jobs.iter().filter(|job| !self.shards.contains_key(&job.directory)) {
+            new.entry(&job.directory).or_insert(job);
         }
-        self.share_tail(self.shards.len() + 1).await;
+        self.share_tail(self.shards.len() + new.len()).await;
+        let started = join_all(new.values().map(|job| self.start(job))).await;
+        self.shards.extend(new.into_keys().cloned().zip(started));
+        for job in jobs {
+            let _ = job.reply.send(self.shards[&job.directory].handle.clone());
+        }
+    }
+
+    async fn start(&self, job: &OpenJob) -> RunningShard {
+        let (directory, mode, options) = (job.directory.clone(), job.mode, job.options.clone());
         let (writes, mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
         let (reads, reads_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
         let (progress, watched) = watch::channel(Progress::default());
@@ -290,7 +305,7 @@ impl<S: Storage> Thread<S> {
         });
         let location = LogLocation {
             storage: self.storage.clone(),
-            directory: directory.clone(),
+            directory,
             mode,
             log_options: shard_log::Options { tail_bytes_max: self.tail_share, ..log.clone() },
         };
@@ -299,9 +314,8 @@ impl<S: Storage> Thread<S> {
         tokio::task::spawn_local(or_abort(reads_task));
         let task = tokio::task::spawn_local(or_abort(actor.run()));
         let handle = ShardHandle { writes, reads, progress: watched, progress_requested: None };
-        self.shards.insert(directory, RunningShard { handle: handle.clone(), task });
         self.context.metrics.shards.inc();
-        handle
+        RunningShard { handle, task }
     }
 
     async fn close(&mut self, directory: &Path) {

@@ -65,7 +65,7 @@ impl Fixture {
         let (reply, opened) = oneshot::channel();
         let mode = OpenMode::Create(LogId(9));
         let directory = PathBuf::from("/shards").join(name);
-        self.jobs.send(Job::Open { directory, mode, options, reply }).await.unwrap();
+        self.jobs.send(Job::Open(OpenJob { directory, mode, options, reply })).await.unwrap();
         opened.await.unwrap()
     }
 
@@ -450,5 +450,33 @@ fn encrypted_records_are_read_with_their_key_only() {
         handle.configure(with(&[1, 2], Some(2))).await.unwrap();
         assert_eq!(texts(&handle).await, "plain secret one two open again");
         handle.append(records(&["back"])).await.unwrap();
+    });
+}
+
+#[test]
+fn shards_that_are_opened_at_once_run_once_each() {
+    test(async {
+        let fixture = Fixture::new();
+        let names = ["a", "b", "a", "c", "d", "e", "b"];
+        let handles = join_all(names.map(|name| fixture.open(name))).await;
+        assert!(fixture.metric("leat_shard_open 5"));
+        let mut offsets = Vec::new();
+        for handle in handles {
+            offsets.push(handle.append(records(&["x"])).await.unwrap().first.0);
+        }
+        assert_eq!(offsets, [0, 0, 1, 0, 0, 0, 1]);
+    });
+}
+
+#[test]
+fn a_deletion_between_two_opens_keeps_its_turn() {
+    test(async {
+        let fixture = Fixture::new();
+        fixture.open("a").await.append(records(&["x"])).await.unwrap();
+        let (reply, _) = oneshot::channel();
+        let delete = fixture.jobs.send(Job::Delete { directory: "/shards/a".into(), reply });
+        let (_, sent, new) = tokio::join!(fixture.open("b"), delete, fixture.open("a"));
+        sent.unwrap();
+        assert_eq!(new.append(records(&["y"])).await.unwrap().first, Offset(0));
     });
 }
