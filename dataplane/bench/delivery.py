@@ -4,7 +4,7 @@
     cargo build --release -p dataplane && e2e/setup.sh && e2e/.venv/bin/python dataplane/bench/delivery.py
 
 - JSON from a stream to Parquet with Snappy in S3: MB of JSON per processor second, compared with DuckDB, which converts
-  the same lines from file to file with one thread, the same columns and the same compression;
+  the same lines from file to file with one thread, the same columns and the same compression; three rounds;
 - time from the response of PutRecord until the object is listed, with a buffer of one second;
 - memory while 500 partitions are being filled.
 """
@@ -24,6 +24,7 @@ import time
 
 import boto3
 import pyarrow.parquet
+from botocore.client import BaseClient
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DATA = ROOT / "target/delivery"
@@ -32,8 +33,10 @@ KEYS = {"AWS_ACCESS_KEY_ID": "leatkey", "AWS_SECRET_ACCESS_KEY": "leatsecret", "
 RECORDS, BATCH = 1_000_000, 500
 PUTS, PAUSE = 400, 0.05
 PARTITIONS = 500
+ROUNDS = 3
 COLUMNS = {"id": "bigint", "customer": "string", "page": "string", "amount": "double", "quantity": "int", "at": "string",
            "agent": "string", "tags": "array<string>", "paid": "boolean"}
+SOURCE = "\napiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {name: lines}\nspec: {shardCount: 1}\n"
 STREAM = """
 apiVersion: leat.dev/v1alpha1
 kind: DeliveryStream
@@ -125,18 +128,8 @@ def columns_of_duckdb():
     return {name: kinds.get(kind, kind.upper()) for name, kind in COLUMNS.items()}
 
 
-def convert(endpoint, client):
-    file = DATA / "lines.json"
-    with open(file, "w", encoding="utf-8") as out:
-        out.writelines(lines())
-    megabytes = file.stat().st_size / 1e6
-
-    columns = ", ".join(f"{{name: {name}, type: '{kind}'}}" for name, kind in COLUMNS.items())
-    spec = f"""source: {{stream: {{name: lines, startingPosition: TRIM_HORIZON}}}}
-  buffering: {{sizeMiB: 64, intervalSeconds: 15}}
-  formatConversion: {{schema: {{columns: [{columns}]}}}}"""
-    stream = "\napiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {name: lines}\nspec: {shardCount: 1}\n"
-    with Leat(endpoint, [stream]) as leat:
+def fill_source(endpoint: str) -> None:
+    with Leat(endpoint, [SOURCE]) as leat:
         kinesis = boto3.client("kinesis", endpoint_url=leat.endpoint)
         batch = []
         for line in lines():
@@ -144,19 +137,28 @@ def convert(endpoint, client):
             if len(batch) == BATCH:
                 assert kinesis.put_records(StreamName="lines", Records=batch)["FailedRecordCount"] == 0
                 batch = []
-    delivery = STREAM.format(name="parquet", spec=spec, prefix="parquet/")
-    with Leat(endpoint, [stream, delivery]) as leat:
+
+
+def convert_with_leat(endpoint: str, client: BaseClient, name: str) -> float:
+    """Delivers the whole source with a new delivery stream, and returns the processor seconds."""
+    columns = ", ".join(f"{{name: {column}, type: '{kind}'}}" for column, kind in COLUMNS.items())
+    spec = f"""source: {{stream: {{name: lines, startingPosition: TRIM_HORIZON}}}}
+  buffering: {{sizeMiB: 64, intervalSeconds: 15}}
+  formatConversion: {{schema: {{columns: [{columns}]}}}}"""
+    with Leat(endpoint, [SOURCE, STREAM.format(name=name, spec=spec, prefix=f"{name}/")]) as leat:
         rows, seen = 0, set()
         while rows < RECORDS:
             time.sleep(1)
-            for key in {entry["Key"] for entry in listed(client, "parquet/")} - seen:
+            for key in {entry["Key"] for entry in listed(client, f"{name}/")} - seen:
                 body = client.get_object(Bucket="lake", Key=key)["Body"].read()
                 rows += pyarrow.parquet.read_metadata(io.BytesIO(body)).num_rows
                 seen.add(key)
-        spent = leat.processor_seconds()
-    assert rows == RECORDS, rows
-    print(f"leat     {megabytes:.0f} MB of JSON read from a stream, converted and put in {len(seen)} objects: "
-          f"{megabytes / spent:.0f} MB for each processor second, start and all included")
+        assert rows == RECORDS, rows
+        return leat.processor_seconds()
+
+
+def convert_with_duckdb(file: pathlib.Path) -> float:
+    """Converts the file, and returns the processor seconds."""
     program = f"""import duckdb
 duckdb.execute("SET threads = 1")
 duckdb.execute("COPY (SELECT * FROM read_json('{file}', format = 'newline_delimited', columns = {columns_of_duckdb()})) "
@@ -165,9 +167,21 @@ duckdb.execute("COPY (SELECT * FROM read_json('{file}', format = 'newline_delimi
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     subprocess.run([sys.executable, "-c", program], check=True)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    duckdb_spent = after.ru_utime - before.ru_utime + after.ru_stime - before.ru_stime
-    print(f"DuckDB   {megabytes / duckdb_spent:.0f} MB for each processor second, start and all included")
-    print(f"ratio    {duckdb_spent / spent:.2f}")
+    return after.ru_utime - before.ru_utime + after.ru_stime - before.ru_stime
+
+
+def convert(endpoint: str, client: BaseClient) -> None:
+    file = DATA / "lines.json"
+    with open(file, "w", encoding="utf-8") as out:
+        out.writelines(lines())
+    megabytes = file.stat().st_size / 1e6
+    fill_source(endpoint)
+    print(f"{megabytes:.0f} MB of JSON to Parquet, in MB for each processor second, start and all included")
+    for number in range(ROUNDS):
+        duckdb_seconds = convert_with_duckdb(file)
+        leat_seconds = convert_with_leat(endpoint, client, f"parquet-{number}")
+        print(f"  leat {megabytes / leat_seconds:.0f}, DuckDB {megabytes / duckdb_seconds:.0f}: "
+              f"ratio {duckdb_seconds / leat_seconds:.2f}", flush=True)
 
 
 def freshness(endpoint, client):

@@ -193,6 +193,15 @@ MEASUREMENTS: dict[str, Callable[[float], Result]] = {
 INSTALLATIONS = {"kinesalite": install_kinesalite, "kafka": install_kafka, "nats": install_nats}
 
 
+def compare(ours: str, theirs: str, results: dict[str, list[Result]]) -> None:
+    rounds = list(zip(results[ours], results[theirs]))
+    speed = statistics.median(our.megabytes_per_second / their.megabytes_per_second for our, their in rounds)
+    times = [(our.server_milliseconds_per_megabyte, their.server_milliseconds_per_megabyte) for our, their in rounds]
+    shares = [our / their for our, their in times if our and their]
+    processor = f", with {statistics.median(shares):.2f} of its processor time" if shares else ""
+    print(f"{ours} writes {speed:.2f} times as fast as {theirs}{processor}")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("rounds", nargs="?", type=int, default=3, metavar="ROUNDS")
@@ -211,22 +220,21 @@ def main() -> None:
     WORK.mkdir(parents=True, exist_ok=True)
     for name in names:
         INSTALLATIONS.get(name, lambda: None)()
-    figures: dict[str, list[float]] = {name: [] for name in names}
+    results: dict[str, list[Result]] = {name: [] for name in names}
     for _ in range(options.rounds):
         for name in names:
             shutil.rmtree(DATA, ignore_errors=True)
             DATA.mkdir()
             # Otherwise the disk would still write what the last server left in the page cache.
             os.sync()
-            rate, used = MEASUREMENTS[name](options.scale)
-            figures[name].append(rate)
+            results[name].append(MEASUREMENTS[name](options.scale))
+            rate, used = results[name][-1]
             processor = "" if used is None else f"   {used:6.2f} ms of the server's processor time for each MB"
             print(f"{name:<17} {rate:7.1f} MB/s{processor}", flush=True)
     shutil.rmtree(DATA)
     for name in names:
         if "leat" in names and name != "leat":
-            ratio = statistics.median(ours / theirs for ours, theirs in zip(figures["leat"], figures[name]))
-            print(f"leat writes {ratio:.2f} times as fast as {name}")
+            compare("leat-verified" if name == "baseline-verified" and "leat-verified" in names else "leat", name, results)
 
 
 main()
