@@ -3,7 +3,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
+use e2e::cluster::wait;
 use e2e::destinations::{
     ACCESS_KEY, AZURE_ACCOUNT, AZURE_KEY, SECRET_KEY, SNOWFLAKE_PASSPHRASE, Server, python_bin,
 };
@@ -94,14 +96,48 @@ fn put_and_check(
     eprintln!("{stream}: {out}");
 }
 
-/// Runs the `sh` blocks of a page, and returns their output.
-fn run_commands(site: &Site, leat: &Leat, page: &manual::Page) -> String {
-    let commands = page.code("sh").collect::<Vec<_>>().join("\n");
-    let commands = commands.replace("http://127.0.0.1:4567", &leat.endpoint());
-    let aws = python_bin("aws");
-    let script = format!("set -euo pipefail\naws() {{ '{}' \"$@\"; }}\n{commands}", aws.display());
-    let mut bash = site.client("bash", &leat.endpoint());
-    bash.envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)]);
+/// The commands of a page about a destination, before and after its `sleep`. Tests poll instead of sleeping.
+struct Commands {
+    write: String,
+    read: String,
+}
+
+impl Commands {
+    fn about(destination: &str) -> Commands {
+        let page = manual::Page::read(&format!("docs/delivery/{destination}.md"));
+        let (write, rest) = page.code("sh").next().unwrap().split_once("\nsleep ").unwrap();
+        Commands { write: write.to_owned(), read: rest.split_once('\n').unwrap().1.to_owned() }
+    }
+
+    fn write(&self, site: &Site, leat: &Leat) {
+        let printed = run(site, leat, &self.write);
+        assert!(printed.contains("RecordId"), "{printed}");
+    }
+
+    /// Writes the page's record, and waits until the output of the other commands has changed. Returns that output.
+    fn write_and_read(&self, site: &Site, leat: &Leat) -> String {
+        let before = run(site, leat, &self.read);
+        self.write(site, leat);
+        let changed = || Ok(Some(run(site, leat, &self.read)).filter(|now| *now != before));
+        wait("the record of the page", Duration::from_secs(120), changed).unwrap()
+    }
+}
+
+/// Runs commands after the `export` lines of docs/delivery.md, and returns their output.
+fn run(site: &Site, leat: &Leat, commands: &str) -> String {
+    let overview = manual::Page::read("docs/delivery.md");
+    let lines = overview.code("sh").flat_map(str::lines);
+    let exports: Vec<&str> = lines.filter(|line| line.starts_with("export ")).collect();
+    let script = format!(
+        "set -euo pipefail\naws() {{ '{}' \"$@\"; }}\n{}\n{commands}",
+        python_bin("aws").display(),
+        exports.join("\n")
+    );
+    let script = script.replace("http://127.0.0.1:4567", &leat.endpoint());
+    let script = script.replace("http://127.0.0.1:8333", &site.s3.endpoint());
+    // A command that the page does not point at a server must not call AWS.
+    let mut bash = site.client("bash", "http://127.0.0.1:1");
+    bash.env("AWS_ENDPOINT_URL_S3", "http://127.0.0.1:1");
     let output = bash.args(["-c", &script]).output().unwrap();
     assert!(output.status.success(), "{script}\n{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
@@ -129,10 +165,10 @@ fn the_page_about_s3_works_as_pasted() {
     let objects = |kind: &'static str, prefix: &'static str| [kind, "lake", prefix];
     put_and_check(&site, &leat, "clicks-to-lake", &clicks, &objects("json", "clicks/"));
     put_and_check(&site, &leat, "clicks-by-customer", &clicks, &objects("json", "customer="));
-    for (page, wanted) in [("docs/delivery.md", "RecordId"), ("docs/delivery/s3.md", " clicks/")] {
-        let printed = run_commands(&site, &leat, &manual::Page::read(page));
-        assert!(printed.contains(wanted), "{page}: {printed}");
-    }
+    Commands::about("s3").write_and_read(&site, &leat);
+    let overview = manual::Page::read("docs/delivery.md");
+    let printed = run(&site, &leat, overview.code("sh").next().unwrap());
+    assert!(printed.contains("RecordId"), "{printed}");
     leat.stop().unwrap();
 }
 
@@ -152,15 +188,20 @@ fn the_page_about_google_cloud_storage_works_as_pasted() {
     let site = Site::new();
     let to = buckets::google(&site);
     let key = r#""private_key": "-----BEGIN PRIVATE KEY-----\n...\n-----END PRIVATE KEY-----\n""#;
-    Page::about("gcs")
+    let page = Page::about("gcs")
         .with_short_interval("60")
         .replace(
             "bucket: lake\n",
             &format!("bucket: lake\n      endpoint: {}\n", to.server.endpoint()),
         )
         // `disable_oauth` avoids the request for a token.
-        .replace(key, r#""private_key": "any", "disable_oauth": true"#)
-        .deliver(&site, "clicks-to-google", &["json", &to.bucket, "clicks/"]);
+        .replace(key, r#""private_key": "any", "disable_oauth": true"#);
+    let leat = Leat::start(&page.start(&site)).unwrap();
+    let reader = ["json", &to.bucket, "clicks/"];
+    put_and_check(&site, &leat, "clicks-to-google", &[("FLIGHTS", FLIGHTS)], &reader);
+    // Reading would need Google's own program.
+    Commands::about("gcs").write(&site, &leat);
+    leat.stop().unwrap();
 }
 
 #[test]
@@ -168,12 +209,17 @@ fn the_page_about_azure_blob_storage_works_as_pasted() {
     let site = Site::new();
     let to = buckets::azure(&site);
     let endpoint = format!("{}/{AZURE_ACCOUNT}", to.server.endpoint());
-    Page::about("azure-blob")
+    let page = Page::about("azure-blob")
         .with_short_interval("60")
         .replace("container: lake\n", &format!("container: lake\n      endpoint: {endpoint}\n"))
         .replace("account: leatlake", &format!("account: {AZURE_ACCOUNT}"))
-        .replace("Zm9yIHlvdXIgb3duIGtleSwgd2hpY2ggaXMgQmFzZTY0", AZURE_KEY)
-        .deliver(&site, "clicks-to-azure", &["json", &to.bucket, "clicks/"]);
+        .replace("Zm9yIHlvdXIgb3duIGtleSwgd2hpY2ggaXMgQmFzZTY0", AZURE_KEY);
+    let leat = Leat::start(&page.start(&site)).unwrap();
+    let reader = ["json", &to.bucket, "clicks/"];
+    put_and_check(&site, &leat, "clicks-to-azure", &[("FLIGHTS", FLIGHTS)], &reader);
+    // Reading would need Microsoft's own program.
+    Commands::about("azure-blob").write(&site, &leat);
+    leat.stop().unwrap();
 }
 
 /// Called by the tests of the search engines, because starting another engine takes long.
@@ -248,8 +294,8 @@ fn the_page_about_streams_works_as_pasted() {
         &clicks,
         &["stream", "purchases", "customer"],
     );
-    let printed = run_commands(&site, &leat, &manual::Page::read("docs/delivery/stream.md"));
-    assert!(printed.contains("RecordId") && printed.contains("PartitionKey"), "{printed}");
+    let printed = Commands::about("stream").write_and_read(&site, &leat);
+    assert!(printed.replace(' ', "").contains(r#""customer":7}"#), "{printed}");
     leat.stop().unwrap();
 }
 
