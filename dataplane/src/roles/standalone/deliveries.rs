@@ -138,7 +138,7 @@ pub(super) struct Deliveries {
 
 /// Why reconciling a delivery stream failed. It is retried.
 #[derive(Debug, thiserror::Error)]
-enum StepError {
+enum DeliveryStepError {
     #[error(transparent)]
     Change(#[from] ChangeError),
     #[error("create a data key for the producers' records")]
@@ -190,7 +190,7 @@ impl Deliveries {
             match self.reconcile(&stream).await {
                 Ok(is_done) => failed |= !is_done,
                 // A concurrent change of the delivery stream also wakes this task.
-                Err(StepError::Change(ChangeError::Conflict(_))) => failed = true,
+                Err(DeliveryStepError::Change(ChangeError::Conflict(_))) => failed = true,
                 Err(error) => {
                     failed = true;
                     let error = anyhow::Error::from(error);
@@ -203,7 +203,7 @@ impl Deliveries {
 
     /// Makes one change. Returns false if the delivery stream needs a retry. Changes of a catalog wake the task, so
     /// they need none.
-    async fn reconcile(&mut self, stream: &Arc<DeliveryStream>) -> Result<bool, StepError> {
+    async fn reconcile(&mut self, stream: &Arc<DeliveryStream>) -> Result<bool, DeliveryStepError> {
         if stream.phase == DeliveryPhase::Deleting {
             return self.delete(stream).await;
         }
@@ -274,7 +274,7 @@ impl Deliveries {
         stream: &DeliveryStream,
         shard_count: u32,
         retention_hours: u32,
-    ) -> Result<bool, StepError> {
+    ) -> Result<bool, DeliveryStepError> {
         let desired =
             Boundaries::uniform(shard_count).expect("the spec is valid: at least one shard");
         let Some(current) = self.options.sources.get(&stream.name) else {
@@ -308,7 +308,7 @@ impl Deliveries {
     }
 
     /// Starts or stops the encryption of the source stream.
-    async fn encrypt(&self, stream: &DeliveryStream) -> Result<(), StepError> {
+    async fn encrypt(&self, stream: &DeliveryStream) -> Result<(), DeliveryStepError> {
         let Some(source) = self.options.sources.get(&stream.name) else { return Ok(()) };
         let (operation, key) = match (master_key(&source), wanted_master_key(stream)) {
             (Some(current), Some(wanted)) if current == wanted => return Ok(()),
@@ -323,10 +323,10 @@ impl Deliveries {
         let body = body.as_bytes();
         let request = Request { operation, encoding: Encoding::Json, caller, body };
         let called = aws_service::call(&self.options.source_streams, request);
-        called.await.map(drop).map_err(StepError::Encryption)
+        called.await.map(drop).map_err(DeliveryStepError::Encryption)
     }
 
-    async fn delete(&mut self, stream: &DeliveryStream) -> Result<bool, StepError> {
+    async fn delete(&mut self, stream: &DeliveryStream) -> Result<bool, DeliveryStepError> {
         if !self.groups.remove(stream.uid).await {
             return Ok(false);
         }
@@ -351,13 +351,13 @@ impl Deliveries {
         Ok(true)
     }
 
-    async fn remove_checkpoints(&self, stream: &DeliveryStream) -> Result<(), StepError> {
+    async fn remove_checkpoints(&self, stream: &DeliveryStream) -> Result<(), DeliveryStepError> {
         let source = self.options.source_of(stream, &self.sharing);
         let Some(read) = source.catalog.get(&source.stream) else { return Ok(()) };
         let names = consumer_names(stream);
         for shard in read.shards.shards() {
             if let Some(handle) = (source.find_shard)(read.uid, shard.id) {
-                names.forget(&handle).await.map_err(StepError::Forget)?;
+                names.forget(&handle).await.map_err(DeliveryStepError::Forget)?;
             }
         }
         Ok(())

@@ -28,7 +28,7 @@ pub(super) struct Reconciler {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum StepError {
+enum StreamStepError {
     #[error("shard {0} is not open: {1}")]
     Shard(ShardId, Unavailable),
     #[error(transparent)]
@@ -54,13 +54,12 @@ impl Reconciler {
 
     /// Opens the existing shards, then follows the catalog in the background.
     pub(super) async fn start(mut self) -> JoinHandle<()> {
-        for stream in self.catalog.list(None, usize::MAX) {
-            self.open_existing(&stream).await;
-        }
+        let streams = self.catalog.list(None, usize::MAX);
+        join_all(streams.iter().map(|stream| self.open_existing(stream))).await;
         tokio::spawn(async move { self.run().await })
     }
 
-    async fn open_existing(&mut self, stream: &Stream) {
+    async fn open_existing(&self, stream: &Stream) {
         let existing = stream.shards.shards().iter();
         let existing = existing.filter(|shard| shard.state != ShardState::Pending);
         let opened = existing.map(|shard| self.manager.open(stream, shard, OpenMode::Existing));
@@ -97,7 +96,7 @@ impl Reconciler {
                     Ok(ReconcileStep::Done) => {}
                     Ok(ReconcileStep::Again) => stream = self.catalog.get(&current.name),
                     // The stream was changed meanwhile: read it again.
-                    Err(StepError::Change(ChangeError::Conflict(_))) => {
+                    Err(StreamStepError::Change(ChangeError::Conflict(_))) => {
                         stream = self.catalog.get(&current.name);
                     }
                     Err(error) => {
@@ -111,7 +110,7 @@ impl Reconciler {
         failed
     }
 
-    async fn step(&mut self, stream: &Stream) -> Result<ReconcileStep, StepError> {
+    async fn step(&mut self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
         match stream.phase {
             Phase::Deleting => {
                 self.delete(stream).await?;
@@ -140,7 +139,7 @@ impl Reconciler {
     }
 
     /// Carries out the current reshard or creation, and returns the resulting shard map.
-    async fn carry_out(&self, stream: &Stream) -> Result<ShardMap, StepError> {
+    async fn carry_out(&self, stream: &Stream) -> Result<ShardMap, StreamStepError> {
         let mut logs = LogStates::new();
         loop {
             match stream.shards.next_step(&logs) {
@@ -159,13 +158,13 @@ impl Reconciler {
         }
     }
 
-    async fn open_new(&self, stream: &Stream, shards: &[ShardId]) -> Result<(), StepError> {
+    async fn open_new(&self, stream: &Stream, shards: &[ShardId]) -> Result<(), StreamStepError> {
         let shards = shards.iter().filter_map(|id| stream.shards.get(*id));
         let opened = shards
             .map(|shard| self.manager.open(stream, shard, OpenMode::Create(LogId(rand::random()))));
         for (shard, handle) in join_all(opened).await {
             if let Some(why) = handle.progress().unavailable {
-                return Err(StepError::Shard(shard, why));
+                return Err(StreamStepError::Shard(shard, why));
             }
         }
         Ok(())
@@ -175,16 +174,16 @@ impl Reconciler {
         &self,
         stream: StreamUid,
         shard: ShardId,
-    ) -> Result<(ShardId, LogState), StepError> {
-        let stopped = || StepError::Shard(shard, Unavailable::Stopped);
+    ) -> Result<(ShardId, LogState), StreamStepError> {
+        let stopped = || StreamStepError::Shard(shard, Unavailable::Stopped);
         let handle = self.manager.get(ShardKey { stream, shard }).ok_or_else(stopped)?;
         let closed = handle.close(self.clock.now()).await;
-        let (end, at) = closed.map_err(|why| StepError::Shard(shard, why))?;
+        let (end, at) = closed.map_err(|why| StreamStepError::Shard(shard, why))?;
         Ok((shard, LogState::Closed { end, at }))
     }
 
-    async fn delete(&mut self, stream: &Stream) -> Result<(), StepError> {
-        self.manager.remove_stream(stream).await.map_err(StepError::Remove)?;
+    async fn delete(&mut self, stream: &Stream) -> Result<(), StreamStepError> {
+        self.manager.remove_stream(stream).await.map_err(StreamStepError::Remove)?;
         self.catalog.remove(stream.name.clone(), stream.version).await?;
         tracing::info!(stream = %stream.name, "deleted a stream");
         Ok(())
@@ -202,9 +201,9 @@ impl Reconciler {
                 continue;
             }
             let removed = async {
-                self.manager.remove(stream.uid, &expired).await.map_err(StepError::Remove)?;
+                self.manager.remove(stream.uid, &expired).await.map_err(StreamStepError::Remove)?;
                 self.catalog.replace(changed).await?;
-                Ok::<(), StepError>(())
+                Ok::<(), StreamStepError>(())
             };
             if let Err(error) = removed.await {
                 let error = anyhow::Error::from(error);

@@ -49,7 +49,7 @@ pub(super) struct Videos {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum StepError {
+enum VideoStepError {
     #[error(transparent)]
     Change(#[from] ChangeError),
     #[error("create a data key for the fragments")]
@@ -117,7 +117,7 @@ impl Videos {
         failed
     }
 
-    async fn reconcile(&self, video: &VideoStream) -> Result<(), StepError> {
+    async fn reconcile(&self, video: &VideoStream) -> Result<(), VideoStepError> {
         let name = video.media_stream();
         let current = self.media.get(&name);
         let mut wanted = match &current {

@@ -25,7 +25,6 @@ pub(super) fn from_slice<'de, T: Deserialize<'de>>(
     Ok(value)
 }
 
-/// Encodes a value.
 pub(super) fn to_vec(value: &impl serde::Serialize) -> Vec<u8> {
     let mut serializer = minicbor_serde::Serializer::new(Vec::new());
     value.serialize(&mut serializer).expect("shapes have a CBOR form");
