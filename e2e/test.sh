@@ -100,7 +100,7 @@ niced() {
 }
 
 # The tests on Kubernetes take longest, but wait most of the time. `pods` is the part of them that starts many pods.
-# It has priority over the steps that use the processors meanwhile.
+# It has priority over the long steps that use the processors meanwhile.
 step kubernetes "build python flink" kubernetes
 step unit "build packages" niced 4 run_tests --lib --bins
 step end-to-end "build python clients" niced 4 run_tests --test it -- --test-threads=4

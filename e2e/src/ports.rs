@@ -7,6 +7,7 @@ use std::os::unix::net::{SocketAddr, UnixListener};
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::Context;
+use rand::seq::SliceRandom;
 
 /// Between the ports of the test cluster, and below those that the kernel assigns to other sockets.
 const PORTS: Range<u16> = 11_000..23_000;
@@ -42,7 +43,10 @@ impl Reservations {
             let name = SocketAddr::from_abstract_name(format!("leat-e2e-ports-{first}")).ok()?;
             Some((first, UnixListener::bind_addr(&name).ok()?))
         };
-        let free = PORTS.step_by(BLOCK.into()).find_map(lock);
+        // In random order, because a killed run may have left servers on other addresses than 127.0.0.1.
+        let mut blocks: Vec<u16> = PORTS.step_by(BLOCK.into()).collect();
+        blocks.shuffle(&mut rand::rng());
+        let free = blocks.into_iter().find_map(lock);
         let (first, lock) = free.with_context(|| format!("all ports in {PORTS:?} are reserved"))?;
         self.locks.push(lock);
         self.unused = first..first + BLOCK;
@@ -50,8 +54,8 @@ impl Reservations {
     }
 }
 
-/// Returns ports without a listener, in ascending order within a block. No other test gets them while this process
-/// runs, so they stay free while a server starts or restarts.
+/// Returns ports without a listener, most of them consecutive. No other test gets them while this process runs, so they
+/// stay free while a server starts or restarts.
 ///
 /// # Errors
 /// There are not enough free ports.
@@ -95,6 +99,6 @@ mod tests {
         let mut process = Reservations::new();
         let used = process.next_port().unwrap() + 1;
         let _listener = TcpListener::bind(("127.0.0.1", used)).unwrap();
-        assert!(used < process.next_port().unwrap());
+        assert_ne!(process.next_port().unwrap(), used);
     }
 }

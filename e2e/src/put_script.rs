@@ -18,7 +18,7 @@ impl PutScript {
     /// # Errors
     /// Python does not start.
     pub fn start(mut script: Command) -> anyhow::Result<PutScript> {
-        let mut script = script.stdout(Stdio::piped()).spawn()?;
+        let mut script = script.stdout(Stdio::piped()).stderr(Stdio::inherit()).spawn()?;
         let mut output = BufReader::new(script.stdout.take().context("the script's output")?);
         let mut line = String::new();
         // A script that ends without this line has failed; the caller checks its exit status.
@@ -28,7 +28,7 @@ impl PutScript {
         Ok(PutScript { script, output })
     }
 
-    /// The exit status, if the script has ended.
+    /// Returns the exit status if the script has ended.
     ///
     /// # Errors
     /// The system call fails.
@@ -41,10 +41,7 @@ impl PutScript {
     /// # Errors
     /// The output cannot be read.
     pub fn wait(&mut self) -> std::io::Result<(ExitStatus, String)> {
-        let mut output = std::io::read_to_string(&mut self.output)?;
-        if let Some(errors) = self.script.stderr.take() {
-            output += &std::io::read_to_string(errors)?;
-        }
+        let output = std::io::read_to_string(&mut self.output)?;
         Ok((self.script.wait()?, output))
     }
 }

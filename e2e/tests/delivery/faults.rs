@@ -103,7 +103,7 @@ impl FaultTest<'_> {
         }
         // The script fails when no write is acknowledged for a long time.
         let (status, output) = puts.wait().unwrap();
-        // After an outage, retries are minutes apart, and further faults could make several of them fail.
+        // Stops the faults: after an outage, each failed retry costs minutes.
         self.proxies.iter().for_each(|proxy| proxy.limit_faults(FAULTS_MIN));
         assert!(status.success(), "{output}\n{}", leat.log());
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();

@@ -158,7 +158,11 @@ mod tests {
         let name = "kinesis.us-east-1.amazonaws.com";
         create_certificate(&[name.to_owned()], directory.path()).unwrap();
         let leat = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        // Keeps the port from other tests. It does not listen, so the proxy can bind the port too.
+        let reserved = tokio::net::TcpSocket::new_v4().unwrap();
+        reserved.set_reuseaddr(true).unwrap();
+        reserved.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let free = reserved.local_addr().unwrap();
         let options = ProxyOptions {
             listen: free,
             directory: directory.path().to_owned(),

@@ -136,7 +136,8 @@ fn faults_neither_lose_nor_repeat_flights_to_s3() {
     let is_in_progress = puts.try_wait().unwrap().is_none();
     std::fs::write(stop, "").unwrap();
     let (status, output) = puts.wait().unwrap();
-    assert!(status.success(), "{output}");
+    eprintln!("{output}");
+    assert!(status.success());
     assert!(is_in_progress, "the puts ended before the last fault: increase PUT_SECONDS");
     succeeds(script(&site, "-", &["json", "lake", "flights/"]).spawn().unwrap());
 }

@@ -1,5 +1,7 @@
 use super::*;
-use crate::sinks::testing::{Act, Server, TestSecrets, raw_reply, reply, tls_acceptor};
+use crate::sinks::testing::{
+    Act, Server, TestSecrets, closed_port, raw_reply, reply, tls_acceptor,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -50,8 +52,7 @@ async fn each_failed_request_has_a_specific_error() {
     check(post_plain(Act::Send(b"SSH-2.0-OpenSSH\r\n".to_vec())).await.0, "lost");
     check(post_plain(raw_reply(200, &["Content-Length: 5"], "123")).await.0, "lost");
     let connector = connector(TlsSettings::default(), &Arc::default(), TIMEOUT);
-    // This port was free a moment ago, so connections to it are refused.
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let (port, _socket) = closed_port();
     let refused = post(&connector, &format!("http://user:secret@127.0.0.1:{port}/")).await;
     let text = refused.clone().unwrap_err().to_string();
     assert!(text.contains("refused") && !text.contains("secret"), "{text}");

@@ -256,3 +256,10 @@ async fn read(socket: &mut Box<dyn Socket>) -> Option<Received> {
     }
     Some(Received { target, headers, body })
 }
+
+/// Returns a port that refuses connections for as long as the socket exists.
+pub(crate) fn closed_port() -> (u16, tokio::net::TcpSocket) {
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    (socket.local_addr().unwrap().port(), socket)
+}

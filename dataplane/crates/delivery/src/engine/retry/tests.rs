@@ -14,7 +14,7 @@ use super::*;
 use crate::destination::ObjectMetadata;
 use crate::engine::status::Statuses;
 use crate::sinks::buckets::{ObjectStores, Stores};
-use crate::sinks::testing::{TestSecrets, batch};
+use crate::sinks::testing::{TestSecrets, batch, closed_port};
 use crate::testing::{TestBucket, context};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -395,8 +395,7 @@ async fn a_refused_connection_to_s3_is_one_short_log_line() {
     // With only one subscriber in the process, a test on another thread could disable the line for all threads.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let _guard = tracing::subscriber::set_default(subscriber.finish());
-    // This port was free a moment ago, so connections to it are refused.
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let (port, _socket) = closed_port();
     let secrets = TestSecrets::default();
     let key = secrets.set("x", "key");
     let s3 = S3Bucket {

@@ -4,7 +4,7 @@ use tokio::time::timeout;
 
 use super::testing::{Act, Database};
 use super::*;
-use crate::sinks::testing::{StoppedClock, TestSecrets, tls_acceptor};
+use crate::sinks::testing::{StoppedClock, TestSecrets, closed_port, tls_acceptor};
 use crate::text::one_line;
 
 const PLAIN: &str = "?ssl=false";
@@ -145,9 +145,7 @@ async fn a_copy_is_cancelled_after_its_time_limit() {
 #[tokio::test]
 async fn failed_connections_and_logins_are_reported() {
     let secrets = Arc::<TestSecrets>::default();
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    drop(listener);
+    let (port, _socket) = closed_port();
     let away = redshift(&secrets, destination(&secrets, port, PLAIN));
     let error = one_line(&away.load_once("m", &mut 0).await.unwrap_err());
     assert!(error.starts_with("connection failed: Connection refused"), "{error}");
