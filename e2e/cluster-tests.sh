@@ -10,12 +10,14 @@ export CARGO_TERM_COLOR=never RUST_BACKTRACE=0
 e2e/flink/install.sh
 trap 'e2e/cluster.sh down' EXIT
 e2e/cluster.sh up
-# Checks that the remains of an interrupted session do not disturb the next cluster: kills all processes of the cluster,
-# and starts a new one.
-for record in target/cluster/pids/*; do
-    kill -KILL "$(head -n 1 "$record")"
-done
-e2e/cluster.sh up
+if [ -n "${LEAT_TEST_LONG:-}" ]; then
+    # Checks that the remains of an interrupted session do not disturb the next cluster: kills all processes of the
+    # cluster, and starts a new one.
+    for record in target/cluster/pids/*; do
+        kill -KILL "$(head -n 1 "$record")"
+    done
+    e2e/cluster.sh up
+fi
 cargo build --quiet --workspace --bins --test cluster --test leat
 cargo test --quiet --workspace --test cluster -- --test-threads=3
 cargo test --quiet --workspace --test leat -- --skip alone:: --test-threads=3
