@@ -165,9 +165,10 @@ fn the_page_about_s3_works_as_pasted() {
     let objects = |kind: &'static str, prefix: &'static str| [kind, "lake", prefix];
     put_and_check(&site, &leat, "clicks-to-lake", &clicks, &objects("json", "clicks/"));
     put_and_check(&site, &leat, "clicks-by-customer", &clicks, &objects("json", "customer="));
-    Commands::about("s3").write_and_read(&site, &leat);
+    let printed = Commands::about("s3").write_and_read(&site, &leat);
+    assert!(printed.lines().all(|object| object.contains(" clicks/")), "{printed}");
     let overview = manual::Page::read("docs/delivery.md");
-    let printed = run(&site, &leat, overview.code("sh").next().unwrap());
+    let printed = run(&site, &leat, overview.code("sh").last().unwrap());
     assert!(printed.contains("RecordId"), "{printed}");
     leat.stop().unwrap();
 }
