@@ -123,15 +123,13 @@ impl Commands {
     }
 }
 
-/// Runs commands after the `export` lines of docs/delivery.md, and returns their output.
+/// Runs commands with the settings of the aws CLI from docs/delivery.md, and returns their output.
 fn run(site: &Site, leat: &Leat, commands: &str) -> String {
-    let overview = manual::Page::read("docs/delivery.md");
-    let lines = overview.code("sh").flat_map(str::lines);
-    let exports: Vec<&str> = lines.filter(|line| line.starts_with("export ")).collect();
+    let settings = manual::Page::read("docs/delivery.md").section("Point the aws CLI at Leat");
     let script = format!(
         "set -euo pipefail\naws() {{ '{}' \"$@\"; }}\n{}\n{commands}",
         python_bin("aws").display(),
-        exports.join("\n")
+        settings.code("sh").next().unwrap()
     );
     let script = script.replace("http://127.0.0.1:4567", &leat.endpoint());
     let script = script.replace("http://127.0.0.1:8333", &site.s3.endpoint());
@@ -167,8 +165,8 @@ fn the_page_about_s3_works_as_pasted() {
     put_and_check(&site, &leat, "clicks-by-customer", &clicks, &objects("json", "customer="));
     let printed = Commands::about("s3").write_and_read(&site, &leat);
     assert!(printed.lines().all(|object| object.contains(" clicks/")), "{printed}");
-    let overview = manual::Page::read("docs/delivery.md");
-    let printed = run(&site, &leat, overview.code("sh").last().unwrap());
+    let write = manual::Page::read("docs/delivery.md").section("Write a record");
+    let printed = run(&site, &leat, write.code("sh").next().unwrap());
     assert!(printed.contains("RecordId"), "{printed}");
     leat.stop().unwrap();
 }
