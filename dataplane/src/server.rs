@@ -148,7 +148,11 @@ impl Server {
         drop(listener);
         self.options.accounts.stop();
         self.signaling.stop();
-        if tokio::time::timeout(drain_max, graceful.shutdown()).await.is_err() {
+        let drained = async {
+            graceful.shutdown().await;
+            self.signaling.disconnected().await;
+        };
+        if tokio::time::timeout(drain_max, drained).await.is_err() {
             tracing::warn!(
                 "requests did not finish within {drain_max:?}, closing their connections"
             );

@@ -38,6 +38,8 @@ const READ_BUFFER_BYTES: usize = 4 << 10;
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// The time to send a message to a client.
 const SEND_MAX: Duration = Duration::from_secs(10);
+/// The time for the closing handshake.
+const CLOSE_MAX: Duration = Duration::from_secs(1);
 /// As on AWS, clients must connect again after an hour, which checks their permission anew. They are told a minute before.
 const CONNECTION_MAX: Duration = Duration::from_secs(3600);
 const GO_AWAY_BEFORE: Duration = Duration::from_secs(60);
@@ -79,6 +81,11 @@ impl SignalingEndpoint {
     /// Asks all clients to connect again, and disconnects them.
     pub(super) fn stop(&self) {
         self.stopping.send_replace(true);
+    }
+
+    /// Completes when no client is connected. The HTTP server does not track upgraded connections.
+    pub(super) async fn disconnected(&self) {
+        self.stopping.closed().await;
     }
 
     /// Accepts a WebSocket connection, and serves it in a task.
@@ -240,9 +247,17 @@ async fn serve(
             send(&mut socket, Message::text(text)).await?;
         }
     }
-    // The client may have closed the connection.
-    let _ = timeout(SEND_MAX, socket.close(None)).await;
+    drop(client);
+    let _ = timeout(CLOSE_MAX, close(&mut socket)).await;
     Ok(())
+}
+
+/// Sends a close frame and reads until the client's. Closing a socket with unread data resets the connection, and the
+/// client could lose the last messages.
+async fn close(socket: &mut WebSocketStream<impl AsyncRead + AsyncWrite + Unpin>) {
+    // The client may have closed the connection.
+    let _ = socket.close(None).await;
+    while let Some(Ok(_)) = socket.next().await {}
 }
 
 async fn send(

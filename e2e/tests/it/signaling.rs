@@ -95,11 +95,27 @@ fn viewers_and_masters_of_a_channel_reach_each_other() {
 
     call(&leat, "/deleteSignalingChannel", &json!({"ChannelARN": channel}));
     assert_eq!((viewer.receive(), second.receive()), (None, None));
+}
 
-    let created = call(&leat, "/createSignalingChannel", &json!({"ChannelName": "gate"}));
-    let mut master = connect(&leat, created["ChannelARN"].as_str().unwrap(), "MASTER", None);
-    leat.stop().unwrap();
-    assert_eq!(master.receive(), Some(json!({"messageType": "GO_AWAY"})));
+#[test]
+fn a_server_that_stops_tells_every_client_to_go_away() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    let connect_master = |at| {
+        let request = json!({"ChannelName": format!("gate-{at}")});
+        let created = call(&leat, "/createSignalingChannel", &request);
+        connect(&leat, created["ChannelARN"].as_str().unwrap(), "MASTER", None)
+    };
+    let masters: Vec<SignalingPeer> = (0..20).map(connect_master).collect();
+    std::thread::scope(|scope| {
+        for mut master in masters {
+            scope.spawn(move || {
+                assert_eq!(master.receive(), Some(json!({"messageType": "GO_AWAY"})));
+                assert_eq!(master.receive(), None);
+            });
+        }
+        leat.stop().unwrap();
+    });
 }
 
 /// A TURN server, which stops when it is dropped.
