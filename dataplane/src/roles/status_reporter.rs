@@ -21,7 +21,8 @@ const UPDATE_MAX: Duration = Duration::from_secs(5);
 pub(super) struct StatusReporter<K, S> {
     api: Api<K>,
     pod: String,
-    reported: HashMap<String, (Instant, S)>,
+    /// The time of the last update of each resource, and its status; `None` if the update failed.
+    reported: HashMap<String, (Instant, Option<S>)>,
 }
 
 impl<K, S: PartialEq> StatusReporter<K, S>
@@ -42,7 +43,7 @@ where
     }
 
     /// Updates the status of a resource if it changed and the interval has passed. `state` is the part whose changes matter
-    /// most. A failed update is repeated with the next change.
+    /// most. A failed update is repeated.
     pub(super) async fn report<T: PartialEq>(
         &mut self,
         resource: &str,
@@ -51,9 +52,9 @@ where
         patch: Value,
     ) {
         if let Some((at, before)) = self.reported.get(resource) {
-            let is_change = state(&status) != state(before);
+            let is_change = before.as_ref().is_none_or(|before| state(&status) != state(before));
             let pause = if is_change { CHANGE_INTERVAL } else { PROGRESS_INTERVAL };
-            if status == *before || at.elapsed() < pause {
+            if before.as_ref() == Some(&status) || at.elapsed() < pause {
                 return;
             }
         }
@@ -67,17 +68,19 @@ where
         let params = PatchParams::apply(&self.pod).force();
         let patch = Patch::Apply(&patch);
         let patched = self.api.patch_status(resource, &params, &patch);
-        match tokio::time::timeout(UPDATE_MAX, patched).await {
-            Ok(Ok(_)) => {}
+        let stored = match tokio::time::timeout(UPDATE_MAX, patched).await {
+            Ok(Ok(_)) => Some(status),
             // The resource was deleted in the meantime.
-            Ok(Err(kube::Error::Api(error))) if error.code == 404 => {}
+            Ok(Err(kube::Error::Api(error))) if error.code == 404 => Some(status),
             Ok(Err(error)) => {
-                tracing::warn!(%kind, resource, %error, "updating a status failed, retrying with its next change")
+                tracing::warn!(%kind, resource, %error, "updating a status failed, will retry");
+                None
             }
             Err(_) => {
-                tracing::warn!(%kind, resource, "updating a status timed out, retrying with its next change")
+                tracing::warn!(%kind, resource, "updating a status timed out, will retry");
+                None
             }
-        }
-        self.reported.insert(resource.to_owned(), (Instant::now(), status));
+        };
+        self.reported.insert(resource.to_owned(), (Instant::now(), stored));
     }
 }
