@@ -248,7 +248,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
         let directory = args.data_dir.join("analytics");
         let lines = applications::apply(&*applications, wanted.applications, &directory).await?;
         let running = Applications::new(analytics_context, &directory, running_applications);
-        ([applied, lines].concat(), applications::start(applications, running))
+        ([applied, lines].concat(), applications::start(applications, running).await)
     };
     #[cfg(feature = "vision")]
     let video_tasks = video_tasks::start(

@@ -155,10 +155,12 @@ pub(super) struct RunningTask {
     task: JoinHandle<()>,
 }
 
-pub(super) fn start(
+pub(super) async fn start(
     catalog: Arc<LocalApplicationCatalog>,
     mut applications: Applications,
 ) -> RunningTask {
+    // A new application reads the records from its start on, so it starts before the server accepts any.
+    applications.reconcile(&catalog.list(None, usize::MAX)).await;
     let (stop, mut stopped) = oneshot::channel();
     let task = tokio::spawn(async move {
         let mut changes = catalog.changes();
