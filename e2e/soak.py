@@ -248,8 +248,10 @@ def main():
 with tempfile.TemporaryDirectory(dir=ROOT / "target") as directory:
     manifest = pathlib.Path(directory) / "slow.yaml"
     manifest.write_text(THROTTLED)
+    # A small tail is full after a few seconds. The default one still grows at the end of a short run, like a leak.
+    tail = ["--memory-tail", "4"] if SECONDS < 300 else []
     leat = subprocess.Popen([LEAT, "standalone", "--data-dir", f"{directory}/data", "--listen", "127.0.0.1:0",
-                             "-f", manifest], stderr=subprocess.PIPE, text=True)
+                             *tail, "-f", manifest], stderr=subprocess.PIPE, text=True)
     try:
         for line in leat.stderr:
             if found := re.search(r"serving .* on (http\S+) after", line):

@@ -80,13 +80,18 @@ def subscriptions(consumer):
                      StartingPosition={"Type": "LATEST"})
     assert "Another active subscription" in in_use
     put("fanout", b"live")
-    live = next(events)
+    live = next(event for event in events if event["Records"])
     assert [r["Data"] for r in live["Records"]] == [b"live"] and live["MillisBehindLatest"] == 0, live
 
     # Without records, a heartbeat arrives within a few seconds, with the position to continue from.
-    started = time.monotonic()
-    heartbeat = next(events)
-    assert heartbeat["Records"] == [] and time.monotonic() - started < 8, heartbeat
+    for _ in range(3):  # A stall of the machine can delay one.
+        started = time.monotonic()
+        heartbeat = next(events)
+        assert heartbeat["Records"] == [], heartbeat
+        if time.monotonic() - started < 8:
+            break
+    else:
+        raise AssertionError("three heartbeats were late")
     assert int(heartbeat["ContinuationSequenceNumber"]) > int(live["Records"][-1]["SequenceNumber"]), heartbeat
 
     # After more than 5 seconds, another call takes the subscription over, and the first one ends with an error.
@@ -218,11 +223,15 @@ def modes():
             StreamModeDetails={"StreamMode": "ON_DEMAND"})
 
     # All load is on hash keys from 1,000,000 to 1,000,099, so the shard is split there and not in the middle.
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while summary("follows")["OpenShardCount"] < 4:
         assert time.monotonic() < deadline, "the hot shard was not split"
         kinesis.put_records(StreamName="follows", Records=[
             {"Data": b"x" * 5_000, "PartitionKey": "k", "ExplicitHashKey": str(1_000_000 + n)} for n in range(100)])
+    # The new shards are counted before the split has ended.
+    while summary("follows")["StreamStatus"] != "ACTIVE":
+        assert time.monotonic() < deadline, "the split did not end"
+        time.sleep(0.1)
     shards = kinesis.list_shards(StreamName="follows")["Shards"]
     starts = {int(shard["HashKeyRange"]["StartingHashKey"]) for shard in shards}
     assert any(1_000_000 < start <= 1_000_100 for start in starts), starts

@@ -644,8 +644,14 @@ def main(archive, stream, reader, *arguments):
     if acknowledged_file:
         compare_acknowledged(acknowledged_file, {row["number"]: row for row in rows}, reader)
         return
+
+    def arrived():
+        # Some readers count rows, which include flights that were put again.
+        counted = reader.count()
+        return counted if counted < len(rows) else Reader.count(reader)
+
     started, progress = time.monotonic(), Progress(ARRIVED_MAX)
-    while (count := reader.count()) < len(rows) and not progress.is_stuck(count):
+    while (count := arrived()) < len(rows) and not progress.is_stuck(count):
         progress.pause()
     delivered_seconds = time.monotonic() - started
     # Repeated flights may arrive late, and data that was already read may have been written again.

@@ -107,7 +107,11 @@ def main() -> None:
     events: list[dict[str, Any]] = []
     images: list[dict[str, Any]] = []
     alert, deadline = None, time.time() + 60
-    while not ("Ended" in str(events) and alert and len(images) == 4 and posted):
+
+    def notified() -> int:
+        return len({event["FragmentNumber"] for event in events if "NotificationType" in event})
+
+    while not ("Ended" in str(events) and alert and len(images) == 4 and posted and fragments <= notified()):
         state = f"{events} {alert} {images} {posted}"
         assert time.time() < deadline, f"something is missing: {state}"
         time.sleep(0.2)
@@ -125,7 +129,7 @@ def main() -> None:
     assert (alert["alert"], alert["objects"][0]["class"]) == ("visitor", "motion"), alert
     assert alert in posted, posted
     tagged = [event for event in events if "NotificationType" in event]
-    assert len({event["FragmentNumber"] for event in tagged}) == fragments, tagged
+    assert notified() == fragments, tagged
     assert tagged[0]["NotificationPayload"] == {"door": "north"}, tagged
     image = bucket.get_object(Bucket="lake", Key=images[0]["Key"])
     assert image["Metadata"]["door"] == "north", image

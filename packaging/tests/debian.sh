@@ -18,6 +18,8 @@ records() {
     local command service
     command=$(sed -n 's/^ExecStart=//p' $root/lib/systemd/system/leat.service)
     chroot $root install --directory --owner=leat --group=leat --mode=750 /var/lib/leat
+    # Otherwise grep could find the line of the previous start.
+    : >"$directory/service.log"
     chroot $root setpriv --reuid=leat --regid=leat --clear-groups sh -c "exec $command" 2>"$directory/service.log" &
     service=$!
     until grep -q "serving Kinesis" "$directory/service.log"; do

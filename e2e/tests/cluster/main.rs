@@ -188,6 +188,9 @@ fn privileged_pods_are_refused_in_restricted_namespaces() {
     let namespace = cluster.namespace("smoke").unwrap();
     let label = "pod-security.kubernetes.io/enforce=restricted";
     cluster.kubectl(&["label", "namespace", namespace.name(), label]).unwrap();
+    // The API server refuses all pods until the controller manager has created this account.
+    let account = || namespace.kubectl(&["get", "serviceaccount", "default"]).map(Some);
+    wait("the default service account", READY_MAX, account).unwrap();
     let image = "--image=leat.dev/probe:test";
     let refused = namespace.kubectl(&["run", "root", image, "--privileged"]).unwrap_err();
     assert!(format!("{refused:#}").contains("violates PodSecurity"), "{refused:#}");

@@ -16,7 +16,8 @@ use e2e::cluster::{Cluster, Namespace, wait};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-const SOON: Duration = Duration::from_secs(30);
+/// Includes a start of the controller manager, which tests with faults restart.
+const SOON: Duration = Duration::from_secs(120);
 /// Longer than a Lease, which lasts 15 s.
 const TAKEN_OVER_MAX: Duration = Duration::from_secs(40);
 const CHILDREN: [&str; 8] = [
@@ -209,6 +210,8 @@ fn a_stream_gets_its_objects_and_further_reconciles_write_nothing() {
     assert_eq!(setup.condition("stream", "clicks", "Accepted", "Valid"), "True Valid: ");
     let ready = setup.condition("stream", "clicks", "Ready", "PodsNotReady");
     assert_eq!(ready, "False PodsNotReady: 0 of 1 pods are ready");
+    // The operator writes this condition when the StatefulSet's controller has reported its revision.
+    setup.condition("stream", "clicks", "Progressing", "UpToDate");
 
     let counts = || -> (f64, f64) {
         let count = |name: &str| operator.metric(name).unwrap();
@@ -282,10 +285,13 @@ fn an_invalid_spec_reports_all_errors_and_can_be_corrected() {
          spec.replicas: 3; this version keeps each record in one pod: set 1"
     );
     assert!(setup.get("statefulset", "clicks-stream").is_err());
-    let reconciles = operator.metric("leat_operator_reconciles_total").unwrap();
+    // The operator counts a reconcile after it has written the status and the event.
+    let of_streams = r#"leat_operator_reconciles_total{kind="Stream""#;
+    let counted = || Ok(Some(operator.metric(of_streams)?).filter(|count| 1.0 <= *count));
+    let reconciles = wait("the first reconcile", SOON, counted).unwrap();
     let events = || setup.namespace.kubectl(&["get", "events", "--field-selector=reason=Invalid"]);
     wait("an event", SOON, || Ok(events()?.contains("stream/clicks").then_some(()))).unwrap();
-    let more = operator.metric("leat_operator_reconciles_total").unwrap() - reconciles;
+    let more = operator.metric(of_streams).unwrap() - reconciles;
     assert!(more <= 1.0, "the operator must not reconcile an invalid spec again and again: {more}");
     setup.patch("stream/clicks", r#"{"spec": {"replicas": 1, "shardBoundaries": null}}"#);
     setup.condition("stream", "clicks", "Accepted", "Valid");
@@ -407,7 +413,7 @@ spec:
     let _operator = setup.operator("one");
     setup.clicks("{}");
     setup.condition("stream", "clicks", "Accepted", "Refused");
-    setup.namespace.kubectl(&["delete", "stream", "clicks", "--timeout=60s"]).unwrap();
+    setup.namespace.kubectl(&["delete", "stream", "clicks", "--timeout=120s"]).unwrap();
     let theirs = setup.get("statefulset", "clicks-stream").unwrap();
     assert!(theirs["metadata"]["deletionTimestamp"].is_null(), "{theirs}");
 }
@@ -453,7 +459,7 @@ fn the_objects_of_a_stream_are_deleted_with_it() {
     setup.active_clicks();
     let finalizers = setup.get("stream", "clicks").unwrap()["metadata"]["finalizers"].clone();
     assert_eq!(finalizers, serde_json::json!(["leat.dev/finalizer"]));
-    setup.namespace.kubectl(&["delete", "stream", "clicks", "--timeout=20s"]).unwrap();
+    setup.namespace.kubectl(&["delete", "stream", "clicks", "--timeout=120s"]).unwrap();
     for kind in CHILDREN {
         setup.wait_until_gone(&format!("{kind}/clicks-stream"));
     }
@@ -558,6 +564,7 @@ fn one_of_two_operators_leads_and_the_other_takes_over() {
     })
     .unwrap();
     other.signal(Signal::TERM);
-    let look = || Ok((third.metric("leat_operator_is_leader")? == 1.0).then_some(()));
-    wait("the third operator to lead", Duration::from_secs(8), look).unwrap();
+    let lease = setup.get("lease", "leat-operator").unwrap();
+    assert_ne!(lease["spec"]["holderIdentity"], "two", "{lease}");
+    third.wait_until_leader();
 }

@@ -68,7 +68,9 @@ fn manifest(directory: &Path, applications: &[&str]) -> String {
 fn turn_into_earlier_version(data: &Path, application: &str) {
     std::fs::remove_dir_all(data.join("applications")).unwrap();
     let files = std::fs::read_dir(data.join("analytics")).unwrap();
-    let files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
+    let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
+    // A kill during a save leaves a temporary file.
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
     assert_eq!(files.len(), 1, "{files:?}");
     std::fs::rename(&files[0], data.join("analytics").join(format!("{application}.json"))).unwrap();
 }
@@ -90,7 +92,9 @@ async fn a_killed_application_has_the_results_of_one_that_never_stopped() {
         let leat = start(&killed);
         let client = rust_sdk(&leat.endpoint());
         let end = Instant::now() + Duration::from_millis(random.random_range(100..900));
-        while Instant::now() < end {
+        // On a busy machine, the records take longer.
+        let count_min = count + 30;
+        while Instant::now() < end || count < count_min {
             let records = (0..10).map(|_| {
                 count += 1;
                 let (page, x) = (count % 4, random.random::<f64>());

@@ -466,7 +466,12 @@ fn missing_bodies_do_not_delay_other_clients() {
     std::thread::sleep(std::time::Duration::from_millis(200));
     let body = br#"{"StreamName":"s","ShardCount":1}"#;
     assert_eq!(send(&leat, "CreateStream", body).0, 200);
-    assert!(started.elapsed() < std::time::Duration::from_secs(5), "{:?}", started.elapsed());
+    // The response came before the timeout of any unfinished request.
+    for socket in &stuck {
+        socket.set_nonblocking(true).unwrap();
+        assert_eq!(socket.peek(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
+        socket.set_nonblocking(false).unwrap();
+    }
     // Leat reads some of the bodies until a timeout and refuses the others after a while. The order
     // does not depend on the order of the connections. All clients can retry.
     let reasons = ["did not come in time", "Too many requests in chunks"];

@@ -38,7 +38,8 @@ fn leat_bench_passes_its_arguments_on() {
 fn leat_bench_says_what_to_install_when_its_program_is_missing() {
     let directory = tempfile::tempdir().unwrap();
     let alone = directory.path().join("leat");
-    std::fs::copy(e2e::program(), &alone).unwrap();
+    // Children of other tests would inherit a file that this process writes, which could then not be executed.
+    assert!(Command::new("cp").arg(e2e::program()).arg(&alone).status().unwrap().success());
     let output = bench(&alone, &["--create"]);
     assert!(!output.status.success());
     let error = String::from_utf8(output.stderr).unwrap();

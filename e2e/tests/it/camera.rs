@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use crate::video::post;
 
-/// The limit for each step on a busy machine.
-const STEP_MAX: Duration = Duration::from_secs(20);
+/// The limit for each step on a busy machine. Leat pauses up to 30 seconds between two connections.
+const STEP_MAX: Duration = Duration::from_secs(90);
 
 /// The RTSP server.
 fn server() -> PathBuf {
@@ -61,7 +61,7 @@ impl Cameras {
             ("yard", "-c:v libx265 -preset ultrafast -x265-params log-level=none -c:a pcm_mulaw"),
         ] {
             let source = "-v error -re -f lavfi -i testsrc=size=320x180:rate=25 -f lavfi -i sine=sample_rate=8000";
-            let output = "-pix_fmt yuv420p -g 25 -t 60 -f rtsp -rtsp_transport tcp";
+            let output = "-pix_fmt yuv420p -g 25 -t 600 -f rtsp -rtsp_transport tcp";
             let sender = Command::new("ffmpeg")
                 .args([source, codecs, output].iter().flat_map(|args| args.split(' ')))
                 .arg(format!("rtsp://{}/{path}", address(ports.rtsp)))
@@ -131,7 +131,11 @@ fn a_camera_is_recorded_and_played_also_after_it_was_away() {
 
     let log = leat.stop().unwrap();
     let refused = "the camera refuses the user name or the password video_stream=locked";
-    assert_eq!(log.matches(refused).count(), 1, "{log}");
+    // The refusal is logged again only after another error, such as the restart of the server.
+    let errors = log.lines().filter(|line| line.contains("video_stream=locked"));
+    let is_refusal: Vec<bool> = errors.map(|line| line.contains(refused)).collect();
+    assert!(is_refusal.contains(&true), "{log}");
+    assert!(!is_refusal.windows(2).any(|pair| pair == [true, true]), "{log}");
 }
 
 #[test]

@@ -145,9 +145,9 @@ fn boto3_creates_changes_and_runs_sql_applications() {
 /// end of a shard, so a starting server must never return it.
 fn run_with_restarts(mut command: Command) {
     let directory = tempfile::tempdir().unwrap();
-    let start = Start::on(directory.path());
+    let address = format!("127.0.0.1:{}", e2e::free_port().unwrap());
+    let start = Start::on(directory.path()).with(&["--listen", &address]);
     let mut leat = Leat::start(&start).unwrap();
-    let start = start.with(&["--listen", leat.address()]);
     let command = connect(&mut command, &leat, "http").stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut script = command.spawn().expect("run e2e/test.sh, which installs the clients");
     let mut restarted = script.stdin.take().unwrap();

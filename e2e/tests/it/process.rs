@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
 use aws_sdk_kinesis::Client;
 use aws_sdk_kinesis::config::{BehaviorVersion, Credentials, Region, retry::RetryConfig};
@@ -177,9 +177,10 @@ async fn resharding_under_load_loses_and_reorders_nothing() {
     let client = rust_sdk(&leat.endpoint());
     client.create_stream().stream_name("s").shard_count(2).send().await.unwrap();
     let stop = Arc::new(AtomicBool::new(false));
-    let writers: Vec<_> = (0..8)
-        .map(|writer: u32| {
-            let (client, stop) = (client.clone(), Arc::clone(&stop));
+    let counts: Arc<[AtomicU64; 8]> = Arc::default();
+    let writers: Vec<_> = (0..counts.len())
+        .map(|writer| {
+            let (client, stop, counts) = (client.clone(), Arc::clone(&stop), Arc::clone(&counts));
             tokio::spawn(async move {
                 let mut count = 0_u64;
                 while !stop.load(Ordering::Relaxed) {
@@ -188,6 +189,7 @@ async fn resharding_under_load_loses_and_reorders_nothing() {
                     // The client does not retry, because a reshard must not cause errors.
                     put.data(Blob::new(format!("{writer}:{count}"))).send().await.unwrap();
                     count += 1;
+                    counts[writer].store(count, Ordering::Relaxed);
                 }
                 count
             })
@@ -196,7 +198,13 @@ async fn resharding_under_load_loses_and_reorders_nothing() {
     for count in [5, 1, 4, 7, 3, 2, 6, 1] {
         let scale = client.update_shard_count().stream_name("s").target_shard_count(count);
         scale.scaling_type(ScalingType::UniformScaling).send().await.unwrap();
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        // Each writer puts records between two reshards, also on a busy machine.
+        let deadline = Instant::now() + Duration::from_secs(60);
+        let goals = counts.each_ref().map(|count| count.load(Ordering::Relaxed) + 3);
+        while counts.iter().zip(goals).any(|(count, goal)| count.load(Ordering::Relaxed) < goal) {
+            assert!(Instant::now() < deadline, "a writer has stopped: {counts:?}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
     stop.store(true, Ordering::Relaxed);
     let mut put = BTreeMap::new();
@@ -211,7 +219,6 @@ async fn resharding_under_load_loses_and_reorders_nothing() {
         *next += 1;
     }
     assert_eq!(got, put);
-    assert!(put.values().all(|count| 20 < *count), "{put:?}");
 }
 
 /// Reads all records, parent shards before their children, as consumer libraries do.

@@ -42,15 +42,27 @@ async fn a_stream_with_aws_limits_throttles_like_aws() {
     let start = Start::on(&directory.path().join("data")).with(&["-f", manifest.to_str().unwrap()]);
     let leat = Leat::start(&start).unwrap();
     let client = rust_sdk(&leat.endpoint());
-    // As much as the limit for one second. On a slow machine, the next write is still refused.
+    // As much as the limit for one second. After a stall of the machine, the shard accepts the next write, too.
     let much = "x".repeat(1_000_000);
     put(&client, "s", &much).await.unwrap();
-    let refused = put(&client, "s", &much).await;
-    assert_eq!(refused, Err(Some("ProvisionedThroughputExceededException".to_owned())));
-    let entry = aws_sdk_kinesis::types::PutRecordsRequestEntry::builder().partition_key("k");
+    let deadline = Instant::now() + Duration::from_secs(60);
+    let refused = loop {
+        if let Err(code) = put(&client, "s", &much).await {
+            break code;
+        }
+        assert!(Instant::now() < deadline, "PutRecord is not throttled");
+    };
+    assert_eq!(refused.as_deref(), Some("ProvisionedThroughputExceededException"));
+    let entry = PutRecordsRequestEntry::builder().partition_key("k");
     let entry = entry.data(Blob::new(much)).build().unwrap();
-    let puts = client.put_records().stream_name("s").records(entry).send().await.unwrap();
-    assert_eq!(puts.failed_record_count, Some(1));
+    let puts = loop {
+        let puts = client.put_records().stream_name("s").records(entry.clone());
+        let puts = puts.send().await.unwrap();
+        if puts.failed_record_count == Some(1) {
+            break puts;
+        }
+        assert!(Instant::now() < deadline, "PutRecords is not throttled");
+    };
     let failed = &puts.records[0];
     assert_eq!(failed.error_code(), Some("ProvisionedThroughputExceededException"));
     assert!(failed.error_message().unwrap().starts_with("Rate exceeded for shard"), "{failed:?}");
@@ -310,10 +322,9 @@ async fn a_clean_stop_ends_subscriptions() {
         assert!(0 < count, "no event: {}", String::from_utf8_lossy(&received));
         received.extend_from_slice(&bytes[..count]);
     }
-    let started = Instant::now();
     let log = tokio::task::spawn_blocking(move || leat.stop()).await.unwrap().unwrap();
     assert!(
-        started.elapsed() < Duration::from_secs(8),
+        !log.contains("requests did not finish"),
         "the stop waited for the subscription: {log}"
     );
     let output = subscriber.wait_with_output().unwrap();

@@ -8,8 +8,8 @@ use e2e::cluster::wait;
 use crate::load::{Load, read_all};
 use crate::{Fixture, READY_MAX};
 
-/// The time limit for all results after the last record.
-const RESULTS_MAX: Duration = Duration::from_secs(60);
+/// The time limit for all results after the last record. It includes the start of a pod.
+const RESULTS_MAX: Duration = READY_MAX;
 /// Copies each record, and counts them in windows of two seconds.
 const APPLICATION: &str = r#"
 apiVersion: leat.dev/v1alpha1
@@ -44,7 +44,7 @@ async fn results_are_complete_although_pods_are_killed() {
     let load = Load::start(&fixture.client, "clicks", 8);
     for pod in ["counts-analytics-0", "clicks-stream-0", "counts-analytics-0"] {
         tokio::time::sleep(Duration::from_secs(3)).await;
-        fixture.kubectl(&["delete", "pod", pod, "--grace-period=0", "--force", "--wait=false"]);
+        fixture.delete_pod(pod);
     }
     tokio::time::sleep(Duration::from_secs(3)).await;
     let report = load.finish().await;
@@ -75,8 +75,12 @@ async fn results_are_complete_although_pods_are_killed() {
     }
 
     let path = "jsonpath={.status.phase} {.status.progress.pod} {.status.applicationVersion}";
-    let status = fixture.kubectl(&["get", "aapp", "counts", "-o", path]);
-    assert_eq!(status, "RUNNING counts-analytics-0 1");
+    wait("the status of the running application", READY_MAX, || {
+        let status = fixture.kubectl(&["get", "aapp", "counts", "-o", path]);
+        anyhow::ensure!(status == "RUNNING counts-analytics-0 1", "{status}");
+        Ok(Some(()))
+    })
+    .unwrap();
     let stop = r#"{"spec": {"state": "Stopped"}}"#;
     fixture.kubectl(&["patch", "aapp", "counts", "--type=merge", "-p", stop]);
     let pods = ["get", "pods,pvc", "-o", "name"];

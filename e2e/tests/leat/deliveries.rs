@@ -106,12 +106,6 @@ pub(crate) fn succeeds(child: Child) {
     eprintln!("{}", text(&output.stdout));
 }
 
-/// Deletes a pod by force, so that Kubernetes creates its successor at once.
-pub(crate) fn kill(site: &Site, pod: &str) {
-    let forced = ["--grace-period=0", "--force", "--wait=false"];
-    site.fixture.kubectl(&[&["delete", "pod", pod], &forced[..]].concat());
-}
-
 #[test]
 fn flights_put_through_a_gateway_arrive_while_pods_are_killed_and_added() {
     let site = Site::new("flights");
@@ -126,12 +120,12 @@ fn flights_put_through_a_gateway_arrive_while_pods_are_killed_and_added() {
     site.wait_for_ready("flights");
     let puts = site.deliver("flights", "flights/");
     std::thread::sleep(Duration::from_secs(3));
-    kill(&site, "flights-delivery-0");
+    site.fixture.delete_pod("flights-delivery-0");
     std::thread::sleep(Duration::from_secs(5));
     site.apply("flights", &spec(3));
     std::thread::sleep(Duration::from_secs(8));
-    kill(&site, "flights-delivery-1");
-    kill(&site, "flights-delivery-stream-0");
+    site.fixture.delete_pod("flights-delivery-1");
+    site.fixture.delete_pod("flights-delivery-stream-0");
     succeeds(puts);
     wait("a shard on each of three pods", READY_MAX, || {
         let shards = site.field("flights", "{.status.pods[*].shards}");
@@ -228,7 +222,7 @@ fn the_example_clicks_to_lake_works_while_pods_are_killed_and_added() {
     puts.args(["clicks", "lake", "45"]).env("AWS_ENDPOINT_URL_S3", site.s3.endpoint());
     let puts = puts.spawn().unwrap();
     std::thread::sleep(Duration::from_secs(3));
-    kill(&site, "clicks-to-lake-delivery-0");
+    site.fixture.delete_pod("clicks-to-lake-delivery-0");
     std::thread::sleep(Duration::from_secs(5));
     // The example's interval would make the test wait for 5 minutes.
     let edit = r#"{"spec": {"replicas": 3, "buffering": {"intervalSeconds": 5}}}"#;
@@ -240,8 +234,8 @@ fn the_example_clicks_to_lake_works_while_pods_are_killed_and_added() {
         Ok((shards == ["1", "1", "2"]).then_some(()))
     })
     .unwrap();
-    kill(&site, "clicks-to-lake-delivery-1");
-    kill(&site, "clicks-stream-0");
+    site.fixture.delete_pod("clicks-to-lake-delivery-1");
+    site.fixture.delete_pod("clicks-stream-0");
     succeeds(puts);
 }
 

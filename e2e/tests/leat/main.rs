@@ -86,6 +86,13 @@ impl Fixture {
         self.namespace.kubectl(arguments).unwrap()
     }
 
+    /// Deletes a pod by force as soon as it exists, so that Kubernetes creates its successor at once.
+    fn delete_pod(&self, pod: &str) {
+        let delete = ["delete", "pod", pod, "--grace-period=0", "--force", "--wait=false"];
+        wait(&format!("pod {pod}"), READY_MAX, || self.namespace.kubectl(&delete).map(Some))
+            .unwrap();
+    }
+
     fn apply(&self, name: &str, spec: &str) {
         self.namespace.apply(&stream(name, spec)).unwrap();
     }

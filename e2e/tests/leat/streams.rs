@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use aws_sdk_kinesis::primitives::Blob;
 use aws_sdk_kinesis::types::{
     EncryptionType, PutRecordsRequestEntry, ScalingType, ShardIteratorType, StartingPosition,
+    StreamStatus,
 };
 use e2e::cluster::{leat, wait};
 
@@ -177,6 +178,7 @@ async fn split_shard_by_sdk_shows_in_kubectl() {
     let split = split.shard_to_split("shardId-000000000000").new_starting_hash_key("1000");
     split.send().await.unwrap();
     fixture.wait_for_shards("clicks", 2);
+    wait_for_shards_in_gateway(&fixture, 2).await;
     let path = "jsonpath={.spec.shardCount} {.spec.shardBoundaries}";
     let spec = fixture.kubectl(&["get", "stream", "clicks", "-o", path]);
     assert_eq!(spec, r#"2 ["0","1000"]"#);
@@ -184,9 +186,24 @@ async fn split_shard_by_sdk_shows_in_kubectl() {
     let merge = merge.shard_to_merge("shardId-000000000001");
     merge.adjacent_shard_to_merge("shardId-000000000002").send().await.unwrap();
     fixture.wait_for_shards("clicks", 1);
+    wait_for_shards_in_gateway(&fixture, 1).await;
     let scale = fixture.client.update_shard_count().stream_name("clicks").target_shard_count(2);
     scale.scaling_type(ScalingType::UniformScaling).send().await.unwrap();
     fixture.wait_for_shards("clicks", 2);
+}
+
+/// Waits until the client's gateway has the active stream, which is later than the API server.
+async fn wait_for_shards_in_gateway(fixture: &Fixture, count: i32) {
+    let deadline = Instant::now() + READY_MAX;
+    loop {
+        let described = fixture.client.describe_stream_summary().stream_name("clicks").send().await;
+        let summary = described.unwrap().stream_description_summary.unwrap();
+        if summary.stream_status == StreamStatus::Active && summary.open_shard_count == count {
+            return;
+        }
+        assert!(Instant::now() < deadline, "{summary:?}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -274,8 +291,15 @@ async fn stream_names_may_be_invalid_for_services_and_labels() {
 async fn on_demand_streams_are_split_under_load_and_merged_when_idle() {
     let fixture = Fixture::new("demand");
     fixture.apply("clicks", "{mode: OnDemand, minShards: 2, maxShards: 3}");
-    // AWS creates 4 shards; maxShards limits them to 3.
-    fixture.wait_for_shards("clicks", 3);
+    // AWS creates 4 shards; maxShards limits them to 3. An idle stream is merged soon, but its status keeps the closed shards.
+    let first_shards = wait("the first shards", READY_MAX, || {
+        let stream = fixture.kubectl(&["get", "stream", "clicks", "-o", "json"]);
+        let stream: serde_json::Value = serde_json::from_str(&stream)?;
+        let shards = stream["status"]["shards"].as_array().into_iter().flatten();
+        let count = shards.filter(|shard| shard["parentShardId"].is_null()).count();
+        Ok((stream["status"]["phase"] == "ACTIVE").then_some(count))
+    });
+    assert_eq!(first_shards.unwrap(), 3);
     fixture.apply("clicks", "{mode: OnDemand, minShards: 2, maxShards: 6}");
     fixture.wait_for_put("clicks").await;
     let stop = Arc::new(AtomicBool::new(false));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use e2e::PutScript;
 
 use super::{ApiServerOutage, NetworkOutage};
-use crate::deliveries::{Site, flights, kill, python, succeeds};
+use crate::deliveries::{Site, flights, python, succeeds};
 use crate::installed;
 
 /// The maximum number of flights for each fault. The puts stop after the last fault.
@@ -76,7 +76,7 @@ fn inject(site: &mut Site, fault: Fault) -> bool {
         // A pod that is missing at the moment has already failed.
         Fault::Process(ordinal) => return cluster.kill_pod(namespace, &pod(ordinal)).is_ok(),
         Fault::Source => return cluster.kill_pod(namespace, "flights-delivery-stream-0").is_ok(),
-        Fault::Pod(ordinal) => kill(site, &pod(ordinal)),
+        Fault::Pod(ordinal) => site.fixture.delete_pod(&pod(ordinal)),
         Fault::Network => {
             let _outage = NetworkOutage::new();
             std::thread::sleep(AWAY);

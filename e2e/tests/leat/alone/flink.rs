@@ -183,7 +183,7 @@ async fn an_application_on_flink_counts_right_although_everything_is_killed() {
     wait_for(&site, "{.status.flink.run.hasWorked}", "true");
 
     let kill = |pod: &str| {
-        fixture.kubectl(&["delete", "pod", pod, "--grace-period=0", "--force", "--wait=false"]);
+        fixture.delete_pod(pod);
     };
     for round in 0..e2e::repetitions(1, 5) {
         kill(&format!("views-flink-taskmanager-{}", round % 2));

@@ -72,15 +72,17 @@ fn has(event: &Bytes, text: &str) -> bool {
 #[tokio::test]
 async fn a_subscription_ends_after_five_minutes() {
     let running = Running::new().await;
+    // The subscription begins between `before` and `after`, while the clock still runs.
+    let before = tokio::time::Instant::now();
     let mut events = running.subscribe(json!({"Type": "LATEST"})).await;
     assert!(has(&next(&mut events).await.unwrap(), "initial-response"));
     tokio::time::pause();
-    let started = tokio::time::Instant::now();
+    let after = tokio::time::Instant::now();
     while let Some(heartbeat) = events.events.next().await {
         assert!(has(&heartbeat, "MillisBehindLatest"));
     }
-    let lasted = started.elapsed();
-    assert!((300..306).contains(&lasted.as_secs()), "{lasted:?}");
+    let (longest, shortest) = (before.elapsed(), after.elapsed());
+    assert!(300 <= longest.as_secs() && shortest.as_secs() < 306, "{shortest:?} to {longest:?}");
     tokio::time::resume();
     running.engine.shutdown().await;
 }
