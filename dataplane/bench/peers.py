@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares the throughput of PutRecords with other servers and with the disk: 500 records of 1 KiB, 4 shards.
 
-    cargo build --release -p dataplane && dataplane/bench/peers.py [ROUNDS] [NAME ...]
+    cargo build --release -p dataplane -p bench && dataplane/bench/peers.py [ROUNDS] [NAME ...]
 
 The names, by default all of them:
 
@@ -10,6 +10,8 @@ The names, by default all of them:
 - leat-verified: the same with --credentials-file. Leat verifies the signature of each request, and the client signs all of it.
 - disk: fio writes blocks of 512 KiB with O_DIRECT and O_DSYNC to 4 new files, whose space is allocated but not yet
   written. Needs fio.
+- loopback: the limit on shared processors. A server of `bench` only receives bodies of the same size and writes them
+  durably.
 - kinesalite: `leat bench` writes to it as to Leat. Needs npm.
 - kafka: ProducerPerformance writes batches of the same size to 4 partitions, with acks=all and no flush. Needs mvn and
   java.
@@ -98,7 +100,7 @@ def leat_bench(port: int, records: int, connections: int, *arguments: str) -> fl
 
 
 def leat(scale: float, credentials: pathlib.Path | None = None, program: pathlib.Path = LEAT) -> Result:
-    port, records = free_port(), int(1_500_000 * scale)
+    port, records = free_port(), int(4_000_000 * scale)
     server_arguments = ["--credentials-file", credentials] if credentials else []
     client_arguments = [] if credentials else ["--unsigned-body"]
     with Server(port, program, "standalone", "--data-dir", DATA / "leat", "--listen", f"127.0.0.1:{port}",
@@ -119,6 +121,11 @@ def disk(scale: float) -> Result:
                  "--group_reporting", "--output-format=json")
     # fio can print other messages before its report.
     return Result(json.loads(output[output.index("{"):])["jobs"][0]["write"]["bw_bytes"] / 1e6)
+
+
+def loopback(_scale: float) -> Result:
+    output = run(LEAT.with_name("bench"), "--dir", DATA, "loopback")
+    return Result(float(output.split()[-2]))
 
 
 def install_kinesalite() -> None:
@@ -189,7 +196,8 @@ def nats(scale: float) -> Result:
 
 
 MEASUREMENTS: dict[str, Callable[[float], Result]] = {
-    "leat": leat, "leat-verified": leat_verified, "disk": disk, "kinesalite": kinesalite, "kafka": kafka, "nats": nats}
+    "leat": leat, "leat-verified": leat_verified, "disk": disk, "loopback": loopback, "kinesalite": kinesalite,
+    "kafka": kafka, "nats": nats}
 INSTALLATIONS = {"kinesalite": install_kinesalite, "kafka": install_kafka, "nats": install_nats}
 
 
@@ -215,7 +223,7 @@ def main() -> None:
     names = options.names or list(MEASUREMENTS)
     if unknown := set(names) - set(MEASUREMENTS):
         parser.error(f"unknown names: {', '.join(unknown)}")
-    assert LEAT.exists(), "cargo build --release -p dataplane"
+    assert LEAT.exists(), "cargo build --release -p dataplane -p bench"
 
     WORK.mkdir(parents=True, exist_ok=True)
     for name in names:

@@ -184,6 +184,7 @@ impl Server {
     ) {
         let mut builder = auto::Builder::new(TokioExecutor::new());
         builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADER_READ_MAX);
+        builder.http1().max_buf_size(body::READ_BUFFER_BYTES_MAX);
         let mut http2 = builder.http2();
         http2.timer(TokioTimer::new()).max_concurrent_streams(256);
         http2.keep_alive_interval(PING_PAUSE).keep_alive_timeout(PONG_MAX);

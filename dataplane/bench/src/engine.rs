@@ -98,7 +98,8 @@ impl Drop for Fixture {
 
 /// Records like those of a client request.
 pub(crate) fn records(count: u32) -> RecordBuffer {
-    let mut buffer = RecordBuffer::default();
+    let bytes = RecordBuffer::encoded_bytes("key", RECORD_BYTES) * count as usize;
+    let mut buffer = RecordBuffer::with_capacity(bytes);
     (0..count).for_each(|_| buffer.push("key", &[7; RECORD_BYTES]));
     buffer
 }

@@ -12,7 +12,7 @@ const FILE_BYTES: u64 = 64 << 20;
 
 pub(crate) struct Fio {
     pub(crate) bytes_per_second: f64,
-    /// The latency of a write with its fdatasync, or of a read, in microseconds.
+    /// The latency of a write with its fdatasync, in microseconds.
     pub(crate) p99_micros: f64,
 }
 
@@ -52,16 +52,22 @@ pub(crate) fn write_new(
     report["write"]["bw_bytes"].as_f64().context("fio's bandwidth")
 }
 
-/// Reads sequentially without the page cache.
-pub(crate) fn read(dir: &Path, block_bytes: u64, jobs: usize) -> anyhow::Result<Fio> {
-    let block = format!("--bs={block_bytes}");
-    run(dir, jobs, &["--rw=write", "--bs=1M"])?;
-    let report = run(dir, jobs, &["--rw=read", &block, "--time_based", "--runtime=3"])?;
-    let read = &report["read"];
-    Ok(Fio {
-        bytes_per_second: read["bw_bytes"].as_f64().context("fio's bandwidth")?,
-        p99_micros: read["clat_ns"]["percentile"]["99.000000"].as_f64().unwrap_or(0.0) / 1e3,
-    })
+/// Reads a file of `bytes` sequentially without the page cache, into this number of buffers at a time. Returns the bytes
+/// per second.
+pub(crate) fn read(
+    dir: &Path,
+    block_bytes: u64,
+    bytes: u64,
+    buffers: usize,
+) -> anyhow::Result<f64> {
+    let directory = tempfile::tempdir_in(dir)?;
+    let (block, size) = (format!("--bs={block_bytes}"), format!("--size={bytes}"));
+    run(directory.path(), 1, &["--rw=write", "--bs=1M", &size])?;
+    let engine = if buffers == 1 { "--ioengine=psync" } else { "--ioengine=libaio" };
+    let depth = format!("--iodepth={buffers}");
+    let reads = ["--rw=read", &block, &size, engine, &depth, "--time_based", "--runtime=3"];
+    let report = run(directory.path(), 1, &reads)?;
+    report["read"]["bw_bytes"].as_f64().context("fio's bandwidth")
 }
 
 fn run(dir: &Path, jobs: usize, args: &[&str]) -> anyhow::Result<Value> {

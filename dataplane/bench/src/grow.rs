@@ -37,15 +37,16 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
 /// Returns bytes of data per second.
 fn append(args: &Args) -> anyhow::Result<f64> {
     let fixture = Fixture::new(args, SHARDS, None)?;
-    let request = records(RECORDS_OF_AN_APPEND);
     let bytes_of_a_call = u64::from(RECORDS_OF_AN_APPEND) * (RECORD_BYTES * SHARDS) as u64;
     let calls = BYTES / bytes_of_a_call / CLIENTS as u64;
     let started = Instant::now();
     let clients = (0..CLIENTS).map(|_| {
-        let (shards, request) = (fixture.shards.clone(), request.clone());
+        let shards = fixture.shards.clone();
         fixture.runtime.spawn(async move {
             for _ in 0..calls {
-                try_join_all(shards.iter().map(|shard| shard.append(request.clone()))).await?;
+                let appends =
+                    shards.iter().map(|shard| shard.append(records(RECORDS_OF_AN_APPEND)));
+                try_join_all(appends).await?;
             }
             anyhow::Ok(())
         })

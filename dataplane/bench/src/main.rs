@@ -13,6 +13,7 @@ mod fio;
 mod grow;
 mod latency;
 mod list;
+mod loopback;
 mod read;
 mod start;
 
@@ -41,6 +42,8 @@ enum Benchmark {
     Append,
     /// Appends to logs that reuse no segments, beside writes of fio to new files.
     Grow,
+    /// The limit for PutRecords: a server that only receives bodies and writes them durably.
+    Loopback,
     /// One append at a time on an idle log.
     Latency,
     /// Reads of the newest records from memory, and of old segments from disk.
@@ -53,10 +56,13 @@ enum Benchmark {
 
 fn main() -> anyhow::Result<()> {
     let args = Args::parse();
+    // As in the server.
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
     std::fs::create_dir_all(&args.dir)?;
     let all = [
         Benchmark::Append,
         Benchmark::Grow,
+        Benchmark::Loopback,
         Benchmark::Latency,
         Benchmark::Read,
         Benchmark::List,
@@ -67,6 +73,7 @@ fn main() -> anyhow::Result<()> {
         match what {
             Benchmark::Append => append::run(&args)?,
             Benchmark::Grow => grow::run(&args)?,
+            Benchmark::Loopback => loopback::run(&args)?,
             Benchmark::Latency => latency::run(&args)?,
             Benchmark::Read => read::run(&args)?,
             Benchmark::List => list::run(&args)?,

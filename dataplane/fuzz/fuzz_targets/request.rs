@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll, Waker};
 
 use auth::Caller;
-use aws_protocol::Encoding;
+use aws_protocol::{Encoding, RequestBody};
 use aws_service::{Identity, Reply, Request};
 use catalog::{Account, Catalog, Change, ChangeError, Entries, Stream};
 use encryption::MasterKeys;
@@ -86,6 +86,9 @@ fuzz_target!(|input: (u8, bool, &[u8])| {
         source_ip: [127, 0, 0, 1].into(),
         is_secure: false,
     };
+    // Each half is a chunk, as when a body arrives in two reads.
+    let (first, second) = body.split_at(body.len() / 2);
+    let body = &RequestBody::new(vec![first.to_vec().into(), second.to_vec().into()]);
     let request = Request { operation, encoding, caller: &caller, body };
     let mut call = Box::pin(aws_service::call(&*STREAMS, request));
     match call.as_mut().poll(&mut Context::from_waker(Waker::noop())) {

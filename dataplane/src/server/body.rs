@@ -3,12 +3,12 @@
 use std::io::Read;
 use std::time::Duration;
 
-use aws_protocol::{ApiError, ErrorCode};
+use aws_protocol::{ApiError, ErrorCode, RequestBody};
 use bytes::{Bytes, BytesMut};
 use flate2::read::MultiGzDecoder;
 use http::{HeaderMap, header};
 use http_body_util::BodyExt;
-use hyper::body::{Body, Incoming};
+use hyper::body::Body;
 
 /// The size limit of a body: 10 MiB of records in base64, with partition keys and JSON syntax.
 pub(super) const BODY_BYTES_MAX: usize = 20 << 20;
@@ -20,41 +20,55 @@ pub(super) const UNSIZED_READ_MAX: Duration = Duration::from_secs(10);
 pub(super) const UNSIZED_WAIT_MAX: Duration = Duration::from_secs(30);
 /// The longest pause within a body.
 const BODY_PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The largest buffer into which the server reads from an HTTP/1 connection, which is the default of hyper.
+pub(super) const READ_BUFFER_BYTES_MAX: usize = 408 << 10;
+
+/// How the chunks of a body are stored.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Chunks {
+    Join,
+    /// Only small chunks are joined. A chunk keeps its whole read buffer in memory, so it must use half of it.
+    KeepLarge,
+}
 
 /// Reads a whole body, or fails after the timeout.
-pub(super) async fn read_body(mut body: Incoming, time: Duration) -> Result<Bytes, ApiError> {
+pub(super) async fn read_body(
+    mut body: impl Body<Data = Bytes> + Unpin,
+    chunks: Chunks,
+    time: Duration,
+) -> Result<RequestBody, ApiError> {
     let reading = async {
-        let mut first: Option<Bytes> = None;
-        let mut whole = BytesMut::new();
-        loop {
-            let frame = tokio::time::timeout(BODY_PAUSE_MAX, body.frame()).await;
-            let Some(frame) = frame.map_err(|_| too_slow())? else {
-                break;
-            };
-            let frame = frame.map_err(|_| cut_short())?;
-            let Ok(data) = frame.into_data() else {
-                continue;
-            };
-            if BODY_BYTES_MAX < whole.len() + data.len() {
+        let (mut kept, mut joined, mut length) = (Vec::new(), BytesMut::new(), 0);
+        while let Some(chunk) = next_chunk(&mut body).await? {
+            let is_whole = length == 0 && body.is_end_stream();
+            length += chunk.len();
+            if BODY_BYTES_MAX < length {
                 return Err(too_large());
             }
-            // Most bodies arrive in one piece, which needs no copy.
-            match (first.take(), whole.is_empty()) {
-                (None, true) => first = Some(data),
-                (Some(earlier), _) => {
-                    let more = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-                    let length = (earlier.len() + data.len()).saturating_add(more);
-                    whole.reserve(length.min(BODY_BYTES_MAX));
-                    whole.extend_from_slice(&earlier);
-                    whole.extend_from_slice(&data);
-                }
-                (None, false) => whole.extend_from_slice(&data),
+            if is_whole || chunks == Chunks::KeepLarge && READ_BUFFER_BYTES_MAX / 2 <= chunk.len() {
+                kept.extend([joined.split().freeze(), chunk]);
+            } else {
+                let more = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+                joined.reserve(chunk.len() + more.min(BODY_BYTES_MAX - length));
+                joined.extend_from_slice(&chunk);
             }
         }
-        Ok(first.unwrap_or_else(|| whole.freeze()))
+        kept.push(joined.freeze());
+        kept.retain(|chunk| !chunk.is_empty());
+        Ok(RequestBody::new(kept))
     };
     let read = tokio::time::timeout(time, reading).await;
     read.unwrap_or_else(|_| Err(too_slow()))
+}
+
+async fn next_chunk(
+    body: &mut (impl Body<Data = Bytes> + Unpin),
+) -> Result<Option<Bytes>, ApiError> {
+    match tokio::time::timeout(BODY_PAUSE_MAX, body.frame()).await.map_err(|_| too_slow())? {
+        // Trailers have no data.
+        Some(frame) => Ok(Some(frame.map_err(|_| cut_short())?.into_data().unwrap_or_default())),
+        None => Ok(None),
+    }
 }
 
 /// True for gzip. Other encodings are refused.
@@ -104,4 +118,32 @@ pub(super) fn too_many_unsized() -> ApiError {
 
 fn cut_short() -> ApiError {
     ApiError::new(ErrorCode::SerializationException, "The request body ended early.")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::convert::Infallible;
+
+    use http_body_util::StreamBody;
+    use hyper::body::Frame;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_large_chunks_are_kept() {
+        const LARGE: usize = READ_BUFFER_BYTES_MAX / 2;
+        let sizes = [10, 20, LARGE, LARGE + 1, 5, LARGE - 1, LARGE];
+        let sent: Vec<Bytes> =
+            (0..).zip(sizes).map(|(byte, size)| vec![byte; size].into()).collect();
+        for (chunks, want) in [
+            (Chunks::Join, vec![sizes.iter().sum()]),
+            (Chunks::KeepLarge, vec![30, LARGE, LARGE + 1, LARGE + 4, LARGE]),
+        ] {
+            let frames = sent.iter().map(|chunk| Ok::<_, Infallible>(Frame::data(chunk.clone())));
+            let body = StreamBody::new(futures_util::stream::iter(frames));
+            let body = read_body(body, chunks, BODY_READ_MAX).await.unwrap();
+            assert_eq!(body.chunks().iter().map(Bytes::len).collect::<Vec<_>>(), want);
+            assert!(body.bytes() == sent.concat());
+        }
+    }
 }

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use auth::{Authenticator, Caller, RequestParts, SignedRequest, User, body_sha256};
+use auth::{Authenticator, Caller, RequestParts, SignedRequest, User, chunks_sha256};
 use aws_protocol::dispatch::{Dispatch, DispatchError, DispatchedCall, dispatch};
-use aws_protocol::{ApiError, Declaration, event_stream};
+use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream};
 use aws_service::{EventStream, MediaReply, Reply};
 use bytes::Bytes;
 use http::header::HeaderValue;
@@ -15,8 +15,8 @@ use model::{Clock, SystemClock};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
 use super::body::{
-    BODY_BYTES_MAX, BODY_READ_MAX, UNSIZED_READ_MAX, UNSIZED_WAIT_MAX, decompress, is_compressed,
-    read_body, too_large, too_many_unsized,
+    BODY_BYTES_MAX, BODY_READ_MAX, Chunks, UNSIZED_READ_MAX, UNSIZED_WAIT_MAX, decompress,
+    is_compressed, read_body, too_large, too_many_unsized,
 };
 use super::memory::RequestMemory;
 use super::response::{ReplyBody, error, plain, preflight, typed};
@@ -109,8 +109,11 @@ impl Endpoint {
         signed.check_service(service.signing_name)?;
         let authenticator = self.accounts.authenticator();
         authenticator.recognize(&signed)?;
+        let decodes_chunks =
+            encoding == Encoding::Json && service.decodes_chunks.contains(&operation);
+        let chunks = if decodes_chunks { Chunks::KeepLarge } else { Chunks::Join };
         let (user, body, request_memory) =
-            self.read_authenticated(&parts.headers, body, &signed, &authenticator).await?;
+            self.read_authenticated(&parts.headers, body, chunks, &signed, &authenticator).await?;
 
         let named_account = || (service.account_of_request)(encoding, &body);
         let (account, services) = self.accounts.find(&user, &named_account)?;
@@ -139,12 +142,13 @@ impl Endpoint {
         &self,
         headers: &HeaderMap,
         body: Incoming,
+        chunks: Chunks,
         signed: &SignedRequest<'_>,
         authenticator: &Authenticator,
-    ) -> Result<(User, Bytes, OwnedSemaphorePermit), ApiError> {
+    ) -> Result<(User, RequestBody, OwnedSemaphorePermit), ApiError> {
         let is_compressed = is_compressed(headers)?;
-        let authenticate = |body: &Bytes| {
-            authenticator.authenticate(signed, || body_sha256(body), SystemClock.now())
+        let authenticate = |body: &RequestBody| {
+            authenticator.authenticate(signed, || chunks_sha256(body.chunks()), SystemClock.now())
         };
         let announced = body.size_hint().exact();
         if announced.is_some_and(|bytes| (BODY_BYTES_MAX as u64) < bytes) {
@@ -154,17 +158,17 @@ impl Endpoint {
         match announced.filter(|_| !is_compressed) {
             Some(bytes) => {
                 let memory = self.memory.reserve_request(bytes).await;
-                let body = read_body(body, BODY_READ_MAX).await?;
+                let body = read_body(body, chunks, BODY_READ_MAX).await?;
                 Ok((authenticate(&body)?, body, memory))
             }
             None => {
                 // Memory is reserved once the size is known, so requests that wait for their turn hold none.
                 let turn = tokio::time::timeout(UNSIZED_WAIT_MAX, self.unsized_turn.lock());
                 let _turn = turn.await.map_err(|_| too_many_unsized())?;
-                let body = read_body(body, UNSIZED_READ_MAX).await?;
+                let body = read_body(body, Chunks::Join, UNSIZED_READ_MAX).await?;
                 let user = authenticate(&body)?;
-                let body = if is_compressed { decompress(&body)? } else { body };
-                let memory = self.memory.reserve_request(body.len()).await;
+                let body = if is_compressed { decompress(body.bytes())?.into() } else { body };
+                let memory = self.memory.reserve_request(body.bytes().len()).await;
                 Ok((user, body, memory))
             }
         }

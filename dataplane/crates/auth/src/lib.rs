@@ -28,5 +28,5 @@ pub use credentials::{
 pub use error::AuthError;
 pub use policy::{Caller, Policy, PolicyDecision, PolicyError};
 pub use session::SessionToken;
-pub use sigv4::{RequestParts, SignedRequest, Signer, body_sha256};
+pub use sigv4::{RequestParts, SignedRequest, Signer, body_sha256, chunks_sha256};
 pub use time::timestamp;

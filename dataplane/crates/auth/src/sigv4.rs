@@ -89,7 +89,13 @@ impl fmt::Debug for Signer<'_> {
 
 #[must_use]
 pub fn body_sha256(body: &[u8]) -> [u8; 32] {
-    Sha256::digest(body).into()
+    chunks_sha256(&[body])
+}
+
+/// The same as [`body_sha256`] of the joined chunks.
+#[must_use]
+pub fn chunks_sha256(chunks: &[impl AsRef<[u8]>]) -> [u8; 32] {
+    chunks.iter().fold(Sha256::new(), Sha256::chain_update).finalize().into()
 }
 
 impl<'a> SignedRequest<'a> {

@@ -4,6 +4,7 @@ use http::{Method, StatusCode};
 
 use crate::codec::Encoding;
 use crate::error::ErrorCode;
+use crate::request_body::RequestBody;
 
 /// The protocol of a service. All accounts share it.
 #[derive(Debug)]
@@ -24,8 +25,11 @@ pub struct Declaration {
     pub has_resource_policies: bool,
     /// The operations whose responses can exceed 1 MiB, with the maximum size in bytes.
     pub large_replies: &'static [(&'static str, usize)],
+    /// The operations that decode JSON from the chunks of a [`RequestBody`]. For all others, the
+    /// server joins the chunks as they arrive.
+    pub decodes_chunks: &'static [&'static str],
     /// Returns the account in the ARN of a request, if it has one.
-    pub account_of_request: fn(Encoding, &[u8]) -> Option<String>,
+    pub account_of_request: fn(Encoding, &RequestBody) -> Option<String>,
 }
 
 /// The path of an operation of a REST-JSON service.
@@ -50,6 +54,7 @@ impl Declaration {
             unavailable: ErrorCode::ServiceUnavailableException,
             has_resource_policies: false,
             large_replies: &[],
+            decodes_chunks: &[],
             account_of_request: |_, _| None,
         }
     }

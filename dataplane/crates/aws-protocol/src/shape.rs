@@ -19,9 +19,16 @@ impl<'a> From<&'a str> for Text<'a> {
     }
 }
 
+impl From<String> for Text<'_> {
+    fn from(text: String) -> Self {
+        Text(Cow::Owned(text))
+    }
+}
+
 impl Deref for Text<'_> {
     type Target = str;
 
+    #[inline]
     fn deref(&self) -> &str {
         &self.0
     }
@@ -73,6 +80,7 @@ impl<'a> From<&'a [u8]> for Blob<'a> {
 impl<'a> Blob<'a> {
     /// The number of bytes after decoding.
     #[must_use]
+    #[inline]
     pub fn byte_count(&self) -> usize {
         match &self.0 {
             BlobData::Bytes(bytes) => bytes.len(),
@@ -88,8 +96,7 @@ impl<'a> Blob<'a> {
         match &self.0 {
             BlobData::Bytes(bytes) => target.extend_from_slice(bytes),
             BlobData::Base64(text, _) => {
-                let decoded = STANDARD.decode_append(text, target);
-                decoded.expect("it was checked when it was read");
+                decode_base64(text, target).expect("it was checked when it was read");
             }
         }
     }
@@ -102,6 +109,16 @@ impl<'a> Blob<'a> {
         let count = STANDARD.decoded_length(&text).ok()?;
         Some(Blob(BlobData::Base64(text, count)))
     }
+}
+
+fn decode_base64(text: &[u8], target: &mut Vec<u8>) -> Result<(), base64_turbo::Error> {
+    // The decoder also needs room for the padding, for which `target` may have no capacity.
+    let (groups, last_group) = text.split_at(text.len().saturating_sub(4));
+    base64_turbo::STANDARD.decode_vec(groups, target)?;
+    let mut last_bytes = [0; 3];
+    let count = base64_turbo::STANDARD.decode_slice(last_group, &mut last_bytes)?;
+    target.extend_from_slice(&last_bytes[..count]);
+    Ok(())
 }
 
 impl<'de: 'a, 'a> Deserialize<'de> for Blob<'a> {
@@ -218,6 +235,38 @@ impl Serialize for Timestamp {
             serializer.serialize_f64(millis as f64 / 1_000.0)
         } else {
             minicbor_serde::tag::Required::<EPOCH_TAG, u64>::new(millis).serialize(serializer)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One library checks the text, and another decodes it.
+    #[test]
+    fn a_blob_decodes_every_text_that_it_accepts() {
+        let bytes: Vec<u8> = (0..1_500_u32).map(|at| (at * at / 7 + at) as u8).collect();
+        let mut texts: Vec<Vec<u8>> = (0..=bytes.len())
+            .map(|length| STANDARD.encode_to_string(&bytes[..length]).into())
+            .collect();
+        for length in [1, 2, 3, 200] {
+            for at in 0..texts[length].len() {
+                for byte in 0..=u8::MAX {
+                    let mut changed = texts[length].clone();
+                    changed[at] = byte;
+                    texts.push(changed);
+                }
+            }
+        }
+        for text in texts {
+            let decoded = Blob::of_base64(Cow::Borrowed(&text)).map(|blob| {
+                let mut decoded = Vec::with_capacity(blob.byte_count());
+                blob.append_to(&mut decoded);
+                assert_eq!(decoded.capacity(), blob.byte_count());
+                decoded
+            });
+            assert_eq!(decoded, STANDARD.decode_to_vec(&text).ok(), "{}", text.escape_ascii());
         }
     }
 }

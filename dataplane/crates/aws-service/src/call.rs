@@ -1,7 +1,7 @@
 //! A call of an operation.
 
 use auth::Caller;
-use aws_protocol::{ApiError, Encoding, codec};
+use aws_protocol::{ApiError, Encoding, RequestBody, codec};
 use serde::Deserialize;
 
 use crate::authorize::authorize;
@@ -37,7 +37,7 @@ impl<'a, S: Service> Call<'a, S> {
 
     /// The encoded body, for shapes that decode themselves.
     #[must_use]
-    pub fn body(&self) -> &'a [u8] {
+    pub fn body(&self) -> &'a RequestBody {
         self.request.body
     }
 
@@ -46,7 +46,7 @@ impl<'a, S: Service> Call<'a, S> {
     /// # Errors
     /// `SerializationException`.
     pub fn decode<T: Deserialize<'a>>(&self) -> Result<T, ApiError> {
-        codec::decode(self.request.encoding, self.request.body)
+        codec::decode(self.request.encoding, self.request.body.bytes())
     }
 
     /// The account of the caller, if it does not own the service's resources.

@@ -40,7 +40,7 @@ mod reply;
 mod service;
 
 pub use authorize::authorize;
-pub use aws_protocol::{Declaration, OperationPath};
+pub use aws_protocol::{Declaration, OperationPath, RequestBody};
 pub use call::Call;
 pub use changes::Changes;
 pub use errors::{ResourceKind, internal, invalid_argument};

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::time::{Duration, Instant};
 
 use auth::Caller;
-use aws_protocol::{ApiError, Declaration, Encoding, ErrorCode};
+use aws_protocol::{ApiError, Declaration, Encoding, ErrorCode, RequestBody};
 use catalog::ChangeError;
 
 use crate::errors::uncertain;
@@ -22,7 +22,7 @@ pub struct Request<'a> {
     pub encoding: Encoding,
     /// The user who signed the request.
     pub caller: &'a Caller,
-    pub body: &'a [u8],
+    pub body: &'a RequestBody,
 }
 
 /// An AWS service with the resources of one account.

@@ -9,7 +9,6 @@ use hyper_util::client::legacy::Client as HttpClient;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use model::{Clock, SystemClock};
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 const CONTENT_TYPE: &str = "application/x-amz-json-1.1";
@@ -47,13 +46,11 @@ pub struct Client {
 }
 
 /// The outcome of a call that reached the endpoint.
-pub enum CallResult<T> {
-    Reply(T),
+pub enum CallResult {
+    /// The body of the response.
+    Reply(Bytes),
     /// An AWS error.
-    Error {
-        code: String,
-        message: String,
-    },
+    Error { code: String, message: String },
 }
 
 impl Client {
@@ -87,7 +84,9 @@ impl Client {
     /// The endpoint cannot be reached, or answers with an AWS error.
     pub async fn call(&self, operation: &str, request: &Value) -> anyhow::Result<Value> {
         match self.send(operation, request.to_string().into()).await? {
-            CallResult::Reply(reply) => Ok(reply),
+            CallResult::Reply(reply) if reply.is_empty() => Ok(Value::Null),
+            CallResult::Reply(reply) => serde_json::from_slice(&reply)
+                .with_context(|| format!("the response to {operation} is not JSON")),
             CallResult::Error { code, message } => bail!("{operation}: {code}: {message}"),
         }
     }
@@ -95,12 +94,8 @@ impl Client {
     /// Sends an encoded request.
     ///
     /// # Errors
-    /// The endpoint cannot be reached, or its answer is not JSON.
-    pub async fn send<T: DeserializeOwned + Default>(
-        &self,
-        operation: &str,
-        body: Bytes,
-    ) -> anyhow::Result<CallResult<T>> {
+    /// The endpoint cannot be reached.
+    pub async fn send(&self, operation: &str, body: Bytes) -> anyhow::Result<CallResult> {
         let now = SystemClock.now();
         let date = timestamp(now);
         let target = format!("Kinesis_20131202.{operation}");
@@ -128,8 +123,7 @@ impl Client {
         let status = response.status();
         let body = response.into_body().collect().await?.to_bytes();
         if status == StatusCode::OK {
-            let reply = if body.is_empty() { T::default() } else { serde_json::from_slice(&body)? };
-            return Ok(CallResult::Reply(reply));
+            return Ok(CallResult::Reply(body));
         }
         let error: Value = serde_json::from_slice(&body).unwrap_or_default();
         let text = |name: &str| error[name].as_str().map(str::to_owned);

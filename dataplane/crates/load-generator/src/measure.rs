@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
-use base64_simd::STANDARD;
+use base64_turbo::STANDARD;
 use hdrhistogram::Histogram;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::{Deserialize, Serialize};
@@ -263,14 +263,21 @@ impl Connection {
         loop {
             let body = self.body(&numbers);
             let started = Instant::now();
-            let result = self.client.send::<PutReply>("PutRecords", body.into()).await?;
+            let result = self.client.send("PutRecords", body.into()).await?;
             let micros = u64::try_from((delay + started.elapsed()).as_micros())?;
             delay = Duration::ZERO;
             totals.latencies.record(micros.max(1))?;
             let before = numbers.len();
             let why = match result {
-                CallResult::Reply(reply) if reply.failed_record_count == 0 => return Ok(()),
+                // The client often shares its processors with the server, so it decodes no more than it needs.
+                CallResult::Reply(reply) if reply.starts_with(b"{\"FailedRecordCount\":0,") => {
+                    return Ok(());
+                }
                 CallResult::Reply(reply) => {
+                    let reply: PutReply = serde_json::from_slice(&reply)?;
+                    if reply.failed_record_count == 0 {
+                        return Ok(());
+                    }
                     let mut outcomes = reply.records.iter();
                     let failed = |_: &u64| outcomes.next().is_none_or(|o| o.error_code.is_some());
                     numbers.retain(failed);
@@ -288,8 +295,8 @@ impl Connection {
     }
 
     fn body(&self, numbers: &[u64]) -> Vec<u8> {
-        let record_bytes =
-            STANDARD.encoded_length(self.size) + "{'PartitionKey':'','Data':''},".len() + 20;
+        let mut text = vec![0; STANDARD.encoded_len(self.size)];
+        let record_bytes = text.len() + "{'PartitionKey':'','Data':''},".len() + 20;
         let mut body =
             format!("{{\"StreamName\":{},\"Records\":[", Value::from(&*self.stream)).into_bytes();
         body.reserve(numbers.len() * record_bytes);
@@ -299,7 +306,8 @@ impl Connection {
             serde_json::to_writer(&mut body, number).expect("a number has a JSON form");
             body.extend_from_slice(b"\",\"Data\":\"");
             fill_record(*number, &mut record);
-            STANDARD.encode_append(&record, &mut body);
+            STANDARD.encode_slice(&record, &mut text).expect("the text has the right length");
+            body.extend_from_slice(&text);
             body.extend_from_slice(b"\"},");
         }
         body.pop();

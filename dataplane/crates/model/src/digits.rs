@@ -26,6 +26,24 @@ fn eight_digits(number: u64) -> [u8; 8] {
     (digits | u64::from_le_bytes([b'0'; 8])).to_le_bytes()
 }
 
+/// Adds two numbers of the same number of digits, eight digits at a time. The sum must have no more digits.
+#[inline]
+pub(crate) fn add_digits<const N: usize>(sum: &mut [u8; N], summand: &[u8; N]) {
+    const { assert!(N.is_multiple_of(8)) };
+    const ONES: u64 = u64::from_be_bytes([1; 8]);
+    /// With this added to each byte, a sum above 9 carries into the next byte.
+    const BIAS: u64 = 256 - 10;
+    let value = |digits: &[u8; 8]| u64::from_be_bytes(*digits) & (ONES * 0xf);
+    let mut carry = false;
+    for (sum, summand) in sum.as_chunks_mut().0.iter_mut().zip(summand.as_chunks().0).rev() {
+        let biased;
+        (biased, carry) =
+            (value(sum) + value(summand) + u64::from(carry)).overflowing_add(ONES * BIAS);
+        let still_biased = (biased >> 7) & ONES;
+        *sum = ((biased - still_biased * BIAS) | (ONES * u64::from(b'0'))).to_be_bytes();
+    }
+}
+
 /// The digits of 00 to 99.
 const PAIRS: [[u8; 2]; 100] = {
     let mut pairs = [[b'0'; 2]; 100];
@@ -48,6 +66,19 @@ mod tests {
                 let digits = eight_digits(number);
                 assert_eq!(String::from_utf8_lossy(&digits), format!("{number:08}"));
             }
+        }
+    }
+
+    #[test]
+    fn sums_carry_across_all_digits() {
+        let digits =
+            |number: u64| <[u8; 16]>::try_from(format!("{number:016}").as_bytes()).unwrap();
+        let numbers =
+            [0, 1, 9, 99_999_999, 100_000_001, 4_999_999_999_999_999, 1_234_567_890_123_456];
+        for (first, second) in numbers.into_iter().flat_map(|first| numbers.map(|it| (first, it))) {
+            let mut sum = digits(first);
+            add_digits(&mut sum, &digits(second));
+            assert_eq!(sum, digits(first + second), "{first} + {second}");
         }
     }
 

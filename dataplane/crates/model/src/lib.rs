@@ -28,6 +28,8 @@ pub use offset::Offset;
 pub use plan::{Boundaries, BoundariesError, Reshard, plan};
 pub use reshard::{LogState, LogStates, ReshardStep};
 pub use scale::{Passed, ScaleLimits, ShardLoad, scale};
-pub use sequence_number::{SequenceNumber, SequenceNumberError, ShardPosition};
+pub use sequence_number::{
+    SequenceNumber, SequenceNumberError, SequenceNumberFormatter, ShardPosition,
+};
 pub use shard_map::{Shard, ShardMap, ShardMapError, ShardState};
 pub use time::{Clock, SystemClock, UnixMillis};

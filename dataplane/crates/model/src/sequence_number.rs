@@ -15,7 +15,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::digits::put_digits;
+use crate::digits::{add_digits, put_digits};
 use crate::{Offset, ShardId, UnixMillis};
 
 const INDEX_START: u64 = 0;
@@ -168,6 +168,33 @@ impl SequenceNumber {
     }
 }
 
+/// Formats many sequence numbers. The next number of a shard needs only an addition.
+#[derive(Default)]
+pub struct SequenceNumberFormatter {
+    /// The last number and its digits, by the lowest hex digit of the shard.
+    last: [Option<(SequenceNumber, [u8; 56])>; 16],
+}
+
+impl SequenceNumberFormatter {
+    /// The same as [`SequenceNumber::digits`].
+    #[inline]
+    pub fn digits(&mut self, number: SequenceNumber) -> &[u8; 56] {
+        /// The lowest bit of the index: 2^80.
+        const STEP: &[u8; 56] = b"00000000000000000000000000000001208925819614629174706176";
+        let last = &mut self.last[usize::from(number.shard_digit)];
+        let previous = number.index.checked_sub(1).map(|index| SequenceNumber { index, ..number });
+        if let Some((last, digits)) = last
+            && Some(*last) == previous
+        {
+            *last = number;
+            add_digits(digits, STEP);
+        } else {
+            *last = None;
+        }
+        &last.get_or_insert_with(|| (number, number.digits())).1
+    }
+}
+
 /// Divides by 10^19, and returns the quotient and the remainder. With `/` and `%`, the compiler would divide twice.
 fn split_digits(number: u128) -> (u128, u128) {
     const CHUNK: u128 = 10_000_000_000_000_000_000;
@@ -229,6 +256,20 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn the_formatter_returns_the_digits_of_each_number() {
+        let mut formatter = SequenceNumberFormatter::default();
+        for offset in (0..20_000).chain(INDEX_END - 100..INDEX_END) {
+            // Shards 3 and 19 have the same lowest digit.
+            for shard in [0, 1, if offset % 50 == 0 { 19 } else { 3 }].map(ShardId) {
+                let (created, arrived) =
+                    (UnixMillis(1_700_000_000_000), UnixMillis(offset % 9_000));
+                let number = SequenceNumber::of_record(shard, created, Offset(offset), arrived);
+                assert_eq!(*formatter.digits(number), number.digits(), "{number:?}");
+            }
+        }
+    }
 
     const CREATED: UnixMillis = UnixMillis(1_700_000_000_000);
 

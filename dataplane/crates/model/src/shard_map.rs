@@ -113,6 +113,7 @@ impl ShardMap {
 
     /// The shard that accepts records for `key`. `None` while a new stream's shards are pending.
     #[must_use]
+    #[inline]
     pub fn route(&self, key: HashKey) -> Option<&Shard> {
         let behind = self.owners.partition_point(|at| self.shards[*at].range.starting() <= key);
         let owner = self.owners.get(behind.checked_sub(1)?)?;

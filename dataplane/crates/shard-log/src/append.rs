@@ -7,15 +7,16 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use model::{Offset, UnixMillis};
-use storage::{AlignedBuffer, BLOCK_BYTES, LogFile, Storage};
+use storage::{AlignedBuffer, BLOCK_BYTES, BUFFERS_MAX, LogFile, Storage};
 
 use crate::Options;
 use crate::batch::Batch;
 use crate::error::LogAppendError;
 use crate::format::{
-    BATCH_BYTES_MAX, BatchHeader, BatchKind, HARD_STATE_BYTES_MAX, HEADER_BYTES, IMAGE_BYTES_MAX,
-    LogId, encode_batch, padded,
+    BATCH_BYTES_MAX, BatchHeader, BatchKind, HARD_STATE_BYTES_MAX, IMAGE_BYTES_MAX, LogId,
+    encode_in_place,
 };
+use crate::payload::Payload;
 use crate::prepare::{PendingRemoval, Preparer, is_small};
 use crate::segment::{End, Segment};
 use crate::state::{Shared, State};
@@ -49,15 +50,29 @@ pub struct Writer<S: Storage> {
     pub(crate) fenced: Option<&'static str>,
 }
 
-/// An entry to append. Its payload is the concatenation of `parts`.
-#[derive(Clone, Copy, Debug)]
-pub struct Entry<'a> {
+/// An entry to append.
+#[derive(Debug)]
+pub struct Entry {
     pub kind: EntryKind,
     /// The term of the leader that proposed the entry.
     pub term: u64,
     /// The arrival time. If the previous entry has a later time, that time is stored instead.
     pub timestamp: UnixMillis,
-    pub parts: &'a [&'a [u8]],
+    pub payload: Payload,
+}
+
+impl Entry {
+    fn into_batch(self) -> (NewBatch, Payload) {
+        let (kind, record_count) = match self.kind {
+            EntryKind::Records(0) | EntryKind::SealedRecords(0) => {
+                panic!("the group commit never forms an empty batch")
+            }
+            EntryKind::Records(count) => (BatchKind::Records, count),
+            EntryKind::SealedRecords(count) => (BatchKind::SealedRecords, count),
+            EntryKind::Command => (BatchKind::Command, 0),
+        };
+        (NewBatch { kind, record_count, term: self.term, timestamp: self.timestamp }, self.payload)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,6 +93,13 @@ pub struct AppendedEntry {
     pub timestamp: UnixMillis,
 }
 
+impl AppendedEntry {
+    fn of(header: &BatchHeader) -> AppendedEntry {
+        let offsets = header.base_offset..header.end_offset();
+        AppendedEntry { offsets, index: header.index, timestamp: header.timestamp }
+    }
+}
+
 impl<S: Storage> Writer<S> {
     /// Appends an entry. When this returns, the entry is written, but not durable.
     ///
@@ -90,15 +112,17 @@ impl<S: Storage> Writer<S> {
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
-    pub async fn append(&mut self, entry: Entry<'_>) -> Result<AppendedEntry, LogAppendError> {
-        self.append_entry(entry, Durability::Later).await
+    pub async fn append(&mut self, entry: Entry) -> Result<AppendedEntry, LogAppendError> {
+        let (new, payload) = entry.into_batch();
+        Ok(AppendedEntry::of(&self.write(new, payload).await?))
     }
 
-    /// Appends an entry, and makes all entries up to it durable. This is equivalent to [`append`](Self::append)
-    /// and [`sync`](Self::sync), but needs only one disk operation if all earlier entries are durable already.
+    /// Appends entries in their order, and makes all entries up to the last one durable. This is equivalent to
+    /// [`append`](Self::append) for each and [`sync`](Self::sync), but needs only one disk operation for each segment
+    /// if all earlier entries are durable already.
     ///
     /// # Errors
-    /// As for these two functions.
+    /// As for these two functions. `appended` has the entries that were made durable before the error.
     ///
     /// # Panics
     /// As [`append`](Self::append).
@@ -107,31 +131,15 @@ impl<S: Storage> Writer<S> {
     /// Dropping the future fences the log.
     pub async fn append_durable(
         &mut self,
-        entry: Entry<'_>,
-    ) -> Result<AppendedEntry, LogAppendError> {
-        self.append_entry(entry, Durability::Now).await
-    }
-
-    async fn append_entry(
-        &mut self,
-        entry: Entry<'_>,
-        durability: Durability,
-    ) -> Result<AppendedEntry, LogAppendError> {
-        let (kind, record_count) = match entry.kind {
-            EntryKind::Records(0) | EntryKind::SealedRecords(0) => {
-                panic!("the group commit never forms an empty batch")
-            }
-            EntryKind::Records(count) => (BatchKind::Records, count),
-            EntryKind::SealedRecords(count) => (BatchKind::SealedRecords, count),
-            EntryKind::Command => (BatchKind::Command, 0),
-        };
-        let new = NewBatch { kind, record_count, term: entry.term, timestamp: entry.timestamp };
-        let header = self.write_batch(new, entry.parts, durability).await?;
-        Ok(AppendedEntry {
-            offsets: header.base_offset..header.end_offset(),
-            index: header.index,
-            timestamp: header.timestamp,
-        })
+        entries: impl IntoIterator<Item = Entry>,
+        appended: &mut Vec<AppendedEntry>,
+    ) -> Result<(), LogAppendError> {
+        let mut batches: Vec<_> = entries.into_iter().map(Entry::into_batch).collect();
+        while !batches.is_empty() {
+            let headers = self.write_durable(&mut batches).await?;
+            appended.extend(headers.iter().map(AppendedEntry::of));
+        }
+        Ok(())
     }
 
     /// Stores Raft's hard state. Opening the log returns the latest one.
@@ -146,8 +154,7 @@ impl<S: Storage> Writer<S> {
     /// Dropping the future fences the log.
     pub async fn append_hard_state(&mut self, hard_state: &[u8]) -> Result<(), LogAppendError> {
         assert!(hard_state.len() <= HARD_STATE_BYTES_MAX, "a hard state is a few numbers");
-        self.write_batch(self.non_entry(BatchKind::HardState), &[hard_state], Durability::Later)
-            .await?;
+        self.write(self.non_entry(BatchKind::HardState), Payload::concat(&[hard_state])).await?;
         self.hard_state = hard_state.to_vec();
         Ok(())
     }
@@ -198,9 +205,8 @@ impl<S: Storage> Writer<S> {
         if self.is_marked() {
             return self.check_fence();
         }
-        // Sync first, so that the mark is correct after any crash.
-        self.sync().await?;
-        self.write_batch(self.non_entry(BatchKind::DurableMark), &[], Durability::Now).await?;
+        let mark = (self.non_entry(BatchKind::DurableMark), Payload::concat(&[]));
+        self.write_durable(&mut vec![mark]).await?;
         self.marked = true;
         Ok(())
     }
@@ -285,50 +291,77 @@ impl<S: Storage> Writer<S> {
         NewBatch { kind, record_count: 0, term: end.term, timestamp: end.timestamp }
     }
 
-    /// Writes a batch at the end of the log, in a new segment if necessary.
-    async fn write_batch(
+    /// Writes a batch at the end of the log. The next sync makes it durable.
+    async fn write(
         &mut self,
         new: NewBatch,
-        parts: &[&[u8]],
-        durability: Durability,
+        payload: Payload,
     ) -> Result<BatchHeader, LogAppendError> {
-        self.check_fence()?;
-        let length = HEADER_BYTES + parts.iter().map(|part| part.len()).sum::<usize>();
-        assert!(length <= BATCH_BYTES_MAX, "the group commit keeps batches under the limit");
-        if self.state().active().free_bytes() < padded(length) as u64 {
-            self.roll(padded(length)).await?;
-        }
-        self.prepare_end(padded(length)).await?;
-        let (file, position, header) = {
-            let state = self.state();
-            let active = state.active();
-            let header = self.header(&new, active.number, active.end);
-            (active_file(active), active.end_position, header)
-        };
-        let (header, buffer) = encode_batch(&header, parts);
-
-        let all_durable = position == self.durable_position;
+        let (file, position) = self.make_room(payload.buffer.len()).await?;
+        let end = self.state().written();
+        let (header, buffer) = self.encode(&new, payload, end);
         self.fenced = Some("write"); // After an error or a dropped future, the end of the log is unknown.
-        let (written, buffer) = match durability {
-            Durability::Now if all_durable => file.write_durable_at(buffer, position).await,
-            Durability::Now | Durability::Later => file.write_at(buffer, position).await,
-        };
+        let (written, buffer) = file.write_at(buffer, position).await;
         self.finish_write(written)?;
+        self.push(header, buffer);
+        Ok(header)
+    }
+
+    /// Removes as many batches from the front as fit into one segment, at least one, and writes them durably.
+    async fn write_durable(
+        &mut self,
+        batches: &mut Vec<(NewBatch, Payload)>,
+    ) -> Result<Vec<BatchHeader>, LogAppendError> {
+        // The write covers only its own bytes.
+        self.sync().await?;
+        let (file, position) = self.make_room(batches[0].1.buffer.len()).await?;
+        let mut free_bytes = Some(self.state().active().free_bytes());
+        let fitting = batches.iter().take(BUFFERS_MAX).take_while(|(_, payload)| {
+            free_bytes = free_bytes.and_then(|free| free.checked_sub(payload.buffer.len() as u64));
+            free_bytes.is_some()
+        });
+        let count = fitting.count();
+        let mut end = self.state().written();
+        let encoded = batches.drain(..count).map(|(new, payload)| {
+            let (header, buffer) = self.encode(&new, payload, end);
+            end = End::after(&header);
+            (header, buffer)
+        });
+        let (headers, buffers): (Vec<_>, Vec<_>) = encoded.unzip();
+        self.fenced = Some("write");
+        let (written, buffers) = file.write_durable_at(buffers, position).await;
+        self.finish_write(written)?;
+        headers.iter().zip(buffers).for_each(|(header, buffer)| self.push(*header, buffer));
+        self.advance_durable();
+        Ok(headers)
+    }
+
+    /// Returns the file and the position for a batch of this size, in a new segment if necessary.
+    async fn make_room(&mut self, bytes: usize) -> Result<(Rc<S::File>, u64), LogAppendError> {
+        self.check_fence()?;
+        assert!(bytes <= BATCH_BYTES_MAX, "the group commit keeps batches under the limit");
+        if self.state().active().free_bytes() < bytes as u64 {
+            self.roll(bytes).await?;
+        }
+        self.prepare_end(bytes).await?;
+        let state = self.state();
+        Ok((active_file(state.active()), state.active().end_position))
+    }
+
+    /// Encodes a batch of the active segment that follows `end`.
+    fn encode(&self, new: &NewBatch, payload: Payload, end: End) -> (BatchHeader, AlignedBuffer) {
+        let segment = self.state().active().number;
+        encode_in_place(&self.header(new, segment, end), payload)
+    }
+
+    /// Adds a batch that was written to the active segment and to the tail.
+    fn push(&mut self, header: BatchHeader, buffer: AlignedBuffer) {
         self.marked = false;
-        {
-            let mut state = self.state();
-            state.active_mut().push(&header);
-            if header.kind.is_entry() {
-                state.tail.push(Batch::from_encoded(header, &Bytes::from_owner(buffer)));
-            }
+        self.state().active_mut().push(&header);
+        if header.kind.is_entry() {
+            self.state().tail.push(Batch::from_encoded(header, &Bytes::from_owner(buffer)));
         }
         self.prepare_next();
-        match durability {
-            Durability::Now if all_durable => self.advance_durable(),
-            Durability::Now => self.sync().await?,
-            Durability::Later => {}
-        }
-        Ok(header)
     }
 
     /// Writes zeros after the last batch if necessary. They clear the first block of an incomplete write (`recover.rs`
@@ -347,7 +380,7 @@ impl<S: Storage> Writer<S> {
         };
         let zeros = AlignedBuffer::zeroed(usize::try_from(zero_bytes).expect("at most a MiB"));
         self.fenced = Some("write");
-        let (written, _) = file.write_durable_at(zeros, position).await;
+        let (written, _) = file.write_durable_at(vec![zeros], position).await;
         self.finish_write(written)?;
         self.unclean_end = false;
         self.written_until = self.written_until.max(position + zero_bytes);
@@ -387,13 +420,6 @@ impl<S: Storage> Writer<S> {
             durable_end: self.durable_position,
         }
     }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Durability {
-    Now,
-    /// The next sync makes the batch durable.
-    Later,
 }
 
 /// The fields of a new batch's header that do not depend on its position.

@@ -16,7 +16,7 @@ use crate::batch::Batch;
 use crate::format::{DecodeError, padded};
 
 /// The largest number of chunks that are requested at the same time. The disk reads the next ones while one is decoded.
-const READS_MAX: usize = 3;
+pub(crate) const READS_MAX: usize = 4;
 /// The size of a read after the bytes that the caller expected to need.
 const LATER_CHUNK_BYTES: usize = 128 << 10;
 
@@ -72,6 +72,10 @@ impl<F: LogFile> Cursor<F> {
 
     pub(crate) fn position(&self) -> u64 {
         self.position
+    }
+
+    pub(crate) fn end_position(&self) -> u64 {
+        self.end_position
     }
 
     /// Returns the next batch, or `None` at the end position.

@@ -33,12 +33,11 @@
 //!
 //! Decoding never panics, and it checks each length against a limit before it uses it.
 
-use std::iter;
-
 use model::{Offset, UnixMillis};
 use storage::{AlignedBuffer, BLOCK_BYTES};
 
 use crate::index::IndexEntry;
+use crate::payload::Payload;
 
 pub const HEADER_BYTES: usize = 80;
 /// The longest batch, including its header: enough for an AWS request of 10 MiB with all metadata.
@@ -165,7 +164,15 @@ pub const fn padded(length: usize) -> usize {
 /// The batch is longer than [`BATCH_BYTES_MAX`].
 #[must_use]
 pub fn encode_batch(header: &BatchHeader, parts: &[&[u8]]) -> (BatchHeader, AlignedBuffer) {
-    let length = HEADER_BYTES + parts.iter().map(|part| part.len()).sum::<usize>();
+    encode_in_place(header, Payload::concat(parts))
+}
+
+/// The same as [`encode_batch`], in the memory of the payload.
+pub(crate) fn encode_in_place(
+    header: &BatchHeader,
+    payload: Payload,
+) -> (BatchHeader, AlignedBuffer) {
+    let Payload { buffer: mut encoded, length } = payload;
     assert!(length <= BATCH_BYTES_MAX, "the group commit never forms a batch above the limit");
     let length_field = u32::try_from(length).expect("BATCH_BYTES_MAX fits u32");
 
@@ -183,9 +190,8 @@ pub fn encode_batch(header: &BatchHeader, parts: &[&[u8]]) -> (BatchHeader, Alig
     head[64..72].copy_from_slice(&header.timestamp.0.to_le_bytes());
     head[72..80].copy_from_slice(&header.durable_end.to_le_bytes());
 
-    let all_parts: Vec<&[u8]> = iter::once(&head[..]).chain(parts.iter().copied()).collect();
-    let mut encoded = AlignedBuffer::concat(&all_parts);
-    let checksum = crc32c::crc32c(&encoded[CHECKSUM_START..length]);
+    encoded[..HEADER_BYTES].copy_from_slice(&head);
+    let checksum = crc_fast::crc32_iscsi(&encoded[CHECKSUM_START..length]);
     encoded[4..8].copy_from_slice(&checksum.to_le_bytes());
     (BatchHeader { checksum, length: length_field, ..*header }, encoded)
 }
@@ -200,7 +206,7 @@ pub fn decode_batch(bytes: &[u8]) -> Result<BatchHeader, DecodeError> {
     let Some(batch) = bytes.get(..length) else {
         return Err(DecodeError::Incomplete { needed: length, found: bytes.len() });
     };
-    let found = crc32c::crc32c(&batch[CHECKSUM_START..]);
+    let found = crc_fast::crc32_iscsi(&batch[CHECKSUM_START..]);
     if found != header.checksum {
         return Err(DecodeError::Checksum { found, want: header.checksum });
     }

@@ -27,21 +27,25 @@ mod cursor;
 mod error;
 pub mod format;
 mod index;
+mod payload;
 mod prepare;
 mod read;
 mod recover;
 mod roll;
+mod scan;
 mod segment;
 mod state;
 mod tail;
 mod trim;
 
 pub use append::{AppendedEntry, Entry, EntryKind, Writer};
-pub use batch::{Batch, Record, RecordBuffer, Records};
+pub use batch::{Batch, Record, Records};
 pub use error::{Corruption, LogAppendError, OpenError, ReadError, TrimError};
 pub use format::LogId;
+pub use payload::{Payload, RecordBuffer};
 pub use read::{ReadRequest, Reader};
 pub use recover::{Command, Cut, OpenMode, Opened, Recovered, open};
+pub use scan::{READ_AHEAD_BYTES_MAX, ReadAhead};
 pub use trim::TruncateError;
 
 /// The segment sizes and the memory budget of a log.

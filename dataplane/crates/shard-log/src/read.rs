@@ -8,14 +8,13 @@ use model::{Offset, UnixMillis};
 use storage::Storage;
 
 use crate::batch::Batch;
-use crate::cursor::{Cursor, CursorError};
-use crate::error::{Corruption, ReadError};
-use crate::segment;
+use crate::cursor::Cursor;
+use crate::error::ReadError;
+use crate::scan::{CHUNK_BYTES_MAX, ReadAhead, SegmentScan};
 use crate::state::Shared;
 
-/// The size of one disk read.
+/// The smallest disk read.
 const CHUNK_BYTES_MIN: usize = 64 << 10;
-const CHUNK_BYTES_MAX: usize = 1 << 20;
 /// The number of positions that are cached. Each is the end of a recent read, so that the next read there needs
 /// no scan.
 const RESUME_POINTS_MAX: usize = 64;
@@ -112,6 +111,22 @@ impl<S: Storage> Reader<S> {
     /// # Cancel safety
     /// Dropping the future changes nothing.
     pub async fn read(&self, request: &ReadRequest) -> Result<Vec<Batch>, ReadError> {
+        self.read_sequentially(request, &mut None).await
+    }
+
+    /// The same as [`read`](Self::read), but a large read from disk leaves its scan in `ahead`. If the next read begins
+    /// where that one ended, it continues the scan, and from then on the disk also works between the reads.
+    ///
+    /// # Errors
+    /// See [`ReadError`].
+    ///
+    /// # Cancel safety
+    /// Dropping the future changes nothing but `ahead`.
+    pub async fn read_sequentially(
+        &self,
+        request: &ReadRequest,
+        ahead: &mut Option<ReadAhead<S>>,
+    ) -> Result<Vec<Batch>, ReadError> {
         let start = self.start_offset();
         if request.from < start {
             return Err(ReadError::Trimmed { start });
@@ -120,9 +135,16 @@ impl<S: Storage> Reader<S> {
         if partial.is_complete() || self.take_from_tail(&mut partial) {
             return Ok(partial.batches);
         }
+        let scan = ahead.take().and_then(|ahead| ahead.resume(&self.shared, request.from));
+        let is_sequential = scan.is_some();
+        if let Some(scan) = scan {
+            *ahead = self.take_from_scan(&mut partial, scan).await?;
+        }
         while !partial.is_complete() {
             let next = partial.next;
-            self.take_from_segment(&mut partial).await?;
+            let expected_bytes =
+                if is_sequential { usize::MAX } else { self.expected_bytes(&partial) };
+            *ahead = self.take_from_segment(&mut partial, expected_bytes).await?;
             // The rest may be in the tail.
             if next == partial.next || self.take_from_tail(&mut partial) {
                 break;
@@ -157,7 +179,7 @@ impl<S: Storage> Reader<S> {
             return Err(ReadError::Trimmed { start: self.start_offset() });
         };
         let mut offset = point.offset;
-        while let Some((batch, _)) = batches.next(self).await? {
+        while let Some((batch, _)) = batches.next().await? {
             offset = batch.header().base_offset;
             if timestamp <= batch.header().timestamp {
                 return Ok(offset);
@@ -182,25 +204,39 @@ impl<S: Storage> Reader<S> {
         true
     }
 
-    /// Adds batches from the segment that contains `partial.next`, at most to the end of the segment.
-    async fn take_from_segment(&self, partial: &mut PartialRead) -> Result<(), ReadError> {
+    /// Adds batches from the segment that contains `partial.next`, at most to the end of the segment. Returns the scan
+    /// if the next read could continue it.
+    async fn take_from_segment(
+        &self,
+        partial: &mut PartialRead,
+        expected_bytes: usize,
+    ) -> Result<Option<ReadAhead<S>>, ReadError> {
         let point = self.resume_point(partial.next);
-        let expected_bytes = self.expected_bytes(partial);
-        let Some(mut batches) = self.scan_segment(point, expected_bytes).await? else {
+        let Some(scan) = self.scan_segment(point, expected_bytes).await? else {
             return Err(ReadError::Trimmed { start: self.start_offset() });
         };
+        let ahead = self.take_from_scan(partial, scan).await?;
+        Ok(ahead.filter(|_| CHUNK_BYTES_MAX <= expected_bytes))
+    }
+
+    async fn take_from_scan(
+        &self,
+        partial: &mut PartialRead,
+        mut scan: SegmentScan<S>,
+    ) -> Result<Option<ReadAhead<S>>, ReadError> {
         let mut last = None;
         while !partial.is_complete() {
-            let Some((batch, position)) = batches.next(self).await? else {
+            let Some((batch, position)) = scan.next().await? else {
                 break;
             };
-            last = Some(ResumePoint { offset: batch.header().base_offset, position, ..point });
-            partial.push(batch);
+            partial.push(batch.clone());
+            last = Some((batch, position));
         }
-        if let Some(last) = last {
-            self.remember(last);
-        }
-        Ok(())
+        let Some((batch, position)) = last else { return Ok(None) };
+        let offset = batch.header().base_offset;
+        self.remember(ResumePoint { offset, segment: scan.segment(), position });
+        let has_more = partial.is_complete() && partial.next < partial.end;
+        Ok(has_more.then(|| scan.pause(batch, position)).flatten())
     }
 
     /// Estimates the size of the records that are still to be read from their mean size in the segment.
@@ -262,37 +298,7 @@ impl<S: Storage> Reader<S> {
         let chunk_bytes = expected_bytes.clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
         let cursor = Cursor::new(file, point.position, end_position, chunk_bytes)
             .with_read_ahead(expected_bytes);
-        Ok(Some(SegmentScan { cursor, segment: point.segment }))
-    }
-}
-
-/// A scan of one segment. It distinguishes damage from trimming.
-struct SegmentScan<S: Storage> {
-    cursor: Cursor<S::File>,
-    segment: u64,
-}
-
-impl<S: Storage> SegmentScan<S> {
-    async fn next(&mut self, reader: &Reader<S>) -> Result<Option<(Batch, u64)>, ReadError> {
-        let position = self.cursor.position();
-        let what = match self.cursor.next().await {
-            Ok(None) => return Ok(None),
-            Ok(Some(batch)) => {
-                let header = batch.header();
-                if header.segment == self.segment && header.log_id == reader.shared.log_id {
-                    return Ok(Some((batch, position)));
-                }
-                format!("a batch of segment {} of log {:x}", header.segment, header.log_id.0)
-            }
-            Err(CursorError::Io(error)) => return Err(ReadError::Io(error)),
-            Err(CursorError::Bad(error)) => error.to_string(),
-        };
-        // Trimming may have recycled the file during the scan.
-        if reader.shared.state.borrow_mut().by_number(self.segment).is_none() {
-            return Err(ReadError::Trimmed { start: reader.start_offset() });
-        }
-        let path = segment::path(&reader.shared.directory, self.segment);
-        Err(ReadError::Corrupt(Corruption { path, position, what }))
+        Ok(Some(SegmentScan::new(Rc::clone(&self.shared), point.segment, cursor)))
     }
 }
 

@@ -229,7 +229,7 @@ impl<S: Storage> Recovery<S> {
         let first = NewSegment { number: FIRST, size_bytes, extents: Extents::Written };
         let prepared = preparer.take(first, 0).await;
         let prepared = prepared.map_err(self.io("creating the first segment failed"))?;
-        let (written, _) = prepared.file.write_durable_at(buffer, 0).await;
+        let (written, _) = prepared.file.write_durable_at(vec![buffer], 0).await;
         written.map_err(self.io("writing the first segment failed"))?;
         let segment = Segment::new(prepared.file, prepared.size_bytes, &header);
         Ok(self.assemble(log_id, VecDeque::from([segment]), head, Scan::default()))

@@ -63,7 +63,7 @@ impl<S: Storage> Writer<S> {
         let header = BatchHeader { durable_end: 0, ..self.header(&new, number, end) };
         let (header, buffer) = encode_batch(&header, &[&payload]);
         self.fenced = Some(START_SEGMENT);
-        let (written, _) = prepared.file.write_durable_at(buffer, 0).await;
+        let (written, _) = prepared.file.write_durable_at(vec![buffer], 0).await;
         match written {
             Err(error) if is_full(&error) => {
                 // The head may be complete on disk. Recovery would then end the log before later batches of the

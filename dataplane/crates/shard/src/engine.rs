@@ -19,6 +19,7 @@ use crate::actor::{Actor, LogLocation};
 use crate::error::Unavailable;
 use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
+use crate::read_ahead::ReadAheadSlot;
 use crate::reads::{self, ReadFailure, SharedShard};
 use crate::throttle::Throttle;
 
@@ -299,6 +300,7 @@ impl<S: Storage> Thread<S> {
             options: RefCell::new(options),
             opener: RefCell::default(),
             progress,
+            read_ahead: ReadAheadSlot::new(),
             read_failure: ReadFailure::default(),
             clock: Arc::clone(clock),
             metrics: metrics.clone(),

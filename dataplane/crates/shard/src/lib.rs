@@ -32,6 +32,7 @@ mod leases;
 mod machine;
 mod metrics;
 pub mod peers;
+mod read_ahead;
 mod reads;
 mod throttle;
 

@@ -15,6 +15,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use crate::error::{ReadError, Unavailable};
 use crate::handle::{Progress, Read, ReadReply, ReadRequest, ShardOptions};
 use crate::metrics::Metrics;
+use crate::read_ahead::ReadAheadSlot;
 use crate::throttle::Throttle;
 
 /// The maximum number of concurrent reads of one shard. Further reads wait in the mailbox.
@@ -28,6 +29,7 @@ pub(crate) struct SharedShard<S: Storage> {
     pub(crate) options: RefCell<ShardOptions>,
     pub(crate) opener: RefCell<Opener>,
     pub(crate) progress: watch::Sender<Progress>,
+    pub(crate) read_ahead: ReadAheadSlot<S>,
     pub(crate) read_failure: ReadFailure,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) metrics: Metrics,
@@ -101,11 +103,13 @@ impl<S: Storage> SharedShard<S> {
             bytes_max: request.bytes_max,
             records_max: request.records_max,
         };
-        let reservation = reserve(memory, reader.read_cost_bytes(&log_request)).await;
+        let reservation = reserve(&memory, reader.read_cost_bytes(&log_request)).await;
+        // Reads from the tail leave the read-ahead of another consumer alone.
+        let mut ahead = reservation.as_ref().and_then(|_| self.read_ahead.take());
         let horizon = self.horizon();
         let batches = loop {
             let from = log_request.from;
-            match reader.read(&log_request).await {
+            match reader.read_sequentially(&log_request, &mut ahead).await {
                 Err(shard_log::ReadError::Trimmed { start }) => log_request.from = start,
                 Err(error) => return Err(self.failed(from, &error)),
                 Ok(batches) => {
@@ -117,6 +121,9 @@ impl<S: Storage> SharedShard<S> {
                 }
             }
         };
+        if let Some(ahead) = ahead {
+            self.read_ahead.keep(ahead, memory);
+        }
         let batches = batches.into_iter().map(|batch| self.decrypt(batch));
         let reply = ReadReply {
             batches: batches.collect::<Result<_, ReadError>>()?,
@@ -207,11 +214,11 @@ pub(crate) fn seal_context(log: LogId, record_count: u32) -> [u8; 12] {
 }
 
 /// Waits for memory for a cold read. Reads from the in-memory tail need none.
-async fn reserve(memory: Arc<Semaphore>, bytes: usize) -> Option<OwnedSemaphorePermit> {
+async fn reserve(memory: &Arc<Semaphore>, bytes: usize) -> Option<OwnedSemaphorePermit> {
     if bytes == 0 {
         return None;
     }
     let kib = u32::try_from(bytes.div_ceil(1024)).unwrap_or(u32::MAX);
     // The engine's memory budget is larger than any single read.
-    memory.acquire_many_owned(kib).await.ok()
+    Arc::clone(memory).acquire_many_owned(kib).await.ok()
 }

@@ -3,12 +3,14 @@
 
 use std::cell::OnceCell;
 use std::fs::File;
-use std::io;
+use std::io::{self, IoSlice};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::{AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds, direct};
+use crate::{
+    AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds, direct, total_bytes,
+};
 
 /// The largest number of concurrent calls of one log thread. Further calls wait.
 const THREADS_MAX: usize = 32;
@@ -91,28 +93,29 @@ impl BlockingFile {
         let direct::Opened { file, size_bytes } = opened;
         BlockingFile { file: Arc::new(file), without_dsync: OnceCell::new(), size_bytes }
     }
-
-    async fn write_to(
-        &self,
-        file: &Arc<File>,
-        buffer: AlignedBuffer,
-        position: u64,
-    ) -> (io::Result<()>, AlignedBuffer) {
-        if let Err(error) = check_bounds(self.size_bytes, position, buffer.len()) {
-            return (Err(error), buffer);
-        }
-        write_all(file, buffer, position).await
-    }
 }
 
-/// Writes all of `buffer` on a thread of the pool.
+/// Writes all `buffers` on a thread of the pool.
 pub(crate) async fn write_all(
-    file: &Arc<File>,
-    buffer: AlignedBuffer,
+    file: Arc<File>,
+    buffers: Vec<AlignedBuffer>,
     position: u64,
-) -> (io::Result<()>, AlignedBuffer) {
-    let file = Arc::clone(file);
-    unblock(move || (file.write_all_at(&buffer, position), buffer)).await
+) -> (io::Result<()>, Vec<AlignedBuffer>) {
+    unblock(move || (write_vectored(&file, &buffers, position), buffers)).await
+}
+
+fn write_vectored(file: &File, buffers: &[AlignedBuffer], mut position: u64) -> io::Result<()> {
+    let mut slices: Vec<IoSlice<'_>> = buffers.iter().map(|buffer| IoSlice::new(buffer)).collect();
+    let mut rest = &mut slices[..];
+    while !rest.is_empty() {
+        let count = rustix::io::retry_on_intr(|| rustix::io::pwritev(file, rest, position))?;
+        if count == 0 {
+            return Err(io::ErrorKind::WriteZero.into());
+        }
+        IoSlice::advance_slices(&mut rest, count);
+        position += count as u64;
+    }
+    Ok(())
 }
 
 impl LogFile for BlockingFile {
@@ -125,17 +128,24 @@ impl LogFile for BlockingFile {
         buffer: AlignedBuffer,
         position: u64,
     ) -> (io::Result<()>, AlignedBuffer) {
+        if let Err(error) = check_bounds(self.size_bytes, position, buffer.len()) {
+            return (Err(error), buffer);
+        }
         let reopen = || direct::reopen_without_dsync(&*self.file).map(Arc::new);
         let file = self.without_dsync.get_or_init(reopen).as_ref().unwrap_or(&self.file);
-        self.write_to(file, buffer, position).await
+        let file = Arc::clone(file);
+        unblock(move || (file.write_all_at(&buffer, position), buffer)).await
     }
 
     async fn write_durable_at(
         &self,
-        buffer: AlignedBuffer,
+        buffers: Vec<AlignedBuffer>,
         position: u64,
-    ) -> (io::Result<()>, AlignedBuffer) {
-        self.write_to(&self.file, buffer, position).await
+    ) -> (io::Result<()>, Vec<AlignedBuffer>) {
+        if let Err(error) = check_bounds(self.size_bytes, position, total_bytes(&buffers)) {
+            return (Err(error), buffers);
+        }
+        write_all(Arc::clone(&self.file), buffers, position).await
     }
 
     async fn read_at(

@@ -11,9 +11,11 @@ use crate::BLOCK_BYTES;
 
 /// Memory that is aligned to [`BLOCK_BYTES`]. Its length is a positive multiple of [`BLOCK_BYTES`].
 pub struct AlignedBuffer {
-    /// Allocated with [`layout`]`(length)`. All bytes are initialized.
+    /// All bytes are initialized.
     start: NonNull<u8>,
     length: usize,
+    /// The owner of the memory. Without one, the memory was allocated with [`layout`]`(length)`.
+    vector: Option<Vec<u8>>,
 }
 
 // SAFETY: the buffer is the only owner of its memory, like a `Vec<u8>`.
@@ -33,11 +35,26 @@ impl AlignedBuffer {
         // SAFETY: the layout's size is not zero.
         let memory = unsafe { alloc_zeroed(layout) };
         let Some(start) = NonNull::new(memory) else { handle_alloc_error(layout) };
-        AlignedBuffer { start, length }
+        AlignedBuffer { start, length, vector: None }
     }
-}
 
-impl AlignedBuffer {
+    /// Uses the bytes of `vector` from `start` on without a copy, and fills the last block with zeros.
+    ///
+    /// # Errors
+    /// Returns the vector if there are no such bytes, if they are not aligned, or if it has no capacity for the zeros.
+    pub fn from_vec(mut vector: Vec<u8>, start: usize) -> Result<AlignedBuffer, Vec<u8>> {
+        let length = vector.len().saturating_sub(start).next_multiple_of(BLOCK_BYTES);
+        if length == 0
+            || vector.capacity() < start + length
+            || !(vector.as_ptr().addr() + start).is_multiple_of(BLOCK_BYTES)
+        {
+            return Err(vector);
+        }
+        vector.resize(start + length, 0);
+        let start = NonNull::from_mut(&mut vector[start..]).cast();
+        Ok(AlignedBuffer { start, length, vector: Some(vector) })
+    }
+
     /// Concatenates `parts`, and fills the last block with zeros.
     ///
     /// # Panics
@@ -61,7 +78,7 @@ impl AlignedBuffer {
         // SAFETY: the range from `filled` to the end is within the allocation.
         unsafe { start.add(filled).write_bytes(0, length - filled) };
         // All bytes are initialized now.
-        AlignedBuffer { start, length }
+        AlignedBuffer { start, length, vector: None }
     }
 }
 
@@ -75,8 +92,10 @@ fn layout(length: usize) -> Layout {
 
 impl Drop for AlignedBuffer {
     fn drop(&mut self) {
-        // SAFETY: allocated in `zeroed` with this layout, and dropped once.
-        unsafe { dealloc(self.start.as_ptr(), layout(self.length)) }
+        if self.vector.is_none() {
+            // SAFETY: allocated with this layout, and dropped once.
+            unsafe { dealloc(self.start.as_ptr(), layout(self.length)) }
+        }
     }
 }
 
@@ -144,6 +163,33 @@ mod tests {
             assert!(buffer.iter().all(|byte| *byte == 0));
             buffer.fill(1);
             assert!(buffer.iter().all(|byte| *byte == 1));
+        }
+    }
+
+    #[test]
+    fn a_vector_is_used_only_if_it_is_aligned_and_has_room() {
+        for (misalignment, length, capacity, is_used) in [
+            (0, 5, BLOCK_BYTES, true),
+            (0, 2 * BLOCK_BYTES, 2 * BLOCK_BYTES, true),
+            (0, 0, BLOCK_BYTES, false),
+            (1, 5, BLOCK_BYTES, false),
+            (0, 3 * BLOCK_BYTES + 1, 2 * BLOCK_BYTES + 1, false),
+        ] {
+            let mut vector = Vec::<u8>::with_capacity(BLOCK_BYTES + capacity);
+            let start = vector.as_ptr().align_offset(BLOCK_BYTES) + misalignment;
+            vector.resize((start + length).min(vector.capacity()), 7);
+            let address = vector.as_ptr().addr() + start;
+            let is_whole = (vector.len() - start).is_multiple_of(BLOCK_BYTES) && 0 < length;
+            match AlignedBuffer::from_vec(vector, start) {
+                Ok(buffer) if is_used => {
+                    let mut want = vec![7; length];
+                    want.resize(capacity, 0);
+                    assert_eq!((&*buffer, buffer.as_ptr().addr()), (&*want, address));
+                }
+                // The address of the vector can be such that its bytes fill the last block.
+                Ok(_) => assert!(is_whole && misalignment == 0, "{length} in {capacity}"),
+                Err(_) => assert!(!is_used, "{length} in {capacity}"),
+            }
         }
     }
 

@@ -27,6 +27,9 @@ pub use buffer::AlignedBuffer;
 /// through the page cache.
 pub const BLOCK_BYTES: usize = 4096;
 
+/// The largest number of buffers in one write: `IOV_MAX` of Linux.
+pub const BUFFERS_MAX: usize = 1_024;
+
 /// The size of the writes that fill a new file with zeros.
 const FILL_BYTES: usize = 1 << 20;
 
@@ -157,18 +160,18 @@ pub trait LogFile: 'static {
         position: u64,
     ) -> (io::Result<()>, AlignedBuffer);
 
-    /// Writes all of `buffer` at `position`, and returns when these bytes are durable. This is one operation
-    /// instead of [`write_at`](Self::write_at) and [`sync`](Self::sync). The guarantee covers at least this
-    /// write, as POSIX defines it for O_DSYNC.
+    /// Writes up to [`BUFFERS_MAX`] buffers one after the other from `position` on, and returns when these bytes are
+    /// durable. This is one operation instead of [`write_at`](Self::write_at) for each and [`sync`](Self::sync). The
+    /// guarantee covers at least this write, as POSIX defines it for O_DSYNC.
     ///
     /// # Errors
     /// As for these two functions. The caller must not retry, because an unknown part is written and may not be
     /// durable.
     async fn write_durable_at(
         &self,
-        buffer: AlignedBuffer,
+        buffers: Vec<AlignedBuffer>,
         position: u64,
-    ) -> (io::Result<()>, AlignedBuffer);
+    ) -> (io::Result<()>, Vec<AlignedBuffer>);
 
     /// Fills `buffer` from `position`. Returns the number of bytes that were read, which is smaller only at the
     /// end of the file.
@@ -187,6 +190,10 @@ pub trait LogFile: 'static {
     /// As the operating system's. The caller must not retry, because earlier writes may be lost although a later
     /// sync succeeds.
     async fn sync(&self) -> io::Result<()>;
+}
+
+fn total_bytes(buffers: &[AlignedBuffer]) -> usize {
+    buffers.iter().map(|buffer| buffer.len()).sum()
 }
 
 /// Returns an error for a write that would extend the file.

@@ -280,13 +280,13 @@ impl LogFile for SimFile {
 
     async fn write_durable_at(
         &self,
-        buffer: AlignedBuffer,
+        buffers: Vec<AlignedBuffer>,
         position: u64,
-    ) -> (io::Result<()>, AlignedBuffer) {
-        let written = self.write(&buffer, position).await;
-        match written {
-            Ok(()) => (self.sync().await, buffer),
-            failed => (failed, buffer),
+    ) -> (io::Result<()>, Vec<AlignedBuffer>) {
+        let parts: Vec<&[u8]> = buffers.iter().map(AsRef::as_ref).collect();
+        match self.write(&parts.concat(), position).await {
+            Ok(()) => (self.sync().await, buffers),
+            failed => (failed, buffers),
         }
     }
 

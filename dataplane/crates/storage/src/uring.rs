@@ -14,10 +14,14 @@ use std::sync::Arc;
 use tokio_uring::buf::BoundedBuf;
 
 use crate::blocking::{self, unblock};
-use crate::{AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds, direct};
+use crate::{
+    AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds, direct, total_bytes,
+};
 
 /// The number of submission queue entries of each log thread's ring.
 const RING_ENTRIES: u32 = 1_024;
+/// From this size on, a write takes so long that a blocking call would not shorten it noticeably.
+const LARGE_WRITE_BYTES: usize = 64 << 10;
 
 /// Why io_uring is not available.
 #[derive(Debug, thiserror::Error)]
@@ -204,20 +208,33 @@ impl LogFile for UringFile {
 
     async fn write_durable_at(
         &self,
-        buffer: AlignedBuffer,
+        buffers: Vec<AlignedBuffer>,
         position: u64,
-    ) -> (io::Result<()>, AlignedBuffer) {
-        if let Err(error) = check_bounds(self.size_bytes, position, buffer.len()) {
-            return (Err(error), buffer);
+    ) -> (io::Result<()>, Vec<AlignedBuffer>) {
+        let bytes = total_bytes(&buffers);
+        if let Err(error) = check_bounds(self.size_bytes, position, bytes) {
+            return (Err(error), buffers);
         }
         let is_alone = self.durable_writes.get() == 0;
         let _durable_writes = DurableWriteGuard::start(&self.durable_writes);
-        if is_alone && let Ok(file) = self.duplicate() {
+        if is_alone
+            && bytes < LARGE_WRITE_BYTES
+            && let Ok(file) = self.duplicate()
+        {
             // The kernel completes an O_DSYNC write of the ring in a work queue, which is sometimes late on an
             // idle machine. A thread that waits in a blocking call is not.
-            return blocking::write_all(&Arc::new(file), buffer, position).await;
+            return blocking::write_all(Arc::new(file), buffers, position).await;
         }
-        self.file.write_all_at(buffer, position).await
+        let (written, buffers) = self.file.writev_at(buffers, position).await;
+        match written {
+            Ok(count) if count == bytes => (Ok(()), buffers),
+            Err(error) if error.kind() != io::ErrorKind::Interrupted => (Err(error), buffers),
+            // The write was short or interrupted. `writev_at_all` of tokio-uring 0.5 would panic.
+            Ok(_) | Err(_) => match self.duplicate() {
+                Ok(file) => blocking::write_all(Arc::new(file), buffers, position).await,
+                Err(error) => (Err(error), buffers),
+            },
+        }
     }
 
     async fn read_at(

@@ -3,9 +3,8 @@
 use std::fmt::{self, Display};
 
 use aws_protocol::validate::Violations;
-use aws_protocol::{ApiError, Encoding, codec};
+use aws_protocol::{ApiError, Encoding, RequestBody, codec};
 use aws_service::{Identity, invalid_argument};
-use memchr::memmem;
 use model::{ConsumerName, StreamName, UnixMillis};
 use serde::Deserialize;
 
@@ -53,10 +52,10 @@ struct Named {
 /// The account in the ARN of a request, if there is one. Invalid requests return `None`; the operation reports their
 /// errors.
 #[must_use]
-pub(crate) fn account_of_request(encoding: Encoding, body: &[u8]) -> Option<String> {
+pub(crate) fn account_of_request(encoding: Encoding, body: &RequestBody) -> Option<String> {
     // Most requests have no ARN. This search avoids decoding them twice.
-    memmem::find(body, b"arn:aws")?;
-    let named: Named = codec::decode(encoding, body).ok()?;
+    body.contains(b"arn:aws").then_some(())?;
+    let named: Named = codec::decode(encoding, body.bytes()).ok()?;
     let arn = named.stream.or(named.consumer).or(named.resource)?;
     split(&arn).map(|(account, _)| account.to_owned())
 }
@@ -218,7 +217,7 @@ mod tests {
     fn the_account_is_read_from_arns() {
         let check = |body: &str, want: Option<&str>| {
             assert_eq!(
-                account_of_request(Encoding::Json, body.as_bytes()).as_deref(),
+                account_of_request(Encoding::Json, &body.to_string().into()).as_deref(),
                 want,
                 "{body}"
             );
@@ -234,7 +233,7 @@ mod tests {
         check("arn:aws", None);
         check("", None);
         let cbor = [&b"\xa1\x69StreamARN\x78\x34"[..], arn.as_bytes()].concat();
-        let account = account_of_request(Encoding::Cbor, &cbor);
+        let account = account_of_request(Encoding::Cbor, &cbor.into());
         assert_eq!(account.as_deref(), Some("123456789012"));
     }
 

@@ -130,8 +130,10 @@ impl StreamsService {
                 self.options.shards.get(ShardKey { stream: stream.uid, shard: *shard })
             };
             let is_starting = by_shard.keys().any(|shard| handle(shard).is_none());
+            // All are encoded before the first is sent, so that each log thread wakes up only once.
             let appends = by_shard.iter().map(|(shard, indices)| {
-                self.append(&stream, *shard, indices.iter().map(|at| &records[*at]))
+                let records = indices.iter().map(|at| &records[*at]);
+                self.append(&stream, *shard, encode(records.clone()), records)
             });
             waiting.clear();
             for ((shard, indices), appended) in by_shard.iter().zip(join_all(appends).await) {
@@ -177,6 +179,7 @@ impl StreamsService {
         &self,
         stream: &Stream,
         shard: ShardId,
+        buffer: RecordBuffer,
         records: impl Iterator<Item = &'a NewRecord<'a>> + Clone,
     ) -> Result<Appended, AppendError> {
         let key = ShardKey { stream: stream.uid, shard };
@@ -185,15 +188,7 @@ impl StreamsService {
             let sizes = records.clone().map(|record| (record.hash_key, record.bytes()));
             self.options.load_counters.add(key, sizes);
         }
-        let size: usize = records.clone().map(NewRecord::bytes).sum();
-        let bytes = records.clone().map(|record| {
-            RecordBuffer::encoded_bytes(record.partition_key, record.data.byte_count())
-        });
-        let mut buffer = RecordBuffer::with_capacity(bytes.sum());
-        for record in records {
-            let NewRecord { partition_key, data, .. } = record;
-            buffer.push_with(partition_key, data.byte_count(), |payload| data.append_to(payload));
-        }
+        let size: usize = records.map(NewRecord::bytes).sum();
         let count = buffer.record_count();
         let metrics = &self.options.metrics;
         let appended = handle.append(buffer).await.inspect_err(|error| {
@@ -237,15 +232,28 @@ impl StreamsService {
     }
 }
 
+fn encode<'a>(records: impl Iterator<Item = &'a NewRecord<'a>> + Clone) -> RecordBuffer {
+    let bytes = records
+        .clone()
+        .map(|record| RecordBuffer::encoded_bytes(record.partition_key, record.data.byte_count()));
+    let mut buffer = RecordBuffer::with_capacity(bytes.sum());
+    for NewRecord { partition_key, data, .. } in records {
+        buffer.push_with(partition_key, data.byte_count(), |payload| data.append_to(payload));
+    }
+    buffer
+}
+
 /// Groups the records, by their indices, by shard.
 fn route(
     stream: &Stream,
     records: &[NewRecord<'_>],
     indices: &[usize],
 ) -> Option<BTreeMap<ShardId, Vec<usize>>> {
+    // In a loop of their own, the processor overlaps the searches.
+    let shards: Vec<_> = indices.iter().map(|at| route_one(stream, &records[*at])).collect();
     let mut by_shard: BTreeMap<ShardId, Vec<usize>> = BTreeMap::new();
-    for at in indices {
-        by_shard.entry(route_one(stream, &records[*at])?).or_default().push(*at);
+    for (shard, at) in shards.into_iter().zip(indices) {
+        by_shard.entry(shard?).or_default().push(*at);
     }
     Some(by_shard)
 }

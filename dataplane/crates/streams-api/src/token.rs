@@ -43,7 +43,7 @@ impl ShardIterator {
         bytes.extend(self.offset.0.to_le_bytes());
         bytes.extend(self.issued.0.to_le_bytes());
         bytes.extend(self.stream.as_str().as_bytes());
-        bytes.extend(crc32c::crc32c(&bytes).to_le_bytes());
+        bytes.extend(crc_fast::crc32_iscsi(&bytes).to_le_bytes());
         base64_simd::STANDARD.encode_to_string(&bytes)
     }
 
@@ -60,7 +60,7 @@ impl ShardIterator {
         let bytes = base64_simd::STANDARD.decode_to_vec(text).map_err(|_| TokenError)?;
         let (body, checksum) = bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(TokenError)?;
         let (fixed, name) = body.split_first_chunk::<FIXED_BYTES>().ok_or(TokenError)?;
-        if crc32c::crc32c(body) != u32::from_le_bytes(*checksum) || fixed[0] != VERSION {
+        if crc_fast::crc32_iscsi(body) != u32::from_le_bytes(*checksum) || fixed[0] != VERSION {
             return Err(TokenError);
         }
         let number = |at: usize| {

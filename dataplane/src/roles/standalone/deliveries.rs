@@ -320,7 +320,7 @@ impl Deliveries {
         let body =
             json!({"StreamName": stream.name.as_str(), "EncryptionType": "KMS", "KeyId": key});
         let (body, caller) = (body.to_string(), &self.options.caller);
-        let body = body.as_bytes();
+        let body = &body.into();
         let request = Request { operation, encoding: Encoding::Json, caller, body };
         let called = aws_service::call(&self.options.source_streams, request);
         called.await.map(drop).map_err(DeliveryStepError::Encryption)

@@ -31,7 +31,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("create").on("records"
 pub(crate) fn check<'a>(
     call: &Call<'a>,
 ) -> Result<(DeliveryStreamTarget, Option<Record<'a>>), ApiError> {
-    let request = PutRecord::decode(call.encoding(), call.body())?;
+    let request = PutRecord::decode(call.encoding(), call.body().bytes())?;
     let mut checks = Checks::of_configuration();
     check_name(&mut checks, request.delivery_stream_name.as_ref());
     let record = checks.violations.required("record", request.record);

@@ -23,7 +23,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("create").on("records"
 pub(crate) fn check<'a>(
     call: &Call<'a>,
 ) -> Result<(DeliveryStreamTarget, Vec<Record<'a>>), ApiError> {
-    let request = PutRecordBatch::decode(call.encoding(), call.body())?;
+    let request = PutRecordBatch::decode(call.encoding(), call.body().bytes())?;
     let mut checks = Checks::of_configuration();
     check_name(&mut checks, request.delivery_stream_name.as_ref());
     if let Some(records) = checks.violations.required("records", request.records.as_ref()) {

@@ -207,7 +207,7 @@ impl Fixture {
     /// The reply, or the error's name and text.
     pub(crate) async fn call(&self, operation: &str, body: Value) -> Result<Value, String> {
         let (body, caller) = (body.to_string(), &self.caller);
-        let body = body.as_bytes();
+        let body = &body.into();
         let request = Request { operation, encoding: Encoding::Json, caller, body };
         match aws_service::call(&self.service, request).await {
             Ok(Reply::Body(reply)) => Ok(serde_json::from_slice(&reply).unwrap()),

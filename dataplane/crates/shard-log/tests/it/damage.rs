@@ -167,7 +167,7 @@ fn appends_succeed_again_after_the_disk_was_full() {
             kind: shard_log::EntryKind::Records(1),
             term: 1,
             timestamp: UnixMillis(9_000),
-            parts: &[buffer.payload()],
+            payload: buffer.into(),
         };
         assert_eq!(log.writer.append(entry).await.unwrap().offsets.start, Offset(appended));
         log.writer.sync().await.unwrap();

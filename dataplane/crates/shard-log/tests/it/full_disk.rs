@@ -24,11 +24,11 @@ async fn append(
         kind: EntryKind::Records(1),
         term: 1,
         timestamp: UnixMillis(1_000),
-        parts: &[buffer.payload()],
+        payload: buffer.into(),
     };
     // Both ways to make an entry durable.
     if number.is_multiple_of(2) {
-        return writer.append_durable(entry).await.map(drop);
+        return writer.append_durable([entry], &mut Vec::new()).await;
     }
     writer.append(entry).await?;
     writer.sync().await

@@ -6,4 +6,5 @@
 mod damage;
 mod full_disk;
 mod model_test;
+mod read_ahead;
 mod run;

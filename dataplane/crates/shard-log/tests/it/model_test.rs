@@ -7,9 +7,10 @@ use crate::run::{LogOperation, Run, on_log_thread};
 
 fn steps() -> impl Strategy<Value = Vec<LogOperation>> {
     let sizes = prop_oneof![4 => 0..200_usize, 2 => 3_000..6_000_usize, 1 => 20_000..40_000_usize];
+    let durable_sizes = prop_oneof![12 => 0..9_000_usize, 1 => 66_000..70_000_usize];
     let step = prop_oneof![
         10 => prop::collection::vec(sizes, 1..5).prop_map(LogOperation::Append),
-        6 => (0..9_000_usize).prop_map(LogOperation::AppendDurable),
+        6 => prop::collection::vec(durable_sizes, 1..4).prop_map(LogOperation::AppendDurable),
         3 => any::<u8>().prop_map(LogOperation::Command),
         2 => any::<u8>().prop_map(LogOperation::HardState),
         8 => Just(LogOperation::Sync),
@@ -29,8 +30,8 @@ fn history() -> Vec<LogOperation> {
         steps.push(LogOperation::Append(vec![100, 5_000, 1]));
         steps.push(LogOperation::Sync);
         steps.push(LogOperation::Command(round));
-        steps.push(LogOperation::AppendDurable(200));
-        steps.push(LogOperation::AppendDurable(4_000));
+        steps.push(LogOperation::AppendDurable(vec![200]));
+        steps.push(LogOperation::AppendDurable(vec![4_000, 1, 300]));
         steps.push(LogOperation::Append(vec![3_000]));
         steps.push(LogOperation::Sync);
         match round % 4 {
@@ -45,7 +46,10 @@ fn history() -> Vec<LogOperation> {
         }
     }
     // Segments for large batches are not filled with zeros, but can receive small ones.
-    steps.extend([40_000, 40_000, 100, 100, 40_000, 40_000, 1].map(LogOperation::AppendDurable));
+    let sizes = [40_000, 40_000, 100, 100, 40_000, 40_000, 1];
+    steps.extend(sizes.map(|size| LogOperation::AppendDurable(vec![size])));
+    // One call fills several segments.
+    steps.push(LogOperation::AppendDurable(vec![100, 70_000, 9_000, 70_000, 1]));
     steps
 }
 

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use model::{Offset, UnixMillis};
 use shard_log::{
-    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, ReadRequest, RecordBuffer,
+    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, Payload, ReadRequest,
+    RecordBuffer,
 };
 use storage::sim::{Faults, Sim, SimStorage};
 
@@ -25,8 +26,8 @@ pub(crate) fn directory() -> PathBuf {
 pub(crate) enum LogOperation {
     /// Appends an entry with records of these sizes.
     Append(Vec<usize>),
-    /// Appends a record of this size with `append_durable`.
-    AppendDurable(usize),
+    /// Appends entries with one record of each size, with one call of `append_durable`.
+    AppendDurable(Vec<usize>),
     Command(u8),
     HardState(u8),
     Sync,
@@ -93,22 +94,33 @@ impl Run {
         let writer = &mut log.writer;
         let model = &mut self.model;
         match step {
-            LogOperation::AppendDurable(size) => {
-                let data = vec![model.end_offset as u8; *size];
-                let mut buffer = RecordBuffer::default();
-                buffer.push("key", &data);
-                let entry = Entry {
-                    kind: EntryKind::Records(1),
-                    term: 1,
-                    timestamp: UnixMillis(1_000 + model.last_index),
-                    parts: &[buffer.payload()],
-                };
-                let appended = writer.append_durable(entry).await.is_ok();
-                model.push(ModelEntry::Records { first: model.end_offset, data: vec![data] });
-                if appended {
+            LogOperation::AppendDurable(sizes) => {
+                let first_index = model.last_index + 1;
+                let entries = sizes.iter().map(|size| {
+                    let data = vec![model.end_offset as u8; *size];
+                    let mut buffer =
+                        RecordBuffer::with_capacity(RecordBuffer::encoded_bytes("key", *size));
+                    buffer.push("key", &data);
+                    let timestamp = UnixMillis(1_000 + model.last_index);
+                    model.push(ModelEntry::Records { first: model.end_offset, data: vec![data] });
+                    Entry {
+                        kind: EntryKind::Records(1),
+                        term: 1,
+                        timestamp,
+                        payload: buffer.into(),
+                    }
+                });
+                let mut appended = Vec::new();
+                let result = writer.append_durable(entries, &mut appended).await;
+                for (index, entry) in (first_index..).zip(&appended) {
+                    assert_eq!(entry.index, index);
+                    model.durable_index = index;
+                }
+                if result.is_ok() {
+                    assert_eq!(appended.len(), sizes.len());
                     model.synced();
                 }
-                appended
+                result.is_ok()
             }
             LogOperation::Append(sizes) => {
                 let mut buffer = RecordBuffer::default();
@@ -122,7 +134,7 @@ impl Run {
                     kind: EntryKind::Records(buffer.record_count()),
                     term: 1,
                     timestamp: UnixMillis(1_000 + model.last_index),
-                    parts: &[buffer.payload()],
+                    payload: buffer.into(),
                 };
                 // The entry may have been written even if the append fails.
                 let appended = writer.append(entry).await;
@@ -137,7 +149,7 @@ impl Run {
                     kind: EntryKind::Command,
                     term: 1,
                     timestamp: UnixMillis(1_000 + model.last_index),
-                    parts: &[&[*byte]],
+                    payload: Payload::concat(&[&[*byte]]),
                 };
                 let appended = writer.append(entry).await;
                 model.push(ModelEntry::Command(*byte));

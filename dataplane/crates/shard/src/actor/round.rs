@@ -2,16 +2,17 @@
 //! replies.
 
 use std::collections::VecDeque;
+use std::mem;
 
 use encryption::Sealer;
 use model::{Offset, UnixMillis};
-use shard_log::{EntryKind, LogId, RecordBuffer};
+use shard_log::{Entry, EntryKind, LogId, Payload, RecordBuffer};
 use storage::Storage;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::Actor;
-use crate::commit::{Proposal, commit};
+use crate::commit::{TERM, commit};
 use crate::error::{AppendError, Unavailable};
 use crate::handle::{Appended, Committed, Write};
 use crate::leases::Lease;
@@ -29,14 +30,22 @@ type CommandReply = oneshot::Sender<Result<Committed, AppendError>>;
 
 /// An entry to be committed, with the callers that wait for it.
 enum PendingEntry {
-    Records { buffers: Vec<RecordBuffer>, replies: Vec<AppendReply>, bytes: usize },
-    Command { command: Command, reply: CommandReply },
+    /// `replies` has the number of records of each append.
+    Records {
+        buffers: Vec<RecordBuffer>,
+        replies: Vec<(u32, AppendReply)>,
+        bytes: usize,
+    },
+    Command {
+        command: Command,
+        reply: CommandReply,
+    },
 }
 
 impl<S: Storage> Actor<S> {
     /// Commits the appends and commands at the front of the queue together.
     pub(super) async fn round(&mut self, queue: &mut VecDeque<Write>) {
-        let entries = self.admit(queue);
+        let mut entries = self.admit(queue);
         if entries.is_empty() {
             return;
         }
@@ -46,15 +55,11 @@ impl<S: Storage> Actor<S> {
         };
         let log = writer.log_id();
         let mut sealer = self.sealer.as_mut().ok().and_then(Option::as_mut);
-        let encode = |entry: &PendingEntry| entry.encode(sealer.as_deref_mut(), log);
-        let encoded: Vec<Option<Vec<u8>>> = entries.iter().map(encode).collect();
         let now = self.state.clock.now();
-        let entries_encoded = entries.iter().zip(&encoded);
-        let proposals: Vec<Proposal<'_>> = entries_encoded
-            .map(|(entry, encoded)| entry.proposal(encoded.as_deref(), now))
-            .collect();
-        let mut committed = Vec::with_capacity(proposals.len());
-        let result = commit(writer, &proposals, &mut committed).await;
+        let encode = |entry: &mut PendingEntry| entry.encode(sealer.as_deref_mut(), log, now);
+        let encoded = entries.iter_mut().map(encode).collect();
+        let mut committed = Vec::with_capacity(entries.len());
+        let result = commit(writer, encoded, &mut committed).await;
         if !committed.is_empty() {
             self.disk_full = None;
         }
@@ -158,11 +163,11 @@ impl<S: Storage> Actor<S> {
         self.publish(self.disk_full.as_ref().map(|_| Unavailable::DiskFull));
         for (entry, appended) in proposed {
             match entry {
-                PendingEntry::Records { buffers, replies, .. } => {
+                PendingEntry::Records { replies, .. } => {
                     let mut first = appended.offsets.start;
-                    for (records, reply) in buffers.iter().zip(replies) {
+                    for (record_count, reply) in replies {
                         let _ = reply.send(Ok(Appended { first, timestamp: appended.timestamp }));
-                        first = first.advance(u64::from(records.record_count()));
+                        first = first.advance(u64::from(record_count));
                     }
                 }
                 PendingEntry::Command { reply, .. } => {
@@ -194,54 +199,24 @@ impl PendingEntry {
         }
     }
 
-    /// Encodes a command, or encrypts records. Returns `None` for plain records, which are not copied.
-    fn encode(&self, sealer: Option<&mut Sealer>, log: LogId) -> Option<Vec<u8>> {
-        match self {
-            PendingEntry::Records { .. } => {
-                let context = seal_context(log, self.record_count());
-                Some(sealer?.seal(&context, &self.parts()))
+    /// Encodes a command, or moves the records into an entry of the log.
+    fn encode(&mut self, sealer: Option<&mut Sealer>, log: LogId, timestamp: UnixMillis) -> Entry {
+        let (kind, payload) = match self {
+            PendingEntry::Records { buffers, .. } => {
+                encode_records(mem::take(buffers), sealer, log)
             }
-            PendingEntry::Command { command, .. } => Some(command.encode()),
-        }
-    }
-
-    fn proposal<'a>(&'a self, encoded: Option<&'a [u8]>, timestamp: UnixMillis) -> Proposal<'a> {
-        let count = self.record_count();
-        let (kind, parts) = match (self, encoded) {
-            (PendingEntry::Records { .. }, None) => (EntryKind::Records(count), self.parts()),
-            (PendingEntry::Records { .. }, Some(sealed)) => {
-                (EntryKind::SealedRecords(count), vec![sealed])
-            }
-            (PendingEntry::Command { .. }, encoded) => {
-                (EntryKind::Command, encoded.into_iter().collect())
+            PendingEntry::Command { command, .. } => {
+                (EntryKind::Command, Payload::concat(&[&command.encode()]))
             }
         };
-        Proposal { kind, timestamp, parts }
-    }
-
-    fn record_count(&self) -> u32 {
-        match self {
-            PendingEntry::Records { buffers, .. } => {
-                buffers.iter().map(RecordBuffer::record_count).sum()
-            }
-            PendingEntry::Command { .. } => 0,
-        }
-    }
-
-    fn parts(&self) -> Vec<&[u8]> {
-        match self {
-            PendingEntry::Records { buffers, .. } => {
-                buffers.iter().map(RecordBuffer::payload).collect()
-            }
-            PendingEntry::Command { .. } => Vec::new(),
-        }
+        Entry { kind, term: TERM, timestamp, payload }
     }
 
     fn refuse(self, unavailable: &Unavailable) {
         let error = AppendError::Unavailable(unavailable.clone());
         match self {
             PendingEntry::Records { replies, .. } => {
-                for reply in replies {
+                for (_, reply) in replies {
                     let _ = reply.send(Err(error.clone()));
                 }
             }
@@ -250,11 +225,33 @@ impl PendingEntry {
     }
 }
 
-/// Adds an append to the last entry if this entry contains records and has room. Otherwise creates a new entry.
+/// Joins records to one payload, and encrypts it if there is a sealer.
+fn encode_records(
+    mut buffers: Vec<RecordBuffer>,
+    sealer: Option<&mut Sealer>,
+    log: LogId,
+) -> (EntryKind, Payload) {
+    let count = buffers.iter().map(RecordBuffer::record_count).sum();
+    let parts: Vec<&[u8]> = buffers.iter().map(RecordBuffer::payload).collect();
+    match sealer {
+        Some(sealer) => {
+            let sealed = sealer.seal(&seal_context(log, count), &parts);
+            (EntryKind::SealedRecords(count), Payload::concat(&[&sealed]))
+        }
+        None if buffers.len() == 1 => (EntryKind::Records(count), buffers.remove(0).into()),
+        None => (EntryKind::Records(count), Payload::concat(&parts)),
+    }
+}
+
+/// Adds an append to the last entry if this entry contains records and has room. Otherwise creates a new entry. Aligned
+/// records stay alone, because they are written without a copy.
 fn merge(entries: &mut Vec<PendingEntry>, records: RecordBuffer, reply: AppendReply) {
     let added = records.payload().len();
+    let reply = (records.record_count(), reply);
     if let Some(PendingEntry::Records { buffers, replies, bytes }) = entries.last_mut()
         && *bytes + added <= ENTRY_BYTES_TARGET
+        && !records.is_aligned()
+        && !buffers[0].is_aligned()
     {
         *bytes += added;
         buffers.push(records);

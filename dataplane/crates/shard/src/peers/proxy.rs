@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use peer::{Peer, PeerError};
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 use tokio::time::{Duration, Instant};
@@ -116,7 +115,7 @@ impl Proxy {
         match write {
             Write::Append { records, reply } => {
                 let record_count = records.record_count();
-                let records = Bytes::from(records.into_payload());
+                let records = records.into_bytes();
                 let call = Call::Append { shard: self.shard, record_count, records };
                 let appended = match self.call(call).await {
                     Ok(Reply::Appended { first, timestamp }) => Ok(Appended { first, timestamp }),

@@ -56,16 +56,19 @@ async fn written_data_can_be_read<S: Storage>(storage: &S, directory: &Path, ext
         file.write_at(block(byte, blocks), position * BLOCK).await.0.unwrap();
     }
     file.sync().await.unwrap();
-    file.write_durable_at(block(5, 2), 20 * BLOCK).await.0.unwrap();
+    file.write_durable_at(vec![block(5, 1), block(6, 2)], 20 * BLOCK).await.0.unwrap();
+    // Large writes of io_uring take another path.
+    file.write_durable_at(vec![block(7, 20), block(8, 1)], 30 * BLOCK).await.0.unwrap();
     drop(file);
     let file = storage.open(&path).await.unwrap();
     let whole = read(&file, 0, 64).await;
     let blocks: Vec<u8> = whole.chunks(BLOCK_BYTES).map(|block| block[BLOCK_BYTES / 2]).collect();
     let mut want = [0; 64];
-    for (at, byte) in [(0, 1), (5, 2), (6, 4), (7, 2), (20, 5), (21, 5), (61, 3), (62, 3), (63, 3)]
-    {
+    for (at, byte) in [(0, 1), (5, 2), (6, 4), (7, 2), (20, 5), (21, 6), (22, 6), (50, 8)] {
         want[at] = byte;
     }
+    want[30..50].fill(7);
+    want[61..].fill(3);
     assert_eq!(blocks, want);
 }
 
@@ -74,9 +77,9 @@ async fn the_size_of_a_file_is_fixed<S: Storage>(storage: &S, directory: &Path) 
     assert_eq!(read(&file, BLOCK, 4).await.len(), BLOCK_BYTES, "a read ends with the file");
     assert_eq!(read(&file, 2 * BLOCK, 1).await, [], "at its end there is nothing");
     for position in [2 * BLOCK, BLOCK, u64::MAX / BLOCK * BLOCK] {
-        let (past, buffer) = file.write_at(block(1, 2), position).await;
+        let (past, _) = file.write_at(block(1, 2), position).await;
         assert_eq!(past.unwrap_err().kind(), ErrorKind::InvalidInput, "at {position}");
-        let (past, _) = file.write_durable_at(buffer, position).await;
+        let (past, _) = file.write_durable_at(vec![block(1, 1), block(1, 1)], position).await;
         assert_eq!(past.unwrap_err().kind(), ErrorKind::InvalidInput, "at {position}");
     }
     assert_eq!(read(&file, 0, 2).await, vec![0; 2 * BLOCK_BYTES], "nothing was written");
@@ -135,7 +138,7 @@ async fn large_transfers_are_complete<S: Storage>(storage: &S, directory: &Path)
     const BLOCKS: usize = 4_096;
     let path = directory.join("large");
     let file = storage.create(&path, BLOCKS as u64 * BLOCK, Extents::Unwritten).await.unwrap();
-    file.write_durable_at(block(7, BLOCKS), 0).await.0.unwrap();
+    file.write_durable_at(vec![block(7, BLOCKS)], 0).await.0.unwrap();
     let read = read(&file, 0, BLOCKS).await;
     assert!(read.len() == BLOCKS * BLOCK_BYTES && read.iter().all(|byte| *byte == 7));
 }

@@ -64,7 +64,7 @@ fn synced_writes_survive_a_crash() {
             let file = new(&sim).await;
             file.write_at(block(1), 0).await.0.unwrap();
             file.sync().await.unwrap();
-            file.write_durable_at(block(2), BLOCK).await.0.unwrap();
+            file.write_durable_at(vec![block(2)], BLOCK).await.0.unwrap();
             sim.restart();
             let content = content(&sim).await;
             assert!(content[..BLOCK_BYTES].iter().all(|byte| *byte == 1));

@@ -8,7 +8,7 @@ use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Blob, EMPTY_BLOB, Encoding, ErrorCode, Text, displayed};
 use aws_service::{Body, IntoReply, Permission, Reply, invalid_argument};
 use catalog::Stream;
-use model::{HashKey, SequenceNumber, ShardId, limits};
+use model::{HashKey, SequenceNumber, SequenceNumberFormatter, ShardId, limits};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::put_record::{DATA_BYTES_MAX, check_hash_key, check_size};
@@ -70,7 +70,7 @@ pub(crate) const PERMISSION: Permission =
 pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, Request<'a>), ApiError> {
     let mut checks = Violations::new();
     let request = match call.encoding() {
-        Encoding::Json if let Some(request) = plain_json::decode(call.body()) => request,
+        Encoding::Json if let Some(request) = plain_json::decode(call.body().chunks()) => request,
         _ => call.decode()?,
     };
     let Request { stream_name, stream_arn, records, .. } = &request;
@@ -156,11 +156,12 @@ impl Output {
             json.extend(format!(",\"EncryptionType\":\"{encryption_type}\"").bytes());
         }
         json.extend_from_slice(b",\"Records\":[");
+        let mut formatter = SequenceNumberFormatter::default();
         for put in &self.records {
             match put {
                 Ok(StoredRecord { sequence_number: number, shard }) => {
                     json.extend_from_slice(b"{\"SequenceNumber\":\"");
-                    json.extend_from_slice(&number.digits());
+                    json.extend_from_slice(formatter.digits(*number));
                     json.extend_from_slice(b"\",\"ShardId\":\"");
                     json.extend_from_slice(&shard.text());
                     json.extend_from_slice(b"\"},");

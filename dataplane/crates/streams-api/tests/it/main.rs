@@ -125,7 +125,7 @@ impl Fixture {
     }
 
     async fn send(&self, operation: &str, body: &str) -> Result<Reply, ApiError> {
-        let (caller, body) = (caller(), body.as_bytes());
+        let (caller, body) = (caller(), &body.to_owned().into());
         let request = Request { operation, encoding: Encoding::Json, caller: &caller, body };
         aws_service::call(&self.service, request).await
     }

@@ -1,0 +1,178 @@
+//! Payloads before they are appended.
+//!
+//! The log writes from aligned memory. Many records are encoded in such memory from the start, so that the log does not
+//! copy them.
+
+use std::iter;
+
+use bytes::Bytes;
+use storage::{AlignedBuffer, BLOCK_BYTES};
+
+use crate::format::{self, HEADER_BYTES, RECORD_HEADER_BYTES, padded};
+
+/// From this size on, records become a batch of their own. Its padding then costs 3 % of the disk or less on average.
+const OWN_BATCH_BYTES_MIN: usize = 64 << 10;
+
+/// The payload of a batch, with room for the header before it and with the padding after it.
+#[derive(Debug)]
+pub struct Payload {
+    pub(crate) buffer: AlignedBuffer,
+    /// The length of the header and the payload.
+    pub(crate) length: usize,
+}
+
+impl Payload {
+    /// Copies the parts into one payload.
+    #[must_use]
+    pub fn concat(parts: &[&[u8]]) -> Payload {
+        let header = &[0; HEADER_BYTES][..];
+        let parts: Vec<&[u8]> = iter::once(header).chain(parts.iter().copied()).collect();
+        let length = parts.iter().map(|part| part.len()).sum();
+        Payload { buffer: AlignedBuffer::concat(&parts), length }
+    }
+}
+
+impl From<RecordBuffer> for Payload {
+    /// Copies the records unless they are [aligned](RecordBuffer::is_aligned).
+    fn from(records: RecordBuffer) -> Payload {
+        let RecordBuffer { bytes, start, .. } = records;
+        let length = HEADER_BYTES + bytes.len() - start;
+        let aligned = match start.checked_sub(HEADER_BYTES) {
+            Some(header_start) => AlignedBuffer::from_vec(bytes, header_start),
+            None => Err(bytes),
+        };
+        match aligned {
+            Ok(buffer) => Payload { buffer, length },
+            Err(bytes) => Payload::concat(&[&bytes[start..]]),
+        }
+    }
+}
+
+/// Records in the encoding of the log. The caller encodes them, which relieves the log's thread.
+#[derive(Clone, Debug, Default)]
+pub struct RecordBuffer {
+    bytes: Vec<u8>,
+    /// The position of the first record. In an aligned buffer, the room for the header precedes it.
+    start: usize,
+    record_count: u32,
+}
+
+impl RecordBuffer {
+    /// Creates an empty buffer with capacity for `payload_bytes`, which is the sum of
+    /// [`encoded_bytes`](Self::encoded_bytes).
+    #[must_use]
+    pub fn with_capacity(payload_bytes: usize) -> RecordBuffer {
+        if payload_bytes < OWN_BATCH_BYTES_MIN {
+            return RecordBuffer { bytes: Vec::with_capacity(payload_bytes), ..Default::default() };
+        }
+        let mut bytes =
+            Vec::<u8>::with_capacity(BLOCK_BYTES + padded(HEADER_BYTES + payload_bytes));
+        let address = bytes.as_ptr().addr();
+        let start = padded(address) - address + HEADER_BYTES;
+        bytes.resize(start, 0);
+        RecordBuffer { bytes, start, record_count: 0 }
+    }
+
+    /// True if the log can write the records from this buffer, as a batch of their own.
+    #[must_use]
+    pub fn is_aligned(&self) -> bool {
+        HEADER_BYTES <= self.start && self.payload().as_ptr().addr() % BLOCK_BYTES == HEADER_BYTES
+    }
+
+    /// The size of a record in a payload.
+    #[must_use]
+    #[inline]
+    pub fn encoded_bytes(partition_key: &str, data_bytes: usize) -> usize {
+        RECORD_HEADER_BYTES + partition_key.len() + data_bytes
+    }
+
+    /// Adds a record. An empty partition key means that the record has none.
+    ///
+    /// # Panics
+    /// The key is longer than 64 KiB, or the data is longer than 4 GiB. The callers have already enforced the
+    /// lower limits of the AWS API.
+    pub fn push(&mut self, partition_key: &str, data: &[u8]) {
+        self.push_with(partition_key, data.len(), |payload| payload.extend_from_slice(data));
+    }
+
+    /// The same as [`push`](Self::push), but `append` writes the data into the buffer.
+    ///
+    /// # Panics
+    /// As for `push`, and if `append` does not append exactly `data_bytes`.
+    #[inline]
+    pub fn push_with(
+        &mut self,
+        partition_key: &str,
+        data_bytes: usize,
+        append: impl FnOnce(&mut Vec<u8>),
+    ) {
+        format::encode_record_head(partition_key, data_bytes, &mut self.bytes);
+        let end = self.bytes.len() + data_bytes;
+        append(&mut self.bytes);
+        assert_eq!(self.bytes.len(), end, "a record's data is as long as its head says");
+        self.record_count += 1;
+    }
+
+    /// Uses records that another process encoded. Returns `None` unless `payload` contains exactly
+    /// `record_count` records.
+    #[must_use]
+    pub fn from_encoded(payload: Vec<u8>, record_count: u32) -> Option<RecordBuffer> {
+        let mut rest = payload.as_slice();
+        for _ in 0..record_count {
+            (_, _, rest) = format::decode_record(rest)?;
+        }
+        let is_whole = rest.is_empty() && 0 < record_count;
+        is_whole.then_some(RecordBuffer { bytes: payload, start: 0, record_count })
+    }
+
+    #[must_use]
+    pub fn record_count(&self) -> u32 {
+        self.record_count
+    }
+
+    #[must_use]
+    pub fn payload(&self) -> &[u8] {
+        &self.bytes[self.start..]
+    }
+
+    #[must_use]
+    pub fn into_bytes(self) -> Bytes {
+        Bytes::from(self.bytes).slice(self.start..)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn records(capacity: usize, data_bytes: usize) -> RecordBuffer {
+        let mut records = RecordBuffer::with_capacity(capacity);
+        records.push("key", &vec![7; data_bytes]);
+        records
+    }
+
+    #[test]
+    fn large_records_become_a_payload_without_a_copy() {
+        for data_bytes in OWN_BATCH_BYTES_MIN..OWN_BATCH_BYTES_MIN + BLOCK_BYTES {
+            let records = records(RecordBuffer::encoded_bytes("key", data_bytes), data_bytes);
+            assert!(records.is_aligned());
+            let address = records.payload().as_ptr();
+            assert_eq!(Payload::from(records).buffer[HEADER_BYTES..].as_ptr(), address);
+        }
+    }
+
+    #[test]
+    fn a_payload_is_the_same_with_and_without_a_copy() {
+        // The last two buffers grow, and so move.
+        for (capacity, data_bytes) in [(100, 50), (80_000, 70_000), (0, 70_000), (70_000, 900_000)]
+        {
+            let records = records(capacity, data_bytes);
+            let want = Payload::concat(&[records.payload()]);
+            assert_eq!(records.clone().into_bytes(), records.payload());
+            for got in [records.clone(), records].map(Payload::from) {
+                assert!(*got.buffer == *want.buffer, "{data_bytes} in {capacity}");
+                assert_eq!(got.length, want.length);
+            }
+        }
+    }
+}
