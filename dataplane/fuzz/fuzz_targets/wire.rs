@@ -24,7 +24,7 @@ fn check_frames(mut buffer: BytesMut) {
         if let Ok(call) = frame.clone().call() {
             assert_eq!(reencoded(call.encode(id)).call().as_ref(), Ok(&call));
             if let Call::Append { record_count, records, .. } = call {
-                let _ = RecordBuffer::from_encoded(records.into(), record_count);
+                let _ = RecordBuffer::from_encoded(&records, record_count);
             }
         }
         if let Ok(reply) = frame.reply() {

@@ -27,7 +27,7 @@ pub(super) const READ_BUFFER_BYTES_MAX: usize = 408 << 10;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Chunks {
     Join,
-    /// Only small chunks are joined. A chunk keeps its whole read buffer in memory, so it must use half of it.
+    /// A chunk is kept if it fills at least half of its read buffer, which it keeps in memory. The others are joined.
     KeepLarge,
 }
 

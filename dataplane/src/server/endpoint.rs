@@ -15,10 +15,10 @@ use model::{Clock, SystemClock};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
 use super::body::{
-    BODY_BYTES_MAX, BODY_READ_MAX, Chunks, UNSIZED_READ_MAX, UNSIZED_WAIT_MAX, decompress,
-    is_compressed, read_body, too_large, too_many_unsized,
+    BODY_BYTES_MAX, BODY_READ_MAX, Chunks, READ_BUFFER_BYTES_MAX, UNSIZED_READ_MAX,
+    UNSIZED_WAIT_MAX, decompress, is_compressed, read_body, too_large, too_many_unsized,
 };
-use super::memory::RequestMemory;
+use super::memory::{CHUNKS_BYTES_MAX, RequestMemory};
 use super::response::{ReplyBody, error, plain, preflight, typed};
 use super::{ClientInfo, Connection};
 use crate::accounts::Accounts;
@@ -111,9 +111,9 @@ impl Endpoint {
         authenticator.recognize(&signed)?;
         let decodes_chunks =
             encoding == Encoding::Json && service.decodes_chunks.contains(&operation);
-        let chunks = if decodes_chunks { Chunks::KeepLarge } else { Chunks::Join };
-        let (user, body, request_memory) =
-            self.read_authenticated(&parts.headers, body, chunks, &signed, &authenticator).await?;
+        let (user, body, request_memory) = self
+            .read_authenticated(&parts.headers, body, decodes_chunks, &signed, &authenticator)
+            .await?;
 
         let named_account = || (service.account_of_request)(encoding, &body);
         let (account, services) = self.accounts.find(&user, &named_account)?;
@@ -142,7 +142,7 @@ impl Endpoint {
         &self,
         headers: &HeaderMap,
         body: Incoming,
-        chunks: Chunks,
+        decodes_chunks: bool,
         signed: &SignedRequest<'_>,
         authenticator: &Authenticator,
     ) -> Result<(User, RequestBody, OwnedSemaphorePermit), ApiError> {
@@ -157,7 +157,10 @@ impl Endpoint {
         let announced = announced.and_then(|bytes| usize::try_from(bytes).ok());
         match announced.filter(|_| !is_compressed) {
             Some(bytes) => {
-                let memory = self.memory.reserve_request(bytes).await;
+                let is_worthwhile = (READ_BUFFER_BYTES_MAX / 2..=CHUNKS_BYTES_MAX).contains(&bytes);
+                let chunks =
+                    if decodes_chunks && is_worthwhile { Chunks::KeepLarge } else { Chunks::Join };
+                let memory = self.memory.reserve_request(bytes, chunks).await;
                 let body = read_body(body, chunks, BODY_READ_MAX).await?;
                 Ok((authenticate(&body)?, body, memory))
             }
@@ -168,7 +171,7 @@ impl Endpoint {
                 let body = read_body(body, Chunks::Join, UNSIZED_READ_MAX).await?;
                 let user = authenticate(&body)?;
                 let body = if is_compressed { decompress(body.bytes())?.into() } else { body };
-                let memory = self.memory.reserve_request(body.bytes().len()).await;
+                let memory = self.memory.reserve_request(body.bytes().len(), Chunks::Join).await;
                 Ok((user, body, memory))
             }
         }

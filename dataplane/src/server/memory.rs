@@ -5,10 +5,14 @@ use std::sync::Arc;
 use aws_protocol::Declaration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::body::BODY_BYTES_MAX;
+use super::body::{BODY_BYTES_MAX, Chunks};
 
 /// A body can be in memory three times: as received, decoded, and in the write buffer of the log.
 pub(super) const COPIES_OF_A_BODY: usize = 3;
+/// Chunks can need twice their size, and a decoder may still join them.
+const COPIES_OF_CHUNKS: usize = COPIES_OF_A_BODY + 2;
+/// The largest body whose chunks are kept. It needs no more memory than the largest body that is joined.
+pub(super) const CHUNKS_BYTES_MAX: usize = BODY_BYTES_MAX * COPIES_OF_A_BODY / COPIES_OF_CHUNKS;
 /// The default for operations that declare no maximum size of their response: enough for a list of 1,000 shards.
 const REPLY_BYTES_MAX: usize = 1 << 20;
 
@@ -31,8 +35,16 @@ impl RequestMemory {
     }
 
     /// Waits for the memory of a request with a body of this size.
-    pub(super) async fn reserve_request(&self, body_bytes: usize) -> OwnedSemaphorePermit {
-        reserve(&self.requests, body_bytes * COPIES_OF_A_BODY).await
+    pub(super) async fn reserve_request(
+        &self,
+        body_bytes: usize,
+        chunks: Chunks,
+    ) -> OwnedSemaphorePermit {
+        let copies = match chunks {
+            Chunks::Join => COPIES_OF_A_BODY,
+            Chunks::KeepLarge => COPIES_OF_CHUNKS,
+        };
+        reserve(&self.requests, body_bytes * copies).await
     }
 
     /// Waits for the memory of the largest response of a read operation. Returns `None` for other operations, whose

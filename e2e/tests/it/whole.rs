@@ -44,13 +44,20 @@ async fn a_stream_with_aws_limits_throttles_like_aws() {
     let client = rust_sdk(&leat.endpoint());
     // As much as the limit for one second. After a stall of the machine, the shard accepts the next write, too.
     let much = "x".repeat(1_000_000);
+    let started = Instant::now();
     put(&client, "s", &much).await.unwrap();
-    let deadline = Instant::now() + Duration::from_secs(60);
+    let mut accepted = 1;
+    let mut count_accepted = || {
+        accepted += 1;
+        let seconds = started.elapsed().as_secs_f64();
+        assert!(f64::from(accepted) <= (seconds + 1.0) * 1.05, "{accepted} MB in {seconds} s");
+        assert!(seconds < 60.0, "no write is refused");
+    };
     let refused = loop {
         if let Err(code) = put(&client, "s", &much).await {
             break code;
         }
-        assert!(Instant::now() < deadline, "PutRecord is not throttled");
+        count_accepted();
     };
     assert_eq!(refused.as_deref(), Some("ProvisionedThroughputExceededException"));
     let entry = PutRecordsRequestEntry::builder().partition_key("k");
@@ -61,7 +68,7 @@ async fn a_stream_with_aws_limits_throttles_like_aws() {
         if puts.failed_record_count == Some(1) {
             break puts;
         }
-        assert!(Instant::now() < deadline, "PutRecords is not throttled");
+        count_accepted();
     };
     let failed = &puts.records[0];
     assert_eq!(failed.error_code(), Some("ProvisionedThroughputExceededException"));

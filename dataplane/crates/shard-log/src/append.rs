@@ -42,8 +42,9 @@ pub struct Writer<S: Storage> {
     pub(crate) head_image_index: u64,
     /// True when the last batch is a durable mark that was synced.
     pub(crate) marked: bool,
-    /// True when a part of an incomplete write may follow the last batch. It is cleared before the next write.
-    pub(crate) unclean_end: bool,
+    /// The bytes after the last batch in which batches of an incomplete write may begin. They are cleared before the
+    /// next write.
+    pub(crate) unclean_bytes: u64,
     /// The position in the active segment from which on small writes would be slow, because its extents are unwritten.
     pub(crate) written_until: u64,
     /// The operation that failed or is in progress. If its future is dropped, the result is unknown.
@@ -214,7 +215,7 @@ impl<S: Storage> Writer<S> {
     /// True when the last batch is a durable mark, and no part of an incomplete write follows it.
     #[must_use]
     pub fn is_marked(&self) -> bool {
-        self.marked && !self.unclean_end
+        self.marked && self.unclean_bytes == 0
     }
 
     /// Sets the image of the state machine as of `index`. The heads of later segments contain the image, so that
@@ -297,12 +298,13 @@ impl<S: Storage> Writer<S> {
         new: NewBatch,
         payload: Payload,
     ) -> Result<BatchHeader, LogAppendError> {
-        let (file, position) = self.make_room(payload.buffer.len()).await?;
+        self.make_room(payload.buffer.len()).await?;
+        let (file, position) = self.prepare_end(payload.buffer.len()).await?;
         let end = self.state().written();
         let (header, buffer) = self.encode(&new, payload, end);
         self.fenced = Some("write"); // After an error or a dropped future, the end of the log is unknown.
         let (written, buffer) = file.write_at(buffer, position).await;
-        self.finish_write(written)?;
+        self.finish_write(written, 0)?;
         self.push(header, buffer);
         Ok(header)
     }
@@ -314,13 +316,16 @@ impl<S: Storage> Writer<S> {
     ) -> Result<Vec<BatchHeader>, LogAppendError> {
         // The write covers only its own bytes.
         self.sync().await?;
-        let (file, position) = self.make_room(batches[0].1.buffer.len()).await?;
-        let mut free_bytes = Some(self.state().active().free_bytes());
-        let fitting = batches.iter().take(BUFFERS_MAX).take_while(|(_, payload)| {
-            free_bytes = free_bytes.and_then(|free| free.checked_sub(payload.buffer.len() as u64));
-            free_bytes.is_some()
-        });
-        let count = fitting.count();
+        self.make_room(batches[0].1.buffer.len()).await?;
+        let free_bytes = self.state().active().free_bytes();
+        let (mut count, mut bytes, mut last_start) = (0, 0, 0);
+        for (_, payload) in batches.iter().take(BUFFERS_MAX) {
+            if free_bytes < (bytes + payload.buffer.len()) as u64 {
+                break;
+            }
+            (count, bytes, last_start) = (count + 1, bytes + payload.buffer.len(), bytes);
+        }
+        let (file, position) = self.prepare_end(bytes).await?;
         let mut end = self.state().written();
         let encoded = batches.drain(..count).map(|(new, payload)| {
             let (header, buffer) = self.encode(&new, payload, end);
@@ -330,22 +335,20 @@ impl<S: Storage> Writer<S> {
         let (headers, buffers): (Vec<_>, Vec<_>) = encoded.unzip();
         self.fenced = Some("write");
         let (written, buffers) = file.write_durable_at(buffers, position).await;
-        self.finish_write(written)?;
+        self.finish_write(written, last_start)?;
         headers.iter().zip(buffers).for_each(|(header, buffer)| self.push(*header, buffer));
         self.advance_durable();
         Ok(headers)
     }
 
-    /// Returns the file and the position for a batch of this size, in a new segment if necessary.
-    async fn make_room(&mut self, bytes: usize) -> Result<(Rc<S::File>, u64), LogAppendError> {
+    /// Starts a new segment if the active one has no room for a batch of this size.
+    async fn make_room(&mut self, bytes: usize) -> Result<(), LogAppendError> {
         self.check_fence()?;
         assert!(bytes <= BATCH_BYTES_MAX, "the group commit keeps batches under the limit");
         if self.state().active().free_bytes() < bytes as u64 {
             self.roll(bytes).await?;
         }
-        self.prepare_end(bytes).await?;
-        let state = self.state();
-        Ok((active_file(state.active()), state.active().end_position))
+        Ok(())
     }
 
     /// Encodes a batch of the active segment that follows `end`.
@@ -364,32 +367,37 @@ impl<S: Storage> Writer<S> {
         self.prepare_next();
     }
 
-    /// Writes zeros after the last batch if necessary. They clear the first block of an incomplete write (`recover.rs`
-    /// explains why), and turn unwritten extents into written ones if the next batch is small.
-    async fn prepare_end(&mut self, bytes: usize) -> Result<(), LogAppendError> {
+    /// Returns the file and the position for a write of this size, and writes zeros there if necessary. They clear an
+    /// incomplete write (`recover.rs` explains why), and turn unwritten extents into written ones if the write is small.
+    async fn prepare_end(&mut self, bytes: usize) -> Result<(Rc<S::File>, u64), LogAppendError> {
         let (file, position, free_bytes) = {
             let state = self.state();
             let active = state.active();
             (active_file(active), active.end_position, active.free_bytes())
         };
         let is_slow = is_small(bytes as u64) && self.written_until < position + bytes as u64;
-        let zero_bytes = match (is_slow, self.unclean_end) {
-            (true, _) => free_bytes.min(ZEROS_AHEAD_BYTES),
-            (false, true) => BLOCK_BYTES as u64,
-            (false, false) => return Ok(()),
-        };
-        let zeros = AlignedBuffer::zeroed(usize::try_from(zero_bytes).expect("at most a MiB"));
+        let ahead_bytes = if is_slow { ZEROS_AHEAD_BYTES } else { 0 };
+        let zero_bytes = ahead_bytes.max(self.unclean_bytes).min(free_bytes);
+        if zero_bytes == 0 {
+            return Ok((file, position));
+        }
+        let zeros = AlignedBuffer::zeroed(usize::try_from(zero_bytes).expect("at most one write"));
         self.fenced = Some("write");
         let (written, _) = file.write_durable_at(vec![zeros], position).await;
-        self.finish_write(written)?;
-        self.unclean_end = false;
+        self.finish_write(written, 0)?;
+        self.unclean_bytes = 0;
         self.written_until = self.written_until.max(position + zero_bytes);
-        Ok(())
+        Ok((file, position))
     }
 
     /// Removes the fence after a write at the end of the log, also if the disk was full: such a write changes no
-    /// earlier batch, so the log can continue at the same position.
-    fn finish_write(&mut self, written: io::Result<()>) -> Result<(), LogAppendError> {
+    /// earlier batch, so the log can continue at the same position. The last batch of the write begins `last_start`
+    /// bytes after the first.
+    fn finish_write(
+        &mut self,
+        written: io::Result<()>,
+        last_start: usize,
+    ) -> Result<(), LogAppendError> {
         match written {
             Ok(()) => {
                 self.fenced = None;
@@ -397,7 +405,7 @@ impl<S: Storage> Writer<S> {
             }
             Err(error) if is_full(&error) => {
                 self.fenced = None;
-                self.unclean_end = true;
+                self.unclean_bytes = self.unclean_bytes.max((last_start + BLOCK_BYTES) as u64);
                 Err(LogAppendError::NoSpace(error))
             }
             Err(error) => Err(fenced("write")(error)),

@@ -4,12 +4,11 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::pin::Pin;
 use std::rc::Rc;
 
 use bytes::{Bytes, BytesMut};
-use futures_util::StreamExt;
-use futures_util::stream::FuturesOrdered;
+use futures_util::FutureExt;
+use futures_util::future::{self, LocalBoxFuture};
 use storage::{AlignedBuffer, BLOCK_BYTES, LogFile};
 
 use crate::batch::Batch;
@@ -34,12 +33,10 @@ pub(crate) struct Cursor<F> {
     /// The bytes from `position` on, without gaps.
     chunks: VecDeque<Bytes>,
     /// The reads of the chunks that follow.
-    reads: FuturesOrdered<ChunkRead>,
+    reads: VecDeque<LocalBoxFuture<'static, io::Result<Bytes>>>,
     /// The end of the last read.
     read_until: u64,
 }
-
-type ChunkRead = Pin<Box<dyn Future<Output = io::Result<Bytes>>>>;
 
 /// Why a cursor stopped. After `Bad` its position is unchanged.
 #[derive(Debug)]
@@ -59,7 +56,7 @@ impl<F: LogFile> Cursor<F> {
             ahead_until: position,
             later_chunk_bytes: padded(chunk_bytes.max(1)),
             chunks: VecDeque::new(),
-            reads: FuturesOrdered::new(),
+            reads: VecDeque::new(),
             read_until: position,
         }
     }
@@ -148,7 +145,7 @@ impl<F: LogFile> Cursor<F> {
     /// Continues to read at the current position.
     fn restart(&mut self) {
         self.chunks.clear();
-        self.reads = FuturesOrdered::new();
+        self.reads.clear();
         self.read_until = self.position;
     }
 
@@ -173,7 +170,9 @@ impl<F: LogFile> Cursor<F> {
         while self.reads.len() < READS_MAX && self.read_until < self.ahead_until.min(self.limit()) {
             self.start_read(1);
         }
-        self.reads.next().await.expect("a read was started")
+        let chunk = self.reads.front_mut().expect("a read was started").await;
+        self.reads.pop_front();
+        chunk
     }
 
     fn start_read(&mut self, bytes_min: usize) {
@@ -185,10 +184,15 @@ impl<F: LogFile> Cursor<F> {
         let bytes = padded(bytes_min.max(chunk_bytes).min(left)).max(BLOCK_BYTES);
         self.read_until += bytes as u64;
         let file = Rc::clone(&self.file);
-        self.reads.push_back(Box::pin(async move {
+        let mut read = Box::pin(async move {
             let (result, buffer) = file.read_at(AlignedBuffer::zeroed(bytes), position).await;
             result.map(|read_bytes| Bytes::from_owner(buffer).slice(..read_bytes))
-        }));
+        });
+        // The first poll hands the read to the disk.
+        self.reads.push_back(match read.as_mut().now_or_never() {
+            Some(chunk) => Box::pin(future::ready(chunk)),
+            None => read,
+        });
     }
 }
 

@@ -35,8 +35,8 @@ pub enum LogAppendError {
     #[error("creating the next segment failed")]
     NextSegment(#[source] io::Error),
     /// The disk had no space for a write into an existing segment, which is possible on file systems that never
-    /// overwrite blocks in place (btrfs, ZFS). The same call succeeds once there is disk space. The entry is not part
-    /// of the log, unless the process ends before the next write: then recovery may find it complete.
+    /// overwrite blocks in place (btrfs, ZFS). The same call succeeds once there is disk space. The entries are not
+    /// part of the log, unless the process ends before the next write: then recovery may find some of them complete.
     #[error("writing to the log failed")]
     NoSpace(#[source] io::Error),
     /// A write, a sync or the start of a segment has failed, now or earlier. The end of the log is unknown:

@@ -1,7 +1,7 @@
 //! Payloads before they are appended.
 //!
-//! The log writes from aligned memory. Many records are encoded in such memory from the start, so that the log does not
-//! copy them.
+//! The log writes from aligned memory. A large [`RecordBuffer`] is such memory from the start, so that the log does not
+//! copy it.
 
 use std::iter;
 
@@ -113,16 +113,20 @@ impl RecordBuffer {
         self.record_count += 1;
     }
 
-    /// Uses records that another process encoded. Returns `None` unless `payload` contains exactly
+    /// Copies records that another process encoded. Returns `None` unless `payload` contains exactly
     /// `record_count` records.
     #[must_use]
-    pub fn from_encoded(payload: Vec<u8>, record_count: u32) -> Option<RecordBuffer> {
-        let mut rest = payload.as_slice();
+    pub fn from_encoded(payload: &[u8], record_count: u32) -> Option<RecordBuffer> {
+        let mut rest = payload;
         for _ in 0..record_count {
             (_, _, rest) = format::decode_record(rest)?;
         }
         let is_whole = rest.is_empty() && 0 < record_count;
-        is_whole.then_some(RecordBuffer { bytes: payload, start: 0, record_count })
+        is_whole.then(|| {
+            let mut records = RecordBuffer::with_capacity(payload.len());
+            records.bytes.extend_from_slice(payload);
+            RecordBuffer { record_count, ..records }
+        })
     }
 
     #[must_use]

@@ -392,7 +392,7 @@ impl<S: Storage> Recovery<S> {
             image: head.image,
             head_image_index: head.image_index,
             marked: scan.marked,
-            unclean_end: recovered.cut.is_some(),
+            unclean_bytes: if recovered.cut.is_some() { BLOCK_BYTES as u64 } else { 0 },
             // The extents are unknown after a start. At worst, small writes are slow until the next segment.
             written_until: u64::MAX,
             fenced: None,

@@ -80,7 +80,7 @@ impl<S: Storage> Writer<S> {
 
         let segment = Segment::new(prepared.file, prepared.size_bytes, &header);
         self.durable_position = segment.end_position;
-        self.unclean_end = false;
+        self.unclean_bytes = 0;
         self.written_until = match prepared.extents {
             Extents::Written => segment.size_bytes,
             Extents::Unwritten => segment.end_position,

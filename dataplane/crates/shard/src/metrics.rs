@@ -78,7 +78,7 @@ impl Metrics {
         );
         registry.register_with_unit(
             "commit",
-            "Time of a group commit, write and fdatasync",
+            "Time of a group commit, durable write",
             Unit::Seconds,
             metrics.commit_seconds.clone(),
         );

@@ -23,7 +23,7 @@ pub(crate) struct ReadAheadSlot<S: Storage>(Rc<RefCell<Option<KeptReadAhead<S>>>
 struct KeptReadAhead<S: Storage> {
     ahead: ReadAhead<S>,
     expiry: JoinHandle<()>,
-    _memory: OwnedSemaphorePermit,
+    memory: OwnedSemaphorePermit,
 }
 
 impl<S: Storage> ReadAheadSlot<S> {
@@ -31,10 +31,11 @@ impl<S: Storage> ReadAheadSlot<S> {
         ReadAheadSlot(Rc::default())
     }
 
-    pub(crate) fn take(&self) -> Option<ReadAhead<S>> {
+    /// Returns the read-ahead with its part of the budget.
+    pub(crate) fn take(&self) -> Option<(ReadAhead<S>, OwnedSemaphorePermit)> {
         let kept = self.0.take()?;
         kept.expiry.abort();
-        Some(kept.ahead)
+        Some((kept.ahead, kept.memory))
     }
 
     /// Keeps `ahead` for a short time if the budget, whose permits are KiB, has room for it.
@@ -44,12 +45,68 @@ impl<S: Storage> ReadAheadSlot<S> {
         if memory.available_permits() < KIB as usize + FREE_BYTES_MIN / 1024 {
             return;
         }
-        let Ok(_memory) = memory.try_acquire_many_owned(KIB) else { return };
+        let Ok(memory) = memory.try_acquire_many_owned(KIB) else { return };
         let slot = Rc::clone(&self.0);
         let expiry = tokio::task::spawn_local(async move {
             tokio::time::sleep(KEEP_MAX).await;
             slot.take();
         });
-        self.0.replace(Some(KeptReadAhead { ahead, expiry, _memory }));
+        self.0.replace(Some(KeptReadAhead { ahead, expiry, memory }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use model::{Offset, UnixMillis};
+    use shard_log::{Entry, EntryKind, LogId, OpenMode, Options, ReadRequest, RecordBuffer};
+    use storage::sim::{Sim, SimStorage};
+
+    use super::*;
+
+    async fn read_ahead() -> ReadAhead<SimStorage> {
+        let options =
+            Options { segment_bytes_min: 4 << 20, segment_bytes_max: 4 << 20, tail_bytes_max: 0 };
+        let log = shard_log::open(
+            Sim::new(1).storage(),
+            Path::new("/log"),
+            OpenMode::Create(LogId(1)),
+            options,
+        );
+        let mut log = log.await.unwrap();
+        let entries = (0..4).map(|_| {
+            let mut records = RecordBuffer::default();
+            records.push("", &vec![7; 600 << 10]);
+            Entry {
+                kind: EntryKind::Records(1),
+                term: 1,
+                timestamp: UnixMillis(1),
+                payload: records.into(),
+            }
+        });
+        log.writer.append_durable(entries, &mut Vec::new()).await.unwrap();
+        let request =
+            ReadRequest { from: Offset(0), end: Offset(4), bytes_max: usize::MAX, records_max: 2 };
+        let mut ahead = None;
+        log.reader.read_sequentially(&request, &mut ahead).await.unwrap();
+        ahead.expect("the read was large")
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_read_ahead_uses_only_spare_memory_and_expires() {
+        let test = async {
+            let kib = (FREE_BYTES_MIN + READ_AHEAD_BYTES_MAX) / 1024;
+            let memory = Arc::new(Semaphore::new(kib));
+            let (first, second) = (ReadAheadSlot::new(), ReadAheadSlot::new());
+            first.keep(read_ahead().await, Arc::clone(&memory));
+            second.keep(read_ahead().await, Arc::clone(&memory));
+            assert_eq!(memory.available_permits(), FREE_BYTES_MIN / 1024);
+            assert!(second.take().is_none());
+            tokio::time::sleep(KEEP_MAX * 2).await;
+            assert_eq!(memory.available_permits(), kib);
+            assert!(first.take().is_none());
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
     }
 }

@@ -105,7 +105,8 @@ impl<S: Storage> SharedShard<S> {
         };
         let reservation = reserve(&memory, reader.read_cost_bytes(&log_request)).await;
         // Reads from the tail leave the read-ahead of another consumer alone.
-        let mut ahead = reservation.as_ref().and_then(|_| self.read_ahead.take());
+        let (mut ahead, ahead_memory) =
+            reservation.as_ref().and_then(|_| self.read_ahead.take()).unzip();
         let horizon = self.horizon();
         let batches = loop {
             let from = log_request.from;
@@ -121,6 +122,7 @@ impl<S: Storage> SharedShard<S> {
                 }
             }
         };
+        drop(ahead_memory);
         if let Some(ahead) = ahead {
             self.read_ahead.keep(ahead, memory);
         }

@@ -30,7 +30,7 @@ pub(crate) fn open(path: &Path) -> io::Result<Opened> {
     Ok(Opened { file, size_bytes })
 }
 
-/// Opens a file again without O_DSYNC, for several writes that share one flush. Few logs need that, so the others keep
+/// Opens a file again without O_DSYNC, for several writes that share one flush. Commits do not need that, so a log keeps
 /// only one descriptor. After `None`, as at the limit of open files, the caller makes each write durable.
 pub(crate) fn reopen_without_dsync(file: &impl AsRawFd) -> Option<File> {
     // The file's own name may have changed.

@@ -130,7 +130,7 @@ impl StreamsService {
                 self.options.shards.get(ShardKey { stream: stream.uid, shard: *shard })
             };
             let is_starting = by_shard.keys().any(|shard| handle(shard).is_none());
-            // All are encoded before the first is sent, so that each log thread wakes up only once.
+            // The records of all shards are encoded before any are sent, so that each log thread wakes up only once.
             let appends = by_shard.iter().map(|(shard, indices)| {
                 let records = indices.iter().map(|at| &records[*at]);
                 self.append(&stream, *shard, encode(records.clone()), records)
@@ -249,7 +249,7 @@ fn route(
     records: &[NewRecord<'_>],
     indices: &[usize],
 ) -> Option<BTreeMap<ShardId, Vec<usize>>> {
-    // In a loop of their own, the processor overlaps the searches.
+    // A separate loop lets the processor overlap the searches.
     let shards: Vec<_> = indices.iter().map(|at| route_one(stream, &records[*at])).collect();
     let mut by_shard: BTreeMap<ShardId, Vec<usize>> = BTreeMap::new();
     for (shard, at) in shards.into_iter().zip(indices) {

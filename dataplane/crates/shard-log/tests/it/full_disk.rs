@@ -12,20 +12,24 @@ fn copy_on_write() -> Faults {
     Faults { writes_need_space: true, ..Faults::default() }
 }
 
-/// Appends a record whose bytes are `number`.
+/// An entry with a record whose bytes are `number`.
+fn entry(number: u8, size: usize) -> Entry {
+    let mut buffer = RecordBuffer::default();
+    buffer.push("key", &vec![number; size]);
+    Entry {
+        kind: EntryKind::Records(1),
+        term: 1,
+        timestamp: UnixMillis(1_000),
+        payload: buffer.into(),
+    }
+}
+
 async fn append(
     writer: &mut Writer<SimStorage>,
     number: u8,
     size: usize,
 ) -> Result<(), LogAppendError> {
-    let mut buffer = RecordBuffer::default();
-    buffer.push("key", &vec![number; size]);
-    let entry = Entry {
-        kind: EntryKind::Records(1),
-        term: 1,
-        timestamp: UnixMillis(1_000),
-        payload: buffer.into(),
-    };
+    let entry = entry(number, size);
     // Both ways to make an entry durable.
     if number.is_multiple_of(2) {
         return writer.append_durable([entry], &mut Vec::new()).await;
@@ -94,6 +98,27 @@ fn a_full_disk_fences_no_log_and_loses_nothing() {
             crash_at += 1;
         }
         assert!(50 < crash_at, "{crash_at} operations");
+    }
+}
+
+/// The same entry at the same position has the same checksum, so the refused ones after it would continue the log.
+#[test]
+fn repeating_the_first_entry_of_a_refused_group_does_not_restore_the_others() {
+    for seed in 0..20 {
+        on_log_thread(async {
+            let sim = Sim::new(seed);
+            let mut log = open(&sim, OpenMode::Create(LOG_ID)).await.unwrap();
+            sim.set_faults(copy_on_write());
+            sim.set_space(0);
+            let group = [1, 2, 3].map(|number| entry(number, 100));
+            let refused = log.writer.append_durable(group, &mut Vec::new()).await;
+            assert!(matches!(refused, Err(LogAppendError::NoSpace(_))), "{refused:?}");
+            sim.set_space(u64::MAX);
+            append(&mut log.writer, 1, 100).await.unwrap();
+            sim.restart();
+            let log = open(&sim, OpenMode::Existing).await.unwrap();
+            assert_eq!(numbers(&log.reader).await, [1], "seed {seed}");
+        });
     }
 }
 

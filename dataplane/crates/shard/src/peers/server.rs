@@ -267,7 +267,7 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
 }
 
 async fn append(handle: &ShardHandle, record_count: u32, records: Bytes) -> Reply {
-    let Some(records) = RecordBuffer::from_encoded(records.into(), record_count) else {
+    let Some(records) = RecordBuffer::from_encoded(&records, record_count) else {
         return Reply::Refused(Refusal::Failed("the records do not parse".into()));
     };
     match handle.append(records).await {
