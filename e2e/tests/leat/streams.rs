@@ -291,7 +291,8 @@ async fn stream_names_may_be_invalid_for_services_and_labels() {
 async fn on_demand_streams_are_split_under_load_and_merged_when_idle() {
     let fixture = Fixture::new("demand");
     fixture.apply("clicks", "{mode: OnDemand, minShards: 2, maxShards: 3}");
-    // AWS creates 4 shards; maxShards limits them to 3. An idle stream is merged soon, but its status keeps the closed shards.
+    // AWS creates 4 shards; maxShards limits them to 3.
+    // An idle stream is merged soon, but its status keeps the closed shards.
     let first_shards = wait("the first shards", READY_MAX, || {
         let stream = fixture.kubectl(&["get", "stream", "clicks", "-o", "json"]);
         let stream: serde_json::Value = serde_json::from_str(&stream)?;

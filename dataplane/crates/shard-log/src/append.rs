@@ -13,10 +13,9 @@ use crate::Options;
 use crate::batch::Batch;
 use crate::error::LogAppendError;
 use crate::format::{
-    BATCH_BYTES_MAX, BatchHeader, BatchKind, HARD_STATE_BYTES_MAX, IMAGE_BYTES_MAX, LogId,
+    BATCH_BYTES_MAX, BatchHeader, BatchKind, HARD_STATE_BYTES_MAX, IMAGE_BYTES_MAX, LogId, Payload,
     encode_in_place,
 };
-use crate::payload::Payload;
 use crate::prepare::{PendingRemoval, Preparer, is_small};
 use crate::segment::{End, Segment};
 use crate::state::{Shared, State};

@@ -33,11 +33,12 @@
 //!
 //! Decoding never panics, and it checks each length against a limit before it uses it.
 
+use std::iter;
+
 use model::{Offset, UnixMillis};
 use storage::{AlignedBuffer, BLOCK_BYTES};
 
 use crate::index::IndexEntry;
-use crate::payload::Payload;
 
 pub const HEADER_BYTES: usize = 80;
 /// The longest batch, including its header: enough for an AWS request of 10 MiB with all metadata.
@@ -155,6 +156,25 @@ pub enum DecodeError {
 #[must_use]
 pub const fn padded(length: usize) -> usize {
     length.div_ceil(BLOCK_BYTES) * BLOCK_BYTES
+}
+
+/// The payload of a batch, with room for the header before it and with the padding after it.
+#[derive(Debug)]
+pub struct Payload {
+    pub(crate) buffer: AlignedBuffer,
+    /// The length of the header and the payload.
+    pub(crate) length: usize,
+}
+
+impl Payload {
+    /// Copies the parts into one payload.
+    #[must_use]
+    pub fn concat(parts: &[&[u8]]) -> Payload {
+        let header = &[0; HEADER_BYTES][..];
+        let parts: Vec<&[u8]> = iter::once(header).chain(parts.iter().copied()).collect();
+        let length = parts.iter().map(|part| part.len()).sum();
+        Payload { buffer: AlignedBuffer::concat(&parts), length }
+    }
 }
 
 /// Encodes a batch with the payload `parts`, including the padding. Returns it with its header, which has the

@@ -1,36 +1,15 @@
-//! Payloads before they are appended.
+//! Records before they are appended.
 //!
 //! The log writes from aligned memory. A large [`RecordBuffer`] is such memory from the start, so that the log does not
 //! copy it.
 
-use std::iter;
-
 use bytes::Bytes;
 use storage::{AlignedBuffer, BLOCK_BYTES};
 
-use crate::format::{self, HEADER_BYTES, RECORD_HEADER_BYTES, padded};
+use crate::format::{self, HEADER_BYTES, Payload, RECORD_HEADER_BYTES, padded};
 
 /// From this size on, records become a batch of their own. Its padding then costs 3 % of the disk or less on average.
 const OWN_BATCH_BYTES_MIN: usize = 64 << 10;
-
-/// The payload of a batch, with room for the header before it and with the padding after it.
-#[derive(Debug)]
-pub struct Payload {
-    pub(crate) buffer: AlignedBuffer,
-    /// The length of the header and the payload.
-    pub(crate) length: usize,
-}
-
-impl Payload {
-    /// Copies the parts into one payload.
-    #[must_use]
-    pub fn concat(parts: &[&[u8]]) -> Payload {
-        let header = &[0; HEADER_BYTES][..];
-        let parts: Vec<&[u8]> = iter::once(header).chain(parts.iter().copied()).collect();
-        let length = parts.iter().map(|part| part.len()).sum();
-        Payload { buffer: AlignedBuffer::concat(&parts), length }
-    }
-}
 
 impl From<RecordBuffer> for Payload {
     /// Copies the records unless they are [aligned](RecordBuffer::is_aligned).
