@@ -72,8 +72,8 @@ spec:
                     type: integer
                   s3:
                     description: |-
-                      The bucket that stores the checkpoints. The pod's volume stores them when not set. Required
-                      for runtime Flink, which has no volume.
+                      The bucket that stores the checkpoints. Required for runtime Flink, which has no volume. With
+                      runtime SQL, the pod's volume stores them.
                     nullable: true
                     properties:
                       bucket:
@@ -585,7 +585,7 @@ spec:
               resetTime:
                 description: |-
                   Any time, as in 2026-12-24T08:00:00Z. When it is set or changed, the application begins anew
-                  at the startingPosition of its inputs, for runtime SQL.
+                  at the startingPosition of its inputs or at snapshots.restore.snapshotName, for runtime SQL.
                 format: date-time
                 maxLength: 64
                 nullable: true
@@ -608,7 +608,7 @@ spec:
                     nullable: true
                     type: integer
                   delete:
-                    description: The names of snapshots to delete, for runtime Flink. Names without a snapshot are ignored.
+                    description: The names of snapshots to delete. Names without a snapshot are ignored.
                     items:
                       maxLength: 256
                       type: string
@@ -616,7 +616,7 @@ spec:
                     nullable: true
                     type: array
                   enabled:
-                    description: True to take a snapshot before each change and each stop. true when not set.
+                    description: True to take a snapshot before each change and each stop, for runtime Flink. true when not set.
                     nullable: true
                     type: boolean
                   intervalSeconds:
@@ -627,13 +627,15 @@ spec:
                     nullable: true
                     type: integer
                   restore:
-                    description: The state with which the application starts.
+                    description: |-
+                      The state with which the application starts. With runtime SQL, the application returns to
+                      snapshotName whenever that or resetTime changes.
                     nullable: true
                     properties:
                       allowNonRestoredState:
                         description: |-
                           True to skip state in the snapshot that the application no longer uses, instead of refusing
-                          to start. false when not set.
+                          to start, for runtime Flink. false when not set.
                         nullable: true
                         type: boolean
                       snapshotName:
@@ -672,9 +674,7 @@ spec:
                     nullable: true
                     type: boolean
                   take:
-                    description: |-
-                      The name of a snapshot to take now, for runtime Flink. Nothing happens if a snapshot has this
-                      name already.
+                    description: The name of a snapshot to take now. Nothing happens if a snapshot has this name already.
                     maxLength: 256
                     minLength: 1
                     nullable: true
@@ -991,6 +991,18 @@ spec:
                             format:
                               description: The format of the records.
                               properties:
+                                avro:
+                                  description: The binary encoding of Apache Avro, for inputs. Columns have paths as for JSON.
+                                  nullable: true
+                                  properties:
+                                    schema:
+                                      description: The Avro schema with which the records were written, as JSON.
+                                      maxLength: 102400
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - schema
+                                  type: object
                                 csv:
                                   description: Text with delimiters, in UTF-8.
                                   nullable: true
@@ -1022,8 +1034,8 @@ spec:
                                   type: object
                               type: object
                               x-kubernetes-validations:
-                              - message: 'set exactly one format: json or csv'
-                                rule: '[has(self.json), has(self.csv)].exists_one(set, set)'
+                              - message: 'set exactly one format: json, csv or avro'
+                                rule: '[has(self.json), has(self.csv), has(self.avro)].exists_one(set, set)'
                           required:
                           - columns
                           - format
@@ -1375,6 +1387,18 @@ spec:
                             format:
                               description: The format of the records.
                               properties:
+                                avro:
+                                  description: The binary encoding of Apache Avro, for inputs. Columns have paths as for JSON.
+                                  nullable: true
+                                  properties:
+                                    schema:
+                                      description: The Avro schema with which the records were written, as JSON.
+                                      maxLength: 102400
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - schema
+                                  type: object
                                 csv:
                                   description: Text with delimiters, in UTF-8.
                                   nullable: true
@@ -1406,8 +1430,8 @@ spec:
                                   type: object
                               type: object
                               x-kubernetes-validations:
-                              - message: 'set exactly one format: json or csv'
-                                rule: '[has(self.json), has(self.csv)].exists_one(set, set)'
+                              - message: 'set exactly one format: json, csv or avro'
+                                rule: '[has(self.json), has(self.csv), has(self.avro)].exists_one(set, set)'
                           required:
                           - columns
                           - format
@@ -1868,6 +1892,11 @@ spec:
                     default: false
                     description: True while the application runs.
                     type: boolean
+                  lastCheckpointTime:
+                    description: When the newest checkpoint was taken, RFC 3339.
+                    format: date-time
+                    nullable: true
+                    type: string
                   lastError:
                     description: Why the application does not go on. Not set while it does.
                     nullable: true
@@ -1899,6 +1928,36 @@ spec:
                     format: uint64
                     minimum: 0.0
                     type: integer
+                  snapshots:
+                    default: []
+                    description: The snapshots, oldest first.
+                    items:
+                      description: A snapshot of an application of runtime SQL.
+                      properties:
+                        applicationVersion:
+                          description: The version of the application in the AWS API that wrote it.
+                          format: uint64
+                          minimum: 0.0
+                          type: integer
+                        created:
+                          description: When the snapshot was taken, RFC 3339.
+                          format: date-time
+                          type: string
+                        name:
+                          description: The name of the snapshot.
+                          type: string
+                      required:
+                      - applicationVersion
+                      - created
+                      - name
+                      type: object
+                    type: array
+                  watermark:
+                    description: |-
+                      The time before which no further row is expected, RFC 3339. With tables that have an event
+                      time, it is that of the slowest one.
+                    nullable: true
+                    type: string
                 required:
                 - pod
                 type: object

@@ -177,7 +177,8 @@ pub(crate) struct StandaloneArgs {
     /// they deliver smaller objects and batches.
     #[arg(long, value_name = "MIB", default_value_t = 256)]
     pub(crate) memory_delivery: usize,
-    /// Memory for the open windows of an SQL application, in MiB. Default: a quarter of this machine's.
+    /// Memory for the state of an SQL application, in MiB. More state is spilled to the data directory.
+    /// Default: a quarter of this machine's.
     #[arg(long, value_name = "MIB")]
     pub(crate) memory_analytics: Option<usize>,
     /// Seconds between two checks of the load of on-demand streams. A shard is split when it received more

@@ -110,6 +110,7 @@ pub(crate) struct Account {
 pub(crate) struct AccountApplications {
     pub(crate) catalog: Arc<application_catalog::ApplicationCatalog>,
     pub(crate) status: analytics_api::ApplicationStatus,
+    pub(crate) snapshots: analytics_api::SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub(crate) flink: Option<analytics_api::FlinkState>,
     pub(crate) dashboard: Option<analytics_api::DashboardLink>,
@@ -132,6 +133,7 @@ impl AccountApplications {
             random: rand::random,
             check: crate::roles::applications::check,
             status: Arc::clone(&self.status),
+            snapshots: Arc::clone(&self.snapshots),
             flink: self.flink.clone(),
             dashboard: self.dashboard.clone(),
             samples: Arc::clone(&self.samples),

@@ -82,25 +82,33 @@ def time_text(time: datetime) -> str:
     return time.isoformat(" ", "milliseconds")
 
 
-def run_flink(queries: list[str], records: list[str], directory: Path) -> list[list[Row]]:
-    (directory / "flights.json").write_text("\n".join(records))
-    sql = "".join(f"SET '{key}' = '{value}';\n" for key, value in FLINK_SETTINGS.items())
-    # Flink 1.20 loses rows of windows with an offset when its watermark advances, so it only advances at the end.
-    sql += TABLE.format("'9' DAY", f"'connector' = 'filesystem', 'path' = 'file://{directory}/flights.json'")
-    for number, query in enumerate(queries):
-        sql += f"CREATE TABLE q{number} {RESULT} WITH ('connector' = 'print', 'print-identifier' = '{number}');\n"
+def flink_rows(tables: str, queries: list[tuple[str, str]], directory: Path) -> list[list[list[str]]]:
+    """Runs queries, each with its columns, as one job. Returns the values of their rows as Flink prints them."""
+    sql = "".join(f"SET '{key}' = '{value}';\n" for key, value in FLINK_SETTINGS.items()) + tables
+    for number, (columns, query) in enumerate(queries):
+        sql += f"CREATE TABLE q{number} {columns} WITH ('connector' = 'print', 'print-identifier' = '{number}');\n"
         sql += f"INSERT INTO q{number} {query};\n"
     (directory / "queries.sql").write_text(sql)
     libraries = f"{ROOT}/operator/flink/target/leat-flink.jar:{ROOT}/target/flink/home/lib/*"
     command = [f"{ROOT}/target/flink/java/bin/java", "--add-opens=java.base/java.util=ALL-UNNAMED", "-cp", libraries,
                "dev.leat.flink.SqlProgram", f"{directory}/queries.sql"]
     output = subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout
-    results: list[list[Row]] = [[] for _ in queries]
+    results: list[list[list[str]]] = [[] for _ in queries]
     for query, values in re.findall(r"^(\d+)> \+I\[(.*)\]$", output, re.MULTILINE):
-        k, t, a, b = (None if value == "null" else value for value in values.split(", "))
-        results[int(query)].append(
-            {"k": k, "t": t and time_text(datetime.fromisoformat(t)), "a": a and int(a), "b": b and int(b)})
+        results[int(query)].append(values.split(", "))
     return results
+
+
+def run_flink(queries: list[str], records: list[str], directory: Path) -> list[list[Row]]:
+    (directory / "flights.json").write_text("\n".join(records))
+    # Flink 1.20 loses rows of windows with an offset when its watermark advances, so it only advances at the end.
+    table = TABLE.format("'9' DAY", f"'connector' = 'filesystem', 'path' = 'file://{directory}/flights.json'")
+
+    def row(values: list[str]) -> Row:
+        k, t, a, b = (None if value == "null" else value for value in values)
+        return {"k": k, "t": t and time_text(datetime.fromisoformat(t)), "a": a and int(a), "b": b and int(b)}
+
+    return [list(map(row, rows)) for rows in flink_rows(table, [(RESULT, query) for query in queries], directory)]
 
 
 def main(leat: str, archive: str, step: str = "1") -> None:
@@ -122,4 +130,5 @@ def main(leat: str, archive: str, step: str = "1") -> None:
         sys.exit(subprocess.run([leat, "sql", "test", *files], check=False).returncode)
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

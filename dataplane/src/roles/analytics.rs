@@ -2,11 +2,11 @@
 //!
 //! ```text
 //!  data-dir/catalog.json, delivery-streams.json, applications.json    copies, for a start without the API server
-//!  data-dir/analytics/UID.json                                        the progress of each application
+//!  data-dir/analytics/UID.json, UID/                                  the progress and the state of each application
 //! ```
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,6 @@ use catalog_kube::{
 };
 use delivery::Stores;
 use k8s_openapi::api::core::v1::ConfigMap;
-use k8s_openapi::jiff::Timestamp;
 use kube::{Api, Client};
 use node_config::{ADMIN_PORT, NodeConfig};
 use prometheus_client::registry::Registry;
@@ -33,7 +32,7 @@ use tokio::net::TcpListener;
 use crate::admin;
 use crate::args::DeliveryArgs;
 use crate::host;
-use crate::roles::applications::{Applications, RunningApplications};
+use crate::roles::applications::{Applications, RunningApplications, list_snapshots};
 use crate::roles::groups::find_shard;
 use crate::roles::route;
 use crate::roles::secrets::NamespaceSecrets;
@@ -112,6 +111,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         stateful_set: config.stateful_set,
         applications: Applications::new(context, &directory, RunningApplications::default()),
         reporter: StatusReporter::new(client, &args.pod.namespace, &args.pod.pod),
+        directory,
         secrets,
         name: args.pod.pod,
     };
@@ -143,6 +143,7 @@ struct Pod {
     name: String,
     stateful_set: String,
     applications: Applications,
+    directory: PathBuf,
     secrets: Arc<NamespaceSecrets>,
     reporter: StatusReporter<AnalyticsApp, AppProgress>,
 }
@@ -160,22 +161,22 @@ impl Pod {
             let status = self.applications.status(application.uid);
             let is_running = status.is_some();
             let status = status.unwrap_or_default();
-            let delivered = i64::try_from(status.delivered.0).unwrap_or(i64::MAX);
-            let delivered = Timestamp::from_millisecond(delivered).ok();
             let progress = AppProgress {
                 pod: self.name.clone(),
                 is_running,
-                delivered_until: delivered
-                    .filter(|_| 0 < status.delivered.0)
-                    .map(|it| it.to_string()),
+                delivered_until: status.delivered,
                 behind_seconds: status.behind_ms / 1_000,
                 records: status.records,
                 rows: status.rows,
                 refused: status.refused,
                 late: status.late,
                 last_error: status.error,
+                watermark: status.watermark,
+                last_checkpoint_time: status.last_checkpoint,
+                snapshots: list_snapshots(&self.directory, application),
             };
-            let state = |it: &AppProgress| (it.is_running, it.last_error.clone());
+            let state =
+                |it: &AppProgress| (it.is_running, it.last_error.clone(), it.snapshots.clone());
             let patch = json!({ "progress": progress });
             self.reporter.report(resource, progress, state, patch).await;
         }

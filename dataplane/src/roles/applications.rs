@@ -4,14 +4,16 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use analytics_runner::{Context, Running, Settings, Status, StatusReader, check_app};
+use analytics_runner::{
+    AppFiles, Context, Running, Settings, SnapshotSettings, Status, StatusReader, check_app,
+};
 use application_catalog::Application;
 use catalog::StreamUid;
 use futures_util::future::join_all;
 use model::UnixMillis;
 use resource_rules::SpecError;
-use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime};
-use storage::crashsafe;
+use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime, SqlSnapshot};
+use tokio::task::block_in_place;
 
 /// Checks that this process can run an application.
 ///
@@ -49,9 +51,9 @@ impl RunningApplications {
 
 pub(crate) struct Applications {
     context: Arc<Context>,
-    /// Has a file with the progress of each application.
+    /// Has the progress and the state of each application.
     directory: PathBuf,
-    /// The applications in the catalog. A stopped one keeps its file.
+    /// The applications in the catalog. A stopped one keeps its files.
     known: HashSet<StreamUid>,
     running: HashMap<StreamUid, (Settings, Running)>,
     published: RunningApplications,
@@ -74,13 +76,19 @@ impl Applications {
 
     /// Starts, changes and stops applications to match the catalog, which has only these.
     pub(crate) async fn reconcile(&mut self, catalog: &[Arc<Application>]) {
-        let settings = |application: &Application| Settings {
-            name: application.name.to_string(),
-            sql: application.spec.sql.clone().unwrap_or_default(),
-            reset_time: application.spec.reset_time.clone(),
+        let settings = |application: &Application| {
+            Settings::new(application.name.to_string(), &application.spec)
         };
+        let snapshots = |it: &Application| SnapshotSettings::new(&it.spec, it.application_version);
+        for application in catalog {
+            // An application that stops still takes the snapshot that was asked for.
+            if let Some((_, running)) = self.running.get(&application.uid) {
+                running.set_snapshots(snapshots(application));
+            }
+            self.delete_snapshots(application);
+        }
         let wanted = catalog.iter().filter(|it| it.should_run() && it.spec.runtime == Runtime::Sql);
-        let wanted: HashMap<StreamUid, Settings> =
+        let mut wanted: HashMap<StreamUid, Settings> =
             wanted.map(|application| (application.uid, settings(application))).collect();
         let is_ended = |uid: &StreamUid, running: &Settings| wanted.get(uid) != Some(running);
         let ended: Vec<StreamUid> = self
@@ -93,26 +101,40 @@ impl Applications {
         join_all(ended.map(|(_, running)| running.stop())).await;
         let known: HashSet<StreamUid> = catalog.iter().map(|application| application.uid).collect();
         for removed in self.known.difference(&known) {
-            let file = self.file(*removed);
-            if file.exists()
-                && let Err(error) = crashsafe::remove_file(&file)
-            {
-                tracing::warn!(%error, "removing the progress of a deleted application failed");
+            if let Err(error) = block_in_place(|| self.files(*removed).remove()) {
+                tracing::warn!(%error, "removing the files of a deleted application failed");
             }
         }
         self.known = known;
-        for (uid, settings) in wanted {
-            if !self.running.contains_key(&uid) {
+        for application in catalog {
+            let uid = application.uid;
+            if let Some(settings) = wanted.remove(&uid).filter(|_| !self.running.contains_key(&uid))
+            {
                 let context = Arc::clone(&self.context);
-                let running = analytics_runner::start(context, settings.clone(), self.file(uid));
+                let running = analytics_runner::start(
+                    context,
+                    settings.clone(),
+                    snapshots(application),
+                    self.files(uid),
+                );
                 self.running.insert(uid, (settings, running));
             }
         }
         self.publish();
     }
 
-    fn file(&self, application: StreamUid) -> PathBuf {
-        progress_file(&self.directory, application)
+    fn files(&self, application: StreamUid) -> AppFiles {
+        AppFiles::new(&self.directory, application.0)
+    }
+
+    fn delete_snapshots(&self, application: &Application) {
+        let names =
+            application.spec.snapshots.as_ref().and_then(|snapshots| snapshots.delete.as_ref());
+        if let Some(Err(error)) = names
+            .map(|names| block_in_place(|| self.files(application.uid).delete_snapshots(names)))
+        {
+            tracing::warn!(application = %application.name, %error, "deleting a snapshot failed");
+        }
     }
 
     fn publish(&self) {
@@ -135,7 +157,12 @@ impl Applications {
     }
 }
 
-/// The file with the progress of an application.
-pub(crate) fn progress_file(directory: &Path, application: StreamUid) -> PathBuf {
-    directory.join(format!("{:016x}.json", application.0))
+/// The snapshots of an application, oldest first. `directory` has the files of all applications.
+pub(crate) fn list_snapshots(directory: &Path, application: &Application) -> Vec<SqlSnapshot> {
+    block_in_place(|| AppFiles::new(directory, application.uid.0).list_snapshots()).unwrap_or_else(
+        |error| {
+            tracing::warn!(application = %application.name, %error, "listing snapshots failed");
+            Vec::new()
+        },
+    )
 }

@@ -181,6 +181,12 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
                 let running = running_applications.clone();
                 Arc::new(move |application| running.status(application))
             },
+            snapshots: {
+                let directory = args.data_dir.join("analytics");
+                Arc::new(move |application| {
+                    crate::roles::applications::list_snapshots(&directory, application)
+                })
+            },
             flink: None,
             dashboard: None,
             samples: Arc::new(SampleReader {

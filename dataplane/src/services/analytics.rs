@@ -51,13 +51,15 @@ impl Samples for SampleReader {
         let records: Vec<&str> = records.iter().map(String::as_str).collect();
         let (format, columns) = analytics::discover(&records)?;
         let record_format = match &format {
-            Format::Json => RecordFormat { json: Some(JsonFormat::default()), csv: None },
+            Format::Json => {
+                RecordFormat { json: Some(JsonFormat::default()), ..RecordFormat::default() }
+            }
             Format::Csv { column_delimiter, row_delimiter } => RecordFormat {
-                json: None,
                 csv: Some(CsvFormat {
                     record_row_delimiter: Some(row_delimiter.clone()),
                     record_column_delimiter: Some(column_delimiter.clone()),
                 }),
+                ..RecordFormat::default()
             },
         };
         let column = |column: &analytics::InputColumn| RecordColumn {

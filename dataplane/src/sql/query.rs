@@ -184,7 +184,8 @@ async fn read(
     planned: &Application,
     mut sources: Vec<Source>,
 ) -> anyhow::Result<()> {
-    let mut engine = Engine::new(planned, &[]).map_err(anyhow::Error::msg)?;
+    let mut engine = Engine::new(planned, &[], analytics::StateStorage::in_memory())
+        .map_err(anyhow::Error::msg)?;
     let result = planned.streams().find(|stream| stream.name == RESULT);
     let result = result.context("the query has no result")?;
     let mut reached = i64::MIN;
@@ -211,8 +212,8 @@ async fn read(
             errors.iter().for_each(|(_, error)| tracing::warn!("a record has no row: {error}"));
             engine.push(at, rows);
         }
-        let progress = engine.advance(bound);
-        for (name, rows) in &progress.rows {
+        let mut progress = engine.advance(bound)?;
+        for (name, rows) in &progress.all_rows()? {
             for row in (0..rows.len()).filter(|_| name == RESULT) {
                 let text = result.record(rows, row, OutputFormat::Json);
                 print(&String::from_utf8_lossy(&text));

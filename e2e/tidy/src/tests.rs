@@ -18,7 +18,7 @@ const FILE_LINES_MAX: usize = 600;
 /// The crates of the workspace that each crate may depend on. Add a dependency here first: it is an
 /// architectural decision.
 const DEPENDENCIES: &[(&str, &[&str])] = &[
-    ("analytics", &[]),
+    ("analytics", &["json-scanner"]),
     (
         "analytics-api",
         &[
@@ -87,7 +87,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
             "video-catalog",
         ],
     ),
-    ("columnar", &["conversion-settings", "iceberg-table"]),
+    ("columnar", &["conversion-settings", "iceberg-table", "json-scanner"]),
     ("consumer", &["encryption", "model", "shard", "shard-log", "storage"]),
     (
         "delivery",
@@ -129,6 +129,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
     ("firehose-records", &["aws-protocol", "aws-service"]),
     ("flink-pod", &[]),
     ("iceberg-table", &[]),
+    ("json-scanner", &[]),
     ("kinesis-client", &["auth", "model"]),
     ("load-generator", &["kinesis-client", "model"]),
     ("media", &[]),
@@ -226,6 +227,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
 
 /// Crates without I/O, which must not depend on crates with I/O.
 const PURE: &[&str] = &[
+    "analytics",
     "model",
     "auth",
     "aws-protocol",
@@ -233,6 +235,7 @@ const PURE: &[&str] = &[
     "conversion-settings",
     "delivery-core",
     "iceberg-table",
+    "json-scanner",
     "media",
     "node-config",
     "pictures",

@@ -31,5 +31,5 @@ pub use discovery::{DiscoveredSchema, Sample, SampleSource, Samples};
 pub use ops::OPERATIONS;
 pub use service::{
     AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationStatus, DECLARATION,
-    DECLARATION_V1, DashboardLink, FlinkState,
+    DECLARATION_V1, DashboardLink, FlinkState, SqlSnapshots,
 };

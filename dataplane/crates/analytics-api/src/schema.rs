@@ -92,12 +92,12 @@ impl Format {
                     record_row_delimiter: RecordRowDelimiter,
                     record_column_delimiter: RecordColumnDelimiter,
                 };
-                RecordFormat { csv: Some(csv), json: None }
+                RecordFormat { csv: Some(csv), ..RecordFormat::default() }
             }
             _ => {
                 let path = parameters.JSONMappingParameters.and_then(|json| json.RecordRowPath);
                 let json = JsonFormat { record_row_path: path };
-                RecordFormat { json: Some(json), csv: None }
+                RecordFormat { json: Some(json), ..RecordFormat::default() }
             }
         }
     }

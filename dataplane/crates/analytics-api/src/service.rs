@@ -9,7 +9,7 @@ use aws_service::{Authorizer, Changes, Identity};
 use model::{Clock, StreamName, UnixMillis};
 use resource_rules::{SpecError, application_version_hash, validate_analytics_app};
 use resources::AnalyticsApp;
-use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus, Runtime};
+use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus, Runtime, SqlSnapshot};
 use serde_json::json;
 
 use crate::configuration::Draft;
@@ -32,6 +32,9 @@ pub type ApplicationCheck = fn(&AnalyticsAppSpec, UnixMillis) -> Result<(), Vec<
 /// Returns AWS's `ApplicationStatus` of an application.
 pub type ApplicationStatus = Arc<dyn Fn(&Application) -> &'static str + Send + Sync>;
 
+/// Returns the snapshots of an SQL application, oldest first.
+pub type SqlSnapshots = Arc<dyn Fn(&Application) -> Vec<SqlSnapshot> + Send + Sync>;
+
 /// Returns the state of an application on Apache Flink.
 pub type FlinkState = Arc<dyn Fn(&Application) -> FlinkStatus + Send + Sync>;
 
@@ -52,6 +55,7 @@ pub struct AnalyticsOptions {
     /// Runs after the checks of `resource_rules`.
     pub check: ApplicationCheck,
     pub status: ApplicationStatus,
+    pub snapshots: SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub flink: Option<FlinkState>,
     /// `None` where nobody can open Flink's dashboard.

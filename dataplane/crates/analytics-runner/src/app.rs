@@ -15,6 +15,7 @@ use resources::analytics_app::{
     InputStartingPosition, RecordColumn, RecordSchema, SqlApp, SqlDialect, SqlInput, SqlOutput,
 };
 
+use crate::avro::AvroSchema;
 use crate::output::Destination;
 use crate::source::InputSource;
 
@@ -25,12 +26,16 @@ pub struct App {
     pub(crate) outputs: Vec<AppOutput>,
     /// The schemas of the reference tables.
     pub(crate) tables: Vec<InputSchema>,
+    /// False if the columns with the partition key and the sequence number can stay empty, which saves time and state.
+    pub(crate) reads_record_ids: bool,
 }
 
 pub(crate) struct AppInput {
     pub(crate) name_prefix: String,
     pub(crate) source: InputSource,
     pub(crate) schema: Arc<InputSchema>,
+    /// Converts the records to JSON first.
+    pub(crate) avro: Option<Arc<AvroSchema>>,
     /// The streams of the application over which the shards are distributed.
     pub(crate) targets: Range<usize>,
     /// True to begin with the oldest record, and false to begin with the first one after the start.
@@ -82,8 +87,17 @@ impl App {
             vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(&sql.code)))]
         })?;
         let outputs = read_outputs(sql, &application, &inputs)?;
-        Ok(App { application, inputs, outputs, tables })
+        let has_input_as_output =
+            outputs.iter().any(|output| output.relation.columns.iter().any(|it| it.is_hidden));
+        let reads_record_ids = has_input_as_output || names_record_ids(&sql.code);
+        Ok(App { application, inputs, outputs, tables, reads_record_ids })
     }
+}
+
+/// `*` leaves these columns out, so code that reads them has their names.
+fn names_record_ids(code: &str) -> bool {
+    let code = code.to_uppercase().replace('-', "_");
+    code.contains("PARTITION_KEY") || code.contains("SEQUENCE_NUMBER")
 }
 
 fn read_outputs(
@@ -160,6 +174,11 @@ fn read_input(
         (_, Some(stream)) => InputSource::DeliveryStream(name("deliveryStream", &stream.name)?),
         _ => return Err(vec![error(field, "nothing is set; set stream or deliveryStream")]),
     };
+    let avro =
+        input.schema.format.avro.as_ref().map(|avro| AvroSchema::parse(&avro.schema).map(Arc::new));
+    let avro = avro
+        .transpose()
+        .map_err(|wrong| vec![error(format!("{field}.schema.format.avro.schema"), wrong)])?;
     let first = relations.len();
     let count = input.parallelism.unwrap_or(1);
     let names = (1..=count).map(|number| format!("{}_{number:03}", input.name_prefix));
@@ -168,6 +187,7 @@ fn read_input(
         name_prefix: input.name_prefix.clone(),
         source,
         schema: Arc::new(schema),
+        avro,
         targets: first..relations.len(),
         from_oldest: input.starting_position == Some(InputStartingPosition::TrimHorizon),
     })
@@ -188,12 +208,12 @@ fn read_schema(field: &str, schema: &RecordSchema) -> Result<InputSchema, Vec<Sp
         let kind = column.sql_type.parse().map_err(|wrong: ParseTypeError| {
             error(format!("{field}.sqlType"), wrong.to_string())
         })?;
-        let path = match (&column.mapping, json) {
-            (None, None) => None,
-            (None, Some(_)) => Some(format!("$['{}']", column.name)),
-            (Some(path), Some(_)) => Some(path.clone()),
-            (Some(position), None) if position.parse() == Ok(at) => None,
-            (Some(_), None) => {
+        let path = match (&column.mapping, &schema.format.csv) {
+            (None, Some(_)) => None,
+            (None, None) => Some(format!("$['{}']", column.name)),
+            (Some(path), None) => Some(path.clone()),
+            (Some(position), Some(_)) if position.parse() == Ok(at) => None,
+            (Some(_), Some(_)) => {
                 let what =
                     format!("the columns of csv are taken in order; write {at}, or remove it");
                 return Err(error(format!("{field}.mapping"), what));

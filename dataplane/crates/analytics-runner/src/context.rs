@@ -22,7 +22,7 @@ pub struct Context {
     pub delivery_streams: Arc<dyn Streams>,
     pub tables: Arc<dyn ReferenceTables>,
     pub metrics: Metrics,
-    /// The memory for the open windows of an application.
+    /// The memory for the state of an application. More state is spilled to files.
     pub memory_bytes_max: usize,
     /// The region and the account in ARNs.
     pub region: String,

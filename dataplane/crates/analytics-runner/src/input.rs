@@ -1,12 +1,17 @@
 //! Processes the records of an input before they become rows.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use delivery::Preprocessor;
 use model::{DeliveryRecord, Origin};
+use rayon::iter::Either;
+use rayon::prelude::*;
 use resources::delivery_stream::Transform;
+use tokio::task::block_in_place;
 
 use crate::app::AppInput;
+use crate::avro::AvroSchema;
 use crate::context::Context;
 use crate::source::{InputSource, SourceRecord};
 
@@ -21,6 +26,7 @@ pub(crate) struct InputRecords {
 pub(crate) struct InputProcessor {
     preprocessor: Preprocessor,
     has_transform: bool,
+    avro: Option<Arc<AvroSchema>>,
 }
 
 impl InputProcessor {
@@ -42,10 +48,29 @@ impl InputProcessor {
         let preprocessor = Preprocessor::new(environment, transform, arn, source_arn, region);
         let preprocessor =
             preprocessor.map_err(|error| format!("{}: {error}", input.name_prefix))?;
-        Ok(InputProcessor { preprocessor, has_transform: transform.is_some() })
+        Ok(InputProcessor {
+            preprocessor,
+            has_transform: transform.is_some(),
+            avro: input.avro.clone(),
+        })
     }
 
     pub(crate) async fn run(&self, sources: Vec<SourceRecord>) -> Result<InputRecords, String> {
+        let mut input = self.preprocess(sources).await?;
+        if let Some(avro) = self.avro.as_ref().filter(|_| !input.records.is_empty()) {
+            let decode = |record: SourceRecord| match avro.to_json(&record.data) {
+                Ok(json) => Either::Left(SourceRecord { data: json.into(), ..record }),
+                Err(why) => Either::Right((record, why)),
+            };
+            let (records, failed): (_, Vec<_>) =
+                block_in_place(|| input.records.into_par_iter().partition_map(decode));
+            input.records = records;
+            input.failed.extend(failed);
+        }
+        Ok(input)
+    }
+
+    async fn preprocess(&self, sources: Vec<SourceRecord>) -> Result<InputRecords, String> {
         let is_plain = |record: &SourceRecord| !Preprocessor::is_aggregated(&record.data);
         if !self.has_transform && sources.iter().all(is_plain) {
             return Ok(InputRecords { records: sources, failed: Vec::new() });

@@ -1,32 +1,47 @@
 //! Runs SQL applications on the records of streams.
 //!
 //! ```text
-//!  app: settings and code ─► runner ◄─► progress: a file
-//!                              ▼
-//!  shards ─► source: records in the order of their arrival ─► work: analytics::Engine ─► output: other streams
+//!  app: settings and code ─► running: restarts ─► recovery: where to continue ◄─ progress, checkpoint: files
+//!                                                    ▼                                 ▲
+//!                                                  runner ──────────────────────► checkpointer
+//!                                                    ▼
+//!  shards ─► source: records in order ─► work: analytics::Engine ─► results: records ─► output: other streams
 //! ```
 //!
 //! The time of a row is that at which its record arrived in the stream. So the results depend only on the records, and not on
 //! when they are read.
 //!
-//! The progress file has the time until which all results were delivered. After a restart, the application reads again the
-//! records on which later results depend, such as those of windows that are still open, and drops the results that it has
-//! delivered before. The state of the engine is therefore never stored, and any later version can continue an application.
+//! A checkpoint has the state of the engine, and the positions in the inputs at the same moment. The progress file is
+//! written much more often, and has the time until which all results were delivered. After a restart, the application
+//! continues from its checkpoint, and drops the results that it has delivered before. Without a checkpoint for its code, it
+//! reads again the records on which later results depend, such as those of open windows.
 
 mod app;
+mod avro;
+mod checkpoint;
+mod checkpointer;
 mod context;
+mod error;
+mod files;
 mod input;
 mod metrics;
 mod output;
 mod progress;
+mod recovery;
+mod results;
 mod runner;
+mod running;
+mod settings;
 mod source;
+mod state_files;
 mod status;
 mod tables;
 mod work;
 
 pub use app::{App, check_app, unread_streams};
 pub use context::{Context, ReferenceTables, TableData};
+pub use files::AppFiles;
 pub use metrics::Metrics;
-pub use runner::{Running, Settings, start};
+pub use running::{Running, start};
+pub use settings::{Settings, SnapshotSettings};
 pub use status::{Status, StatusReader};

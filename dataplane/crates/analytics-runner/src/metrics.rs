@@ -1,5 +1,7 @@
 //! Metrics of applications.
 
+use std::sync::atomic::AtomicU64;
+
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -11,6 +13,8 @@ struct Labels {
     application: String,
 }
 
+type Seconds = Gauge<f64, AtomicU64>;
+
 /// The metrics of all applications. Clones share them.
 #[derive(Clone)]
 pub struct Metrics {
@@ -20,6 +24,10 @@ pub struct Metrics {
     late: Family<Labels, Counter>,
     expired: Family<Labels, Counter>,
     behind: Family<Labels, Gauge>,
+    state_memory: Family<Labels, Gauge>,
+    checkpoints: Family<Labels, Counter>,
+    checkpoint_pause: Family<Labels, Seconds>,
+    checkpoint_time: Family<Labels, Seconds>,
 }
 
 /// The metrics of one application.
@@ -30,6 +38,10 @@ pub(crate) struct AppMetrics {
     pub(crate) late: Counter,
     pub(crate) expired: Counter,
     pub(crate) behind: Gauge,
+    pub(crate) state_memory: Gauge,
+    pub(crate) checkpoints: Counter,
+    pub(crate) checkpoint_pause: Seconds,
+    pub(crate) checkpoint_time: Seconds,
 }
 
 impl Metrics {
@@ -41,6 +53,10 @@ impl Metrics {
             late: Family::default(),
             expired: Family::default(),
             behind: Family::default(),
+            state_memory: Family::default(),
+            checkpoints: Family::default(),
+            checkpoint_pause: Family::default(),
+            checkpoint_time: Family::default(),
         };
         let mut counter = |name: &str, help: &str, family: &Family<Labels, Counter>| {
             registry.register(name, help, family.clone());
@@ -57,6 +73,26 @@ impl Metrics {
             "leat_sql_expired",
             "Records that expired before SQL applications had read them",
             &metrics.expired,
+        );
+        counter(
+            "leat_sql_checkpoints",
+            "Checkpoints that SQL applications have completed",
+            &metrics.checkpoints,
+        );
+        registry.register(
+            "leat_sql_checkpoint_pause_seconds",
+            "The time for which an SQL application paused for its last checkpoint",
+            metrics.checkpoint_pause.clone(),
+        );
+        registry.register(
+            "leat_sql_checkpoint_seconds",
+            "The time until the last checkpoint of an SQL application was durable",
+            metrics.checkpoint_time.clone(),
+        );
+        registry.register(
+            "leat_sql_state_memory_bytes",
+            "The state of an SQL application that is in memory",
+            metrics.state_memory.clone(),
         );
         registry.register(
             "leat_sql_behind_milliseconds",
@@ -75,6 +111,10 @@ impl Metrics {
             late: self.late.get_or_create(&labels).clone(),
             expired: self.expired.get_or_create(&labels).clone(),
             behind: self.behind.get_or_create(&labels).clone(),
+            state_memory: self.state_memory.get_or_create(&labels).clone(),
+            checkpoints: self.checkpoints.get_or_create(&labels).clone(),
+            checkpoint_pause: self.checkpoint_pause.get_or_create(&labels).clone(),
+            checkpoint_time: self.checkpoint_time.get_or_create(&labels).clone(),
         }
     }
 }

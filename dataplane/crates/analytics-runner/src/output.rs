@@ -1,11 +1,11 @@
 //! Writes results to streams, delivery streams and functions.
 
+use std::borrow::Cow;
+use std::collections::VecDeque;
 use std::fmt;
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
-use bytes::Bytes;
-use delivery::{OutputFunction, StreamError, StreamRecord, Streams};
+use delivery::{OutputFunction, StreamError, StreamRecord, Streams, records_per_request};
 use resources::delivery_stream::LambdaTransform;
 use tokio::time::Instant;
 
@@ -73,23 +73,36 @@ impl fmt::Display for Target {
     }
 }
 
-/// The largest number of characters of a partition key.
-const KEY_LENGTH_MAX: usize = 256;
-
-/// A record for a row. Without a partition key, equal rows have the same one, so that a repeated row is in the same shard.
-pub(crate) fn record(data: Vec<u8>, key: Option<String>) -> StreamRecord {
-    let key = key.map(|key| key.chars().take(KEY_LENGTH_MAX).collect::<String>());
-    let partition_key = key.filter(|key| !key.is_empty()).unwrap_or_else(|| {
-        let mut hasher = DefaultHasher::new();
-        data.hash(&mut hasher);
-        format!("{:016x}", hasher.finish())
-    });
-    StreamRecord { partition_key, data: data.into() }
-}
+/// The size of a request to a stream. Each request waits for the disk, so it is much more than a limited shard accepts.
+const STREAM_REQUEST_BYTES: usize = 4 << 20;
 
 impl Target {
+    /// Divides records into the parts for [`put`](Self::put).
+    pub(crate) fn requests<'a>(
+        &self,
+        mut records: &'a [StreamRecord],
+    ) -> impl Iterator<Item = &'a [StreamRecord]> {
+        std::iter::from_fn(move || {
+            let mut bytes = 0;
+            let fits = |record: &&StreamRecord| {
+                bytes += self.request_bytes(record);
+                bytes <= STREAM_REQUEST_BYTES
+            };
+            let count = match self {
+                Target::Function(..) => self.small_request(records),
+                _ => records.iter().take_while(fits).count().max(1),
+            };
+            records.split_off(..count)
+        })
+    }
+
+    /// The number of records at the start that a function or a shard with AWS's limits accepts at once.
+    fn small_request(&self, records: &[StreamRecord]) -> usize {
+        records_per_request(records.iter().map(|record| self.request_bytes(record)))
+    }
+
     /// The size of a record in a request.
-    pub(crate) fn request_bytes(&self, record: &StreamRecord) -> usize {
+    fn request_bytes(&self, record: &StreamRecord) -> usize {
         match self {
             Target::Stream(_) | Target::DeliveryStream(_) => {
                 record.data.len() + record.partition_key.len()
@@ -106,16 +119,18 @@ impl Target {
         context: &Context,
         application: &str,
         status: &StatusReport,
-        mut records: Vec<StreamRecord>,
+        records: &[StreamRecord],
     ) -> u64 {
         let mut too_large = 0;
         let mut pause = RETRY_PAUSE_MIN;
         let mut last_report: Option<Instant> = None;
-        for attempt in 0.. {
-            let count = records.len();
+        // The records that were not accepted, in their order. They are put again in small requests.
+        let (mut waiting, mut attempt) = (VecDeque::new(), 0);
+        let mut records = Cow::Borrowed(records);
+        while !records.is_empty() {
             let results = self.try_put(context, &records, attempt).await;
             let (mut left, mut reason) = (Vec::new(), None);
-            for (record, result) in records.into_iter().zip(results) {
+            for (record, result) in records.iter().zip(results) {
                 match result {
                     Ok(()) => {}
                     Err(StreamError::TooLarge(why)) => {
@@ -127,27 +142,30 @@ impl Target {
                     }
                     Err(StreamError::Busy(why)) => {
                         reason = Some((why, true));
-                        left.push(record);
+                        left.push(record.clone());
                     }
                     Err(StreamError::Unavailable(why)) => {
                         reason = Some((why, false));
-                        left.push(record);
+                        left.push(record.clone());
                     }
                 }
             }
-            let Some((reason, is_busy)) = reason else { break };
-            let is_due = last_report.is_none_or(|last| REPORT_PAUSE <= last.elapsed());
-            if is_due && !is_busy {
-                status.set_error(Some(format!("waiting for {self}: {reason}")));
-                tracing::warn!(application, "an SQL application waits for {self}: {reason}");
-                last_report = Some(Instant::now());
-            }
-            if left.len() < count {
+            if left.len() < records.len() {
                 pause = RETRY_PAUSE_MIN;
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(RETRY_PAUSE_MAX);
-            records = left;
+            if let Some((reason, is_busy)) = reason {
+                let is_due = last_report.is_none_or(|last| REPORT_PAUSE <= last.elapsed());
+                if is_due && !is_busy {
+                    status.set_error(Some(format!("waiting for {self}: {reason}")));
+                    tracing::warn!(application, "an SQL application waits for {self}: {reason}");
+                    last_report = Some(Instant::now());
+                }
+                tokio::time::sleep(pause).await;
+                (pause, attempt) = ((pause * 2).min(RETRY_PAUSE_MAX), attempt + 1);
+            }
+            left.into_iter().rev().for_each(|record| waiting.push_front(record));
+            let count = self.small_request(waiting.make_contiguous()).min(waiting.len());
+            records = waiting.drain(..count).collect();
         }
         if last_report.is_some() {
             status.set_error(None);
@@ -165,14 +183,13 @@ impl Target {
             Target::Stream(name) => (&*context.environment.streams, name),
             Target::DeliveryStream(name) => (&*context.delivery_streams, name),
             Target::Function(function, _) => {
-                let data: Vec<Bytes> = records.iter().map(|record| record.data.clone()).collect();
-                let accepted = function.deliver(&data, attempt).await;
-                let result = |at| match &accepted {
-                    Ok(accepted) if accepted.contains(&at) => Ok(()),
+                let accepted = function.deliver(records, attempt).await;
+                let result = |record: &StreamRecord| match &accepted {
+                    Ok(accepted) if accepted.contains(&record.partition_key) => Ok(()),
                     Ok(_) => Err(StreamError::Unavailable("it did not return Ok".to_owned())),
                     Err(why) => Err(StreamError::Unavailable(why.clone())),
                 };
-                return (0..records.len()).map(result).collect();
+                return records.iter().map(result).collect();
             }
         };
         streams.put(name, records).await

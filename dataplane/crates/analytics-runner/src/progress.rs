@@ -27,12 +27,21 @@ pub(crate) struct SavedProgress {
     /// `resetTime` of the resource. When it changes, the application begins anew.
     #[serde(default)]
     pub(crate) reset_time: Option<String>,
+    /// `snapshots.restore.snapshotName` of the resource. When it changes, the application returns to that snapshot.
+    #[serde(default)]
+    pub(crate) restored_snapshot: Option<String>,
+    /// Increases when the application begins anew or returns to a snapshot, which makes earlier checkpoints invalid.
+    #[serde(default)]
+    pub(crate) epoch: u64,
     /// All results that depend only on records before this time were delivered.
     #[serde(rename = "delivered_ms", with = "millis")]
     pub(crate) delivered: UnixMillis,
     /// The records that were read until then, by the name prefix of the input. The times of records alone do not tell,
     /// because a clock can be set back.
     pub(crate) positions: BTreeMap<String, Position>,
+    /// The number of results until `delivered` for each output. The ids of results are derived from it.
+    #[serde(default)]
+    pub(crate) results: Vec<u64>,
     /// The number of results after `delivered` that each output has accepted.
     pub(crate) accepted: Vec<u64>,
     /// A hash of the settings with which `accepted` was counted.
@@ -51,20 +60,49 @@ struct ProgressFile<'a> {
     progress: &'a SavedProgress,
 }
 
-mod millis {
+/// A time as the engine has it.
+pub(crate) fn to_signed(time: UnixMillis) -> i64 {
+    i64::try_from(time.0).unwrap_or(i64::MAX)
+}
+
+/// `None` for a time that no calendar has.
+pub(crate) fn rfc_3339(millis: i64) -> Option<String> {
+    jiff::Timestamp::from_millisecond(millis).ok().map(|time| time.to_string())
+}
+
+pub(crate) mod millis {
     use model::UnixMillis;
     use serde::{Deserialize, Deserializer, Serializer};
 
-    pub(super) fn serialize<S: Serializer>(time: &UnixMillis, to: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(time: &UnixMillis, to: S) -> Result<S::Ok, S::Error> {
         to.serialize_u64(time.0)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<UnixMillis, D::Error> {
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<UnixMillis, D::Error> {
         u64::deserialize(from).map(UnixMillis)
     }
 }
 
 impl SavedProgress {
+    pub(crate) fn new(
+        started: UnixMillis,
+        delivered: UnixMillis,
+        reset_time: Option<String>,
+        epoch: u64,
+    ) -> SavedProgress {
+        SavedProgress {
+            started,
+            reset_time,
+            restored_snapshot: None,
+            epoch,
+            delivered,
+            positions: BTreeMap::new(),
+            results: Vec::new(),
+            accepted: Vec::new(),
+            settings: 0,
+        }
+    }
+
     /// Reads the file. `None` if the application was never started.
     pub(crate) fn load(file: &Path) -> io::Result<Option<SavedProgress>> {
         let text = match std::fs::read(file) {
@@ -100,12 +138,10 @@ mod tests {
         assert_eq!(SavedProgress::load(&file).unwrap(), None);
         let position = Position { stream: u64::MAX, shards: BTreeMap::from([(0, 9)]) };
         let progress = SavedProgress {
-            started: UnixMillis(5),
-            reset_time: Some("now".to_owned()),
-            delivered: UnixMillis(7),
             positions: BTreeMap::from([("IN".to_owned(), position)]),
             accepted: vec![0, 4],
             settings: 8,
+            ..SavedProgress::new(UnixMillis(5), UnixMillis(7), Some("now".to_owned()), 2)
         };
         progress.save(&file).unwrap();
         assert_eq!(SavedProgress::load(&file).unwrap(), Some(progress));

@@ -1,35 +1,37 @@
-//! Runs an application: reads records, processes them, and delivers the results.
+//! One run of an application: reads records, processes them, and delivers the results.
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use analytics::{ERROR_STREAM, Engine};
-use delivery::{StreamRecord, records_per_request};
 use futures_util::future::{select_all, try_join_all};
 use model::UnixMillis;
-use resources::analytics_app::SqlApp;
 use tokio::sync::watch;
-use tokio::task::{JoinHandle, block_in_place};
+use tokio::task::block_in_place;
 use tokio::time::Instant;
+use twox_hash::XxHash64;
 
-use crate::app::{App, unread_streams};
+use crate::app::App;
+use crate::checkpointer::{Checkpointer, StepBoundary};
 use crate::context::Context;
+use crate::error::RunError;
+use crate::files::AppFiles;
 use crate::input::InputProcessor;
 use crate::output::Target;
-use crate::progress::SavedProgress;
+use crate::progress::{Position, SavedProgress, to_signed};
+use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
+use crate::results::Results;
+use crate::settings::{Settings, SnapshotSettings};
 use crate::source::{InputReader, InputSource, Resume, SourceError};
-use crate::status::{StatusReader, StatusReport};
-use crate::tables::{TableError, Tables, hash_of};
-use crate::work::{Results, Work, millis};
+use crate::status::StatusReport;
+use crate::tables::{Tables, hash_of};
+use crate::work::Work;
 
 /// Without new records, windows end at most this much too late.
 const CLOCK_PAUSE: Duration = Duration::from_millis(200);
-/// The pause after an error.
+/// The pause after an input could not be read.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(10);
-/// The pause after the memory was exceeded. The next attempt reads the records of open windows again.
-const MEMORY_PAUSE: Duration = Duration::from_secs(60);
 /// After a crash, the results of at most this time are delivered again.
 const SAVE_PAUSE: Duration = Duration::from_millis(200);
 /// The pause between two saves while there are no results. A restart reads the records of this time again.
@@ -39,145 +41,47 @@ const STOP_MAX: Duration = Duration::from_secs(5);
 /// The pause between two log lines about refused rows.
 const REPORT_PAUSE: Duration = Duration::from_secs(10);
 
-/// What an application does.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Settings {
-    pub name: String,
-    pub sql: SqlApp,
-    /// When this text changes, the application begins anew.
-    pub reset_time: Option<String>,
+/// What all runs of an application share.
+pub(crate) struct RunParts {
+    pub(crate) context: Arc<Context>,
+    pub(crate) settings: Settings,
+    pub(crate) snapshots: watch::Receiver<SnapshotSettings>,
+    pub(crate) files: AppFiles,
+    pub(crate) status: Arc<StatusReport>,
+    /// The time at which a new application starts.
+    pub(crate) now: UnixMillis,
 }
 
-/// An application that runs in the background.
-pub struct Running {
-    stop: watch::Sender<bool>,
-    task: JoinHandle<()>,
-    report: Arc<StatusReport>,
-}
-
-impl Running {
-    #[must_use]
-    pub fn status_reader(&self) -> StatusReader {
-        StatusReader(Arc::clone(&self.report))
-    }
-
-    /// Stops the application. It has a limited time to deliver results.
-    pub async fn stop(self) {
-        self.stop.send_replace(true);
-        if self.task.await.is_err() {
-            tracing::error!("an SQL application ended with a panic");
-        }
-    }
-}
-
-/// Starts an application. `file` has its progress.
-pub fn start(context: Arc<Context>, settings: Settings, file: PathBuf) -> Running {
-    let (stop, mut stopped) = watch::channel(false);
-    // Records from now on belong to a new application, also if its task begins later.
-    let now = context.environment.clock.now();
-    let report = Arc::new(StatusReport::new(context.metrics.of(&settings.name)));
-    let status = Arc::clone(&report);
-    let task = tokio::spawn(async move {
-        for warning in unread_streams(&settings.sql) {
-            tracing::warn!(application = &settings.name, "{warning}");
-        }
-        let mut stopped_early = stopped.clone();
-        let mut retry_pause = RETRY_PAUSE;
-        loop {
-            let began = Instant::now();
-            let starting = Runner::new(&context, &settings, &status, file.clone(), now);
-            let ended = tokio::select! {
-                started = starting => match started {
-                    Ok(mut runner) => {
-                        status.set_started(true);
-                        let ended = runner.run(&mut stopped).await;
-                        runner.save().and(ended)
-                    }
-                    Err(error) => Err(error),
-                },
-                () = until_stopped(&mut stopped_early) => return,
-            };
-            // An application that fails at once does so less and less often.
-            retry_pause = match began.elapsed() < RETRY_PAUSE_MAX {
-                true => (2 * retry_pause).min(RETRY_PAUSE_MAX),
-                false => RETRY_PAUSE,
-            };
-            let mut pause = retry_pause;
-            match ended {
-                Ok(End::Stopped) => return,
-                Ok(End::TablesChanged) => continue,
-                Err(error) => {
-                    if matches!(error, RunError::Memory(_)) {
-                        pause = MEMORY_PAUSE;
-                    }
-                    let is_waiting = matches!(error, RunError::Table(_));
-                    let error = error.to_string();
-                    status.set_started(false);
-                    if status.set_error(Some(error.clone())) {
-                        let application = &settings.name;
-                        match is_waiting {
-                            true => {
-                                tracing::warn!(application, "an SQL application waits: {error}")
-                            }
-                            false => {
-                                tracing::error!(application, "an SQL application failed: {error}")
-                            }
-                        }
-                    }
-                }
-            }
-            if tokio::time::timeout(pause, until_stopped(&mut stopped)).await.is_ok() {
-                return;
-            }
-        }
-    });
-    Running { stop, task, report }
-}
-
-async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
+pub(crate) async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
     // An error means that nobody can stop the application any more.
     let _ = stopped.wait_for(|stopped| *stopped).await;
 }
 
 /// Why an application ended without an error.
-enum End {
+pub(crate) enum End {
     Stopped,
     /// A reference table has new data. The application must be started again.
     TablesChanged,
 }
 
-#[derive(Debug, thiserror::Error)]
-enum RunError {
-    #[error("{0}")]
-    App(String),
-    #[error(transparent)]
-    Table(#[from] TableError),
-    #[error("the progress file {0}, without which the application would begin anew: {1}")]
-    Progress(PathBuf, std::io::Error),
-    #[error(
-        "its open windows need more than {0} MiB of memory. Use shorter windows or fewer keys, give it more memory, or \
-         move it to Apache Flink (runtime: Flink), which uses several machines"
-    )]
-    Memory(usize),
-    #[error("the engine stopped: {0}")]
-    Engine(#[from] tokio::task::JoinError),
-}
-
-struct Runner<'a> {
+pub(crate) struct Runner<'a> {
     context: &'a Context,
     settings: &'a Settings,
     status: &'a StatusReport,
+    files: &'a AppFiles,
     app: Arc<App>,
-    /// `None` while it works.
+    /// `None` until the results of its last step are delivered.
     engine: Option<Engine>,
     tables: Arc<Tables>,
     readers: Vec<InputReader>,
     processors: Vec<InputProcessor>,
     targets: Arc<[Target]>,
-    file: PathBuf,
+    checkpointer: Checkpointer,
     progress: SavedProgress,
     /// All records before this time were processed.
     reached: UnixMillis,
+    /// The next records. `None` before the first step, unless a checkpoint has them.
+    positions: Option<BTreeMap<String, Position>>,
     /// True if results were delivered since the progress was saved.
     is_changed: bool,
     /// True after a restart, until it is known whether the records to read again still exist.
@@ -189,40 +93,33 @@ struct Runner<'a> {
 }
 
 impl<'a> Runner<'a> {
-    async fn new(
-        context: &'a Context,
-        settings: &'a Settings,
-        status: &'a StatusReport,
-        file: PathBuf,
-        now: UnixMillis,
-    ) -> Result<Runner<'a>, RunError> {
-        let failed = |error| RunError::Progress(file.clone(), error);
-        let known = block_in_place(|| SavedProgress::load(&file)).map_err(failed)?;
-        let known = known.filter(|known| known.reset_time == settings.reset_time);
+    pub(crate) async fn new(parts: &'a RunParts) -> Result<Runner<'a>, RunError> {
+        let RunParts { context, settings, files, status, .. } = parts;
         let (name, sql) = (&settings.name, &settings.sql);
-        let started = known.as_ref().map_or(now, |known| known.started);
+        let point = block_in_place(|| starting_point(files, settings))?;
+        let (started, is_restart) = match &point {
+            StartingPoint::Known(known) => (known.started, true),
+            StartingPoint::New(_) => (parts.now, false),
+        };
         let app = block_in_place(|| App::new(sql, started)).map_err(|errors| {
             let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
             RunError::App(errors.join("; "))
         })?;
-        let is_restart = known.is_some();
         let tables = Tables::read(context, sql, &app).await?;
-        let mut progress = known.unwrap_or_else(|| {
-            let from_oldest = app.inputs.iter().any(|input| input.from_oldest);
-            SavedProgress {
-                started,
-                reset_time: settings.reset_time.clone(),
-                delivered: if from_oldest { UnixMillis(0) } else { started },
-                positions: Default::default(),
-                accepted: Vec::new(),
-                settings: 0,
+        let mut progress = match point {
+            StartingPoint::Known(known) => known,
+            StartingPoint::New(epoch) => {
+                let from_oldest = app.inputs.iter().any(|input| input.from_oldest);
+                let delivered = if from_oldest { UnixMillis(0) } else { started };
+                SavedProgress::new(started, delivered, settings.reset_time.clone(), epoch)
             }
-        });
+        };
         let hash = hash_of(&(serde_json::to_string(sql).unwrap_or_default(), tables.hash));
         if progress.settings != hash {
             // Other code has other results, which cannot be compared with those that were delivered.
             (progress.settings, progress.accepted) = (hash, vec![0; app.outputs.len()]);
         }
+        progress.results.resize(progress.results.len().max(app.outputs.len()), 0);
         for (output, accepted) in app.outputs.iter().zip(&mut progress.accepted) {
             // The order of errors depends on when records are read.
             if output.relation.name == ERROR_STREAM {
@@ -230,9 +127,19 @@ impl<'a> Runner<'a> {
             }
         }
         // The start of a new application is stored at once, so that it also begins there after a crash.
-        block_in_place(|| progress.save(&file)).map_err(failed)?;
-        let replay = app.application.replay_start(millis(progress.delivered));
-        let start = UnixMillis(replay.map_or(0, |start| u64::try_from(start).unwrap_or(0)));
+        let saved = block_in_place(|| progress.save(&files.progress));
+        saved.map_err(|error| RunError::Progress(files.progress.clone(), error))?;
+        let RecoveredEngine { engine, working, reached, checkpoint } = block_in_place(|| {
+            recover_engine(
+                files,
+                settings,
+                (&app, &tables.rows),
+                &progress,
+                context.memory_bytes_max,
+            )
+        })?;
+        checkpoint.iter().for_each(|(created, _)| status.set_checkpoint(*created));
+        let positions = checkpoint.map(|(_, positions)| positions);
         let readers = app.inputs.iter().map(|input| {
             let first = if input.from_oldest { UnixMillis(0) } else { started };
             let (catalog, stream) = match &input.source {
@@ -243,10 +150,13 @@ impl<'a> Runner<'a> {
                 Arc::clone(catalog),
                 Arc::clone(&context.find_shard),
                 stream.clone(),
-                start.max(first),
+                reached.max(first),
                 is_restart.then(|| Resume {
                     delivered: progress.delivered,
                     position: progress.positions.get(&input.name_prefix).cloned(),
+                    checkpoint: positions
+                        .as_ref()
+                        .and_then(|it| it.get(&input.name_prefix).cloned()),
                 }),
             )
         });
@@ -259,20 +169,28 @@ impl<'a> Runner<'a> {
         let processors = processors.collect::<Result<_, _>>().map_err(RunError::App)?;
         let targets = app.outputs.iter().map(|output| output.destination.open(context, name));
         let targets = targets.collect::<Result<_, _>>().map_err(RunError::App)?;
-        let engine = Engine::new(&app.application, &tables.rows);
+        let checkpointer = Checkpointer::new(
+            settings,
+            parts.snapshots.clone(),
+            (files.clone(), working),
+            Arc::clone(status),
+            started,
+        )?;
         Ok(Runner {
             context,
             settings,
             status,
+            files,
             app: Arc::new(app),
-            engine: Some(engine.map_err(RunError::App)?),
+            engine: Some(engine),
             tables: Arc::new(tables),
             readers,
             processors,
             targets,
-            file,
-            reached: start.min(progress.delivered),
+            checkpointer,
             progress,
+            reached,
+            positions,
             is_changed: false,
             reads_again: is_restart,
             last_step: Instant::now(),
@@ -282,7 +200,19 @@ impl<'a> Runner<'a> {
     }
 
     /// Runs until the application is stopped, or must be started again.
-    async fn run(&mut self, stopped: &mut watch::Receiver<bool>) -> Result<End, RunError> {
+    pub(crate) async fn run(
+        mut self,
+        stopped: &mut watch::Receiver<bool>,
+    ) -> Result<End, RunError> {
+        self.status.set_started(true);
+        let ended = self.run_steps(stopped).await;
+        self.checkpointer.wait().await;
+        let saved = self.checkpoint();
+        self.checkpointer.wait().await;
+        saved.and(ended)
+    }
+
+    async fn run_steps(&mut self, stopped: &mut watch::Receiver<bool>) -> Result<End, RunError> {
         let (context, sql, tables) = (self.context, &self.settings.sql, Arc::clone(&self.tables));
         let mut tables_changed = Box::pin(tables.changed(context, sql));
         let mut are_new = false;
@@ -310,7 +240,12 @@ impl<'a> Runner<'a> {
                 }
             }
             drop(step);
-            self.save_if_due()?;
+            let (now, has_caught_up) =
+                (context.environment.clock.now(), self.progress.delivered <= self.reached);
+            match self.positions.is_some() && self.checkpointer.is_due(now, has_caught_up).await {
+                true => self.checkpoint()?,
+                false => self.save_if_due()?,
+            }
             if are_new {
                 return Ok(End::TablesChanged);
             }
@@ -345,9 +280,20 @@ impl<'a> Runner<'a> {
     }
 
     fn save(&mut self) -> Result<(), RunError> {
-        let saved = block_in_place(|| self.progress.save(&self.file));
-        saved.map_err(|error| RunError::Progress(self.file.clone(), error))?;
+        let saved = block_in_place(|| self.progress.save(&self.files.progress));
+        saved.map_err(|error| RunError::Progress(self.files.progress.clone(), error))?;
         (self.is_changed, self.last_save) = (false, Instant::now());
+        Ok(())
+    }
+
+    /// Saves the progress, and takes a checkpoint unless a step was interrupted.
+    fn checkpoint(&mut self) -> Result<(), RunError> {
+        self.save()?;
+        if let (Some(engine), Some(positions)) = (&mut self.engine, &self.positions) {
+            let (now, reached) = (self.context.environment.clock.now(), self.reached);
+            self.checkpointer
+                .take(engine, &StepBoundary { now, reached, positions, progress: &self.progress });
+        }
         Ok(())
     }
 
@@ -405,63 +351,65 @@ impl<'a> Runner<'a> {
         let names = self.app.inputs.iter().map(|input| input.name_prefix.clone());
         let positions = names.zip(&self.readers);
         let positions = positions.filter_map(|(name, reader)| Some((name, reader.position()?)));
-        let positions = positions.collect();
-        let (app, reached) = (Arc::clone(&self.app), self.reached);
-        let work = Work { app, inputs, reached, bound, is_new };
+        let positions: BTreeMap<String, Position> = positions.collect();
+        let work = Work { app: Arc::clone(&self.app), inputs, reached: self.reached, bound };
         let working = tokio::task::spawn_blocking(move || {
-            let results = work.run(&mut engine);
-            (engine, results)
+            work.run(&mut engine).map(|results| (engine, results))
         });
-        let (engine, results) = working.await?;
-        let memory_bytes_max = self.context.memory_bytes_max;
-        if memory_bytes_max < engine.held_bytes() {
-            return Err(RunError::Memory(memory_bytes_max >> 20));
-        }
-        self.engine = Some(engine);
+        let (engine, results) = working.await??;
+        let metrics = &self.status.metrics;
+        metrics.state_memory.set(i64::try_from(engine.memory_bytes()).unwrap_or(i64::MAX));
         if is_new {
-            self.status.metrics.records.inc_by(count as u64);
+            metrics.records.inc_by(count as u64);
             self.report(&results);
-            self.deliver(results.records).await?;
-            (self.progress.delivered, self.progress.positions) = (bound, positions);
-            self.status.set_delivered(bound);
+            self.deliver(results).await?;
+            (self.progress.delivered, self.progress.positions) = (bound, positions.clone());
+            self.status.set_delivered(bound, engine.watermark().unwrap_or(to_signed(bound)));
         }
+        (self.engine, self.positions) = (Some(engine), Some(positions));
         (self.reached, self.last_step) = (bound, Instant::now());
         let reached = bound.max(self.progress.delivered);
         let behind = self.context.environment.clock.now().0.saturating_sub(reached.0);
-        self.status.metrics.behind.set(i64::try_from(behind).unwrap_or(i64::MAX));
+        metrics.behind.set(i64::try_from(behind).unwrap_or(i64::MAX));
         Ok(0 < count)
     }
 
-    async fn deliver(&mut self, outputs: Vec<Vec<StreamRecord>>) -> Result<(), RunError> {
-        let (targets, metrics) = (Arc::clone(&self.targets), &self.status.metrics);
-        for (at, (target, records)) in targets.iter().zip(&outputs).enumerate() {
-            // These were accepted before a restart.
-            let accepted = usize::try_from(self.progress.accepted[at]).unwrap_or(usize::MAX);
-            let mut rest = &records[accepted.min(records.len())..];
-            while !rest.is_empty() {
-                let sizes = rest.iter().map(|record| target.request_bytes(record));
-                let (part, after) = rest.split_at(records_per_request(sizes));
-                let (name, status) = (&self.settings.name, self.status);
-                let put = target.put(self.context, name, status, part.to_vec());
-                let mut put = Box::pin(put);
-                let too_large = loop {
-                    tokio::select! {
-                        too_large = &mut put => break too_large,
-                        // The destination can be unavailable for long.
-                        () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due()?,
-                    }
-                };
-                let count = part.len() as u64;
-                metrics.rows.inc_by(count - too_large);
-                metrics.refused.inc_by(too_large);
-                self.progress.accepted[at] += count;
-                self.is_changed = true;
-                self.save_if_due()?;
-                rest = after;
+    async fn deliver(&mut self, mut results: Results) -> Result<(), RunError> {
+        let (app, targets, status) =
+            (Arc::clone(&self.app), Arc::clone(&self.targets), self.status);
+        for (at, (output, target)) in app.outputs.iter().zip(targets.iter()).enumerate() {
+            // Results of other applications and outputs have other ids.
+            let salt = XxHash64::oneshot(
+                self.progress.started.0,
+                format!("{}/{at}", self.settings.name).as_bytes(),
+            );
+            let first_id = salt.wrapping_add(self.progress.results[at]);
+            // The first ones can have been accepted before a restart.
+            while self.progress.accepted[at] < results.count(output) {
+                let records = block_in_place(|| {
+                    results.records_from(output, self.progress.accepted[at], first_id)
+                })?;
+                for part in target.requests(&records) {
+                    let mut put =
+                        Box::pin(target.put(self.context, &self.settings.name, status, part));
+                    let too_large = loop {
+                        tokio::select! {
+                            too_large = &mut put => break too_large,
+                            // The destination can be unavailable for long.
+                            () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due()?,
+                        }
+                    };
+                    status.metrics.rows.inc_by(part.len() as u64 - too_large);
+                    status.metrics.refused.inc_by(too_large);
+                    self.progress.accepted[at] += part.len() as u64;
+                    self.is_changed = true;
+                    self.save_if_due()?;
+                }
             }
         }
-        for (accepted, records) in self.progress.accepted.iter_mut().zip(&outputs) {
-            *accepted = accepted.saturating_sub(records.len() as u64);
+        for (at, output) in app.outputs.iter().enumerate() {
+            self.progress.accepted[at] -= results.count(output);
+            self.progress.results[at] += results.count(output);
         }
         Ok(())
     }

@@ -18,7 +18,7 @@ const STREAM_BYTES_MAX: usize = 32 << 20;
 const READ_BYTES_MIN: usize = 64 << 10;
 const READ_BYTES_MAX: usize = 1 << 20;
 /// Results are delivered after each read, and should not wait for long.
-const READ_RECORDS_MAX: usize = 4_096;
+const READ_RECORDS_MAX: usize = 8_192;
 
 pub(crate) struct InputReader {
     catalog: Arc<dyn Catalog>,
@@ -41,6 +41,8 @@ pub(crate) struct Resume {
     pub(crate) delivered: UnixMillis,
     /// `None` if the application had not read the input before.
     pub(crate) position: Option<Position>,
+    /// The first records that are not in the restored state. Without a checkpoint, a time tells them.
+    pub(crate) checkpoint: Option<Position>,
 }
 
 struct InputShard {
@@ -137,7 +139,7 @@ impl InputReader {
                 let handle = (self.find_shard)(stream.uid, shard.id).ok_or_else(not_ready)?;
                 let mut next = handle.offset_at(self.from).await?;
                 let mut first_new = (Offset(0), UnixMillis(0));
-                if let Some(Resume { delivered, position }) = &self.resume {
+                if let Some(Resume { delivered, position, checkpoint }) = &self.resume {
                     let oldest = handle.start_offset().await?;
                     let known = position.as_ref().filter(|known| known.stream == stream.uid.0);
                     let first = match known.map(|known| known.shards.get(&shard.id.0)) {
@@ -151,7 +153,15 @@ impl InputReader {
                     next = next.min(first);
                     let retention = Duration::from_hours(stream.settings.retention_hours.into());
                     let is_old = self.from.saturating_add(retention) < now;
-                    self.is_incomplete |= is_old && Offset(0) < oldest && next <= oldest;
+                    match checkpoint.as_ref().filter(|known| known.stream == stream.uid.0) {
+                        Some(known) => {
+                            next = Offset(known.shards.get(&shard.id.0).copied().unwrap_or(0));
+                            self.is_incomplete |= next < oldest.min(first);
+                        }
+                        None => {
+                            self.is_incomplete |= is_old && Offset(0) < oldest && next <= oldest
+                        }
+                    }
                 }
                 let reader = InputShard {
                     handle,

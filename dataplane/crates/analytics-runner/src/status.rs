@@ -1,19 +1,23 @@
 //! The state of a running application.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use model::UnixMillis;
 
 use crate::metrics::AppMetrics;
+use crate::progress::{rfc_3339, to_signed};
 
 /// The state of a running application.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// False while the application waits for something without which it cannot begin, such as a reference table.
     pub is_started: bool,
-    /// All results until this time were delivered.
-    pub delivered: UnixMillis,
+    /// All results until this time were delivered. This and the next two are in RFC 3339.
+    pub delivered: Option<String>,
+    /// No further row is expected before this time.
+    pub watermark: Option<String>,
+    pub last_checkpoint: Option<String>,
     /// The age of the oldest record that was not processed.
     pub behind_ms: u64,
     /// The numbers of records, delivered rows, and refused records and rows since the start of the process.
@@ -22,7 +26,7 @@ pub struct Status {
     pub refused: u64,
     /// The number of rows that came too late for their window.
     pub late: u64,
-    /// Why the application does not go on. `None` while it does.
+    /// Why the application does not go on, or why its last checkpoint failed.
     pub error: Option<String>,
 }
 
@@ -42,7 +46,10 @@ pub(crate) struct StatusReport {
     pub(crate) metrics: AppMetrics,
     is_started: AtomicBool,
     delivered: AtomicU64,
+    watermark: AtomicI64,
+    last_checkpoint: AtomicU64,
     error: Mutex<Option<String>>,
+    checkpoint_error: Mutex<Option<String>>,
 }
 
 impl StatusReport {
@@ -51,7 +58,10 @@ impl StatusReport {
             metrics,
             is_started: AtomicBool::new(false),
             delivered: AtomicU64::new(0),
+            watermark: AtomicI64::new(i64::MIN),
+            last_checkpoint: AtomicU64::new(0),
             error: Mutex::new(None),
+            checkpoint_error: Mutex::new(None),
         }
     }
 
@@ -67,21 +77,39 @@ impl StatusReport {
         is_new
     }
 
-    pub(crate) fn set_delivered(&self, until: UnixMillis) {
+    pub(crate) fn set_delivered(&self, until: UnixMillis, watermark: i64) {
         self.delivered.store(until.0, Ordering::Relaxed);
+        self.watermark.store(watermark, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_checkpoint(&self, taken: UnixMillis) {
+        self.last_checkpoint.store(taken.0, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_checkpoint_error(&self, error: Option<String>) {
+        *self.checkpoint_error.lock().unwrap_or_else(PoisonError::into_inner) = error;
     }
 
     pub(crate) fn status(&self) -> Status {
         let metrics = &self.metrics;
+        let time = |time: &AtomicU64| {
+            let time = Some(UnixMillis(time.load(Ordering::Relaxed))).filter(|time| 0 < time.0);
+            time.and_then(|time| rfc_3339(to_signed(time)))
+        };
+        let error = |error: &Mutex<Option<String>>| {
+            error.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        };
         Status {
             is_started: self.is_started.load(Ordering::Relaxed),
-            delivered: UnixMillis(self.delivered.load(Ordering::Relaxed)),
+            delivered: time(&self.delivered),
+            watermark: rfc_3339(self.watermark.load(Ordering::Relaxed)),
+            last_checkpoint: time(&self.last_checkpoint),
             behind_ms: u64::try_from(metrics.behind.get()).unwrap_or(0),
             records: metrics.records.get(),
             rows: metrics.rows.get(),
             refused: metrics.refused.get(),
             late: metrics.late.get(),
-            error: self.error.lock().unwrap_or_else(PoisonError::into_inner).clone(),
+            error: error(&self.error).or_else(|| error(&self.checkpoint_error)),
         }
     }
 }

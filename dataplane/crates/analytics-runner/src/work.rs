@@ -1,15 +1,22 @@
 //! The work of the engine for some records. It runs on a thread of its own, because it can take long.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use analytics::{ERROR_STREAM, Engine, Record, RefusedRow, Rows, error_rows};
-use delivery::StreamRecord;
+use analytics::{Engine, Record, RefusedRow, Rows, StateError, error_rows};
+use bytes::Bytes;
 use model::UnixMillis;
+use rayon::prelude::*;
 
-use crate::app::{App, AppOutput};
+use crate::app::{App, AppInput};
 use crate::input::InputRecords;
-use crate::output::record;
+use crate::progress::to_signed;
+use crate::results::Results;
 use crate::source::SourceRecord;
+
+/// The records that one thread converts to a batch of rows.
+const CHUNK_RECORDS_MAX: usize = 4_096;
+const CHUNK_BYTES_MAX: usize = 1 << 20;
 
 /// Records to process, and all of them before a time.
 pub(crate) struct Work {
@@ -19,75 +26,42 @@ pub(crate) struct Work {
     /// All records before this time were processed.
     pub(crate) reached: UnixMillis,
     pub(crate) bound: UnixMillis,
-    /// False if the results were delivered before.
-    pub(crate) is_new: bool,
-}
-
-#[derive(Default)]
-pub(crate) struct Results {
-    /// The records for each output.
-    pub(crate) records: Vec<Vec<StreamRecord>>,
-    /// The number of records and rows with errors.
-    pub(crate) refused: usize,
-    /// The number of rows that came too late for their window.
-    pub(crate) late: usize,
-    /// The first error, with the name of its pump.
-    pub(crate) first_error: Option<(Option<String>, String)>,
 }
 
 /// A record that did not become a row.
-struct RefusedRecord<'a> {
+struct RefusedRecord {
     message: String,
     rowtime: i64,
-    data: &'a [u8],
+    data: Bytes,
 }
 
 impl Work {
-    pub(crate) fn run(self, engine: &mut Engine) -> Results {
+    pub(crate) fn run(self, engine: &mut Engine) -> Result<Results, StateError> {
         let mut refused = Vec::new();
         for (input, InputRecords { records, failed }) in self.app.inputs.iter().zip(&self.inputs) {
-            refused.extend(failed.iter().map(|(record, message)| RefusedRecord {
-                message: message.clone(),
-                rowtime: millis(record.time.max(self.reached)),
-                data: &record.data,
-            }));
+            refused.extend(
+                failed.iter().map(|(record, message)| self.refuse(record, message.clone())),
+            );
             // Each shard belongs to one of the streams of the input.
             let count = input.targets.len();
             for (target, at) in input.targets.clone().zip(0..) {
-                let own = records.iter().filter(|record| record.shard.0 as usize % count == at);
-                let own: Vec<&SourceRecord> = own.collect();
-                let texts = own
+                let own = records
                     .iter()
-                    .map(|record| (record.shard.to_string(), record.sequence_number.to_string()));
-                let texts: Vec<(String, String)> = texts.collect();
-                let converted = own.iter().zip(&texts).map(|(record, (shard, number))| Record {
-                    // After a change of the clock, a record can be older than those before it.
-                    time: millis(record.time.max(self.reached)),
-                    arrived: millis(record.arrived),
-                    data: &record.data,
-                    shard,
-                    partition_key: str::from_utf8(&record.partition_key).unwrap_or_default(),
-                    sequence_number: number,
-                });
-                let converted: Vec<Record<'_>> = converted.collect();
-                let (rows, errors) = input.schema.read(&converted);
-                engine.push(target, rows);
-                refused.extend(errors.into_iter().map(|(at, message)| RefusedRecord {
-                    message,
-                    rowtime: converted[at].time,
-                    data: &own[at].data,
-                }));
+                    .filter(|record| count == 1 || record.shard.0 as usize % count == at);
+                let chunks =
+                    chunks(own).into_par_iter().map(|records| self.convert(input, &records));
+                for (rows, errors) in chunks.collect::<Vec<_>>() {
+                    engine.push(target, rows);
+                    refused.extend(errors);
+                }
             }
         }
-        let output = engine.advance(millis(self.bound));
-        if self.is_new { self.results(&output, &refused) } else { Results::default() }
-    }
-
-    fn results(&self, output: &analytics::Progress, refused: &[RefusedRecord<'_>]) -> Results {
+        drop(self.inputs);
+        let output = engine.advance(to_signed(self.bound))?;
         let of_records = refused.iter().map(|it| RefusedRow {
             message: &it.message,
             rowtime: it.rowtime,
-            record: Some(it.data),
+            record: Some(&it.data),
             is_late: false,
             pump: None,
         });
@@ -99,33 +73,71 @@ impl Work {
             pump: Some(&it.pump),
         });
         let refused: Vec<RefusedRow<'_>> = of_records.chain(of_rows).collect();
-        let errors = error_rows(millis(self.bound), &refused);
-        let records = |AppOutput { relation, format, partition, .. }: &AppOutput| {
-            let batches: Vec<&Rows> = match relation.name.as_str() {
-                ERROR_STREAM => vec![&errors],
-                name => output.rows.iter().filter(|it| it.0 == name).map(|it| &it.1).collect(),
-            };
-            let rows =
-                batches.into_iter().flat_map(|rows| (0..rows.len()).map(move |row| (rows, row)));
-            let key = |rows: &Rows, row| {
-                let values = rows.texts(relation, row);
-                let values = partition.iter().map(|at| values[*at].as_deref().unwrap_or_default());
-                values.collect::<Vec<&str>>().join("|")
-            };
-            let key = |rows: &Rows, row| (!partition.is_empty()).then(|| key(rows, row));
-            rows.map(|(rows, row)| record(relation.record(rows, row, *format), key(rows, row)))
-                .collect()
-        };
-        let first = refused.first();
-        Results {
-            records: self.app.outputs.iter().map(records).collect(),
-            refused: refused.iter().filter(|row| !row.is_late).count(),
-            late: refused.iter().filter(|row| row.is_late).count(),
-            first_error: first.map(|it| (it.pump.map(str::to_owned), it.message.to_owned())),
+        let late = refused.iter().filter(|row| row.is_late).count();
+        Ok(Results {
+            errors: error_rows(to_signed(self.bound), &refused),
+            refused: refused.len() - late,
+            late,
+            first_error: refused
+                .first()
+                .map(|it| (it.pump.map(str::to_owned), it.message.to_owned())),
+            output,
+        })
+    }
+
+    /// After a change of the clock, a record can be older than those before it.
+    fn time(&self, record: &SourceRecord) -> i64 {
+        to_signed(record.time.max(self.reached))
+    }
+
+    fn refuse(&self, record: &SourceRecord, message: String) -> RefusedRecord {
+        RefusedRecord { message, rowtime: self.time(record), data: record.data.clone() }
+    }
+
+    fn convert(&self, input: &AppInput, records: &[&SourceRecord]) -> (Rows, Vec<RefusedRecord>) {
+        let by_shard = || records.chunk_by(|one, other| one.shard == other.shard);
+        let shards: BTreeMap<_, _> = by_shard().map(|records| (records[0].shard, ())).collect();
+        let shards: BTreeMap<_, _> =
+            shards.into_keys().map(|shard| (shard, shard.to_string())).collect();
+        let numbers = records.iter().filter(|_| self.app.reads_record_ids);
+        let numbers: Vec<String> =
+            numbers.map(|record| record.sequence_number.to_string()).collect();
+        let mut converted = Vec::with_capacity(records.len());
+        for records in by_shard() {
+            let shard = &shards[&records[0].shard];
+            for record in records {
+                let number = numbers.get(converted.len());
+                converted.push(Record {
+                    time: self.time(record),
+                    arrived: to_signed(record.arrived),
+                    data: &record.data,
+                    shard,
+                    partition_key: number
+                        .and_then(|_| str::from_utf8(&record.partition_key).ok())
+                        .unwrap_or_default(),
+                    sequence_number: number.map_or("", String::as_str),
+                });
+            }
         }
+        let (rows, errors) = input.schema.read(&converted);
+        (rows, errors.into_iter().map(|(at, message)| self.refuse(records[at], message)).collect())
     }
 }
 
-pub(crate) fn millis(time: UnixMillis) -> i64 {
-    i64::try_from(time.0).unwrap_or(i64::MAX)
+fn chunks<'a>(records: impl Iterator<Item = &'a SourceRecord>) -> Vec<Vec<&'a SourceRecord>> {
+    let (mut chunks, mut bytes) = (Vec::<Vec<_>>::new(), 0);
+    for record in records {
+        match chunks
+            .last_mut()
+            .filter(|last| last.len() < CHUNK_RECORDS_MAX && bytes < CHUNK_BYTES_MAX)
+        {
+            Some(last) => last.push(record),
+            None => {
+                chunks.push(vec![record]);
+                bytes = 0;
+            }
+        }
+        bytes += record.data.len();
+    }
+    chunks
 }

@@ -4,17 +4,18 @@
 //! sliding windows, which also lose rows.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Arc;
 
 use arrow_array::cast::AsArray;
 use arrow_array::types::{Decimal128Type, Float64Type, Int64Type};
 use arrow_array::{Array, ArrayRef, Int64Array};
 use arrow_row::{RowConverter, Rows as EncodedRows, SortField};
+use serde::{Deserialize, Serialize};
 
 use crate::expression::compare::without_negative_zero;
 use crate::expression::digits::{divide, number, real, too_large};
 use crate::expression::{Expression, Fault};
 use crate::rows::{Rows, Scalar, scalar};
+use crate::state::{Key, StateValue};
 use crate::types::Type;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +54,7 @@ pub(crate) struct AggregateCall {
 }
 
 /// The rows that a function has seen.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct State {
     /// The number of values. `First` and `Last` count NULLs unless they ignore them.
     count: u64,
@@ -65,15 +66,21 @@ pub(crate) struct State {
     /// The sum of the squared differences from the mean. `ExponentialAverage` has the sum of the weights.
     spread: f64,
     /// The encoded value of a function that returns one of its arguments.
-    value: Option<Arc<[u8]>>,
-    /// The encoded values that a function with DISTINCT has seen.
-    seen: Option<BTreeSet<Box<[u8]>>>,
+    value: Option<Box<[u8]>>,
+    seen: Option<Box<SeenValues>>,
 }
 
-impl State {
-    /// The number of different values that are kept.
-    pub(crate) fn values(&self) -> usize {
-        self.seen.as_ref().map_or(0, BTreeSet::len)
+/// The encoded values that a function with DISTINCT has seen.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct SeenValues {
+    values: BTreeSet<Key>,
+    memory_bytes: usize,
+}
+
+impl StateValue for State {
+    fn heap_bytes(&self) -> usize {
+        self.value.as_ref().map_or(0, |value| value.len())
+            + self.seen.as_ref().map_or(0, |seen| seen.memory_bytes)
     }
 }
 
@@ -133,18 +140,24 @@ impl Aggregator {
         let array = values.array();
         let function = self.call.function;
         let is_positional = matches!(function, Aggregate::First | Aggregate::Last);
-        if array.is_null(row)
-            && function != Aggregate::CountAll
+        if function != Aggregate::CountAll
+            && array.is_null(row)
             && (!is_positional || self.call.ignores_nulls)
         {
             return;
         }
         if let Values::Distinct(_, encoded) = values {
-            let (seen, value) = (state.seen.get_or_insert_default(), encoded.row(row));
-            if seen.contains(value.data()) {
+            let (seen, value) =
+                (state.seen.get_or_insert_default(), Key::from(encoded.row(row).data()));
+            let bytes = 2 * size_of::<Key>() + value.heap_bytes();
+            if !seen.values.insert(value) {
                 return;
             }
-            seen.insert(value.data().into());
+            seen.memory_bytes += bytes;
+        }
+        if matches!(function, Aggregate::CountAll | Aggregate::Count) {
+            state.count += 1;
+            return;
         }
         let mut one = State { count: 1, ..State::default() };
         match values {
@@ -162,8 +175,6 @@ impl Aggregator {
                 one.whole = i128::from(times.value(row));
                 (one.real, one.spread) = (array.as_primitive::<Float64Type>().value(row), 1.0);
             }
-            Values::Plain(_) | Values::Distinct(..)
-                if matches!(function, Aggregate::CountAll | Aggregate::Count) => {}
             Values::Plain(array) | Values::Distinct(array, _) => match self.call.argument.kind {
                 Type::Decimal { .. } => {
                     one.whole = array.as_primitive::<Decimal128Type>().value(row);
@@ -194,7 +205,7 @@ impl Aggregator {
             return;
         }
         if let Some(seen) = &later.seen {
-            self.merge_distinct(state, seen);
+            self.merge_distinct(state, &seen.values);
             return;
         }
         match self.call.function {
@@ -238,7 +249,7 @@ impl Aggregator {
     }
 
     /// Adds the values that `state` has not seen.
-    fn merge_distinct(&self, state: &mut State, seen: &BTreeSet<Box<[u8]>>) {
+    fn merge_distinct(&self, state: &mut State, seen: &BTreeSet<Key>) {
         let parser = self.converter.parser();
         let rows = seen.iter().map(|value| parser.parse(value));
         let values = self.converter.convert_rows(rows).expect("this converter encoded them");
@@ -309,7 +320,7 @@ impl Aggregator {
 ///
 /// Rows cannot be subtracted, because that loses digits, and has no meaning for a minimum. Instead, the older rows have the
 /// state from each of them to the last of the older rows. When none is left, the newer rows become the older ones.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Sliding {
     /// The last one is that of the oldest row.
     older: Vec<State>,
@@ -347,7 +358,7 @@ impl Sliding {
 }
 
 /// The different numbers in a window that slides.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct SlidingDistinct {
     /// The key of each row's number, the oldest first. `None` is NULL.
     window: VecDeque<Option<i128>>,

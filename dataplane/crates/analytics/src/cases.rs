@@ -10,6 +10,7 @@ use crate::error::SqlError;
 use crate::input::{Format, InputColumn, InputSchema, Record};
 use crate::plan::{Application, FlinkApplication, plan, plan_flink};
 use crate::rows::Rows;
+use crate::state::{StateError, StateStorage};
 use crate::time;
 use crate::types::Type;
 
@@ -136,6 +137,12 @@ struct ExpectedError {
 #[error("{0}")]
 pub struct CaseError(String);
 
+impl From<StateError> for CaseError {
+    fn from(error: StateError) -> CaseError {
+        CaseError(error.to_string())
+    }
+}
+
 /// The result of a test case.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
@@ -200,11 +207,17 @@ impl Case {
     /// # Errors
     /// The input of the case is not valid.
     pub fn run(&self) -> Result<Outcome, CaseError> {
-        self.run_in_batches(1)
+        self.run_in_batches(1, &StateStorage::in_memory(), |_, engine| engine)
     }
 
-    /// Runs the application with batches of this number of records, which must not change the result.
-    fn run_in_batches(&self, batch: usize) -> Result<Outcome, CaseError> {
+    /// Runs the application with batches of this number of records, which must not change the result. `between` can replace
+    /// the engine after each batch.
+    fn run_in_batches(
+        &self,
+        batch: usize,
+        storage: &StateStorage,
+        between: impl Fn(&Prepared<'_>, Engine) -> Engine,
+    ) -> Result<Outcome, CaseError> {
         let prepared = match (self.prepare()?, &self.expected.refused) {
             (Ok(prepared), None) => prepared,
             (Err(_), Some(_)) => return Ok(Outcome::Passed),
@@ -213,15 +226,17 @@ impl Case {
             }
             (Err(error), None) => return Ok(Outcome::Failed(self.refusal(&error))),
         };
-        let mut engine = Engine::new(&prepared.application, &prepared.tables).map_err(CaseError)?;
+        let mut engine = Engine::new(&prepared.application, &prepared.tables, storage.clone())
+            .map_err(CaseError)?;
         let mut found = Found::default();
         for (number, records) in prepared.records.chunks(batch).enumerate() {
             let refused = prepared.push(&mut engine, records).into_iter();
             found.refused.extend(refused.map(|(at, why)| (number * batch + at + 1, why)));
-            found.add(engine.advance(records.last().map_or(0, |(_, record)| record.time)));
+            found.add(engine.advance(records.last().map_or(0, |(_, record)| record.time))?)?;
+            engine = between(&prepared, engine);
         }
         if let Some(clock) = &self.input.clock {
-            found.add(engine.advance(moment(clock)?));
+            found.add(engine.advance(moment(clock)?)?)?;
         }
         Ok(self.compare(&prepared.application, &found))
     }
@@ -276,9 +291,10 @@ impl Case {
 }
 
 impl Found {
-    fn add(&mut self, progress: Progress) {
-        self.rows.extend(progress.rows);
+    fn add(&mut self, mut progress: Progress) -> Result<(), StateError> {
+        self.rows.extend(progress.all_rows()?);
         self.errors.extend(progress.errors);
+        Ok(())
     }
 }
 

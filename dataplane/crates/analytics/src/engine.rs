@@ -1,35 +1,19 @@
 //! Runs the pumps of an application.
 
-use crate::expression::Fault;
-use crate::operator::distinct::Distinct;
-use crate::operator::forest::Forest;
-use crate::operator::group::GroupBy;
-use crate::operator::in_order::InOrder;
-use crate::operator::items::Items;
-use crate::operator::join::Join;
-use crate::operator::lookup::Lookup;
-use crate::operator::merge::Merge;
-use crate::operator::number::Number;
-use crate::operator::over::Over;
-use crate::operator::pattern::Matcher;
-use crate::operator::project::{Filter, Project};
-use crate::operator::rank::Rank;
-use crate::operator::reorder::Reorder;
-use crate::operator::session::Sessions;
-use crate::operator::sort::Sort;
-use crate::operator::stagger::Stagger;
-use crate::operator::watermark::{HoldBack, Watermark};
-use crate::operator::window_group::GroupWindows;
-use crate::operator::windows::AssignWindows;
-use crate::operator::{Operator, Output};
-use crate::plan::{Application, Plan};
-use crate::relation::Relation;
+mod memory;
+mod pump;
+mod stream;
+
+use crate::operator::RowFault;
+use crate::plan::Application;
 use crate::rows::Rows;
+use crate::state::{Checkpoint, Loader, RowQueue, StateError, StatePart, StateStorage};
+use memory::{MeasuredOperator, MemoryBudget};
+use pump::{Pump, Tables};
+use stream::{Stream, StreamWriter};
 
-use arrow_array::{Array, BooleanArray};
-
-/// The largest batch that an operator receives from a stream.
-const BATCH_ROWS_MAX: usize = 1_024;
+/// The version of checkpoints. It must change when the same code gets other operators, or an operator other state.
+pub const STATE_FORMAT: u32 = 1;
 
 /// A running application.
 pub struct Engine {
@@ -37,63 +21,15 @@ pub struct Engine {
     pumps: Vec<Pump>,
     /// The relations in an order in which each comes after those from which its rows come.
     order: Vec<usize>,
-}
-
-struct Stream {
-    relation: Relation,
-    /// Merges the rows of the pumps that write to the stream.
-    writers: Merge,
-    has_writers: bool,
-    /// The time of the last row.
-    last: i64,
-    rows: Vec<Rows>,
-    bound: i64,
-}
-
-struct Pump {
-    name: String,
-    target: usize,
-    /// The position of this pump among those that write to the target.
-    writer: usize,
-    operators: Vec<RunningOperator>,
-    /// The operators that read a stream directly.
-    readers: Vec<StreamReader>,
-    results: Vec<Rows>,
-    errors: Vec<ErrorRow>,
-    bound: i64,
-}
-
-struct RunningOperator {
-    operator: Box<dyn Operator>,
-    /// The operator that receives the output, or `None` for the last one.
-    next: Option<OperatorInput>,
-}
-
-/// An input of an operator.
-#[derive(Clone, Copy)]
-struct OperatorInput {
-    operator: usize,
-    /// The number of the input.
-    number: usize,
-}
-
-struct StreamReader {
-    stream: usize,
-    input: OperatorInput,
-}
-
-/// The rows of the reference tables.
-struct Tables<'a> {
-    rows: &'a [Rows],
-    /// The position of the first one among the relations.
-    first: usize,
+    memory: MemoryBudget,
+    storage: StateStorage,
 }
 
 /// The output of one step.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub struct Progress {
-    /// New rows, by the name of their stream.
-    pub rows: Vec<(String, Rows)>,
+    /// The new rows of each stream that has some. Many rows are in files.
+    rows: Vec<(String, RowQueue)>,
     pub errors: Vec<ErrorRow>,
 }
 
@@ -108,49 +44,77 @@ pub struct ErrorRow {
     pub late: Option<Vec<u8>>,
 }
 
+impl Progress {
+    /// The number of new rows of a stream.
+    #[must_use]
+    pub fn count(&self, stream: &str) -> u64 {
+        self.rows.iter().find(|(name, _)| name == stream).map_or(0, |(_, rows)| rows.end())
+    }
+
+    /// A batch with the new rows of a stream, from the one with this number on. `None` after the last one.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub fn rows_from(&mut self, stream: &str, number: u64) -> Result<Option<Rows>, StateError> {
+        let rows = self.rows.iter_mut().find(|(name, _)| name == stream);
+        rows.map_or(Ok(None), |(_, rows)| rows.rows_from(number))
+    }
+
+    /// All new rows, with the names of their streams.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub fn all_rows(&mut self) -> Result<Vec<(String, Rows)>, StateError> {
+        let mut all = Vec::new();
+        for (name, rows) in &mut self.rows {
+            rows.for_each(|rows| {
+                all.push((name.clone(), rows));
+                Ok(())
+            })?;
+        }
+        Ok(all)
+    }
+}
+
 impl Engine {
     /// Creates a running application. `tables` has the rows of the reference tables.
     ///
     /// # Errors
     /// A setting of a function is refused by its library.
-    pub fn new(application: &Application, tables: &[Rows]) -> Result<Engine, String> {
+    pub fn new(
+        application: &Application,
+        tables: &[Rows],
+        storage: StateStorage,
+    ) -> Result<Engine, String> {
+        let tables = Tables { rows: tables, first: application.tables.start };
         let mut writers = vec![0; application.relations.len()];
         let mut pumps = Vec::with_capacity(application.pumps.len());
         for planned in &application.pumps {
-            let mut pump = Pump {
-                name: planned.name.clone(),
-                target: planned.target,
-                writer: writers[planned.target],
-                operators: Vec::new(),
-                readers: Vec::new(),
-                results: Vec::new(),
-                errors: Vec::new(),
-                bound: i64::MIN,
-            };
+            pumps.push(Pump::new(planned, writers[planned.target], &tables, &storage)?);
             writers[planned.target] += 1;
-            pump.add(
-                &planned.plan,
-                None,
-                &Tables { rows: tables, first: application.tables.start },
-            )?;
-            pumps.push(pump);
         }
-        let streams = application.relations.iter().zip(writers).map(|(relation, writers)| Stream {
-            relation: relation.clone(),
-            writers: Merge::new(writers),
-            has_writers: 0 < writers,
-            last: i64::MIN,
-            rows: Vec::new(),
-            bound: i64::MIN,
-        });
-        Ok(Engine { streams: streams.collect(), pumps, order: application.order() })
+        let streams = application.relations.iter().zip(writers);
+        let streams =
+            streams.map(|(relation, writers)| Stream::new(relation, writers, &storage)).collect();
+        Ok(Engine {
+            streams,
+            pumps,
+            order: application.order(),
+            memory: MemoryBudget::new(&storage),
+            storage,
+        })
     }
 
-    /// The approximate size of the rows and groups that later results need.
+    /// The approximate size of the state that is in memory.
     #[must_use]
-    pub fn held_bytes(&self) -> usize {
-        let operators = self.pumps.iter().flat_map(|pump| &pump.operators);
-        operators.map(|running| running.operator.held_bytes()).sum()
+    pub fn memory_bytes(&self) -> usize {
+        self.memory.bytes
+    }
+
+    /// The event time of the slowest table. `None` if no table has one, and `i64::MIN` before its first row.
+    #[must_use]
+    pub fn watermark(&self) -> Option<i64> {
+        self.pumps.iter().filter_map(Pump::watermark).min()
     }
 
     /// Adds rows of an input. They are processed with the next [`advance`](Self::advance). Their times must not be before the
@@ -160,199 +124,81 @@ impl Engine {
     }
 
     /// Processes the rows of all inputs, and learns that no further row is before `bound`, in milliseconds since 1970.
-    pub fn advance(&mut self, bound: i64) -> Progress {
+    ///
+    /// # Errors
+    /// The state cannot be read or spilled.
+    pub fn advance(&mut self, bound: i64) -> Result<Progress, StateError> {
         let mut progress = Progress::default();
-        for at in 0..self.order.len() {
-            let stream = &mut self.streams[self.order[at]];
-            if !stream.has_writers {
+        for at in self.order.iter().copied() {
+            let stream = &mut self.streams[at];
+            if stream.writers.is_none() {
                 stream.bound = bound;
             }
-            let (rows, bound) = (std::mem::take(&mut stream.rows), stream.bound);
-            let name = &stream.relation.name;
-            progress.rows.extend(rows.iter().map(|rows| (name.clone(), rows.clone())));
-            for pump in &mut self.pumps {
-                if pump.read(self.order[at], &rows, bound) {
-                    let results = std::mem::take(&mut pump.results);
-                    self.streams[pump.target].write(pump, results);
-                    progress.errors.append(&mut pump.errors);
-                }
+            let (mut rows, bound) = (stream.rows.take(), stream.bound);
+            for pump in self.pumps.iter_mut().filter(|pump| pump.reads(at)) {
+                let mut writer = StreamWriter {
+                    stream: &mut self.streams[pump.target],
+                    writer: pump.writer,
+                    faults: Vec::new(),
+                };
+                pump.read((at, &mut rows, bound), &mut self.memory, &mut writer)?;
+                writer.advance(pump.bound, &mut self.memory)?;
+                let error = |RowFault { time, message, late }| ErrorRow {
+                    pump: pump.name.clone(),
+                    rowtime: time,
+                    message,
+                    late,
+                };
+                progress.errors.extend(writer.faults.into_iter().map(error));
             }
-        }
-        progress
-    }
-}
-
-impl Stream {
-    /// Adds the results of a pump.
-    fn write(&mut self, pump: &mut Pump, results: Vec<Rows>) {
-        let mut out = Output::default();
-        for rows in results {
-            let rows = pump.check(&rows, &mut |row| self.missing(&rows, row));
-            self.writers.push(pump.writer, rows, &mut out);
-        }
-        self.bound = self.writers.advance(pump.writer, pump.bound, &mut out);
-        for rows in out.rows {
-            let last = &mut self.last;
-            let rows = pump.check(&rows, &mut |row| {
-                let time = rows.times.value(row);
-                let is_late = time < *last;
-                *last = time.max(*last);
-                is_late.then(|| Fault::new("ROWTIME is before that of the last row"))
-            });
             if !rows.is_empty() {
-                self.rows.push(rows);
+                progress.rows.push((self.streams[at].relation.name.clone(), rows));
             }
         }
+        self.memory.check_all(operators(&mut self.pumps, &mut self.streams))?;
+        Ok(progress)
     }
 
-    /// The error for a row that has no value in a column that needs one.
-    fn missing(&self, rows: &Rows, row: usize) -> Option<Fault> {
-        let mut columns = self.relation.columns.iter().zip(&rows.columns);
-        let (column, _) =
-            columns.find(|(column, values)| column.is_required && values.is_null(row))?;
-        Some(Fault::new(format!("{} is NULL, and must have a value", column.name)))
+    /// Takes a checkpoint after [`advance`](Self::advance). This takes little time; [`Checkpoint::write`] does the work.
+    ///
+    /// # Errors
+    /// State that an earlier checkpoint left unwritten cannot be written. The engine can go on.
+    pub fn checkpoint(&mut self) -> Result<Checkpoint, StateError> {
+        let mut checkpoint = Checkpoint::default();
+        self.state().into_iter().try_for_each(|part| part.save(&mut checkpoint))?;
+        Ok(checkpoint)
+    }
+
+    /// Gives a new engine the state of a checkpoint of the same application. Values stay in files until they are needed.
+    ///
+    /// # Errors
+    /// The checkpoint is damaged, or one of its files cannot be read.
+    pub fn restore(&mut self, checkpoint: &[u8]) -> Result<(), StateError> {
+        let files = self.storage.files.clone();
+        let mut loader = Loader::new(checkpoint, &*files);
+        self.state().into_iter().try_for_each(|part| part.restore(&mut loader))?;
+        let other =
+            || StateError::Damaged("the checkpoint is that of another application".to_owned());
+        loader.is_at_end().then_some(()).ok_or_else(other)
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        let mut parts: Vec<&mut dyn StatePart> = Vec::new();
+        parts.extend(
+            self.pumps.iter_mut().flat_map(Pump::operators).flat_map(|it| it.operator.state()),
+        );
+        for stream in &mut self.streams {
+            parts.push(&mut stream.last);
+            parts.extend(stream.writers.iter_mut().flat_map(|it| it.operator.state()));
+        }
+        parts
     }
 }
 
-impl Pump {
-    /// Creates the operators of a plan, whose output goes to `next`.
-    fn add(
-        &mut self,
-        plan: &Plan,
-        next: Option<OperatorInput>,
-        tables: &Tables<'_>,
-    ) -> Result<(), String> {
-        let (operator, inputs): (Box<dyn Operator>, Vec<&Plan>) = match plan {
-            Plan::Relation(stream) => {
-                let input = next.expect("a pump has at least one operator");
-                self.readers.push(StreamReader { stream: *stream, input });
-                return Ok(());
-            }
-            Plan::Filter { input, condition } => (Box::new(Filter(condition.clone())), vec![input]),
-            Plan::Project { input, columns, time } => {
-                (Box::new(Project::new(columns, time.as_ref(), input.held_for())), vec![input])
-            }
-            Plan::Group { input, keys, time_column, calls } => {
-                (Box::new(GroupBy::new(keys, *time_column, calls)), vec![input])
-            }
-            Plan::Stagger { input, keys, length, calls } => {
-                (Box::new(Stagger::new(keys, *length, calls)), vec![input])
-            }
-            Plan::Over { input, frames, calls } => {
-                (Box::new(Over::new(frames, calls)), vec![input])
-            }
-            Plan::Sort { input, time_key, keys } => {
-                (Box::new(Sort::new(time_key, keys)), vec![input])
-            }
-            Plan::Reorder { input, time, delay } => {
-                (Box::new(Reorder::new(time, *delay)), vec![input])
-            }
-            Plan::Distinct { input, columns, time } => {
-                (Box::new(Distinct::new(columns, time)), vec![input])
-            }
-            Plan::Join { inputs, sides, condition } => {
-                (Box::new(Join::new(sides, condition.as_ref())), inputs.iter().collect())
-            }
-            Plan::Lookup { input, table, keys, table_keys, condition, is_outer } => {
-                let table = tables.rows.get(table - tables.first);
-                let table = table.ok_or("the rows of a reference table are missing")?;
-                let lookup = Lookup::new(keys, table_keys, table, condition.as_ref(), *is_outer);
-                (Box::new(lookup), vec![input])
-            }
-            Plan::Union(inputs) => (Box::new(Merge::new(inputs.len())), inputs.iter().collect()),
-            Plan::Forest { input, settings } => (Box::new(Forest::new(settings)?), vec![input]),
-            Plan::Rank { input, ranking } => (Box::new(Rank::new(ranking)), vec![input]),
-            Plan::Items { input, item, length, result } => {
-                (Box::new(Items::new(item, *length, *result)), vec![input])
-            }
-            Plan::Watermark { input, settings } => {
-                (Box::new(Watermark::new(settings)), vec![input])
-            }
-            Plan::HoldBack { input, by } => (Box::new(HoldBack(*by)), vec![input]),
-            Plan::InOrder { input, time, late } => {
-                (Box::new(InOrder::new(time, late.as_ref())), vec![input])
-            }
-            Plan::Windows { input, time, windows } => {
-                (Box::new(AssignWindows::new(time, *windows)), vec![input])
-            }
-            Plan::GroupWindows { input, settings } => {
-                (Box::new(GroupWindows::new(settings)), vec![input])
-            }
-            Plan::Sessions { input, settings } => (Box::new(Sessions::new(settings)), vec![input]),
-            Plan::Matches { input, pattern } => (Box::new(Matcher::new(pattern)), vec![input]),
-            Plan::Number { input, numbering } => (Box::new(Number::new(numbering)), vec![input]),
-        };
-        self.operators.push(RunningOperator { operator, next });
-        let operator = self.operators.len() - 1;
-        let mut inputs = inputs.into_iter().zip(0..);
-        inputs.try_for_each(|(plan, number)| {
-            self.add(plan, Some(OperatorInput { operator, number }), tables)
-        })
-    }
-
-    /// Returns the rows without a fault. The others become error rows.
-    fn check(&mut self, rows: &Rows, fault: &mut dyn FnMut(usize) -> Option<Fault>) -> Rows {
-        let mut are_valid = Vec::with_capacity(rows.len());
-        for row in 0..rows.len() {
-            let fault = fault(row);
-            are_valid.push(fault.is_none());
-            if let Some(Fault(message)) = fault {
-                let rowtime = rows.times.value(row);
-                let pump = self.name.clone();
-                self.errors.push(ErrorRow { pump, rowtime, message, late: None });
-            }
-        }
-        rows.filter(&BooleanArray::from(are_valid))
-    }
-
-    /// Processes rows of a stream, and its bound. Returns false if the pump does not read the stream.
-    fn read(&mut self, stream: usize, rows: &[Rows], bound: i64) -> bool {
-        let readers = self.readers.iter().filter(|reader| reader.stream == stream);
-        let inputs: Vec<OperatorInput> = readers.map(|reader| reader.input).collect();
-        // A stream can be read several times, and then all readers have its rows before the first has its bound.
-        for input in &inputs {
-            for rows in rows {
-                // The size of a batch limits the memory for columns that the query calculates.
-                for start in (0..rows.len()).step_by(BATCH_ROWS_MAX) {
-                    let count = BATCH_ROWS_MAX.min(rows.len() - start);
-                    self.push(*input, rows.slice(start, count));
-                }
-            }
-        }
-        inputs.iter().for_each(|input| self.advance(*input, bound));
-        !inputs.is_empty()
-    }
-
-    fn push(&mut self, input: OperatorInput, rows: Rows) {
-        let mut out = Output::default();
-        self.operators[input.operator].operator.push(input.number, rows, &mut out);
-        self.pass(input.operator, out);
-    }
-
-    fn advance(&mut self, input: OperatorInput, bound: i64) {
-        let mut out = Output::default();
-        let bound = self.operators[input.operator].operator.advance(input.number, bound, &mut out);
-        self.pass(input.operator, out);
-        match self.operators[input.operator].next {
-            Some(next) => self.advance(next, bound),
-            None => self.bound = bound,
-        }
-    }
-
-    /// Gives the output of an operator to the next one.
-    fn pass(&mut self, operator: usize, out: Output) {
-        let errors = out.errors.into_iter().map(|error| ErrorRow {
-            pump: self.name.clone(),
-            rowtime: error.time,
-            message: error.message,
-            late: error.late,
-        });
-        self.errors.extend(errors);
-        for rows in out.rows {
-            match self.operators[operator].next {
-                Some(next) => self.push(next, rows),
-                None => self.results.push(rows),
-            }
-        }
-    }
+fn operators<'a>(
+    pumps: &'a mut [Pump],
+    streams: &'a mut [Stream],
+) -> Vec<&'a mut MeasuredOperator> {
+    let merges = streams.iter_mut().flat_map(|stream| &mut stream.writers);
+    pumps.iter_mut().flat_map(Pump::operators).chain(merges).collect()
 }

@@ -18,6 +18,7 @@ use arrow_schema::ArrowError;
 use arrow_select::filter::{filter, prep_null_mask_filter};
 use arrow_select::interleave::interleave;
 use arrow_select::take;
+use serde::{Deserialize, Serialize};
 
 use crate::rows::{Rows, Scalar, array, scalar};
 use crate::types::Type;
@@ -75,7 +76,7 @@ impl PartialEq for Function {
 }
 
 /// Why an expression has no value for a row. The row becomes an error row.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Fault(pub(crate) String);
 
 impl Fault {

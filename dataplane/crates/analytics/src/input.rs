@@ -1,8 +1,10 @@
 //! Converts the records of a source to rows, by the schema of the input.
 
+mod builder;
 mod csv;
 mod discover;
 pub(crate) mod json;
+mod json_object;
 
 use arrow_array::Int64Array;
 
@@ -12,7 +14,9 @@ use crate::rows::{Rows, Scalar, array};
 use crate::time;
 use crate::types::{TEXT_LENGTH_MAX, Type};
 
+use builder::ColumnBuilder;
 pub use discover::{discover, discover_for_query};
+use json_object::ObjectPaths;
 
 /// The columns of the input stream that `*` leaves out.
 const HIDDEN: [(&str, Type); 4] = [
@@ -60,6 +64,8 @@ pub struct SchemaError(String);
 pub struct InputSchema {
     columns: Vec<InputColumn>,
     reader: Reader,
+    /// Reads most JSON records faster.
+    objects: Option<ObjectPaths>,
 }
 
 #[derive(Debug)]
@@ -117,7 +123,9 @@ impl InputSchema {
                 Reader::Csv { column_delimiter, row_delimiter }
             }
         };
-        Ok(InputSchema { columns, reader })
+        let has_objects = matches!(reader, Reader::Json(_)) && row_path == "$";
+        let objects = ObjectPaths::new(&columns).filter(|_| has_objects);
+        Ok(InputSchema { columns, reader, objects })
     }
 
     /// The stream of the source, with its hidden columns.
@@ -140,27 +148,42 @@ impl InputSchema {
     /// wholly or in part, with the reasons.
     #[must_use]
     pub fn read(&self, records: &[Record<'_>]) -> (Rows, Vec<(usize, String)>) {
-        let mut columns: Vec<Vec<Scalar>> = vec![Vec::new(); self.columns.len() + HIDDEN.len()];
-        let (mut times, mut errors) = (Vec::new(), Vec::new());
+        let kinds =
+            self.columns.iter().map(|it| &it.kind).chain(HIDDEN.iter().map(|(_, kind)| kind));
+        let mut builders: Vec<ColumnBuilder> =
+            kinds.map(|kind| ColumnBuilder::new(kind, records.len())).collect();
+        let (own, hidden) = builders.split_at_mut(self.columns.len());
+        let mut objects = self.objects.as_ref().map(|paths| paths.reader(&self.columns));
+        let (mut times, mut errors) = (Vec::with_capacity(records.len()), Vec::new());
         for (at, record) in records.iter().enumerate() {
-            for row in self.rows_of(record.data, false) {
-                let mut values = match row {
-                    Ok(values) => values,
-                    Err(error) => {
-                        errors.push((at, error));
-                        continue;
+            let fast = objects.as_mut().zip(simdutf8::basic::from_utf8(record.data).ok());
+            let mut count = usize::from(
+                fast.is_some_and(|(objects, text)| objects.read(text, own, times.len())),
+            );
+            if count == 0 {
+                for row in self.rows_of(record.data, false) {
+                    match row {
+                        Ok(values) => {
+                            own.iter_mut()
+                                .zip(values)
+                                .for_each(|(column, value)| column.push(value));
+                            count += 1;
+                        }
+                        Err(error) => errors.push((at, error)),
                     }
-                };
-                values.push(Scalar::Long(record.arrived));
+                }
+            }
+            for _ in 0..count {
+                hidden[0].push(Scalar::Long(record.arrived));
                 let texts = [record.shard, record.partition_key, record.sequence_number];
-                values.extend(texts.map(|text| Scalar::Text(text.to_owned())));
-                columns.iter_mut().zip(values).for_each(|(column, value)| column.push(value));
+                hidden[1..]
+                    .iter_mut()
+                    .zip(texts)
+                    .for_each(|(column, text)| column.push_bytes(text.as_bytes()));
                 times.push(record.time);
             }
         }
-        let kinds =
-            self.columns.iter().map(|it| &it.kind).chain(HIDDEN.iter().map(|(_, kind)| kind));
-        let columns = kinds.zip(columns).map(|(kind, values)| array(kind, values)).collect();
+        let columns = builders.into_iter().map(ColumnBuilder::finish).collect();
         (Rows { times: Int64Array::from(times), columns }, errors)
     }
 

@@ -15,7 +15,9 @@
 //!
 //! Applications in Flink SQL have tables instead of streams. They become the same operators (`plan::flink`).
 //!
-//! This crate has no clock, no socket and no file.
+//! Operators keep their state in the structures of `state`, which can be spilled and saved in checkpoints.
+//!
+//! This crate has no clock and no socket. The caller provides the files for state.
 
 mod aggregate;
 mod cases;
@@ -29,11 +31,12 @@ mod plan;
 mod relation;
 mod rows;
 mod sql;
+mod state;
 mod time;
 mod types;
 
 pub use cases::{Case, CaseError, Outcome};
-pub use engine::{Engine, ErrorRow, Progress};
+pub use engine::{Engine, ErrorRow, Progress, STATE_FORMAT};
 pub use error::SqlError;
 pub use input::{
     Format, InputColumn, InputSchema, Record, SchemaError, discover, discover_for_query,
@@ -45,4 +48,5 @@ pub use plan::{
 };
 pub use relation::{Column, Relation};
 pub use rows::{Rows, Scalar};
+pub use state::{Checkpoint, StateError, StateFile, StateFiles, StateStorage, WrittenCheckpoint};
 pub use types::{Type, Unit};

@@ -1,10 +1,11 @@
-//! The operators of a running query. Each receives batches of rows, and returns others.
+//! The operators of a running query. Each receives batches of rows, and passes others to the next one.
 
 pub(crate) mod distinct;
 mod event_time;
 pub(crate) mod forest;
 pub(crate) mod group;
 mod groups;
+pub(crate) mod hotspots;
 pub(crate) mod in_order;
 pub(crate) mod items;
 pub(crate) mod join;
@@ -17,6 +18,7 @@ pub(crate) mod pattern;
 pub(crate) mod project;
 pub(crate) mod rank;
 pub(crate) mod reorder;
+pub(crate) mod same_time;
 pub(crate) mod session;
 pub(crate) mod sort;
 pub(crate) mod stagger;
@@ -28,30 +30,32 @@ pub(crate) mod windows;
 
 use crate::expression::Fault;
 use crate::rows::Rows;
+use crate::state::{StatePart, StateResult};
 
 pub(crate) trait Operator: Send {
     /// Processes rows of an input.
-    fn push(&mut self, input: usize, rows: Rows, out: &mut Output);
+    fn push(&mut self, input: usize, rows: Rows, out: &mut dyn Output) -> StateResult;
 
     /// Learns that no further row of an input is before `bound`. Returns the bound of the output.
-    fn advance(&mut self, input: usize, bound: i64, out: &mut Output) -> i64;
+    fn advance(&mut self, _input: usize, bound: i64, _out: &mut dyn Output) -> StateResult<i64> {
+        Ok(bound)
+    }
 
-    /// The approximate size of the rows and groups that the operator keeps for later results.
-    fn held_bytes(&self) -> usize {
-        0
+    /// All that the operator keeps for later results. Checkpoints have the parts in this order.
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        Vec::new()
+    }
+
+    /// The event time before which no further row is expected, if the operator follows one.
+    fn watermark(&self) -> Option<i64> {
+        None
     }
 }
 
-/// The approximate size of these rows.
-fn bytes_of(rows: &Rows) -> usize {
-    const VALUE_BYTES: usize = 16;
-    rows.len() * (rows.columns.len() + 1) * VALUE_BYTES
-}
-
-#[derive(Debug, Default)]
-pub(crate) struct Output {
-    pub(crate) rows: Vec<Rows>,
-    pub(crate) errors: Vec<RowFault>,
+/// Receives the results of an operator. A large result comes in many batches, so that it need not fit into memory.
+pub(crate) trait Output {
+    fn receive(&mut self, rows: Rows) -> StateResult;
+    fn report(&mut self, fault: RowFault);
 }
 
 /// An error for one row, which the operator left out.
@@ -64,34 +68,45 @@ pub(crate) struct RowFault {
     pub(crate) late: Option<Vec<u8>>,
 }
 
-impl Output {
-    pub(crate) fn push(&mut self, rows: Rows) {
-        if !rows.is_empty() {
-            self.rows.push(rows);
-        }
+/// Collects rows, and ignores faults.
+impl Output for Vec<Rows> {
+    fn receive(&mut self, rows: Rows) -> StateResult {
+        self.push(rows);
+        Ok(())
+    }
+
+    fn report(&mut self, _: RowFault) {}
+}
+
+impl dyn Output + '_ {
+    pub(crate) fn push(&mut self, rows: Rows) -> StateResult {
+        if rows.is_empty() { Ok(()) } else { self.receive(rows) }
     }
 
     pub(crate) fn fail(&mut self, time: i64, fault: Fault) {
-        self.errors.push(RowFault { time, message: fault.0, late: None });
+        self.report(RowFault { time, message: fault.0, late: None });
     }
 
-    /// Calls `process` with all rows. If it fails, it is called with parts of them, so that only the rows for which it
-    /// fails are left out. `process` must change nothing before it fails.
-    pub(crate) fn for_valid(
+    /// Returns all rows with the result of `evaluate`. If that fails, it is called with parts of them, so that only the rows
+    /// for which it fails are reported and left out.
+    pub(crate) fn valid_parts<T>(
         &mut self,
-        rows: &Rows,
-        process: &mut dyn FnMut(&Rows, &mut Output) -> Result<(), Fault>,
-    ) {
-        match process(rows, self) {
-            Ok(()) => {}
-            // An expression without columns can fail even then.
-            Err(_) if rows.is_empty() => {}
-            Err(fault) if rows.len() == 1 => self.fail(rows.times.value(0), fault),
-            Err(_) => {
-                let half = rows.len() / 2;
-                self.for_valid(&rows.slice(0, half), process);
-                self.for_valid(&rows.slice(half, rows.len() - half), process);
+        rows: Rows,
+        evaluate: impl Fn(&Rows) -> Result<T, Fault>,
+    ) -> Vec<(Rows, T)> {
+        let (mut parts, mut open) = (Vec::new(), vec![rows]);
+        while let Some(rows) = open.pop() {
+            match evaluate(&rows) {
+                Ok(result) => parts.push((rows, result)),
+                // An expression without columns can fail even then.
+                Err(_) if rows.is_empty() => {}
+                Err(fault) if rows.len() == 1 => self.fail(rows.times.value(0), fault),
+                Err(_) => {
+                    let half = rows.len() / 2;
+                    open.extend([rows.slice(half, rows.len() - half), rows.slice(0, half)]);
+                }
             }
         }
+        parts
     }
 }

@@ -1,10 +1,13 @@
 //! Writes rows as records.
 
+use arrow_array::cast::AsArray;
+use arrow_array::{Array, Int64Array, LargeStringArray};
 use base64_simd::STANDARD;
 
 use crate::expression::convert::shown;
 use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar, array, scalar};
+use crate::time::write_timestamp;
 use crate::types::Type;
 
 /// The format of a row in a record.
@@ -84,51 +87,107 @@ pub fn error_rows(now: i64, refused: &[RefusedRow<'_>]) -> Rows {
     }
 }
 
+/// A column whose values are written. The frequent types need no [`Scalar`].
+enum ColumnWriter<'a> {
+    Integers(&'a Int64Array),
+    Timestamps(&'a Int64Array),
+    Texts(&'a LargeStringArray),
+    Other(&'a dyn Array, &'a Type),
+}
+
 impl Relation {
     /// The record for a row of this stream.
     #[must_use]
     pub fn record(&self, rows: &Rows, row: usize, format: OutputFormat) -> Vec<u8> {
-        let values = self.columns.iter().zip(&rows.columns);
-        let values = values.map(|(column, values)| (column, scalar(values, row)));
-        match format {
-            OutputFormat::Json => {
-                let member = |(column, value): (&Column, Scalar)| {
-                    let name = serde_json::Value::from(column.name.as_str());
-                    format!("{name}:{}", json(&value, &column.kind))
+        self.records(&rows.slice(row, 1), format).0
+    }
+
+    /// The records for rows of this stream, one after the other, and the end of each.
+    #[must_use]
+    pub fn records(&self, rows: &Rows, format: OutputFormat) -> (Vec<u8>, Vec<usize>) {
+        let columns =
+            self.columns.iter().zip(&rows.columns).enumerate().map(|(at, (column, values))| {
+                let separator = if at == 0 { "" } else { "," };
+                let before = match format {
+                    OutputFormat::Json => {
+                        format!("{separator}{}:", serde_json::Value::from(column.name.as_str()))
+                    }
+                    OutputFormat::Csv => separator.to_owned(),
                 };
-                format!("{{{}}}", values.map(member).collect::<Vec<String>>().join(","))
+                (before, ColumnWriter::new(values, &column.kind))
+            });
+        let columns: Vec<(String, ColumnWriter<'_>)> = columns.collect();
+        let names: usize = columns.iter().map(|(before, _)| before.len() + 4).sum();
+        let (mut out, mut ends) =
+            (Vec::with_capacity(rows.bytes() + rows.len() * names), Vec::with_capacity(rows.len()));
+        for row in 0..rows.len() {
+            out.extend((format == OutputFormat::Json).then_some(b'{'));
+            for (before, column) in &columns {
+                out.extend_from_slice(before.as_bytes());
+                column.write(row, format, &mut out);
             }
-            OutputFormat::Csv => {
-                let field = |(column, value): (&Column, Scalar)| csv(&value, &column.kind);
-                values.map(field).collect::<Vec<String>>().join(",") + "\n"
-            }
+            out.push(if format == OutputFormat::Json { b'}' } else { b'\n' });
+            ends.push(out.len());
         }
-        .into_bytes()
+        (out, ends)
     }
 }
 
-fn json(value: &Scalar, kind: &Type) -> String {
-    match value {
-        Scalar::Null => "null".to_owned(),
-        Scalar::Boolean(value) => value.to_string(),
-        Scalar::Bytes(bytes) => format!("\"{}\"", STANDARD.encode_to_string(bytes)),
-        Scalar::Long(_) | Scalar::Decimal(_) | Scalar::Double(_) if kind.is_number() => {
-            shown(value, kind)
+impl<'a> ColumnWriter<'a> {
+    fn new(values: &'a dyn Array, kind: &'a Type) -> ColumnWriter<'a> {
+        match kind {
+            Type::Timestamp => ColumnWriter::Timestamps(values.as_primitive()),
+            kind if kind.integer_bits().is_some() => ColumnWriter::Integers(values.as_primitive()),
+            kind if kind.is_text() => ColumnWriter::Texts(values.as_string()),
+            kind => ColumnWriter::Other(values, kind),
         }
-        value => serde_json::Value::from(shown(value, kind)).to_string(),
+    }
+
+    fn write(&self, row: usize, format: OutputFormat, out: &mut Vec<u8>) {
+        let is_json = format == OutputFormat::Json;
+        match self {
+            ColumnWriter::Integers(values) if values.is_valid(row) => {
+                out.extend_from_slice(itoa::Buffer::new().format(values.value(row)).as_bytes());
+            }
+            ColumnWriter::Timestamps(values) if values.is_valid(row) => {
+                out.extend(is_json.then_some(b'"'));
+                write_timestamp(values.value(row), out);
+                out.extend(is_json.then_some(b'"'));
+            }
+            ColumnWriter::Texts(values) if values.is_valid(row) => {
+                write_text(values.value(row), format, out)
+            }
+            ColumnWriter::Other(values, kind) if values.is_valid(row) => match scalar(*values, row)
+            {
+                Scalar::Null if is_json => out.extend_from_slice(b"null"),
+                Scalar::Null => {}
+                Scalar::Boolean(value) => {
+                    out.extend_from_slice(if value { b"true" } else { b"false" })
+                }
+                Scalar::Bytes(bytes) => write_text(&STANDARD.encode_to_string(bytes), format, out),
+                value if kind.is_number() => out.extend_from_slice(shown(&value, kind).as_bytes()),
+                value => write_text(&shown(&value, kind), format, out),
+            },
+            _ if is_json => out.extend_from_slice(b"null"),
+            _ => {}
+        }
     }
 }
 
-fn csv(value: &Scalar, kind: &Type) -> String {
-    let text = match value {
-        Scalar::Null => String::new(),
-        Scalar::Boolean(value) => value.to_string(),
-        Scalar::Bytes(bytes) => STANDARD.encode_to_string(bytes),
-        value => shown(value, kind),
-    };
-    match text.contains([',', '"', '\n', '\r']) {
-        true => format!("\"{}\"", text.replace('"', "\"\"")),
-        false => text,
+fn write_text(text: &str, format: OutputFormat, out: &mut Vec<u8>) {
+    match format {
+        OutputFormat::Json if json_scanner::plain_length(text.as_bytes()) == text.len() => {
+            out.push(b'"');
+            out.extend_from_slice(text.as_bytes());
+            out.push(b'"');
+        }
+        OutputFormat::Json => {
+            serde_json::to_writer(out, text).expect("writing to memory cannot fail")
+        }
+        OutputFormat::Csv if text.contains([',', '"', '\n', '\r']) => {
+            out.extend_from_slice(format!("\"{}\"", text.replace('"', "\"\"")).as_bytes());
+        }
+        OutputFormat::Csv => out.extend_from_slice(text.as_bytes()),
     }
 }
 

@@ -1,5 +1,6 @@
 //! Batches of rows, and single values.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use arrow_array::cast::AsArray;
@@ -10,6 +11,7 @@ use arrow_array::{
 };
 use arrow_schema::DataType;
 use arrow_select::{concat, filter, take};
+use serde::{Deserialize, Serialize};
 
 use crate::types::Type;
 
@@ -21,8 +23,18 @@ pub struct Rows {
     pub columns: Vec<ArrayRef>,
 }
 
+/// The largest size of a batch. A single row can have more bytes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct BatchSize {
+    pub(crate) rows: usize,
+    pub(crate) bytes: usize,
+}
+
+/// The batches that operators receive. Their size limits the memory for columns that a query calculates.
+pub(crate) const BATCH: BatchSize = BatchSize { rows: 8_192, bytes: 2 << 20 };
+
 /// A single value.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Scalar {
     Null,
     Boolean(bool),
@@ -46,7 +58,43 @@ impl Rows {
         self.times.is_empty()
     }
 
-    pub(crate) fn slice(&self, start: usize, count: usize) -> Rows {
+    /// The size of the values.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        8 * self.len() + self.columns.iter().map(|column| array_bytes(column)).sum::<usize>()
+    }
+
+    /// The number of rows before a time.
+    pub(crate) fn count_before(&self, limit: i64) -> usize {
+        self.times.values().partition_point(|time| *time < limit)
+    }
+
+    /// The consecutive rows that have the same time.
+    pub(crate) fn by_time(&self) -> impl Iterator<Item = Range<usize>> {
+        let mut end = 0;
+        self.times.values().chunk_by(|one, other| one == other).map(move |times| {
+            end += times.len();
+            end - times.len()..end
+        })
+    }
+
+    /// Divides the rows into batches.
+    pub(crate) fn chunks(&self, size: BatchSize) -> impl Iterator<Item = Rows> {
+        let mut start = 0;
+        std::iter::from_fn(move || {
+            let mut count = size.rows.min(self.len() - start);
+            let mut chunk = self.slice(start, count);
+            while 1 < count && size.bytes < chunk.bytes() {
+                count /= 2;
+                chunk = self.slice(start, count);
+            }
+            start += count;
+            (0 < count).then_some(chunk)
+        })
+    }
+
+    #[must_use]
+    pub fn slice(&self, start: usize, count: usize) -> Rows {
         Rows {
             times: self.times.slice(start, count),
             columns: self.columns.iter().map(|column| column.slice(start, count)).collect(),
@@ -67,6 +115,9 @@ impl Rows {
 
     /// The rows in the order of their times. Those of the same time keep their order.
     pub(crate) fn sorted_by_time(&self) -> Rows {
+        if self.times.values().is_sorted() {
+            return self.clone();
+        }
         let mut order: Vec<u32> = (0..).take(self.len()).collect();
         order.sort_by_key(|row| self.times.value(*row as usize));
         self.take(&UInt32Array::from(order))
@@ -99,6 +150,21 @@ impl Rows {
             columns: (0..batches[0].columns.len()).map(column).collect(),
         }
     }
+}
+
+/// The size of the values of an array, which can be a slice of a larger one.
+pub(crate) fn array_bytes(array: &dyn Array) -> usize {
+    let variable = |offsets: &[i64]| (offsets[offsets.len() - 1] - offsets[0]) as usize;
+    8 * array.len()
+        + match array.data_type() {
+            DataType::LargeUtf8 => variable(array.as_string::<i64>().offsets()),
+            DataType::LargeBinary => variable(array.as_binary::<i64>().offsets()),
+            DataType::Decimal128(..) => 8 * array.len(),
+            DataType::Struct(_) => {
+                array.as_struct().columns().iter().map(|it| array_bytes(it)).sum()
+            }
+            _ => 0,
+        }
 }
 
 /// Creates an array of a type from single values.

@@ -77,16 +77,17 @@ fn days_before(year: i64, month: i64) -> i64 {
 
 /// The year, month and day of a number of days since 1970-01-01.
 fn date_of(days: i64) -> (i64, i64, i64) {
-    // The estimate is at most one year too late or too early.
-    let mut year = 1970 + (days * 400).div_euclid(146_097);
-    while days < days_before(year, 1) {
-        year -= 1;
-    }
-    while days_before(year + 1, 1) <= days {
-        year += 1;
-    }
-    let month = (2..=12).rev().find(|month| days_before(year, *month) <= days).unwrap_or(1);
-    (year, month, days - days_before(year, month) + 1)
+    // The inverse of `days_before`. The calendar repeats after 400 years, and years begin in March.
+    let days = days + 719_468;
+    let (cycle, day) = (days.div_euclid(146_097), days.rem_euclid(146_097));
+    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
+    let day = day - (365 * year + year / 4 - year / 100);
+    let month = (5 * day + 2) / 153;
+    (
+        400 * cycle + year + i64::from(10 <= month),
+        (month + 2) % 12 + 1,
+        day - (153 * month + 2) / 5 + 1,
+    )
 }
 
 /// The start of the unit in which a time is.
@@ -116,6 +117,56 @@ pub(crate) fn ceil(millis: i64, unit: Unit) -> Option<i64> {
 /// `2024-05-06 10:00:00.000`
 pub(crate) fn timestamp_text(millis: i64) -> String {
     format!("{} {}", date_text(millis), time_text(millis))
+}
+
+/// Appends [`timestamp_text`], without an allocation.
+pub(crate) fn write_timestamp(millis: i64, out: &mut Vec<u8>) {
+    let Parts { year, month, day, hour, minute, second, milli } = Parts::of(millis);
+    if !(0..10_000).contains(&year) {
+        return out.extend_from_slice(timestamp_text(millis).as_bytes());
+    }
+    let mut text = *b"0000-00-00 00:00:00.000";
+    let pairs = [
+        (0, year / 100),
+        (2, year % 100),
+        (5, month),
+        (8, day),
+        (11, hour),
+        (14, minute),
+        (17, second),
+        (21, milli % 100),
+    ];
+    for (at, pair) in pairs {
+        text[at] += pair as u8 / 10;
+        text[at + 1] += pair as u8 % 10;
+    }
+    text[20] += (milli / 100) as u8;
+    out.extend(text);
+}
+
+/// Reads `yyyy-MM-dd HH:mm:ss.SSS`, or the same without milliseconds, faster than [`parse`]. `None` for all other forms.
+pub(crate) fn parse_timestamp(text: &[u8]) -> Option<i64> {
+    let (start, rest) = text.split_first_chunk::<19>()?;
+    let number = |digits: &[u8]| {
+        digits.iter().try_fold(0, |number, digit| {
+            digit.is_ascii_digit().then(|| number * 10 + i64::from(digit - b'0'))
+        })
+    };
+    let milli = match rest {
+        [] => 0,
+        [b'.', digits @ ..] if digits.len() == 3 => number(digits)?,
+        _ => return None,
+    };
+    matches!([4, 7, 10, 13, 16].map(|at| start[at]), [b'-', b'-', b' ' | b'T', b':', b':'])
+        .then_some(())?;
+    let pair = |at: usize| number(&start[at..at + 2]);
+    let (year, month, day) = (number(&start[..4])?, pair(5)?, pair(8)?);
+    let (hour, minute, second) = (pair(11)?, pair(14)?, pair(17)?);
+    let days = days_before(year, month) + day - 1;
+    let is_date =
+        (1..=12).contains(&month) && (1..=28).contains(&day) || date_of(days) == (year, month, day);
+    (is_date && hour < 24 && minute < 60 && second < 60)
+        .then(|| days * DAY_MILLIS + hour * 3_600_000 + minute * 60_000 + second * 1_000 + milli)
 }
 
 /// `2024-05-06`
@@ -199,7 +250,10 @@ mod tests {
         for text in
             ["2024-02-29 23:59:59.999", "1969-12-31 00:00:00.001", "0001-01-01 00:00:00.000"]
         {
-            assert_eq!(timestamp_text(parse(text).unwrap()), text);
+            let (millis, mut written) = (parse(text).unwrap(), Vec::new());
+            write_timestamp(millis, &mut written);
+            assert_eq!((&*timestamp_text(millis), &*written), (text, text.as_bytes()));
+            assert_eq!(parse_timestamp(text.as_bytes()), Some(millis));
         }
         assert_eq!(parse("2018-05-09T12:50:41.337510"), parse("2018-05-09 12:50:41.337"));
         assert_eq!(parse("2018-05-09T12:50:41Z"), parse("2018-05-09 12:50:41.0"));

@@ -9,7 +9,7 @@ use kube::ResourceExt;
 use model::{StreamName, UnixMillis};
 use resource_rules::{application_version, names};
 use resources::AnalyticsApp;
-use resources::analytics_app::FlinkStatus;
+use resources::analytics_app::{FlinkStatus, SqlSnapshot};
 
 use crate::aws_only;
 use crate::cache::{CatalogResource, ResourceCache, ResourceEdit};
@@ -89,6 +89,23 @@ impl ResourceCache<AnalyticsApp> {
     pub fn phase(&self, namespace: &str, name: &StreamName) -> Option<String> {
         let read = self.read();
         read.get(namespace)?.get(name)?.resource.status.as_ref()?.phase.clone()
+    }
+
+    /// The snapshots that the pod of an SQL application has reported.
+    #[must_use]
+    pub fn sql_snapshots(&self, namespace: &str, name: &StreamName) -> Option<Vec<SqlSnapshot>> {
+        let read = self.read();
+        Some(
+            read.get(namespace)?
+                .get(name)?
+                .resource
+                .status
+                .as_ref()?
+                .progress
+                .as_ref()?
+                .snapshots
+                .clone(),
+        )
     }
 
     /// The state of an application on Apache Flink.

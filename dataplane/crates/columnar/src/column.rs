@@ -18,10 +18,10 @@ use iceberg_table::Value;
 use crate::dialect::Dialect;
 use crate::fields::Fields;
 use crate::hive_type::HiveType;
-use crate::json::Scalar;
 use crate::nulls::Nulls;
 use crate::parquet_int96;
 use crate::text::push_text;
+use json_scanner::Scalar;
 
 /// A column of any type.
 pub(crate) struct Column {

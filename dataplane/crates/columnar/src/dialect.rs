@@ -20,9 +20,9 @@ use conversion_settings::{JsonDialect, OpenXJson};
 
 use crate::error::ConversionError;
 use crate::joda::JodaPattern;
-use crate::json::Scalar;
 use crate::number::{parse_decimal, parse_integer, parse_integer_or_hex};
 use crate::timestamp::{self, MICROS_PER_DAY};
+use json_scanner::Scalar;
 
 /// The name of the pattern for milliseconds since 1970.
 const MILLIS: &str = "millis";

@@ -7,7 +7,7 @@ use arrow_schema::Fields as ArrowFields;
 use crate::column::{Column, Values};
 use crate::dialect::{Dialect, lower_case};
 use crate::hive_type::HiveType;
-use crate::json::{Scalar, Scanner, SyntaxError};
+use json_scanner::{Scalar, Scanner, SyntaxError};
 
 /// The largest number of values in one record. A short record can have many values: `[{},{}]` does in an array
 /// of wide structs.

@@ -17,7 +17,6 @@ mod error;
 mod fields;
 mod hive_type;
 mod joda;
-mod json;
 mod nulls;
 mod number;
 mod orc_file;

@@ -1,7 +1,7 @@
 //! The text of values in string columns.
 
 use crate::dialect::{Dialect, lower_case};
-use crate::json::{Scalar, Scanner};
+use json_scanner::{Scalar, Scanner};
 
 /// Appends the text of a value. Returns `None`, and appends nothing, if the value cannot be a text.
 pub(crate) fn push_text(scalar: Scalar<'_>, dialect: &Dialect, out: &mut Vec<u8>) -> Option<()> {

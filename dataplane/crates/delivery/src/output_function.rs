@@ -3,7 +3,6 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use delivery_core::guid::{guid, guid_of};
 use delivery_core::processing::lambda::application::{decode_outputs, encode_outputs};
 use model::Clock;
@@ -13,6 +12,7 @@ use resources::delivery_stream::{Destination, LambdaTransform};
 use crate::environment::Environment;
 use crate::function::Function;
 use crate::setup_error::SetupError;
+use crate::sinks::stream::StreamRecord;
 
 pub struct OutputFunction {
     clock: Arc<dyn Clock>,
@@ -36,13 +36,20 @@ impl OutputFunction {
         Ok(OutputFunction { clock: Arc::clone(&environment.clock), function, arn })
     }
 
-    /// Calls the function once. Returns the positions of the results that it has accepted. `attempt` counts from 0.
+    /// Calls the function once. The partition key of a result is its id. Returns the ids that the function has
+    /// accepted. `attempt` counts from 0.
     ///
     /// # Errors
     /// The function is unreachable, or its response does not have the required format. The text is for people.
-    pub async fn deliver(&self, results: &[Bytes], attempt: u32) -> Result<HashSet<usize>, String> {
+    pub async fn deliver(
+        &self,
+        results: &[StreamRecord],
+        attempt: u32,
+    ) -> Result<HashSet<String>, String> {
+        let results: Vec<(&str, &[u8])> =
+            results.iter().map(|it| (&*it.partition_key, &*it.data)).collect();
         let id = format!("{} {} {attempt}", self.arn, self.clock.now());
-        let payload = encode_outputs(&self.arn, &guid(guid_of(id.as_bytes())), results, attempt);
+        let payload = encode_outputs(&self.arn, &guid(guid_of(id.as_bytes())), &results, attempt);
         let response = self.function.call(payload).await.map_err(|failure| failure.message)?;
         decode_outputs(&response).map_err(|error| format!("the response is invalid: {error}"))
     }

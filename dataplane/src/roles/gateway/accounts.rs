@@ -179,6 +179,12 @@ impl Namespaces {
             dashboard: Some(
                 self.options.dashboards.clone().links(Arc::clone(applications), namespace),
             ),
+            snapshots: {
+                let (cache, namespace) = (Arc::clone(applications), namespace.to_owned());
+                Arc::new(move |application| {
+                    cache.sql_snapshots(&namespace, &application.name).unwrap_or_default()
+                })
+            },
             flink: Some(Arc::new(move |application| {
                 flink_cache.flink_state(&flink_of, &application.name).unwrap_or_default()
             })),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use analytics_runner::{ReferenceTables, TableData};
+use analytics_runner::{AppFiles, ReferenceTables, TableData};
 use application_catalog::{Application, ApplicationCatalog, LocalApplicationCatalog};
 use catalog::{ChangeError, Entries, StreamUid};
 use delivery::Stores;
@@ -16,7 +16,7 @@ use storage::crashsafe;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::roles::applications::{self, Applications, progress_file};
+use crate::roles::applications::{self, Applications};
 use crate::services::tables::object;
 
 /// The entries of ConfigMaps, by the names of ConfigMap and entry.
@@ -113,7 +113,7 @@ async fn apply_one(
         let has_progress = earlier.exists();
         if has_progress {
             let progress = std::fs::read(&earlier)?;
-            crashsafe::write_file(&progress_file(directory, uid), &progress)?;
+            crashsafe::write_file(&AppFiles::new(directory, uid.0).progress, &progress)?;
         }
         let new = Application {
             name: name.clone(),

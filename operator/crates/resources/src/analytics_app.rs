@@ -92,7 +92,7 @@ pub struct AnalyticsAppSpec {
     pub state: Option<AppState>,
 
     /// Any time, as in 2026-12-24T08:00:00Z. When it is set or changed, the application begins anew
-    /// at the startingPosition of its inputs, for runtime SQL.
+    /// at the startingPosition of its inputs or at snapshots.restore.snapshotName, for runtime SQL.
     #[schemars(length(max = 64), extend("format" = "date-time"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reset_time: Option<String>,
@@ -182,8 +182,8 @@ pub struct Checkpointing {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_pause_seconds: Option<u32>,
 
-    /// The bucket that stores the checkpoints. The pod's volume stores them when not set. Required
-    /// for runtime Flink, which has no volume.
+    /// The bucket that stores the checkpoints. Required for runtime Flink, which has no volume. With
+    /// runtime SQL, the pod's volume stores them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub s3: Option<S3Location>,
 }
@@ -192,17 +192,16 @@ pub struct Checkpointing {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Snapshots {
-    /// True to take a snapshot before each change and each stop. true when not set.
+    /// True to take a snapshot before each change and each stop, for runtime Flink. true when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
 
-    /// The name of a snapshot to take now, for runtime Flink. Nothing happens if a snapshot has this
-    /// name already.
+    /// The name of a snapshot to take now. Nothing happens if a snapshot has this name already.
     #[schemars(length(min = 1, max = 256), extend("pattern" = "^[a-zA-Z0-9_.-]+$"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub take: Option<String>,
 
-    /// The names of snapshots to delete, for runtime Flink. Names without a snapshot are ignored.
+    /// The names of snapshots to delete. Names without a snapshot are ignored.
     #[schemars(length(max = 1000), inner(length(max = 256)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delete: Option<Vec<String>>,
@@ -217,7 +216,8 @@ pub struct Snapshots {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count_max: Option<u32>,
 
-    /// The state with which the application starts.
+    /// The state with which the application starts. With runtime SQL, the application returns to
+    /// snapshotName whenever that or resetTime changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
 
@@ -252,7 +252,7 @@ pub struct Restore {
     pub snapshot_name: Option<String>,
 
     /// True to skip state in the snapshot that the application no longer uses, instead of refusing
-    /// to start. false when not set.
+    /// to start, for runtime Flink. false when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_non_restored_state: Option<bool>,
 }
@@ -393,6 +393,35 @@ pub struct AppProgress {
     /// Why the application does not go on. Not set while it does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,
+
+    /// The time before which no further row is expected, RFC 3339. With tables that have an event
+    /// time, it is that of the slowest one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub watermark: Option<String>,
+
+    /// When the newest checkpoint was taken, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_checkpoint_time: Option<String>,
+
+    /// The snapshots, oldest first.
+    #[serde(default)]
+    pub snapshots: Vec<SqlSnapshot>,
+}
+
+/// A snapshot of an application of runtime SQL.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SqlSnapshot {
+    /// The name of the snapshot.
+    pub name: String,
+
+    /// When the snapshot was taken, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
+    pub created: String,
+
+    /// The version of the application in the AWS API that wrote it.
+    pub application_version: u64,
 }
 
 impl AnalyticsApp {

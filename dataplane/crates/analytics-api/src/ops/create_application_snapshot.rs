@@ -1,4 +1,4 @@
-//! CreateApplicationSnapshot. The operator takes the snapshot in the background.
+//! CreateApplicationSnapshot. The snapshot is taken in the background.
 
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     let name = request.SnapshotName.unwrap_or_default();
-    if snapshots::all(service, &application)?.iter().any(|snapshot| snapshot.name == name) {
+    if snapshots::all(service, &application).iter().any(|snapshot| snapshot.name == name) {
         let message = format!("Application {} already has a snapshot {name}.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }
@@ -43,8 +43,20 @@ pub(crate) async fn run(
         let message = format!("Application {} does not run.", application.name);
         return Err(ApiError::new(ErrorCode::InvalidApplicationConfigurationException, message));
     }
+    // The spec has room for one name.
+    let pending = application.spec.snapshots.as_ref().and_then(|settings| settings.take.as_ref());
+    let is_pending = |name: &&String| {
+        snapshots::find(service, &application, name).is_ok_and(|it| it.is_creating())
+    };
+    if let Some(pending) = pending.filter(|_| application.spec.sql.is_some()).filter(is_pending) {
+        let message =
+            format!("Application {} is still taking the snapshot {pending}.", application.name);
+        return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
+    }
     let take = |application: &mut Application| {
-        application.spec.snapshots.get_or_insert_default().take = Some(name.clone());
+        let settings = application.spec.snapshots.get_or_insert_default();
+        settings.delete.iter_mut().for_each(|deleted| deleted.retain(|other| *other != name));
+        settings.take = Some(name.clone());
         Ok(true)
     };
     service.change_state(&application.name, take).await?;

@@ -1,4 +1,4 @@
-//! DeleteApplicationSnapshot. The operator deletes the files in the background.
+//! DeleteApplicationSnapshot. The files are deleted in the background.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub(crate) async fn run(
     let name = request.SnapshotName.unwrap_or_default();
     snapshots::find(service, &application, &name)?;
     let existing: Vec<String> =
-        snapshots::all(service, &application)?.into_iter().map(|snapshot| snapshot.name).collect();
+        snapshots::all(service, &application).into_iter().map(|snapshot| snapshot.name).collect();
     let delete = |application: &mut Application| {
         let settings = application.spec.snapshots.get_or_insert_default();
         let deleted = settings.delete.get_or_insert_default();

@@ -37,7 +37,7 @@ pub(crate) async fn run(
     application: Arc<Application>,
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
-    let all = snapshots::all(service, &application)?.into_iter().rev();
+    let all = snapshots::all(service, &application).into_iter().rev();
     let all = all.map(|snapshot| (snapshot.name, snapshot.detail)).collect();
     Ok(Body(page("SnapshotSummaries", all, request.Limit, request.NextToken.as_ref())))
 }

@@ -1,12 +1,11 @@
-//! The snapshots of an application on Apache Flink, which four operations share.
+//! The snapshots of an application, which several operations share.
 
 use application_catalog::Application;
 use aws_protocol::{ApiError, ErrorCode, Timestamp};
-use resources::analytics_app::Runtime;
+use resources::analytics_app::{FlinkSnapshot, SqlSnapshot};
 use serde_json::{Value, json};
 
 use super::operations::timestamp;
-use crate::errors::unsupported;
 use crate::flink;
 use crate::service::AnalyticsService;
 
@@ -16,15 +15,24 @@ pub(super) struct Snapshot {
     pub(super) detail: Value,
 }
 
+impl Snapshot {
+    pub(super) fn is_creating(&self) -> bool {
+        self.detail["SnapshotStatus"] == "CREATING"
+    }
+}
+
 /// All snapshots, oldest first, with the one that is being taken.
-pub(super) fn all(
-    service: &AnalyticsService,
-    application: &Application,
-) -> Result<Vec<Snapshot>, ApiError> {
-    let Some(flink) = application.spec.flink.as_ref().filter(|_| is_flink(application)) else {
-        return Err(unsupported("Applications of runtime SQL-1_0 have no snapshots."));
-    };
+pub(super) fn all(service: &AnalyticsService, application: &Application) -> Vec<Snapshot> {
     let state = service.flink_state(application);
+    let of_flink = |FlinkSnapshot { name, created, application_version, .. }| SqlSnapshot {
+        name,
+        created,
+        application_version,
+    };
+    let (stored, runtime) = match &application.spec.flink {
+        Some(flink) => (state.snapshots.into_iter().map(of_flink).collect(), flink::runtime(flink)),
+        None => ((service.options.snapshots)(application), "SQL-1_0".to_owned()),
+    };
     let settings = application.spec.snapshots.clone().unwrap_or_default();
     let deleted = settings.delete.unwrap_or_default();
     let describe = |name: &str, status: &str, version: u64, created: Timestamp| Snapshot {
@@ -34,11 +42,10 @@ pub(super) fn all(
             "SnapshotStatus": status,
             "ApplicationVersionId": version,
             "SnapshotCreationTimestamp": created,
-            "RuntimeEnvironment": flink::runtime(flink),
+            "RuntimeEnvironment": runtime,
         }),
     };
-    let mut snapshots: Vec<Snapshot> = state
-        .snapshots
+    let mut snapshots: Vec<Snapshot> = stored
         .iter()
         .map(|it| {
             let status = if deleted.contains(&it.name) { "DELETING" } else { "READY" };
@@ -52,11 +59,7 @@ pub(super) fn all(
             snapshots.push(describe(&name, "CREATING", version, Timestamp(service.now())));
         }
     }
-    Ok(snapshots)
-}
-
-fn is_flink(application: &Application) -> bool {
-    application.spec.runtime == Runtime::Flink
+    snapshots
 }
 
 /// The snapshot with this name.
@@ -65,7 +68,7 @@ pub(super) fn find(
     application: &Application,
     name: &str,
 ) -> Result<Snapshot, ApiError> {
-    let found = all(service, application)?.into_iter().find(|snapshot| snapshot.name == name);
+    let found = all(service, application).into_iter().find(|snapshot| snapshot.name == name);
     found.ok_or_else(|| {
         let message = format!("Application {} has no snapshot {name}.", application.name);
         ApiError::new(ErrorCode::ResourceNotFoundException, message)

@@ -7,11 +7,11 @@ use aws_protocol::shapes::{Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
 use jiff::Timestamp;
-use resources::analytics_app::{AppState, InputStartingPosition, Runtime};
+use resources::analytics_app::{AppState, InputStartingPosition, RestoreType, Runtime};
 use serde_json::Value;
 
 use super::create_application::not_startable;
-use super::{check_request, operations};
+use super::{check_request, operations, snapshots};
 use crate::errors::part_not_found;
 use crate::flink::{FlinkRun, RestoreSettings, Run};
 use crate::input::{self, StartingPosition};
@@ -65,8 +65,14 @@ pub(crate) async fn run(
         if let Some(snapshots) = &mut application.spec.snapshots {
             snapshots.skip = None;
         }
-        if let Some(run) = request.RunConfiguration.as_ref()
-            && application.spec.runtime == Runtime::Flink
+        let is_sql = application.spec.runtime == Runtime::Sql;
+        if let Some(snapshots) = application.spec.snapshots.as_mut().filter(|_| is_sql) {
+            // Without a snapshot in this request, an SQL application continues where it was.
+            snapshots.restore = None;
+        }
+        let run = request.RunConfiguration.as_ref();
+        if let Some(run) =
+            run.filter(|run| !is_sql || run.ApplicationRestoreConfiguration.is_some())
         {
             let run = Run {
                 FlinkRunConfiguration: run.FlinkRunConfiguration.clone(),
@@ -74,7 +80,13 @@ pub(crate) async fn run(
             };
             run.apply(&mut application.spec);
         }
-        let mut begins_anew = false;
+        let restore = application.spec.snapshots.as_ref().and_then(|it| it.restore.clone());
+        let restore = restore.filter(|_| is_sql).unwrap_or_default();
+        if let Some(name) = &restore.snapshot_name {
+            snapshots::find(service, application, name)?;
+        }
+        let mut begins_anew =
+            restore.type_.is_some_and(|it| it != RestoreType::RestoreFromLatestSnapshot);
         for given in request.inputs() {
             let wanted = given.InputId.as_deref().unwrap_or_default();
             let mut inputs = application.spec.sql.iter_mut().flat_map(|sql| &mut sql.inputs);

@@ -7,7 +7,7 @@ use model::{StreamName, UnixMillis};
 use resource_rules::SpecError;
 use resources::analytics_app::SqlApp;
 
-use super::{App, AppInput, AppOutput, error, read_outputs};
+use super::{App, AppInput, AppOutput, error, names_record_ids, read_outputs};
 use crate::output::Destination;
 use crate::source::InputSource;
 
@@ -32,7 +32,14 @@ pub(super) fn app(
         let stream = stream.parse::<StreamName>();
         let stream = stream.map_err(|wrong| error("spec.sql.code", format!("{name}: {wrong}")))?;
         let (source, schema) = (InputSource::Stream(stream), Arc::new(schema));
-        Ok(AppInput { name_prefix: name, source, schema, targets: at..at + 1, from_oldest })
+        Ok(AppInput {
+            name_prefix: name,
+            source,
+            schema,
+            avro: None,
+            targets: at..at + 1,
+            from_oldest,
+        })
     };
     let inputs = sources.into_iter().enumerate().map(input);
     let inputs =
@@ -63,5 +70,5 @@ pub(super) fn app(
             partition: sink.partition,
         }));
     }
-    Ok(App { application, inputs, outputs, tables })
+    Ok(App { application, inputs, outputs, tables, reads_record_ids: names_record_ids(&sql.code) })
 }

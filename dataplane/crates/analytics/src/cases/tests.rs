@@ -14,13 +14,15 @@ fn cases() -> impl Iterator<Item = Case> {
         .map(|file| Case::parse(&fs::read_to_string(&file).unwrap()).unwrap())
 }
 
-#[test]
-fn cases_pass_however_the_records_are_divided() {
+/// Runs all cases with batches of several sizes.
+fn check_cases(storage: &StateStorage, between: impl Fn(&Prepared<'_>, Engine) -> Engine) {
     let mut failed = Vec::new();
     let mut count = 0;
     for case in cases() {
         for batch in [1, 3, 1_000] {
-            if let Outcome::Failed(differences) = case.run_in_batches(batch).unwrap() {
+            if let Outcome::Failed(differences) =
+                case.run_in_batches(batch, storage, &between).unwrap()
+            {
                 failed.push(format!("{} in batches of {batch}: {differences}", case.id));
             }
         }
@@ -28,6 +30,31 @@ fn cases_pass_however_the_records_are_divided() {
     }
     assert!(failed.is_empty(), "{}", failed.join("\n"));
     assert!(100 < count, "{count} cases");
+}
+
+#[test]
+fn cases_pass_however_the_records_are_divided() {
+    check_cases(&StateStorage::in_memory(), |_, engine| engine);
+}
+
+#[test]
+fn cases_pass_when_all_state_is_spilled() {
+    check_cases(&StateStorage::always_spilling(), |_, engine| engine);
+}
+
+#[test]
+fn cases_pass_when_each_batch_starts_from_a_checkpoint() {
+    let storage = StateStorage::in_memory();
+    check_cases(&storage, |prepared, mut engine| {
+        let checkpoint = engine.checkpoint().unwrap();
+        // Later changes are not in the checkpoint, although it is written after them.
+        prepared.push(&mut engine, &prepared.records[prepared.records.len() - 1..]);
+        engine.advance(i64::MAX / 2).unwrap();
+        let mut restored =
+            Engine::new(&prepared.application, &prepared.tables, storage.clone()).unwrap();
+        restored.restore(&checkpoint.write().unwrap().bytes).unwrap();
+        restored
+    });
 }
 
 #[test]
@@ -65,7 +92,7 @@ expected: {streams: {OUT1: {order: exact, rows: []}}}
 /// The results of the steps that end after `restart`. Records before `from` are not read.
 fn results_after(prepared: &Prepared<'_>, from: i64, restart: i64, clock: i64) -> Vec<String> {
     let Prepared { application, tables, records, .. } = prepared;
-    let mut engine = Engine::new(application, tables).unwrap();
+    let mut engine = Engine::new(application, tables, StateStorage::in_memory()).unwrap();
     let mut results = Vec::new();
     let mut bounds: Vec<i64> = records.iter().map(|(_, record)| record.time + 1).collect();
     bounds.extend([clock]);
@@ -75,23 +102,23 @@ fn results_after(prepared: &Prepared<'_>, from: i64, restart: i64, clock: i64) -
         let new = records.iter().filter(|(_, record)| (read..bound).contains(&record.time));
         prepared.push(&mut engine, &new.cloned().collect::<Vec<_>>());
         read = bound;
-        let Progress { rows, errors } = engine.advance(bound);
+        let mut progress = engine.advance(bound).unwrap();
         if bound <= restart {
             continue;
         }
-        for (name, rows) in rows {
+        for (name, rows) in progress.all_rows().unwrap() {
             let stream = application.streams().find(|stream| stream.name == name).unwrap();
             results.extend((0..rows.len()).map(|row| {
                 format!("{name} {} {:?}", rows.times.value(row), rows.texts(stream, row))
             }));
         }
-        results.extend(errors.iter().map(|error| format!("{error:?}")));
+        results.extend(progress.errors.iter().map(|error| format!("{error:?}")));
     }
     results
 }
 
 #[test]
-fn results_are_the_same_after_a_restart() {
+fn results_are_the_same_after_a_restart_without_a_checkpoint() {
     let (mut count, mut partly) = (0, 0);
     for case in cases() {
         let Ok(prepared) = case.prepare().unwrap() else { continue };

@@ -100,8 +100,13 @@ pub(super) fn decimal_text(digits: i128, scale: u8) -> String {
     if scale == 0 {
         return digits.to_string();
     }
-    let one = 10_u128.pow(u32::from(scale));
-    let sign = if digits < 0 { "-" } else { "" };
-    let digits = digits.unsigned_abs();
-    format!("{sign}{}.{:0width$}", digits / one, digits % one, width = usize::from(scale))
+    let (mut buffer, scale) = (itoa::Buffer::new(), usize::from(scale));
+    let all = buffer.format(digits.unsigned_abs());
+    let (whole, fraction) = all.split_at(all.len().saturating_sub(scale));
+    let mut text = String::with_capacity(all.len() + 3);
+    text.extend((digits < 0).then_some('-'));
+    text.push_str(if whole.is_empty() { "0" } else { whole });
+    text.push('.');
+    text.extend(std::iter::repeat_n('0', scale - fraction.len()));
+    text + fraction
 }

@@ -193,6 +193,7 @@ fn decimal_arithmetic(
         Operation::Subtract => {
             rescale(left, left_scale, scale)?.checked_sub(rescale(right, right_scale, scale)?)
         }
+        Operation::Multiply if left_scale + right_scale == scale => left.checked_mul(right),
         // Only the result has to fit into 128 bits.
         Operation::Multiply => {
             let product = i256::from_i128(left).checked_mul(i256::from_i128(right))?;

@@ -266,7 +266,7 @@ pub(crate) fn parse(path: &str) -> Option<Vec<Segment>> {
 }
 
 /// Converts a JSON value for a column, by the rules of AWS's input mapping.
-fn scalar(text: &str, column: &InputColumn) -> Result<Scalar, String> {
+pub(super) fn scalar(text: &str, column: &InputColumn) -> Result<Scalar, String> {
     let kind = &column.kind;
     let refused = || mismatch(column, text);
     match text.as_bytes().first() {

@@ -1,9 +1,11 @@
 //! The progress of a time that a query reads from its rows, such as that of the event.
 
+use serde::{Deserialize, Serialize};
+
 /// Without rows, event time stands still for this long.
 const SILENCE_MILLIS: i64 = 60_000;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct EventTime {
     /// The latest event time, and the time of the input at the last row.
     last: Option<(i64, i64)>,

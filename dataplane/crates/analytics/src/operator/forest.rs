@@ -2,10 +2,12 @@
 
 use arrow_array::BooleanArray;
 use krcf::{RandomCutForest, RandomCutForestOptions};
+use serde::{Deserialize, Serialize};
 
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
 use crate::rows::{Rows, Scalar, array, scalar};
+use crate::state::{KeyedState, StatePart, StateResult, StateStorage, StateValue};
 use crate::types::{TEXT_LENGTH_MAX, Type};
 
 /// The settings of `RANDOM_CUT_FOREST`.
@@ -34,14 +36,29 @@ pub(crate) struct Explanation {
 /// Adds an anomaly score to each row.
 pub(crate) struct Forest {
     settings: ForestSettings,
+    /// The model before the first row.
+    empty: Model,
+    /// The model under the empty key. As keyed state, it is written in the background.
+    model: KeyedState<Model>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Model {
     forest: RandomCutForest,
     seen: usize,
+    memory_bytes: usize,
+}
+
+impl StateValue for Model {
+    fn heap_bytes(&self) -> usize {
+        self.memory_bytes
+    }
 }
 
 impl Forest {
     /// # Errors
     /// The library refuses the settings.
-    pub(crate) fn new(settings: &ForestSettings) -> Result<Forest, String> {
+    pub(crate) fn new(settings: &ForestSettings, storage: &StateStorage) -> Result<Forest, String> {
         let options = RandomCutForestOptions {
             // The library multiplies it by the size of the shingle.
             dimensions: settings.point.len(),
@@ -58,20 +75,29 @@ impl Forest {
             ..RandomCutForestOptions::default()
         };
         let forest = RandomCutForest::new(options).map_err(|error| error.to_string())?;
-        Ok(Forest { settings: settings.clone(), forest, seen: 0 })
+        let point_bytes = size_of::<f32>() * settings.shingle * settings.point.len();
+        let empty =
+            Model { forest, seen: 0, memory_bytes: settings.trees * settings.sample * point_bytes };
+        Ok(Forest { settings: settings.clone(), empty, model: KeyedState::new(storage.appender()) })
     }
+}
 
+impl Model {
     /// Returns the score and the explanation of a point, and learns it.
-    fn score(&mut self, point: &[f32]) -> Result<(f64, Option<String>), Fault> {
+    fn score(
+        &mut self,
+        settings: &ForestSettings,
+        point: &[f32],
+    ) -> Result<(f64, Option<String>), Fault> {
         let failed = |error| Fault::new(format!("RANDOM_CUT_FOREST: {error}"));
         // One infinite number would damage the forest.
         if !point.iter().all(|number| number.is_finite()) {
             return Err(Fault::new("RANDOM_CUT_FOREST has no score for a number above 3.4e38"));
         }
         // The first rows are learned without a score.
-        let is_learning = self.seen < self.settings.sample;
+        let is_learning = self.seen < settings.sample;
         let score = if is_learning { 0.0 } else { self.forest.score(point).map_err(failed)? };
-        let explanation = match &self.settings.explanation {
+        let explanation = match &settings.explanation {
             None => None,
             Some(explanation) if is_learning => Some(explanation.text(&[], &[])),
             Some(explanation) => {
@@ -109,10 +135,16 @@ impl Explanation {
 }
 
 impl Operator for Forest {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let point = self.settings.point.iter().map(|number| number.array(rows));
-            let point = point.collect::<Result<Vec<_>, Fault>>()?;
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let settings = &self.settings;
+        let point = |rows: &Rows| {
+            settings
+                .point
+                .iter()
+                .map(|number| number.array(rows))
+                .collect::<Result<Vec<_>, Fault>>()
+        };
+        for (mut rows, point) in out.valid_parts(rows, point) {
             let (mut scores, mut explanations) = (Vec::new(), Vec::new());
             let mut are_valid = Vec::with_capacity(rows.len());
             for row in 0..rows.len() {
@@ -122,7 +154,10 @@ impl Operator for Forest {
                     _ => 0.0,
                 };
                 let point: Vec<f32> = point.iter().map(|column| number(column)).collect();
-                let (score, explanation) = match self.score(&point) {
+                let score = |model: &mut Option<Model>| {
+                    model.get_or_insert_with(|| self.empty.clone()).score(settings, &point)
+                };
+                let (score, explanation) = match self.model.update(&[], score)? {
                     Ok((score, explanation)) => (Scalar::Double(score), explanation),
                     Err(fault) => {
                         out.fail(rows.times.value(row), fault);
@@ -133,17 +168,16 @@ impl Operator for Forest {
                 scores.push(score);
                 explanations.push(explanation.map_or(Scalar::Null, Scalar::Text));
             }
-            let mut rows = rows.clone();
             rows.columns.push(array(&Type::Double, scores));
-            if self.settings.explanation.is_some() {
+            if settings.explanation.is_some() {
                 rows.columns.push(array(&Type::Varchar(TEXT_LENGTH_MAX), explanations));
             }
-            out.push(rows.filter(&BooleanArray::from(are_valid)));
-            Ok(())
-        });
+            out.push(rows.filter(&BooleanArray::from(are_valid)))?;
+        }
+        Ok(())
     }
 
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        bound
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.model]
     }
 }

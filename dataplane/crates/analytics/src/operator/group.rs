@@ -1,69 +1,69 @@
 //! `GROUP BY`: groups of rows within a window of time.
 
-use arrow_array::ArrayRef;
-use arrow_ord::partition::partition;
-
-use super::groups::Groups;
-use super::window::Window;
+use super::groups::{Group, Grouping};
+use super::window::{Window, equal_ranges};
 use super::{Operator, Output};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::rows::{Rows, scalar};
+use crate::state::{KeyedState, StatePart, StateResult, StateStorage};
 
 pub(crate) struct GroupBy {
-    groups: Groups,
+    grouping: Grouping,
     /// The key that ends windows.
     time_key: Expression,
     time_column: usize,
     window: Option<Window>,
+    groups: KeyedState<Group>,
 }
 
 impl GroupBy {
-    pub(crate) fn new(keys: &[Expression], time_column: usize, calls: &[AggregateCall]) -> GroupBy {
-        let time_key = keys[time_column].clone();
-        GroupBy { groups: Groups::new(keys, calls), time_key, time_column, window: None }
+    pub(crate) fn new(
+        keys: &[Expression],
+        time_column: usize,
+        calls: &[AggregateCall],
+        storage: &StateStorage,
+    ) -> GroupBy {
+        GroupBy {
+            grouping: Grouping::new(keys, calls),
+            time_key: keys[time_column].clone(),
+            time_column,
+            window: None,
+            groups: KeyedState::new(storage.appender()),
+        }
     }
 
     /// Returns a row for each group. `now` is the time of the row or bound that ends the window.
-    fn close(&mut self, now: i64, out: &mut Output) {
-        let Some(window) = self.window.take() else { return };
-        let time = window.time.unwrap_or(now);
-        let groups = self.groups.remove_all();
-        let rows = self.groups.results(groups, |_| time, out);
-        out.push(rows);
+    fn close(&mut self, now: i64, out: &mut dyn Output) -> StateResult {
+        let Some(window) = self.window.take() else { return Ok(()) };
+        self.grouping.emit_all(&self.groups.take(), window.time.unwrap_or(now), out)
     }
 }
 
 impl Operator for GroupBy {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let read = self.groups.read(rows)?;
-            let times: ArrayRef = read.keys.columns[self.time_column].clone();
-            for range in partition(std::slice::from_ref(&times))?.ranges() {
-                let value = scalar(&times, range.start);
-                let now = rows.times.value(range.start);
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        for (rows, read) in out.valid_parts(rows, |rows| self.grouping.read(rows)) {
+            let times = &read.keys.columns[self.time_column];
+            for range in equal_ranges(times) {
+                let (value, now) = (scalar(times, range.start), rows.times.value(range.start));
                 if self.window.as_ref().is_some_and(|window| window.value != value) {
-                    self.close(now, out);
+                    self.close(now, out)?;
                 }
                 self.window.get_or_insert_with(|| Window::new(&self.time_key, value, now));
-                for row in range {
-                    self.groups.add(&read, row);
-                }
+                self.grouping.add_all(&mut self.groups, &read, range)?;
             }
-            Ok(())
-        });
-    }
-
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        let end = self.window.as_ref().and_then(|window| window.end);
-        if end.is_some_and(|end| end <= bound) {
-            self.close(bound, out);
-            return bound;
         }
-        self.window.as_ref().and_then(|window| window.time).unwrap_or(bound)
+        Ok(())
     }
 
-    fn held_bytes(&self) -> usize {
-        self.groups.held_bytes()
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        if self.window.as_ref().is_some_and(|window| window.has_ended(bound)) {
+            self.close(bound, out)?;
+        }
+        Ok(self.window.as_ref().and_then(|window| window.time).unwrap_or(bound))
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.window, &mut self.groups]
     }
 }

@@ -10,6 +10,7 @@ use crate::expression::Expression;
 use crate::output::OutputFormat;
 use crate::relation::Relation;
 use crate::rows::Rows;
+use crate::state::{StatePart, StateResult, StateStorage};
 use crate::time::timestamp_text;
 
 /// How rows are reported that come after their results.
@@ -24,14 +25,14 @@ pub(crate) struct LateRows {
 
 impl LateRows {
     /// Reports a row that came when no further row before `bound` was expected.
-    pub(super) fn report(&self, rows: &Rows, row: usize, bound: i64, out: &mut Output) {
+    pub(super) fn report(&self, rows: &Rows, row: usize, bound: i64, out: &mut dyn Output) {
         let is_last = self.is_last.is_none_or(|at| rows.columns[at].as_boolean().value(row));
         if !is_last {
             return;
         }
         let columns = self.positions.iter().map(|at| rows.columns[*at].clone()).collect();
         let shown = Rows { times: rows.times.clone(), columns };
-        out.errors.push(RowFault {
+        out.report(RowFault {
             time: bound,
             message: format!(
                 "the row came too late: the results until {} were complete",
@@ -51,45 +52,51 @@ pub(crate) struct InOrder {
 }
 
 impl InOrder {
-    pub(crate) fn new(time: &Expression, late: Option<&LateRows>) -> InOrder {
-        InOrder { time: time.clone(), late: late.cloned(), waiting: WaitingEvents::default() }
+    /// With `keeps_peers`, rows of the same time are returned in one batch.
+    pub(crate) fn new(
+        time: &Expression,
+        late: Option<&LateRows>,
+        keeps_peers: bool,
+        storage: &StateStorage,
+    ) -> InOrder {
+        InOrder {
+            time: time.clone(),
+            late: late.cloned(),
+            waiting: WaitingEvents::new(keeps_peers, storage),
+        }
     }
 }
 
 impl Operator for InOrder {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let times: Int64Array = self.time.array(rows)?.as_primitive::<Int64Type>().clone();
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        for (rows, times) in out.valid_parts(rows, |rows| self.time.array(rows)) {
+            let times: Int64Array = times.as_primitive::<Int64Type>().clone();
             let Some(late) = &self.late else {
-                let bounds = rows.times.values().iter();
-                let times = times.iter().zip(bounds);
-                let times = times.map(|(time, bound)| time.map(|time| time.max(*bound)));
-                self.waiting.add(&Rows { times: times.collect(), columns: rows.columns.clone() });
-                return Ok(());
+                let times = times.iter().zip(rows.times.values());
+                let times = times.map(|(time, bound)| time.unwrap_or(*bound).max(*bound));
+                self.waiting.add(Rows { times: times.collect(), columns: rows.columns });
+                continue;
             };
             let is_in_time = |row: usize| {
                 let bound = rows.times.value(row);
                 let is_in_time = times.is_valid(row) && bound <= times.value(row);
                 if !is_in_time {
-                    late.report(rows, row, bound, out);
+                    late.report(&rows, row, bound, out);
                 }
                 is_in_time
             };
             let fits: Vec<bool> = (0..rows.len()).map(is_in_time).collect();
-            let rows = Rows { times, columns: rows.columns.clone() };
-            self.waiting.add(&rows.filter(&BooleanArray::from(fits)));
-            Ok(())
-        });
-    }
-
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        if let Some(rows) = self.waiting.take_before(bound) {
-            out.push(rows);
+            self.waiting
+                .add(Rows { times, columns: rows.columns }.filter(&BooleanArray::from(fits)));
         }
-        bound
+        Ok(())
     }
 
-    fn held_bytes(&self) -> usize {
-        self.waiting.held_bytes()
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        self.waiting.emit_before(bound, out).map(|()| bound)
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.waiting]
     }
 }

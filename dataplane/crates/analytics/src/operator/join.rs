@@ -1,351 +1,190 @@
 //! Joins two streams, whose rows meet if they are close enough in time.
+//!
+//! Rows are compared in the order of their times, those of the left side first. A pair has the time of its later row. A row
+//! without a match comes at the end of its window, after the pairs of that time.
 
-use std::collections::{HashMap, VecDeque};
+mod side;
 
-use arrow_array::{Array, ArrayRef, Int64Array, new_null_array};
-use arrow_schema::DataType;
-use arrow_select::interleave::interleave;
+use arrow_array::BooleanArray;
 
-use super::keys::{EncodedKeys, Keys};
-use super::merge::Waiting;
-use super::over::Extent;
-use super::{Operator, Output, bytes_of};
-use crate::expression::{Expression, Fault};
-use crate::rows::Rows;
-
-/// The settings for one of the streams.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct JoinSide {
-    /// The expressions that must be equal to those of the other side.
-    pub(crate) keys: Vec<Expression>,
-    /// How long a row can meet later ones of the other side. No time for a stream without a window.
-    pub(crate) window: Extent,
-    /// Rows without a match stay, with NULLs for the other side.
-    pub(crate) is_outer: bool,
-    /// The types of the columns, and of the time of the row, which is the last column.
-    pub(crate) columns: Vec<DataType>,
-}
+use super::{Operator, Output};
+use crate::expression::Expression;
+use crate::rows::{BATCH, Rows};
+use crate::state::{StatePart, StateResult, StateStorage};
+pub(crate) use side::JoinSide;
+use side::Side;
 
 pub(crate) struct Join {
     sides: [Side; 2],
     /// The remaining condition, for the columns of both sides.
     condition: Option<Expression>,
+    spill_bytes: usize,
 }
 
 /// The number of pairs whose condition is checked at once.
 pub(super) const PAIRS_MAX: usize = 4_096;
 
-struct Side {
-    plan: JoinSide,
-    keys: Keys,
-    waiting: Waiting,
-    /// The batches with rows that can still meet others.
-    batches: VecDeque<Batch>,
-    /// The number of the first batch.
-    first_batch: usize,
-    /// The places of rows by their keys, the oldest first.
-    index: HashMap<Box<[u8]>, VecDeque<RowPosition>>,
-    /// The number of rows that were added, and of those that were compared with the other side.
-    added: u64,
-    compared: u64,
-}
-
-struct Batch {
-    rows: Rows,
-    /// `None` for a row without a key.
-    keys: Vec<Option<Box<[u8]>>>,
-    is_matched: Vec<bool>,
-    /// The number of the first row in its stream.
-    first: u64,
-}
-
-/// A row in a batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct RowPosition {
-    batch: usize,
-    row: usize,
-    time: i64,
-    /// The number of the row in its stream.
-    number: u64,
-}
-
-/// True if a row of the other side at `time` cannot meet this one any more. `compared` is the number of rows on this side
-/// that were compared with the other one.
-fn has_left(window: Extent, compared: u64, place: RowPosition, time: i64) -> bool {
-    match window {
-        Extent::Millis(length) => place.time.saturating_add(length) < time,
-        Extent::Rows(count) => place.number + (count as u64) + 1 < compared,
-        Extent::Unlimited => false,
-    }
-}
-
 /// A row of the output.
+#[derive(Clone, Copy)]
 struct Pair {
     time: i64,
-    places: [Option<RowPosition>; 2],
-}
-
-impl Side {
-    fn held_bytes(&self) -> usize {
-        const PLACE_BYTES: usize = 96;
-        let of = |batch: &Batch| bytes_of(&batch.rows) + batch.rows.len() * PLACE_BYTES;
-        self.batches.iter().map(of).sum::<usize>() + self.waiting.held_bytes()
-    }
+    /// The number of the row on each side.
+    numbers: [Option<u64>; 2],
 }
 
 impl Join {
-    pub(crate) fn new(sides: &[JoinSide; 2], condition: Option<&Expression>) -> Join {
-        let side = |plan: &JoinSide| Side {
-            plan: plan.clone(),
-            keys: Keys::new(&plan.keys),
-            waiting: Waiting::new(),
-            batches: VecDeque::new(),
-            first_batch: 0,
-            index: HashMap::new(),
-            added: 0,
-            compared: 0,
-        };
-        Join { sides: sides.each_ref().map(side), condition: condition.cloned() }
+    pub(crate) fn new(
+        sides: &[JoinSide; 2],
+        condition: Option<&Expression>,
+        storage: &StateStorage,
+    ) -> Join {
+        let sides = sides.each_ref().map(|side| Side::new(side, storage));
+        Join { sides, condition: condition.cloned(), spill_bytes: storage.spill_bytes }
     }
 
     /// Processes the rows before `limit`.
-    fn process(&mut self, limit: i64, out: &mut Output) {
-        let mut places = [Vec::new(), Vec::new()];
-        for (side, places) in self.sides.iter_mut().zip(&mut places) {
-            if let Some(rows) = side.waiting.take_before(limit) {
-                out.for_valid(&rows, &mut |rows, _| {
-                    let keys = side.keys.encode(rows)?;
-                    places.extend(side.add(rows, &keys));
-                    Ok(())
-                });
-            }
-        }
-        let mut pairs = self.match_rows(places, out);
-        for pair in &pairs {
-            for (side, place) in self.sides.iter_mut().zip(pair.places) {
-                place
-                    .into_iter()
-                    .for_each(|place| side.batch_mut(place).is_matched[place.row] = true);
-            }
-        }
-        for (at, side) in self.sides.iter().enumerate().filter(|(_, side)| side.plan.is_outer) {
-            for place in side.expired(limit) {
-                let mut places = [None, None];
-                places[at] = Some(place);
-                let Extent::Millis(length) = side.plan.window else { continue };
-                pairs.push(Pair { time: place.time.saturating_add(length), places });
-            }
-        }
-        // The sort is stable, so that the order does not depend on the batches.
-        pairs.sort_by_key(|pair| pair.time);
-        if !pairs.is_empty() {
-            match self.rows(&pairs) {
-                Ok(rows) => out.push(rows),
-                Err(fault) => out.fail(limit, fault),
-            }
-        }
-        self.sides.iter_mut().for_each(|side| side.remove_expired(limit));
-    }
-
-    /// Finds all pairs of a new row and an earlier one for which the condition holds, in the order of time.
-    fn match_rows(&mut self, new: [Vec<RowPosition>; 2], out: &mut Output) -> Vec<Pair> {
-        let mut new = new.map(VecDeque::from);
-        let (mut matched, mut pairs) = (Vec::new(), Vec::new());
+    fn process(&mut self, limit: i64, out: &mut dyn Output) -> StateResult {
+        let (mut pairs, mut met, mut count) = (Vec::new(), Vec::new(), 0);
         loop {
-            let at = match (new[0].front(), new[1].front()) {
-                (None, None) => {
-                    matched.extend(self.filter(pairs, out));
-                    return matched;
-                }
-                (Some(_), None) => 0,
-                (None, Some(_)) => 1,
-                (Some(left), Some(right)) => usize::from(right.time < left.time),
+            let [left, right] = &mut self.sides;
+            let (time, is_right) = match (left.next_time(limit, out)?, right.next_time(limit, out)?)
+            {
+                (None, None) => return self.emit(&pairs, limit, out),
+                (Some(left), Some(right)) if right < left => (right, true),
+                (Some(left), _) => (left, false),
+                (None, Some(right)) => (right, true),
             };
-            let Some(place) = new[at].pop_front() else { continue };
-            self.sides[at].compared += 1;
-            let Some(key) = self.sides[at].key(place) else { continue };
-            for met in self.sides[1 - at].current(&key, place.time) {
-                let mut places = [Some(*met); 2];
-                places[at] = Some(place);
-                pairs.push(Pair { time: place.time, places });
-            }
-            self.sides[at].index.entry(key).or_default().push_back(place);
-            // The condition is checked for a limited number of pairs at once, because each needs memory.
-            if PAIRS_MAX < pairs.len() {
-                matched.extend(self.filter(std::mem::take(&mut pairs), out));
+            let (own, other) = if is_right { (right, left) } else { (left, right) };
+            let number = Some(own.compare_next(other, &mut met)?);
+            let numbers = |met| if is_right { [Some(met), number] } else { [number, Some(met)] };
+            pairs.extend(met.drain(..).rev().map(|met| Pair { time, numbers: numbers(met) }));
+            count += 1;
+            if self.batch_rows() <= count.max(pairs.len()) {
+                self.emit(&pairs, time, out)?;
+                pairs.clear();
+                count = 0;
+                self.spill_if_large()?;
             }
         }
     }
 
-    /// Removes the pairs for which the condition does not hold.
-    fn filter(&self, pairs: Vec<Pair>, out: &mut Output) -> Vec<Pair> {
-        let Some(condition) = &self.condition else { return pairs };
-        let holds = |pairs: &[Pair]| {
-            let rows = self.rows(pairs)?;
-            let holds = condition.evaluate(&rows)?.into_choice(rows.len());
-            Ok::<_, Fault>(holds.values().iter().collect::<Vec<bool>>())
-        };
-        if pairs.is_empty() {
-            return pairs;
+    /// The number of pairs that make a batch.
+    fn batch_rows(&self) -> usize {
+        let row_bytes = self.sides[0].row_bytes() + self.sides[1].row_bytes();
+        if row_bytes * PAIRS_MAX <= BATCH.bytes {
+            PAIRS_MAX
+        } else {
+            BATCH.bytes.div_ceil(row_bytes)
         }
-        let found = holds(&pairs).unwrap_or_else(|_| {
-            // A pair for which the condition has no value does not meet.
-            let one = |pair: &Pair| match holds(std::slice::from_ref(pair)) {
-                Ok(holds) => holds[0],
-                Err(fault) => {
-                    out.fail(pair.time, fault);
-                    false
-                }
-            };
-            pairs.iter().map(one).collect()
-        });
-        pairs.into_iter().zip(found).filter(|(_, holds)| *holds).map(|(pair, _)| pair).collect()
     }
 
-    fn rows(&self, pairs: &[Pair]) -> Result<Rows, Fault> {
+    /// A single step can move more rows than fit into memory from the waiting rows to the index.
+    fn spill_if_large(&mut self) -> StateResult {
+        let spill_bytes = self.spill_bytes;
+        let mut parts = self.state();
+        let bytes: usize = parts.iter_mut().map(|part| part.memory_bytes()).sum();
+        if spill_bytes < bytes { parts.into_iter().try_for_each(StatePart::spill) } else { Ok(()) }
+    }
+
+    /// Returns the pairs for which the condition holds, and the rows without a match whose windows end before `now`.
+    fn emit(&mut self, pairs: &[Pair], now: i64, out: &mut dyn Output) -> StateResult {
+        let batch_rows = self.batch_rows();
+        let mut matched = Vec::new();
+        for pairs in pairs.chunks(batch_rows) {
+            self.check(pairs, &mut matched, out)?;
+        }
+        let mut matched = matched.into_iter().peekable();
+        let mut unmatched =
+            [self.sides[0].next_unmatched(0, now)?, self.sides[1].next_unmatched(0, now)?];
+        let mut results = Vec::new();
+        loop {
+            let first = (0..2)
+                .filter_map(|at| Some((unmatched[at]?, at)))
+                .min_by_key(|((time, _), _)| *time);
+            if let Some(pair) =
+                matched.next_if(|pair| first.is_none_or(|((time, _), _)| pair.time <= time))
+            {
+                results.push(pair);
+            } else if let Some(((time, number), at)) = first {
+                results.push(Pair {
+                    time,
+                    numbers: [0, 1].map(|side| (side == at).then_some(number)),
+                });
+                unmatched[at] = self.sides[at].next_unmatched(number + 1, now)?;
+            } else {
+                break;
+            }
+            if results.len() == batch_rows {
+                out.push(self.rows(&std::mem::take(&mut results))?)?;
+            }
+        }
+        if !results.is_empty() {
+            out.push(self.rows(&results)?)?;
+        }
+        self.sides.iter_mut().try_for_each(|side| side.remove_expired(now))
+    }
+
+    /// Adds the pairs for which the condition holds to `matched`.
+    fn check(
+        &mut self,
+        pairs: &[Pair],
+        matched: &mut Vec<Pair>,
+        out: &mut dyn Output,
+    ) -> StateResult {
+        let rows = self.condition.is_some().then(|| self.rows(pairs)).transpose()?;
+        let holds =
+            self.condition.as_ref().zip(rows).map(|(condition, rows)| holds(condition, &rows, out));
+        for (_, pair) in
+            pairs.iter().enumerate().filter(|(at, _)| holds.as_ref().is_none_or(|it| it.value(*at)))
+        {
+            for (side, number) in self.sides.iter_mut().zip(pair.numbers) {
+                number.into_iter().for_each(|number| side.set_matched(number));
+            }
+            matched.push(*pair);
+        }
+        Ok(())
+    }
+
+    fn rows(&mut self, pairs: &[Pair]) -> StateResult<Rows> {
         let mut columns = Vec::new();
-        for (at, side) in self.sides.iter().enumerate() {
-            columns.extend(side.columns(pairs.iter().map(|pair| pair.places[at]))?);
+        for (at, side) in self.sides.iter_mut().enumerate() {
+            columns.extend(
+                side.columns(&pairs.iter().map(|pair| pair.numbers[at]).collect::<Vec<_>>())?,
+            );
         }
-        Ok(Rows { times: pairs.iter().map(|pair| Some(pair.time)).collect(), columns })
+        Ok(Rows { times: pairs.iter().map(|pair| pair.time).collect(), columns })
     }
+}
+
+/// True for the rows for which the condition holds. It does not hold where it has no value.
+fn holds(condition: &Expression, rows: &Rows, out: &mut dyn Output) -> BooleanArray {
+    let evaluate =
+        |rows: &Rows| condition.evaluate(rows).map(|value| value.into_choice(rows.len()));
+    evaluate(rows).unwrap_or_else(|_| {
+        let one = |row| match evaluate(&rows.slice(row, 1)) {
+            Ok(holds) => holds.value(0),
+            Err(fault) => {
+                out.fail(rows.times.value(row), fault);
+                false
+            }
+        };
+        (0..rows.len()).map(one).collect::<Vec<bool>>().into()
+    })
 }
 
 impl Operator for Join {
-    fn push(&mut self, input: usize, rows: Rows, _: &mut Output) {
+    fn push(&mut self, input: usize, rows: Rows, _: &mut dyn Output) -> StateResult {
         self.sides[input].waiting.push(rows);
+        Ok(())
     }
 
-    fn advance(&mut self, input: usize, bound: i64, out: &mut Output) -> i64 {
-        self.sides[input].waiting.bound = bound;
-        let limit = self.sides[0].waiting.bound.min(self.sides[1].waiting.bound);
-        self.process(limit, out);
-        limit
+    fn advance(&mut self, input: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        self.sides[input].bound = bound;
+        let limit = self.sides[0].bound.min(self.sides[1].bound);
+        self.process(limit, out).map(|()| limit)
     }
 
-    fn held_bytes(&self) -> usize {
-        self.sides.iter().map(Side::held_bytes).sum()
-    }
-}
-
-impl Side {
-    /// Adds a batch, and returns the places of its rows.
-    fn add(&mut self, rows: &Rows, keys: &EncodedKeys) -> Vec<RowPosition> {
-        let batch = self.first_batch + self.batches.len();
-        let count = rows.len();
-        let key = |row| (!keys.has_null(row)).then(|| keys.key(row).into());
-        let (keys, is_matched) = ((0..count).map(key).collect(), vec![false; count]);
-        self.batches.push_back(Batch { rows: rows.clone(), keys, is_matched, first: self.added });
-        let first = self.added;
-        self.added += count as u64;
-        let places = (0..count).zip(first..);
-        places
-            .map(|(row, number)| RowPosition { batch, row, time: rows.times.value(row), number })
-            .collect()
-    }
-
-    fn batch(&self, place: RowPosition) -> &Batch {
-        &self.batches[place.batch - self.first_batch]
-    }
-
-    fn batch_mut(&mut self, place: RowPosition) -> &mut Batch {
-        &mut self.batches[place.batch - self.first_batch]
-    }
-
-    fn key(&self, place: RowPosition) -> Option<Box<[u8]>> {
-        self.batch(place).keys[place.row].clone()
-    }
-
-    fn is_matched(&self, place: RowPosition) -> bool {
-        self.batch(place).is_matched[place.row]
-    }
-
-    /// The rows with this key that a row of the other side at `time` can meet.
-    fn current(&mut self, key: &[u8], time: i64) -> impl Iterator<Item = &RowPosition> {
-        let (window, compared) = (self.plan.window, self.compared);
-        let places = self.index.get_mut(key);
-        places.into_iter().flat_map(move |places| {
-            while places.pop_front_if(|place| has_left(window, compared, *place, time)).is_some() {}
-            places.iter()
-        })
-    }
-
-    /// True if a row of the other side at `time` cannot meet this one any more.
-    fn has_left(&self, place: RowPosition, time: i64) -> bool {
-        has_left(self.plan.window, self.compared, place, time)
-    }
-
-    /// The rows without a match that no further row can meet.
-    fn expired(&self, limit: i64) -> impl Iterator<Item = RowPosition> {
-        let batches = (self.first_batch..).zip(&self.batches);
-        let places = batches.flat_map(|(batch, Batch { rows, first, .. })| {
-            let rows = rows.times.values().iter().enumerate().zip(*first..);
-            rows.map(move |((row, time), number)| RowPosition { batch, row, time: *time, number })
-        });
-        let expired = places.take_while(move |place| self.has_left(*place, limit));
-        // Rows that were returned before are marked, too.
-        expired.filter(|place| !self.is_matched(*place))
-    }
-
-    fn remove_expired(&mut self, limit: i64) {
-        let expired: Vec<RowPosition> = self.expired(limit).collect();
-        for place in expired {
-            self.batch_mut(place).is_matched[place.row] = true;
-        }
-        while let Some(batch) = self.batches.front() {
-            let last = batch.rows.len() - 1;
-            let last = RowPosition {
-                batch: self.first_batch,
-                row: last,
-                time: batch.rows.times.value(last),
-                number: batch.first + last as u64,
-            };
-            if !self.has_left(last, limit) {
-                break;
-            }
-            for key in batch.keys.iter().flatten() {
-                if let Some(places) = self.index.get_mut(key) {
-                    while places.pop_front_if(|place| place.batch == self.first_batch).is_some() {}
-                    if places.is_empty() {
-                        self.index.remove(key);
-                    }
-                }
-            }
-            self.batches.pop_front();
-            self.first_batch += 1;
-        }
-    }
-
-    /// The columns and the times of rows, with NULLs where there is no row.
-    fn columns(
-        &self,
-        places: impl Iterator<Item = Option<RowPosition>>,
-    ) -> Result<Vec<ArrayRef>, Fault> {
-        // The batches that have one of the rows. The first source is a row of NULLs.
-        let mut used: HashMap<usize, usize> = HashMap::new();
-        let mut batches = Vec::new();
-        let index = |place: Option<RowPosition>| {
-            let Some(place) = place else { return (0, 0) };
-            let source = *used.entry(place.batch).or_insert_with(|| {
-                batches.push(self.batch(place));
-                batches.len()
-            });
-            (source, place.row)
-        };
-        let indices: Vec<(usize, usize)> = places.map(index).collect();
-        let column = |(at, kind): (usize, &DataType)| {
-            let null = new_null_array(kind, 1);
-            let of = |batch: &Batch| -> ArrayRef {
-                match batch.rows.columns.get(at) {
-                    Some(column) => column.clone(),
-                    None => std::sync::Arc::new(batch.rows.times.clone() as Int64Array),
-                }
-            };
-            let sources: Vec<ArrayRef> =
-                [null].into_iter().chain(batches.iter().map(|it| of(it))).collect();
-            let sources: Vec<&dyn Array> = sources.iter().map(|source| &**source).collect();
-            Ok(interleave(&sources, &indices)?)
-        };
-        self.plan.columns.iter().enumerate().map(column).collect()
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        self.sides.iter_mut().flat_map(Side::state).collect()
     }
 }

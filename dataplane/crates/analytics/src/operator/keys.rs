@@ -2,10 +2,13 @@
 
 use arrow_array::{Array, ArrayRef};
 use arrow_row::{RowConverter, Rows as EncodedRows, SortField};
+use arrow_schema::SortOptions;
 
+use super::Output;
 use crate::expression::compare::without_negative_zero;
 use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
+use crate::state::{RowQueue, Sorter, StateResult, StateStorage};
 
 pub(crate) struct Keys {
     expressions: Vec<Expression>,
@@ -17,6 +20,7 @@ pub(crate) struct EncodedKeys {
     /// `None` if there are no columns, so that all keys are equal.
     encoded: Option<EncodedRows>,
     pub(crate) columns: Vec<ArrayRef>,
+    has_nulls: bool,
 }
 
 impl Keys {
@@ -34,7 +38,8 @@ impl Keys {
             true => None,
             false => Some(self.converter.convert_columns(&columns)?),
         };
-        Ok(EncodedKeys { encoded, columns })
+        let has_nulls = columns.iter().any(|column| 0 < column.null_count());
+        Ok(EncodedKeys { encoded, columns, has_nulls })
     }
 
     /// The columns of keys.
@@ -55,6 +60,26 @@ impl EncodedKeys {
 
     /// True if a column of the key is NULL, which is not equal to anything.
     pub(crate) fn has_null(&self, row: usize) -> bool {
-        self.columns.iter().any(|column| column.is_null(row))
+        self.has_nulls && self.columns.iter().any(|column| column.is_null(row))
     }
+}
+
+/// Sorts rows. Those without a key are reported and left out.
+pub(super) fn sort_rows(
+    mut rows: RowQueue,
+    order: &[(Expression, SortOptions)],
+    storage: &StateStorage,
+    out: &mut dyn Output,
+) -> StateResult<Sorter> {
+    let keys = |rows: &Rows| {
+        order
+            .iter()
+            .map(|(key, options)| Ok((without_negative_zero(&key.array(rows)?), *options)))
+            .collect()
+    };
+    let mut sorter = Sorter::new(storage);
+    rows.for_each(|rows| {
+        out.valid_parts(rows, keys).into_iter().try_for_each(|(rows, keys)| sorter.add(&rows, keys))
+    })?;
+    Ok(sorter)
 }

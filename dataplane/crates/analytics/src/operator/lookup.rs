@@ -9,7 +9,11 @@ use super::join::PAIRS_MAX;
 use super::keys::Keys;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
-use crate::rows::Rows;
+use crate::rows::{BatchSize, Rows};
+use crate::state::StateResult;
+
+/// Each row can meet many rows of the table, and the pairs of these rows must fit into memory.
+const LOOKUP_BATCH: BatchSize = BatchSize { rows: 1_024, bytes: 256 << 10 };
 
 pub(crate) struct Lookup {
     keys: Keys,
@@ -36,58 +40,59 @@ impl Lookup {
         let times = (0..).take(table.len()).collect();
         let numbered = Rows { times, columns: table.columns.clone() };
         // A row whose key has no value, or is NULL, matches nothing.
-        Output::default().for_valid(&numbered, &mut |rows, _| {
-            let keys = converter.encode(rows)?;
+        let ignored: &mut dyn Output = &mut Vec::new();
+        for (rows, keys) in ignored.valid_parts(numbered, |rows| converter.encode(rows)) {
             for row in (0..rows.len()).filter(|row| !keys.has_null(*row)) {
                 let number = u32::try_from(rows.times.value(row)).unwrap_or(u32::MAX);
                 index.entry(keys.key(row).into()).or_default().push(number);
             }
-            Ok(())
-        });
+        }
         let (keys, table) = (Keys::new(keys), table.columns.clone());
         Lookup { keys, table, index, condition: condition.cloned(), is_outer }
     }
 }
 
 impl Operator for Lookup {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let keys = self.keys.encode(rows)?;
-            let (mut left, mut right) = (Vec::new(), Vec::new());
-            // The number of pairs for which the condition holds.
-            let mut checked = 0;
-            for (row, number) in (0..rows.len()).zip(0_u32..) {
-                let found = self.index.get(keys.key(row)).filter(|_| !keys.has_null(row));
-                for found in found.into_iter().flatten() {
-                    left.push(number);
-                    right.push(Some(*found));
-                    if PAIRS_MAX < left.len() - checked {
-                        self.check(rows, &mut left, &mut right, checked)?;
-                        checked = left.len();
-                    }
-                }
-            }
-            self.check(rows, &mut left, &mut right, checked)?;
-            if self.is_outer {
-                let mut is_matched = vec![false; rows.len()];
-                left.iter().for_each(|row| is_matched[*row as usize] = true);
-                let unmatched = (0_u32..).zip(&is_matched).filter(|(_, matched)| !**matched);
-                let mut all: Vec<(u32, Option<u32>)> = left.into_iter().zip(right).collect();
-                all.extend(unmatched.map(|(row, _)| (row, None)));
-                all.sort_by_key(|(row, _)| *row);
-                (left, right) = all.into_iter().unzip();
-            }
-            out.push(self.pairs(rows, &left, &right)?);
-            Ok(())
-        });
-    }
-
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        bound
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        for rows in rows.chunks(LOOKUP_BATCH) {
+            out.valid_parts(rows, |rows| self.join(rows))
+                .into_iter()
+                .try_for_each(|(_, pairs)| out.push(pairs))?;
+        }
+        Ok(())
     }
 }
 
 impl Lookup {
+    fn join(&self, rows: &Rows) -> Result<Rows, Fault> {
+        let keys = self.keys.encode(rows)?;
+        let (mut left, mut right) = (Vec::new(), Vec::new());
+        // The number of pairs for which the condition holds.
+        let mut checked = 0;
+        for (row, number) in (0..rows.len()).zip(0_u32..) {
+            let found = self.index.get(keys.key(row)).filter(|_| !keys.has_null(row));
+            for found in found.into_iter().flatten() {
+                left.push(number);
+                right.push(Some(*found));
+                if PAIRS_MAX < left.len() - checked {
+                    self.check(rows, &mut left, &mut right, checked)?;
+                    checked = left.len();
+                }
+            }
+        }
+        self.check(rows, &mut left, &mut right, checked)?;
+        if self.is_outer {
+            let mut is_matched = vec![false; rows.len()];
+            left.iter().for_each(|row| is_matched[*row as usize] = true);
+            let unmatched = (0_u32..).zip(&is_matched).filter(|(_, matched)| !**matched);
+            let mut all: Vec<(u32, Option<u32>)> = left.into_iter().zip(right).collect();
+            all.extend(unmatched.map(|(row, _)| (row, None)));
+            all.sort_by_key(|(row, _)| *row);
+            (left, right) = all.into_iter().unzip();
+        }
+        self.pairs(rows, &left, &right)
+    }
+
     /// Removes the pairs from `first` on for which the condition does not hold.
     fn check(
         &self,

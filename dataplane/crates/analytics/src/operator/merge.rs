@@ -1,79 +1,64 @@
 //! Merges the rows of several inputs by time.
 
-use std::collections::VecDeque;
-
-use super::{Operator, Output, bytes_of};
+use super::{Operator, Output};
 use crate::rows::Rows;
+use crate::state::{RowQueue, StatePart, StateResult, StateStorage};
 
 pub(crate) struct Merge {
-    inputs: Vec<Waiting>,
-}
-
-/// The rows of an input that other inputs may still precede.
-#[derive(Debug)]
-pub(crate) struct Waiting {
-    batches: VecDeque<Rows>,
-    pub(crate) bound: i64,
-}
-
-impl Waiting {
-    pub(crate) fn new() -> Waiting {
-        Waiting { batches: VecDeque::new(), bound: i64::MIN }
-    }
-
-    pub(crate) fn push(&mut self, rows: Rows) {
-        self.batches.push_back(rows);
-    }
-
-    pub(crate) fn held_bytes(&self) -> usize {
-        self.batches.iter().map(bytes_of).sum()
-    }
-
-    /// Removes and returns the rows before `limit`.
-    pub(crate) fn take_before(&mut self, limit: i64) -> Option<Rows> {
-        let mut taken = Vec::new();
-        while let Some(rows) = self.batches.pop_front() {
-            let count = rows.times.values().partition_point(|time| *time < limit);
-            if 0 < count {
-                taken.push(rows.slice(0, count));
-            }
-            if count < rows.len() {
-                self.batches.push_front(rows.slice(count, rows.len() - count));
-                break;
-            }
-        }
-        (!taken.is_empty()).then(|| Rows::concat(&taken))
-    }
+    /// The rows of each input that other inputs may still precede.
+    waiting: Vec<RowQueue>,
+    bounds: Vec<i64>,
 }
 
 impl Merge {
-    pub(crate) fn new(inputs: usize) -> Merge {
-        Merge { inputs: (0..inputs).map(|_| Waiting::new()).collect() }
+    pub(crate) fn new(inputs: usize, storage: &StateStorage) -> Merge {
+        let waiting = (0..inputs).map(|_| RowQueue::new(storage.appender())).collect();
+        Merge { waiting, bounds: vec![i64::MIN; inputs] }
     }
 }
 
 impl Operator for Merge {
-    fn push(&mut self, input: usize, rows: Rows, out: &mut Output) {
-        if self.inputs.len() == 1 {
-            out.push(rows);
-        } else {
-            self.inputs[input].push(rows);
+    fn push(&mut self, input: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        if self.waiting.len() == 1 {
+            return out.push(rows);
+        }
+        self.waiting[input].push(rows);
+        Ok(())
+    }
+
+    /// Rows of the same time are returned in the order of the inputs.
+    fn advance(&mut self, input: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        self.bounds[input] = bound;
+        let limit = self.bounds.iter().copied().min().unwrap_or(bound);
+        loop {
+            // All rows before `end` are in the first batches.
+            let mut end = limit;
+            for waiting in &mut self.waiting {
+                end =
+                    waiting.front()?.map_or(end, |rows| end.min(rows.times.value(rows.len() - 1)));
+            }
+            let ready =
+                self.waiting.iter_mut().filter_map(|waiting| waiting.pop_before(end).transpose());
+            let ready = ready.collect::<StateResult<Vec<Rows>>>()?;
+            if !ready.is_empty() {
+                out.push(Rows::concat(&ready).sorted_by_time())?;
+            }
+            if end == limit {
+                return Ok(limit);
+            }
+            for waiting in &mut self.waiting {
+                while let Some(rows) = waiting.pop_before(end + 1)? {
+                    out.push(rows)?;
+                }
+            }
         }
     }
 
-    fn advance(&mut self, input: usize, bound: i64, out: &mut Output) -> i64 {
-        self.inputs[input].bound = bound;
-        let limit = self.inputs.iter().map(|input| input.bound).min().unwrap_or(bound);
-        let ready = self.inputs.iter_mut().filter_map(|input| input.take_before(limit));
-        let ready: Vec<Rows> = ready.collect();
-        if !ready.is_empty() {
-            // Rows of the same time are in the order of the inputs.
-            out.push(Rows::concat(&ready).sorted_by_time());
-        }
-        limit
-    }
-
-    fn held_bytes(&self) -> usize {
-        self.inputs.iter().map(Waiting::held_bytes).sum()
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        self.waiting
+            .iter_mut()
+            .map(|waiting| waiting as &mut dyn StatePart)
+            .chain([&mut self.bounds as _])
+            .collect()
     }
 }

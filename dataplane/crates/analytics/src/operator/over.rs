@@ -1,14 +1,16 @@
 //! Functions over sliding windows: `function OVER (PARTITION BY … RANGE … PRECEDING)`.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 
 use arrow_array::{ArrayRef, BooleanArray};
+use serde::{Deserialize, Serialize};
 
 use super::keys::{EncodedKeys, Keys};
 use super::{Operator, Output};
 use crate::aggregate::{AggregateCall, Aggregator, Sliding, SlidingDistinct, State, Values};
 use crate::expression::{Expression, Fault};
-use crate::rows::{Rows, Scalar, array, scalar};
+use crate::rows::{Rows, Scalar, array, array_bytes, scalar};
+use crate::state::{ExpiringState, StatePart, StateResult, StateStorage, StateValue};
 use crate::types::Type;
 
 /// A window of the current row and earlier ones.
@@ -67,6 +69,8 @@ pub(crate) enum Position {
 
 pub(crate) struct Over {
     frames: Vec<RunningFrame>,
+    /// The partitions of each frame.
+    partitions: Vec<ExpiringState<Partition>>,
 }
 
 struct RunningFrame {
@@ -74,11 +78,6 @@ struct RunningFrame {
     has_peers: bool,
     keys: Keys,
     calls: Vec<RunningCall>,
-    partitions: HashMap<Box<[u8]>, Partition>,
-    /// The time at which partitions without current rows are removed.
-    next_cleanup: i64,
-    /// The number of rows in the windows of all partitions.
-    held_rows: usize,
 }
 
 struct RunningCall {
@@ -94,12 +93,37 @@ enum RunningFunction {
     Value(ValueCall),
 }
 
-#[derive(Default)]
+#[derive(Clone, Serialize, Deserialize)]
 struct Partition {
     times: VecDeque<i64>,
     states: Vec<CallState>,
+    /// The mean size of the values that are kept for a row.
+    value_bytes: usize,
 }
 
+impl StateValue for Partition {
+    fn heap_bytes(&self) -> usize {
+        let bytes = |state: &CallState| match state {
+            CallState::Total(state) => state.heap_bytes(),
+            CallState::Aggregate(_) | CallState::Distinct(_) => {
+                self.times.len() * size_of::<State>()
+            }
+            CallState::Value(window) => window.len() * size_of::<Scalar>(),
+        };
+        let rows = self
+            .states
+            .iter()
+            .map(|state| if let CallState::Value(window) = state { window.len() } else { 0 });
+        let rows = rows.fold(self.times.len(), usize::max);
+        // Growing vectors are about two thirds full.
+        3 * (rows * (size_of::<i64>() + self.value_bytes)
+            + self.states.iter().map(bytes).sum::<usize>())
+            / 2
+            + size_of_val(&*self.states)
+    }
+}
+
+#[derive(Clone, Serialize, Deserialize)]
 enum CallState {
     /// All rows so far.
     Total(State),
@@ -114,11 +138,16 @@ enum Arguments {
     Value(ArrayRef, ArrayRef),
 }
 
-/// The shortest time between two searches for partitions without current rows.
-const CLEANUP_PAUSE_MILLIS: i64 = 1_000;
+/// The keys and the arguments of a frame for a batch.
+struct FrameRows {
+    keys: EncodedKeys,
+    arguments: Vec<Arguments>,
+    /// The mean size of the arguments that are kept as they are.
+    value_bytes: usize,
+}
 
 impl Over {
-    pub(crate) fn new(frames: &[Frame], calls: &[WindowCall]) -> Over {
+    pub(crate) fn new(frames: &[Frame], calls: &[WindowCall], storage: &StateStorage) -> Over {
         let running = |(at, frame): (usize, &Frame)| {
             let calls = calls.iter().enumerate().filter(|(_, call)| call.frame == at);
             let calls = calls.map(|(column, call)| RunningCall {
@@ -139,82 +168,61 @@ impl Over {
                 has_peers: frame.has_peers,
                 keys: Keys::new(&frame.partition),
                 calls: calls.collect(),
-                partitions: HashMap::new(),
-                next_cleanup: i64::MIN,
-                held_rows: 0,
             }
         };
-        Over { frames: frames.iter().enumerate().map(running).collect() }
+        let partitions = frames.iter().map(|_| ExpiringState::new(storage)).collect();
+        Over { frames: frames.iter().enumerate().map(running).collect(), partitions }
     }
 }
 
 impl Operator for Over {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let inputs = self.frames.iter().map(|frame| frame.read(rows));
-            let inputs = inputs.collect::<Result<Vec<_>, Fault>>()?;
-            let calls = self.frames.iter().flat_map(|frame| &frame.calls);
-            let mut kinds: Vec<(usize, Type)> =
-                calls.map(|call| (call.column, call.kind.clone())).collect();
-            kinds.sort_unstable_by_key(|(column, _)| *column);
-            let mut columns: Vec<Vec<Scalar>> = vec![Vec::with_capacity(rows.len()); kinds.len()];
-            let mut are_valid = Vec::with_capacity(rows.len());
-            let mut start = 0;
-            while start < rows.len() {
-                let time = rows.times.value(start);
-                let end = rows.times.values().partition_point(|other| *other <= time);
-                let mut faults: Vec<Option<Fault>> = vec![None; end - start];
-                for (frame, (keys, arguments)) in self.frames.iter_mut().zip(&inputs) {
-                    if frame.has_peers {
-                        (start..end).for_each(|row| frame.add(time, keys.key(row), arguments, row));
-                    }
-                    for row in start..end {
-                        if !frame.has_peers {
-                            frame.add(time, keys.key(row), arguments, row);
-                        }
-                        let results = frame.results(keys.key(row), arguments, row);
-                        for (call, result) in frame.calls.iter().zip(results) {
-                            columns[call.column].push(result.unwrap_or_else(|found| {
-                                faults[row - start] = Some(found);
-                                Scalar::Null
-                            }));
-                        }
-                    }
-                }
-                for fault in faults {
-                    are_valid.push(fault.is_none());
-                    if let Some(fault) = fault {
-                        out.fail(time, fault);
-                    }
-                }
-                start = end;
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let read = |rows: &Rows| {
+            self.frames.iter().map(|frame| frame.read(rows)).collect::<Result<Vec<_>, Fault>>()
+        };
+        for (mut rows, inputs) in out.valid_parts(rows, read) {
+            let mut faults: Vec<Option<Fault>> = vec![None; rows.len()];
+            let mut columns = Vec::new();
+            for ((frame, partitions), input) in
+                self.frames.iter().zip(&mut self.partitions).zip(&inputs)
+            {
+                let results = frame.run(partitions, &rows, input, &mut faults)?;
+                columns.extend(
+                    frame
+                        .calls
+                        .iter()
+                        .zip(results)
+                        .map(|(call, it)| (call.column, array(&call.kind, it))),
+                );
             }
-            let mut rows = rows.clone();
-            let columns = kinds.iter().zip(columns).map(|((_, kind), column)| array(kind, column));
-            rows.columns.extend(columns);
-            out.push(rows.filter(&BooleanArray::from(are_valid)));
-            Ok(())
-        });
+            columns.sort_unstable_by_key(|(at, _)| *at);
+            rows.columns.extend(columns.into_iter().map(|(_, column)| column));
+            let are_valid: Vec<bool> = faults.iter().map(Option::is_none).collect();
+            for (fault, time) in faults.into_iter().zip(rows.times.values()) {
+                fault.into_iter().for_each(|fault| out.fail(*time, fault));
+            }
+            out.push(rows.filter(&BooleanArray::from(are_valid)))?;
+        }
+        Ok(())
     }
 
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        self.frames.iter_mut().for_each(|frame| frame.remove_idle(bound));
-        bound
+    /// Partitions whose rows have all left the window can be removed. Partitions of a number of rows stay.
+    fn advance(&mut self, _: usize, bound: i64, _: &mut dyn Output) -> StateResult<i64> {
+        for (frame, partitions) in self.frames.iter().zip(&mut self.partitions) {
+            if let Extent::Millis(length) = frame.extent {
+                partitions.expire(bound.saturating_sub(length));
+            }
+        }
+        Ok(bound)
     }
 
-    fn held_bytes(&self) -> usize {
-        self.frames.iter().map(RunningFrame::held_bytes).sum()
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        self.partitions.iter_mut().map(|partitions| partitions as _).collect()
     }
 }
 
 impl RunningFrame {
-    fn held_bytes(&self) -> usize {
-        const PARTITION_BYTES: usize = 128;
-        let row_bytes = size_of::<i64>() + self.calls.len() * size_of::<Scalar>();
-        self.held_rows * row_bytes + self.partitions.len() * PARTITION_BYTES
-    }
-
-    fn read(&self, rows: &Rows) -> Result<(EncodedKeys, Vec<Arguments>), Fault> {
+    fn read(&self, rows: &Rows) -> Result<FrameRows, Fault> {
         let arguments = self.calls.iter().map(|call| {
             Ok(match &call.function {
                 RunningFunction::Aggregate(aggregator) | RunningFunction::Distinct(aggregator) => {
@@ -225,27 +233,77 @@ impl RunningFrame {
                 }
             })
         });
-        Ok((self.keys.encode(rows)?, arguments.collect::<Result<_, Fault>>()?))
+        let arguments = arguments.collect::<Result<Vec<Arguments>, Fault>>()?;
+        let bytes = arguments.iter().map(|arguments| match arguments {
+            Arguments::Aggregate(Values::Encoded(values, _)) | Arguments::Value(values, _) => {
+                array_bytes(values)
+            }
+            Arguments::Aggregate(_) => 0,
+        });
+        let value_bytes = bytes.sum::<usize>() / rows.len().max(1);
+        Ok(FrameRows { keys: self.keys.encode(rows)?, arguments, value_bytes })
+    }
+
+    /// Adds rows to their partitions. Returns the results of each call, and sets the faults of rows without one.
+    fn run(
+        &self,
+        partitions: &mut ExpiringState<Partition>,
+        rows: &Rows,
+        input: &FrameRows,
+        faults: &mut [Option<Fault>],
+    ) -> StateResult<Vec<Vec<Scalar>>> {
+        let mut columns = vec![Vec::new(); self.calls.len()];
+        for range in rows.by_time() {
+            let time = rows.times.value(range.start);
+            let mut update = |row, change: &mut dyn FnMut(&mut Partition)| {
+                partitions.update(input.keys.key(row), time, |it| {
+                    change(it.get_or_insert_with(|| self.partition()))
+                })
+            };
+            if self.has_peers {
+                range.clone().try_for_each(|row| {
+                    update(row, &mut |partition| self.add(partition, time, input, row))
+                })?;
+            }
+            for row in range {
+                update(row, &mut |partition| {
+                    if !self.has_peers {
+                        self.add(partition, time, input, row);
+                    }
+                    for (column, result) in
+                        columns.iter_mut().zip(self.results(partition, input, row))
+                    {
+                        column.push(result.unwrap_or_else(|fault| {
+                            faults[row] = Some(fault);
+                            Scalar::Null
+                        }));
+                    }
+                })?;
+            }
+        }
+        Ok(columns)
+    }
+
+    /// A partition without rows.
+    fn partition(&self) -> Partition {
+        let states = self.calls.iter().map(|call| match call.function {
+            RunningFunction::Aggregate(_) if self.extent == Extent::Unlimited => {
+                CallState::Total(State::default())
+            }
+            RunningFunction::Aggregate(_) => CallState::Aggregate(Sliding::default()),
+            RunningFunction::Distinct(_) => CallState::Distinct(SlidingDistinct::default()),
+            RunningFunction::Value(_) => CallState::Value(VecDeque::new()),
+        });
+        Partition { times: VecDeque::new(), states: states.collect(), value_bytes: 0 }
     }
 
     /// Adds a row to its partition.
-    fn add(&mut self, time: i64, key: &[u8], arguments: &[Arguments], row: usize) {
-        let is_unlimited = self.extent == Extent::Unlimited;
-        if !self.partitions.contains_key(key) {
-            let states = self.calls.iter().map(|call| match call.function {
-                RunningFunction::Aggregate(_) if is_unlimited => CallState::Total(State::default()),
-                RunningFunction::Aggregate(_) => CallState::Aggregate(Sliding::default()),
-                RunningFunction::Distinct(_) => CallState::Distinct(SlidingDistinct::default()),
-                RunningFunction::Value(_) => CallState::Value(VecDeque::new()),
-            });
-            let partition = Partition { states: states.collect(), ..Partition::default() };
-            self.partitions.insert(key.into(), partition);
-        }
-        let Some(Partition { times, states }) = self.partitions.get_mut(key) else {
-            unreachable!("it was just inserted")
-        };
+    fn add(&self, partition: &mut Partition, time: i64, input: &FrameRows, row: usize) {
+        let Partition { times, states, value_bytes } = partition;
+        let weight = times.len().min(15);
+        *value_bytes = (*value_bytes * weight + input.value_bytes) / (weight + 1);
         let mut removed = 0;
-        if !is_unlimited {
+        if self.extent != Extent::Unlimited {
             times.push_back(time);
             while match self.extent {
                 Extent::Millis(length) => times[0] < time.saturating_sub(length),
@@ -255,9 +313,8 @@ impl RunningFrame {
                 times.pop_front();
                 removed += 1;
             }
-            self.held_rows = (self.held_rows + 1).saturating_sub(removed);
         }
-        for ((call, state), arguments) in self.calls.iter().zip(states).zip(arguments) {
+        for ((call, state), arguments) in self.calls.iter().zip(states).zip(&input.arguments) {
             match (&call.function, state, arguments) {
                 (
                     RunningFunction::Aggregate(aggregator),
@@ -292,53 +349,31 @@ impl RunningFrame {
     /// The result of each call for the last row of a partition. `row` has the defaults.
     fn results(
         &self,
-        key: &[u8],
-        arguments: &[Arguments],
+        partition: &Partition,
+        input: &FrameRows,
         row: usize,
-    ) -> Vec<Result<Scalar, Fault>> {
-        let states = self.partitions.get(key).into_iter().flat_map(|partition| &partition.states);
-        let calls = self.calls.iter().zip(states).zip(arguments);
-        let results =
-            calls.map(|((call, state), arguments)| match (&call.function, state, arguments) {
-                (RunningFunction::Aggregate(aggregator), CallState::Total(state), _) => {
-                    aggregator.result(state)
-                }
-                (RunningFunction::Aggregate(aggregator), CallState::Aggregate(window), _) => {
-                    window.result(aggregator)
-                }
-                (RunningFunction::Distinct(aggregator), CallState::Distinct(window), _) => {
-                    window.result(aggregator)
-                }
-                (
-                    RunningFunction::Value(call),
-                    CallState::Value(window),
-                    Arguments::Value(_, defaults),
-                ) => {
-                    let found = value_at(window, call.position, call.ignores_nulls);
-                    Ok(found.unwrap_or_else(|| scalar(defaults, row)))
-                }
-                _ => unreachable!("the states and arguments were created for the calls"),
-            });
-        results.collect()
-    }
-
-    /// Removes partitions whose rows have all left the window. Partitions of a number of rows stay.
-    fn remove_idle(&mut self, bound: i64) {
-        let Extent::Millis(length) = self.extent else { return };
-        if self.next_cleanup <= bound {
-            let start = bound.saturating_sub(length);
-            let is_current =
-                |partition: &Partition| partition.times.back().is_some_and(|last| start <= *last);
-            let held_rows = &mut self.held_rows;
-            self.partitions.retain(|_, partition| {
-                let stays = is_current(partition);
-                if !stays {
-                    *held_rows = held_rows.saturating_sub(partition.times.len());
-                }
-                stays
-            });
-            self.next_cleanup = bound.saturating_add(length.max(CLEANUP_PAUSE_MILLIS));
-        }
+    ) -> impl Iterator<Item = Result<Scalar, Fault>> {
+        let calls = self.calls.iter().zip(&partition.states).zip(&input.arguments);
+        calls.map(move |((call, state), arguments)| match (&call.function, state, arguments) {
+            (RunningFunction::Aggregate(aggregator), CallState::Total(state), _) => {
+                aggregator.result(state)
+            }
+            (RunningFunction::Aggregate(aggregator), CallState::Aggregate(window), _) => {
+                window.result(aggregator)
+            }
+            (RunningFunction::Distinct(aggregator), CallState::Distinct(window), _) => {
+                window.result(aggregator)
+            }
+            (
+                RunningFunction::Value(call),
+                CallState::Value(window),
+                Arguments::Value(_, defaults),
+            ) => {
+                let found = value_at(window, call.position, call.ignores_nulls);
+                Ok(found.unwrap_or_else(|| scalar(defaults, row)))
+            }
+            _ => unreachable!("the states and arguments were created for the calls"),
+        })
     }
 }
 

@@ -6,18 +6,20 @@
 mod automaton;
 mod capture;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arrow_array::UInt32Array;
 use arrow_ord::sort::{SortColumn, lexsort_to_indices};
 use arrow_schema::SortOptions;
+use serde::{Deserialize, Serialize};
 
 use super::keys::Keys;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
-use crate::rows::{Rows, Scalar, array};
+use crate::rows::{BATCH, Rows, Scalar, array};
 use crate::sql::flink::{AfterMatch, Quantifier};
+use crate::state::{KeyedState, StatePart, StateResult, StateStorage, StateValue, Timers};
 use automaton::{Automaton, CurrentRow, PartialMatch};
 pub(crate) use capture::{Capture, CaptureFunction};
 
@@ -46,19 +48,23 @@ pub(crate) struct Variable {
 }
 
 pub(crate) struct Matcher {
-    pattern: RowPattern,
     keys: Keys,
-    automaton: Automaton,
     /// Only those with partial matches.
-    partitions: HashMap<Arc<[u8]>, PartitionMatches>,
-    /// For each partition, the time at which its oldest partial match expires.
-    deadlines: BTreeSet<(i64, Arc<[u8]>)>,
-    held_bytes: usize,
+    partitions: KeyedState<PartitionMatches>,
+    /// Each partition has a timer that is not after the time at which its oldest partial match expires.
+    deadlines: Timers,
+    search: Search,
+}
+
+/// Finds the matches in a partition.
+struct Search {
+    pattern: RowPattern,
+    automaton: Automaton,
     /// The times and captures of the matches that are not returned yet.
     results: Vec<(i64, Vec<Scalar>)>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 struct PartitionMatches {
     /// The number of the next row.
     rows: u64,
@@ -70,18 +76,54 @@ struct PartitionMatches {
 }
 
 impl Matcher {
-    pub(crate) fn new(pattern: &RowPattern) -> Matcher {
+    pub(crate) fn new(pattern: &RowPattern, storage: &StateStorage) -> Matcher {
         Matcher {
-            pattern: pattern.clone(),
             keys: Keys::new(&pattern.partition),
-            automaton: Automaton::new(pattern),
-            partitions: HashMap::new(),
-            deadlines: BTreeSet::new(),
-            held_bytes: 0,
-            results: Vec::new(),
+            partitions: KeyedState::new(storage.appender()),
+            deadlines: Timers::new(storage),
+            search: Search {
+                pattern: pattern.clone(),
+                automaton: Automaton::new(pattern),
+                results: Vec::new(),
+            },
         }
     }
 
+    /// Changes a partition, and keeps it if it has partial matches. It gets a timer if it is new, or if `has_fired`.
+    fn update(
+        &mut self,
+        key: &[u8],
+        has_fired: bool,
+        change: impl FnOnce(&mut Search, &mut PartitionMatches),
+    ) -> StateResult {
+        self.partitions.update(key, |value| {
+            let needs_timer = has_fired || value.is_none();
+            let partition = value.get_or_insert_default();
+            change(&mut self.search, partition);
+            match partition.partial.first().map(|oldest| self.search.deadline(oldest)) {
+                None => *value = None,
+                Some(Some(deadline)) if needs_timer => self.deadlines.add(deadline, key),
+                Some(_) => {}
+            }
+        })
+    }
+
+    /// Discards the partial matches that no row from `now` on can continue.
+    fn expire(&mut self, now: i64, out: &mut dyn Output) -> StateResult {
+        while let Some((deadline, key)) = self.deadlines.pop(now)? {
+            self.update(&key, true, |search, partition| {
+                partition.partial.retain(|partial| Some(deadline) < search.deadline(partial));
+                search.release(partition, deadline, out);
+            })?;
+            if BATCH.rows <= self.search.results.len() {
+                self.search.flush(out)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Search {
     /// Orders the rows of each time. The operator before this one returns them in the same batch.
     fn sorted(&self, rows: Rows) -> Rows {
         if self.pattern.order.is_empty() {
@@ -97,8 +139,12 @@ impl Matcher {
         rows.take(&lexsort_to_indices(&columns, None).expect("all types can be compared"))
     }
 
-    fn add_row(&mut self, key: &[u8], row: CurrentRow<'_>, out: &mut Output) {
-        let mut partition = self.remove(key);
+    fn add_row(
+        &mut self,
+        partition: &mut PartitionMatches,
+        row: CurrentRow<'_>,
+        out: &mut dyn Output,
+    ) {
         let new = PartialMatch::empty(partition.rows, row.time);
         let (mut found, mut extended) = (Vec::new(), Ok(()));
         for partial in partition.partial.iter().chain([&new]) {
@@ -117,22 +163,11 @@ impl Matcher {
             );
             out.fail(row.time, Fault(message));
         }
-        self.release(&mut partition, row.time, out);
-        self.insert(key, partition);
-    }
-
-    /// Discards the partial matches that no row from `now` on can continue.
-    fn expire(&mut self, now: i64, out: &mut Output) {
-        while let Some((deadline, key)) = self.deadlines.first().filter(|it| it.0 <= now).cloned() {
-            let mut partition = self.remove(&key);
-            partition.partial.retain(|partial| Some(deadline) < self.deadline(partial));
-            self.release(&mut partition, deadline, out);
-            self.insert(&key, partition);
-        }
+        self.release(partition, row.time, out);
     }
 
     /// Turns the complete matches that no earlier match can discard into results.
-    fn release(&mut self, partition: &mut PartitionMatches, now: i64, out: &mut Output) {
+    fn release(&mut self, partition: &mut PartitionMatches, now: i64, out: &mut dyn Output) {
         while let Some((start, complete)) = partition.complete.first_key_value()
             && partition.partial.first().is_none_or(|partial| *start <= partial.start)
         {
@@ -154,28 +189,10 @@ impl Matcher {
         self.pattern.within.map(|within| partial.start_time.saturating_add(within))
     }
 
-    fn remove(&mut self, key: &[u8]) -> PartitionMatches {
-        let Some((key, partition)) = self.partitions.remove_entry(key) else {
-            return PartitionMatches::default();
-        };
-        self.held_bytes -= key.len() + partition.bytes();
-        if let Some(deadline) = self.deadline(&partition.partial[0]) {
-            self.deadlines.remove(&(deadline, key));
+    fn flush(&mut self, out: &mut dyn Output) -> StateResult {
+        if self.results.is_empty() {
+            return Ok(());
         }
-        partition
-    }
-
-    fn insert(&mut self, key: &[u8], partition: PartitionMatches) {
-        let Some(oldest) = partition.partial.first() else { return };
-        let key: Arc<[u8]> = key.into();
-        self.held_bytes += key.len() + partition.bytes();
-        if let Some(deadline) = self.deadline(oldest) {
-            self.deadlines.insert((deadline, Arc::clone(&key)));
-        }
-        self.partitions.insert(key, partition);
-    }
-
-    fn flush(&mut self, out: &mut Output) {
         let mut results = std::mem::take(&mut self.results);
         let times = results.iter().map(|(time, _)| *time).collect();
         let columns = self.pattern.captures[..self.pattern.returned].iter().enumerate().map(
@@ -188,7 +205,7 @@ impl Matcher {
                 )
             },
         );
-        out.push(Rows { times, columns: columns.collect() });
+        out.push(Rows { times, columns: columns.collect() })
     }
 }
 
@@ -211,34 +228,36 @@ impl PartitionMatches {
             self.complete_bytes -= first.remove().bytes();
         }
     }
+}
 
-    fn bytes(&self) -> usize {
-        size_of::<PartitionMatches>()
-            + self.complete_bytes
-            + self.partial.iter().map(PartialMatch::bytes).sum::<usize>()
+impl StateValue for PartitionMatches {
+    fn heap_bytes(&self) -> usize {
+        self.complete_bytes + self.partial.iter().map(PartialMatch::bytes).sum::<usize>()
     }
 }
 
 impl Operator for Matcher {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&self.sorted(rows), &mut |rows, out| {
-            let (keys, batch) = (self.keys.encode(rows)?, self.automaton.evaluate(rows)?);
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let read =
+            |rows: &Rows| Ok((self.keys.encode(rows)?, self.search.automaton.evaluate(rows)?));
+        for (rows, (keys, batch)) in out.valid_parts(self.search.sorted(rows), read) {
             for (index, time) in rows.times.values().iter().copied().enumerate() {
-                self.expire(time, out);
-                self.add_row(keys.key(index), CurrentRow { batch: &batch, index, time }, out);
+                self.expire(time, out)?;
+                let row = CurrentRow { batch: &batch, index, time };
+                self.update(keys.key(index), false, |search, partition| {
+                    search.add_row(partition, row, out)
+                })?;
             }
-            Ok(())
-        });
-        self.flush(out);
+        }
+        self.search.flush(out)
     }
 
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        self.expire(bound, out);
-        self.flush(out);
-        bound
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        self.expire(bound, out)?;
+        self.search.flush(out).map(|()| bound)
     }
 
-    fn held_bytes(&self) -> usize {
-        self.held_bytes
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.partitions, &mut self.deadlines]
     }
 }

@@ -1,27 +1,24 @@
 //! Chooses rows, and calculates columns.
 
 use arrow_array::cast::AsArray;
-use arrow_array::{Array, BooleanArray, Int64Array};
+use arrow_array::{Array, ArrayRef, BooleanArray, Int64Array};
 
 use super::event_time::EventTime;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
+use crate::state::{StatePart, StateResult};
 use crate::time::timestamp_text;
 
 /// Keeps the rows for which a condition is true.
 pub(crate) struct Filter(pub(crate) Expression);
 
 impl Operator for Filter {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            out.push(rows.filter(&self.0.evaluate(rows)?.into_choice(rows.len())));
-            Ok(())
-        });
-    }
-
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        bound
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let parts = out.valid_parts(rows, |rows| self.0.evaluate(rows));
+        parts
+            .into_iter()
+            .try_for_each(|(rows, holds)| out.push(rows.filter(&holds.into_choice(rows.len()))))
     }
 }
 
@@ -46,15 +43,18 @@ impl Project {
 }
 
 impl Operator for Project {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let parts = out.valid_parts(rows, |rows| {
             let columns = self.columns.iter().map(|column| column.array(rows));
-            let columns = columns.collect::<Result<_, Fault>>()?;
-            let Some(time) = &self.time else {
-                out.push(Rows { times: rows.times.clone(), columns });
-                return Ok(());
+            let columns = columns.collect::<Result<Vec<ArrayRef>, Fault>>()?;
+            Ok((columns, self.time.as_ref().map(|time| time.array(rows)).transpose()?))
+        });
+        for (rows, (columns, times)) in parts {
+            let Some(times) = times else {
+                out.push(Rows { times: rows.times, columns })?;
+                continue;
             };
-            let times: Int64Array = time.array(rows)?.as_primitive().clone();
+            let times: Int64Array = times.as_primitive().clone();
             let mut are_valid = Vec::with_capacity(rows.len());
             for row in 0..rows.len() {
                 let now = rows.times.value(row);
@@ -73,12 +73,16 @@ impl Operator for Project {
                     None => out.fail(now, Fault::new("the new ROWTIME is NULL")),
                 }
             }
-            out.push(Rows { times, columns }.filter(&BooleanArray::from(are_valid)));
-            Ok(())
-        });
+            out.push(Rows { times, columns }.filter(&BooleanArray::from(are_valid)))?;
+        }
+        Ok(())
     }
 
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        if self.time.is_some() { self.reached.bound(bound) } else { bound }
+    fn advance(&mut self, _: usize, bound: i64, _: &mut dyn Output) -> StateResult<i64> {
+        Ok(if self.time.is_some() { self.reached.bound(bound) } else { bound })
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        if self.time.is_some() { vec![&mut self.reached] } else { Vec::new() }
     }
 }

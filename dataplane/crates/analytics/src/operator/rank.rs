@@ -1,13 +1,16 @@
 //! `GROUP_RANK`: ranks the rows of the same time.
 
-use arrow_array::{ArrayRef, UInt32Array};
-use arrow_ord::sort::sort_to_indices;
+use std::sync::Arc;
+
+use arrow_array::Int64Array;
 use arrow_schema::SortOptions;
 
-use super::{Operator, Output};
+use super::Output;
+use super::keys::sort_rows;
+use super::same_time::SameTimeFunction;
 use crate::expression::Expression;
-use crate::rows::{Rows, Scalar, array, scalar};
-use crate::types::Type;
+use crate::rows::{Rows, scalar};
+use crate::state::{RowQueue, Sorter, StateResult, StateStorage};
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Ranking {
@@ -20,67 +23,36 @@ pub(crate) struct Ranking {
     pub(crate) rows_max: Option<usize>,
 }
 
-pub(crate) struct Rank {
-    ranking: Ranking,
-    /// Rows of the same time.
-    waiting: Vec<Rows>,
-}
-
-impl Rank {
-    pub(crate) fn new(ranking: &Ranking) -> Rank {
-        Rank { ranking: ranking.clone(), waiting: Vec::new() }
-    }
-
-    fn emit(&mut self, out: &mut Output) {
-        if self.waiting.is_empty() {
-            return;
-        }
-        let rows = Rows::concat(&std::mem::take(&mut self.waiting));
-        let Ranking { value, is_descending, output_descending, rows_max } = &self.ranking;
-        out.for_valid(&rows, &mut |rows, out| {
-            let values: ArrayRef = value.array(rows)?;
-            let options = SortOptions { descending: *is_descending, nulls_first: false };
-            let order = sort_to_indices(&values, Some(options), None)?;
-            let mut rank = 0;
-            let ranks = order.values().iter().enumerate().map(|(at, row)| {
-                let value = |row: u32| scalar(&values, row as usize);
-                // Equal values have the same rank, and the next one counts all of them.
-                if at == 0 || value(order.value(at - 1)) != value(*row) {
-                    rank = i64::try_from(at).unwrap_or(i64::MAX) + 1;
-                }
-                Scalar::Long(rank)
-            });
-            let ranks = array(&Type::Integer, ranks);
-            let mut rows = rows.take(&order);
-            rows.columns.push(ranks);
-            if *output_descending {
-                let count = u32::try_from(rows.len()).unwrap_or(u32::MAX);
-                rows = rows.take(&UInt32Array::from_iter_values((0..count).rev()));
+impl SameTimeFunction for Ranking {
+    fn emit(&self, rows: RowQueue, storage: &StateStorage, out: &mut dyn Output) -> StateResult {
+        let order = [(
+            self.value.clone(),
+            SortOptions { descending: self.is_descending, nulls_first: false },
+        )];
+        let output_order = SortOptions { descending: self.output_descending, nulls_first: false };
+        let (mut ranked, mut last, mut count, mut rank) = (Sorter::new(storage), None, 0, 0);
+        sort_rows(rows, &order, storage, out)?.finish(|rows| {
+            for (mut rows, values) in out.valid_parts(rows, |rows| self.value.array(rows)) {
+                let numbers = Int64Array::from_iter_values((count..).take(rows.len()));
+                let ranks = (0..rows.len()).map(|row| {
+                    count += 1;
+                    // Equal values have the same rank, and the next one counts all of them.
+                    let value = Some(scalar(&values, row));
+                    if last != value {
+                        (last, rank) = (value, count);
+                    }
+                    rank
+                });
+                rows.columns.push(Arc::new(Int64Array::from_iter_values(ranks)));
+                ranked.add(&rows, vec![(Arc::new(numbers), output_order)])?;
             }
-            out.push(rows.slice(0, rows_max.unwrap_or(usize::MAX).min(rows.len())));
             Ok(())
-        });
-    }
-}
-
-impl Operator for Rank {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        let mut start = 0;
-        while start < rows.len() {
-            let time = rows.times.value(start);
-            let end = rows.times.values().partition_point(|other| *other <= time);
-            if self.waiting.first().is_some_and(|waiting| waiting.times.value(0) != time) {
-                self.emit(out);
-            }
-            self.waiting.push(rows.slice(start, end - start));
-            start = end;
-        }
-    }
-
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        if self.waiting.first().is_some_and(|rows| rows.times.value(0) < bound) {
-            self.emit(out);
-        }
-        bound
+        })?;
+        let mut left = self.rows_max.unwrap_or(usize::MAX);
+        ranked.finish(|rows: Rows| {
+            let count = left.min(rows.len());
+            left -= count;
+            out.push(rows.slice(0, count))
+        })
     }
 }

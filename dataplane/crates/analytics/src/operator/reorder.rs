@@ -10,6 +10,7 @@ use super::waiting_events::WaitingEvents;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
+use crate::state::{StatePart, StateResult, StateStorage};
 
 /// The event time becomes the time of the rows. The time that they had before is the last column.
 pub(crate) struct Reorder {
@@ -21,17 +22,17 @@ pub(crate) struct Reorder {
 }
 
 impl Reorder {
-    pub(crate) fn new(time: &Expression, delay: i64) -> Reorder {
-        let (waiting, reached) = (WaitingEvents::default(), EventTime::new(0));
+    pub(crate) fn new(time: &Expression, delay: i64, storage: &StateStorage) -> Reorder {
+        let (waiting, reached) = (WaitingEvents::new(false, storage), EventTime::new(0));
         Reorder { time: time.clone(), delay, waiting, reached }
     }
 }
 
 impl Operator for Reorder {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let times: Int64Array = self.time.array(rows)?.as_primitive().clone();
-            let mut reached = self.reached;
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        for (rows, times) in out.valid_parts(rows, |rows| self.time.array(rows)) {
+            let times: Int64Array = times.as_primitive().clone();
+            let reached = &mut self.reached;
             let mut fits = Vec::with_capacity(rows.len());
             for row in 0..rows.len() {
                 let now = rows.times.value(row);
@@ -48,23 +49,19 @@ impl Operator for Reorder {
                     None => {}
                 }
             }
-            self.reached = reached;
-            let mut columns = rows.columns.clone();
-            columns.push(Arc::new(rows.times.clone()));
-            self.waiting.add(&Rows { times, columns }.filter(&BooleanArray::from(fits)));
-            Ok(())
-        });
-    }
-
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        let limit = self.reached.bound(bound).saturating_sub(self.delay);
-        if let Some(rows) = self.waiting.take_before(limit) {
-            out.push(rows);
+            let mut columns = rows.columns;
+            columns.push(Arc::new(rows.times));
+            self.waiting.add(Rows { times, columns }.filter(&BooleanArray::from(fits)));
         }
-        limit
+        Ok(())
     }
 
-    fn held_bytes(&self) -> usize {
-        self.waiting.held_bytes()
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        let limit = self.reached.bound(bound).saturating_sub(self.delay);
+        self.waiting.emit_before(limit, out).map(|()| limit)
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.reached, &mut self.waiting]
     }
 }

@@ -1,19 +1,22 @@
 //! `SESSION` of Flink SQL: windows that end when a key has no rows for some time.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
 use arrow_array::{Array, ArrayRef, Int64Array};
+use serde::{Deserialize, Serialize};
 
-use super::groups::{Groups, OpenGroups};
+use super::groups::{Group, GroupResults, GroupRows, Grouping};
 use super::in_order::LateRows;
 use super::keys::Keys;
 use super::{Operator, Output};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::rows::Rows;
+use crate::state::{Key, KeyedState, StatePart, StateResult, StateStorage, StateValue, Timers};
 
 #[derive(Clone, Debug)]
 pub(crate) struct SessionSettings {
@@ -30,124 +33,201 @@ pub(crate) struct SessionSettings {
 pub(crate) struct Sessions {
     settings: SessionSettings,
     partition: Keys,
-    groups: Groups,
-    sessions: OpenSessions,
+    grouping: Grouping,
+    open: OpenSessions,
 }
 
-#[derive(Default)]
 struct OpenSessions {
     /// The sessions of each key, the earliest first.
-    open: HashMap<Arc<[u8]>, Vec<Session>>,
-    /// The ends of all sessions.
-    ends: BTreeSet<(i64, Arc<[u8]>)>,
+    sessions: KeyedState<Vec<Session>>,
+    /// Each key has a timer that is not after the end of its first session.
+    ends: Timers,
 }
 
+#[derive(Clone, Default, Serialize, Deserialize)]
 struct Session {
     start: i64,
     /// The time of the last row and the gap.
     end: i64,
-    groups: OpenGroups,
+    groups: BTreeMap<Key, Group>,
+    /// The size of the groups.
+    memory_bytes: usize,
+}
+
+impl StateValue for Session {
+    fn heap_bytes(&self) -> usize {
+        /// The smallest node of a tree.
+        const GROUPS_BYTES: usize = 700;
+        GROUPS_BYTES + self.memory_bytes
+    }
+}
+
+/// The rows of sessions that ended.
+struct SessionResults<'a> {
+    groups: GroupResults<'a>,
+    starts: Vec<i64>,
+    /// The number of keys.
+    width: usize,
 }
 
 impl Sessions {
-    pub(crate) fn new(settings: &SessionSettings) -> Sessions {
+    pub(crate) fn new(settings: &SessionSettings, storage: &StateStorage) -> Sessions {
         Sessions {
             partition: Keys::new(&settings.partition),
-            groups: Groups::new(&settings.keys, &settings.calls),
+            grouping: Grouping::new(&settings.keys, &settings.calls),
             settings: settings.clone(),
-            sessions: OpenSessions::default(),
+            open: OpenSessions {
+                sessions: KeyedState::new(storage.appender()),
+                ends: Timers::new(storage),
+            },
         }
     }
+}
 
-    /// Returns the sessions that end until `bound`.
-    fn close(&mut self, bound: i64, out: &mut Output) {
-        let mut closed = Vec::new();
-        let OpenSessions { open, ends } = &mut self.sessions;
-        while ends.first().is_some_and(|(end, _)| *end <= bound)
-            && let Some((end, key)) = ends.pop_first()
-        {
-            let Some(sessions) = open.get_mut(&key) else { continue };
-            let Some(at) = sessions.iter().position(|session| session.end == end) else { continue };
-            let session = sessions.remove(at);
-            if sessions.is_empty() {
-                open.remove(&key);
+impl Session {
+    fn update(&mut self, key: Key, grouping: &Grouping, change: impl FnOnce(&mut Group)) {
+        let group = match self.groups.entry(key) {
+            Entry::Occupied(group) => {
+                self.memory_bytes -= group.get().heap_bytes();
+                group.into_mut()
             }
-            let groups = self.groups.take(session.groups);
-            let mut rows = self.groups.results(groups, |_| end - 1, out);
-            let column =
-                |value| -> ArrayRef { Arc::new(Int64Array::from(vec![value; rows.len()])) };
-            let window = [session.start, end, end - 1].map(column);
-            let place = self.settings.keys.len();
-            rows.columns.splice(place..place, window);
-            closed.push(rows);
+            Entry::Vacant(missing) => {
+                self.memory_bytes += 2 * size_of::<(Key, Group)>() + missing.key().heap_bytes();
+                missing.insert(grouping.group())
+            }
+        };
+        change(group);
+        self.memory_bytes += group.heap_bytes();
+    }
+
+    /// Joins two sessions.
+    fn join(mut self, later: Session, grouping: &Grouping) -> Session {
+        self.end = later.end;
+        for (key, later) in later.groups {
+            self.update(key, grouping, |group| grouping.merge(group, &later));
         }
-        if !closed.is_empty() {
-            out.push(Rows::concat(&closed));
-        }
+        self
     }
 }
 
 impl OpenSessions {
-    /// The session of a row, which joins those that it connects. `None` if it ended before `bound`.
-    fn find(
+    /// Adds a row to its session, which joins those that it connects. Returns false if that ended before `bound`.
+    fn add(
         &mut self,
         key: &[u8],
-        (mut start, mut end): (i64, i64),
+        (start, end): (i64, i64),
         bound: i64,
-        groups: &Groups,
-    ) -> Option<&mut Session> {
-        let key: Arc<[u8]> = match self.open.get_key_value(key) {
-            Some((key, _)) => Arc::clone(key),
-            None => key.into(),
-        };
-        let sessions = self.open.entry(Arc::clone(&key)).or_default();
-        let mut joined = OpenGroups::default();
-        let connected = sessions.extract_if(.., |it| it.start <= end && start <= it.end);
-        for session in connected.collect::<Vec<Session>>() {
-            self.ends.remove(&(session.end, Arc::clone(&key)));
-            (start, end) = (start.min(session.start), end.max(session.end));
-            groups.merge(&mut joined, session.groups);
-        }
-        if end <= bound {
-            if sessions.is_empty() {
-                self.open.remove(&key);
+        grouping: &Grouping,
+        (rows, row): (&GroupRows, usize),
+    ) -> StateResult<bool> {
+        self.sessions.update(key, |value| {
+            let mut sessions = value.take().unwrap_or_default();
+            let connected = sessions.extract_if(.., |it| it.start <= end && start <= it.end);
+            let session = connected.reduce(|one, later| one.join(later, grouping)).or_else(|| {
+                (bound < end).then(|| {
+                    self.ends.add(end, key);
+                    Session { start, end, ..Session::default() }
+                })
+            });
+            let is_in_time = session.is_some();
+            if let Some(mut session) = session {
+                (session.start, session.end) = (session.start.min(start), session.end.max(end));
+                session.update(rows.keys.key(row).into(), grouping, |group| {
+                    grouping.add(group, rows, row)
+                });
+                sessions.reserve_exact(1);
+                sessions.insert(sessions.partition_point(|it| it.start < session.start), session);
             }
-            return None;
+            *value = Some(sessions).filter(|sessions| !sessions.is_empty());
+            is_in_time
+        })
+    }
+
+    /// Adds the sessions that end until `bound` to the results.
+    fn close(
+        &mut self,
+        bound: i64,
+        results: &mut SessionResults<'_>,
+        out: &mut dyn Output,
+    ) -> StateResult {
+        while let Some((time, key)) = self.ends.pop(bound)? {
+            let ended = self.sessions.update(&key, |value| {
+                let sessions = value.as_mut()?;
+                let ended = (sessions[0].end == time).then(|| sessions.remove(0));
+                match sessions.first() {
+                    Some(next) => self.ends.add(next.end, &key),
+                    None => *value = None,
+                }
+                ended
+            })?;
+            ended.map_or(Ok(()), |session| results.add(&session, out))?;
         }
-        let at = sessions.partition_point(|session| session.start < start);
-        sessions.insert(at, Session { start, end, groups: joined });
-        self.ends.insert((end, Arc::clone(&key)));
-        self.open.get_mut(&key)?.get_mut(at)
+        Ok(())
+    }
+}
+
+impl<'a> SessionResults<'a> {
+    fn new(grouping: &'a Grouping, settings: &SessionSettings) -> SessionResults<'a> {
+        SessionResults {
+            groups: GroupResults::new(grouping),
+            starts: Vec::new(),
+            width: settings.keys.len(),
+        }
+    }
+
+    fn add(&mut self, session: &Session, out: &mut dyn Output) -> StateResult {
+        for (key, group) in &session.groups {
+            if self.groups.add(key, group, session.end - 1, out) {
+                self.starts.push(session.start);
+            }
+            if self.groups.is_full() {
+                self.flush(out)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn flush(&mut self, out: &mut dyn Output) -> StateResult {
+        if self.groups.is_empty() {
+            return Ok(());
+        }
+        let mut rows = self.groups.take();
+        let starts = Int64Array::from(std::mem::take(&mut self.starts));
+        let window = [starts, rows.times.unary(|last| last + 1), rows.times.clone()];
+        rows.columns
+            .splice(self.width..self.width, window.map(|column| Arc::new(column) as ArrayRef));
+        out.push(rows)
     }
 }
 
 impl Operator for Sessions {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let (partition, read) = (self.partition.encode(rows)?, self.groups.read(rows)?);
-            let times = self.settings.time.array(rows)?;
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let Sessions { settings, partition, grouping, open } = self;
+        let mut results = SessionResults::new(grouping, settings);
+        let read = |rows: &Rows| {
+            Ok((partition.encode(rows)?, grouping.read(rows)?, settings.time.array(rows)?))
+        };
+        for (rows, (partition, read, times)) in out.valid_parts(rows, read) {
             let times = times.as_primitive::<Int64Type>();
             for row in (0..rows.len()).filter(|row| times.is_valid(*row)) {
-                let bound = rows.times.value(row);
-                self.close(bound, out);
-                let start = times.value(row);
-                let window = (start, start.saturating_add(self.settings.gap));
-                match self.sessions.find(partition.key(row), window, bound, &self.groups) {
-                    None => self.settings.late.report(rows, row, bound, out),
-                    Some(session) => drop(self.groups.add_to(&mut session.groups, &read, row)),
+                let (bound, start) = (rows.times.value(row), times.value(row));
+                open.close(bound, &mut results, out)?;
+                let window = (start, start.saturating_add(settings.gap));
+                if !open.add(partition.key(row), window, bound, grouping, (&read, row))? {
+                    settings.late.report(&rows, row, bound, out);
                 }
             }
-            Ok(())
-        });
+        }
+        results.flush(out)
     }
 
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        self.close(bound, out);
-        bound
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        let mut results = SessionResults::new(&self.grouping, &self.settings);
+        self.open.close(bound, &mut results, out)?;
+        results.flush(out).map(|()| bound)
     }
 
-    fn held_bytes(&self) -> usize {
-        const SESSION_BYTES: usize = 128;
-        self.sessions.ends.len() * SESSION_BYTES + self.groups.held_bytes()
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.open.sessions, &mut self.open.ends]
     }
 }

@@ -2,76 +2,83 @@
 
 use std::sync::Arc;
 
-use arrow_array::{ArrayRef, Int64Array, UInt32Array};
-use arrow_ord::partition::partition;
-use arrow_ord::sort::{SortColumn, lexsort_to_indices};
+use arrow_array::Int64Array;
 use arrow_schema::SortOptions;
 
-use super::window::Window;
+use super::keys::sort_rows;
+use super::window::{Window, equal_ranges};
 use super::{Operator, Output};
-use crate::expression::{Expression, Fault};
+use crate::expression::Expression;
 use crate::rows::{Rows, scalar};
+use crate::state::{RowQueue, StatePart, StateResult, StateStorage};
 
 pub(crate) struct Sort {
     /// The rows are returned when this changes.
     time_key: Expression,
     keys: Vec<(Expression, SortOptions)>,
     window: Option<Window>,
-    waiting: Vec<Rows>,
+    waiting: RowQueue,
+    storage: StateStorage,
 }
 
 impl Sort {
-    pub(crate) fn new(time_key: &Expression, keys: &[(Expression, SortOptions)]) -> Sort {
+    pub(crate) fn new(
+        time_key: &Expression,
+        keys: &[(Expression, SortOptions)],
+        storage: &StateStorage,
+    ) -> Sort {
         let (time_key, keys) = (time_key.clone(), keys.to_vec());
-        Sort { time_key, keys, window: None, waiting: Vec::new() }
+        Sort {
+            time_key,
+            keys,
+            window: None,
+            waiting: RowQueue::new(storage.appender()),
+            storage: storage.clone(),
+        }
     }
 
-    fn close(&mut self, now: i64, out: &mut Output) {
-        let Some(window) = self.window.take() else { return };
-        let rows = Rows::concat(&std::mem::take(&mut self.waiting));
+    fn close(&mut self, now: i64, out: &mut dyn Output) -> StateResult {
+        let Some(window) = self.window.take() else { return Ok(()) };
+        // The rows are returned together, so they have the same time.
         let time = window.time.unwrap_or(now);
-        out.for_valid(&rows, &mut |rows, out| {
-            let mut order: Vec<u32> = (0..).take(rows.len()).collect();
-            if !self.keys.is_empty() {
-                let column = |(key, options): &(Expression, SortOptions)| {
-                    Ok(SortColumn { values: key.array(rows)?, options: Some(*options) })
-                };
-                let columns = self.keys.iter().map(column).collect::<Result<Vec<_>, Fault>>()?;
-                order = lexsort_to_indices(&columns, None)?.values().to_vec();
-            }
-            let Rows { times, mut columns } = rows.take(&UInt32Array::from(order));
-            columns.push(Arc::new(times));
-            // The rows are returned together, so they have the same time.
-            out.push(Rows { times: Int64Array::from(vec![time; rows.len()]), columns });
-            Ok(())
-        });
+        sort_rows(self.waiting.take(), &self.keys, &self.storage, out)?.finish(
+            |Rows { times, mut columns }| {
+                let count = times.len();
+                columns.push(Arc::new(times));
+                out.push(Rows { times: Int64Array::from(vec![time; count]), columns })
+            },
+        )
     }
 }
 
 impl Operator for Sort {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let times: ArrayRef = self.time_key.array(rows)?;
-            // A row without a sort key is refused here, so that the others stay together.
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let parts = out.valid_parts(rows, |rows| {
+            // A row without a sort key is reported at once.
             self.keys.iter().try_for_each(|(key, _)| key.array(rows).map(drop))?;
-            for range in partition(std::slice::from_ref(&times))?.ranges() {
+            self.time_key.array(rows)
+        });
+        for (rows, times) in parts {
+            for range in equal_ranges(&times) {
                 let (value, now) = (scalar(&times, range.start), rows.times.value(range.start));
                 if self.window.as_ref().is_some_and(|window| window.value != value) {
-                    self.close(now, out);
+                    self.close(now, out)?;
                 }
                 self.window.get_or_insert_with(|| Window::new(&self.time_key, value, now));
                 self.waiting.push(rows.slice(range.start, range.len()));
             }
-            Ok(())
-        });
+        }
+        Ok(())
     }
 
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        let end = self.window.as_ref().and_then(|window| window.end);
-        if end.is_some_and(|end| end <= bound) {
-            self.close(bound, out);
-            return bound;
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        if self.window.as_ref().is_some_and(|window| window.has_ended(bound)) {
+            self.close(bound, out)?;
         }
-        self.window.as_ref().and_then(|window| window.time).unwrap_or(bound)
+        Ok(self.window.as_ref().and_then(|window| window.time).unwrap_or(bound))
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.window, &mut self.waiting]
     }
 }

@@ -1,61 +1,93 @@
 //! `WINDOWED BY STAGGER`: a window for each key, which begins with its first row.
 
-use std::collections::VecDeque;
-
-use super::groups::Groups;
+use super::groups::{Group, GroupResults, Grouping};
 use super::{Operator, Output};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::rows::Rows;
+use crate::state::{KeyedState, StatePart, StateResult, StateStorage, Timers};
 
 pub(crate) struct Stagger {
-    groups: Groups,
+    grouping: Grouping,
     length: i64,
-    /// The end and the key of each open window. All have the same length, so they end in the order of their starts.
-    ends: VecDeque<(i64, Box<[u8]>)>,
+    open: OpenWindows,
+}
+
+struct OpenWindows {
+    groups: KeyedState<Group>,
+    /// A timer has the number of the window and then its key, so that windows end in the order of their starts.
+    ends: Timers,
+    count: u64,
 }
 
 impl Stagger {
-    pub(crate) fn new(keys: &[Expression], length: i64, calls: &[AggregateCall]) -> Stagger {
-        Stagger { groups: Groups::new(keys, calls), length, ends: VecDeque::new() }
+    pub(crate) fn new(
+        keys: &[Expression],
+        length: i64,
+        calls: &[AggregateCall],
+        storage: &StateStorage,
+    ) -> Stagger {
+        let open = OpenWindows {
+            groups: KeyedState::new(storage.appender()),
+            ends: Timers::new(storage),
+            count: 0,
+        };
+        Stagger { grouping: Grouping::new(keys, calls), length, open }
     }
+}
 
-    /// Returns the windows that end until `now`.
-    fn close(&mut self, now: i64, out: &mut Output) {
-        let (mut times, mut groups) = (Vec::new(), Vec::new());
-        while let Some((end, key)) = self.ends.pop_front_if(|(end, _)| *end <= now) {
-            times.push(end);
-            groups.push(self.groups.remove(key));
+impl OpenWindows {
+    /// Adds the windows that end until `now` to the results.
+    fn close(
+        &mut self,
+        now: i64,
+        results: &mut GroupResults<'_>,
+        out: &mut dyn Output,
+    ) -> StateResult {
+        while let Some((end, timer)) = self.ends.pop(now)? {
+            let key = &timer[size_of::<u64>()..];
+            if let Some(group) = self.groups.update(key, Option::take)? {
+                results.add(key, &group, end, out);
+            }
+            if results.is_full() {
+                out.push(results.take())?;
+            }
         }
-        if !groups.is_empty() {
-            let rows = self.groups.results(groups, |at| times[at], out);
-            out.push(rows);
-        }
+        Ok(())
     }
 }
 
 impl Operator for Stagger {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let read = self.groups.read(rows)?;
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let Stagger { grouping, length, open } = self;
+        let mut results = GroupResults::new(grouping);
+        for (rows, read) in out.valid_parts(rows, |rows| grouping.read(rows)) {
             for row in 0..rows.len() {
-                let time = rows.times.value(row);
-                self.close(time, out);
-                if self.groups.add(&read, row) {
-                    let end = time.saturating_add(self.length);
-                    self.ends.push_back((end, read.keys.key(row).into()));
-                }
+                let (time, key) = (rows.times.value(row), read.keys.key(row));
+                open.close(time, &mut results, out)?;
+                open.groups.update(key, |group| {
+                    if group.is_none() {
+                        open.ends.add(
+                            time.saturating_add(*length),
+                            &[&open.count.to_be_bytes(), key].concat(),
+                        );
+                        open.count += 1;
+                    }
+                    grouping.add(group.get_or_insert_with(|| grouping.group()), &read, row);
+                })?;
             }
-            Ok(())
-        });
+        }
+        results.finish(out)
     }
 
-    fn advance(&mut self, _: usize, bound: i64, out: &mut Output) -> i64 {
-        self.close(bound, out);
-        self.ends.front().map_or(bound, |(end, _)| *end)
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        let mut results = GroupResults::new(&self.grouping);
+        self.open.close(bound, &mut results, out)?;
+        results.finish(out)?;
+        Ok(self.open.ends.first_time().unwrap_or(bound))
     }
 
-    fn held_bytes(&self) -> usize {
-        self.groups.held_bytes()
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.open.groups, &mut self.open.ends, &mut self.open.count]
     }
 }

@@ -1,15 +1,17 @@
 //! `WATERMARK`: follows the event time in the rows of a table.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
 use arrow_array::{Array, BooleanArray, Int64Array};
+use serde::{Deserialize, Serialize};
 
 use super::event_time::EventTime;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
+use crate::state::{StatePart, StateResult};
 
 #[derive(Clone, Debug)]
 pub(crate) struct WatermarkSettings {
@@ -25,7 +27,9 @@ pub(crate) struct WatermarkSettings {
 /// arrival. Their last column, which has the shard, is removed.
 pub(crate) struct Watermark {
     settings: WatermarkSettings,
-    shards: HashMap<String, Shard>,
+    shards: Vec<Shard>,
+    /// The position of each shard.
+    positions: BTreeMap<String, usize>,
     /// The latest time of all shards, which goes on with the clock if none has rows.
     latest: EventTime,
     /// The slowest shard's time, and until when it is valid without new rows.
@@ -34,6 +38,7 @@ pub(crate) struct Watermark {
     reached: i64,
 }
 
+#[derive(Serialize, Deserialize)]
 struct Shard {
     bound: i64,
     /// The time of the last row's arrival.
@@ -44,7 +49,8 @@ impl Watermark {
     pub(crate) fn new(settings: &WatermarkSettings) -> Watermark {
         Watermark {
             settings: settings.clone(),
-            shards: HashMap::new(),
+            shards: Vec::new(),
+            positions: BTreeMap::new(),
             latest: EventTime::new(0),
             slowest: None,
             reached: i64::MIN,
@@ -56,7 +62,7 @@ impl Watermark {
         if self.slowest.is_none_or(|(_, until)| until < now) {
             let idle = self.settings.idle_millis;
             let ends = |shard: &Shard| shard.last.saturating_add(idle);
-            let active = self.shards.values().filter(|shard| now <= ends(shard));
+            let active = self.shards.iter().filter(|shard| now <= ends(shard));
             let active = active.map(|shard| (shard.bound, ends(shard)));
             self.slowest = active.reduce(|one, other| (one.0.min(other.0), one.1.min(other.1)));
         }
@@ -68,54 +74,73 @@ impl Watermark {
         self.reached
     }
 
-    fn add(&mut self, shard: &str, bound: i64, now: i64) {
+    fn position(&mut self, shard: &str) -> usize {
+        self.positions.get(shard).copied().unwrap_or_else(|| {
+            self.positions.insert(shard.to_owned(), self.shards.len());
+            self.shards.push(Shard { bound: i64::MIN, last: i64::MIN });
+            self.shards.len() - 1
+        })
+    }
+
+    fn add(&mut self, position: usize, bound: i64, now: i64) {
         self.latest.add(bound, now);
-        let idle = self.settings.idle_millis;
-        match self.shards.get_mut(shard) {
-            Some(shard) => {
-                // Another shard stays the slowest one if this one was not.
-                let is_slowest = self.slowest.is_none_or(|(slowest, _)| shard.bound <= slowest);
-                let was_idle = shard.last.saturating_add(idle) < now;
-                (shard.bound, shard.last) = (shard.bound.max(bound), now);
-                if is_slowest || was_idle {
-                    self.slowest = None;
-                }
-            }
-            None => {
-                self.shards.insert(shard.to_owned(), Shard { bound, last: now });
-                self.slowest = None;
-            }
+        let shard = &mut self.shards[position];
+        // Another shard stays the slowest one if this one was not.
+        let is_slowest = self.slowest.is_none_or(|(slowest, _)| shard.bound <= slowest);
+        let was_idle = shard.last.saturating_add(self.settings.idle_millis) < now;
+        (shard.bound, shard.last) = (shard.bound.max(bound), now);
+        if is_slowest || was_idle {
+            self.slowest = None;
         }
     }
 }
 
 impl Operator for Watermark {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let values = self.settings.value.array(rows)?;
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        for (mut rows, values) in out.valid_parts(rows, |rows| self.settings.value.array(rows)) {
             let values = values.as_primitive::<Int64Type>();
-            let mut columns = rows.columns.clone();
-            let shards = columns.pop().ok_or_else(|| Fault::new("the shard is missing"))?;
-            let (shards, times) = (shards.as_string::<i64>(), &rows.columns[self.settings.time]);
-            let (mut starts, mut are_valid) = (Vec::new(), Vec::new());
+            let shards = rows.columns.pop().expect("the plan adds the shard");
+            let shards = shards.as_string::<i64>();
+            let times = rows.columns[self.settings.time].as_primitive::<Int64Type>();
+            let (mut starts, mut last) = (Vec::with_capacity(rows.len()), None);
             for row in 0..rows.len() {
                 let now = rows.times.value(row);
                 starts.push(self.reached_at(now));
-                are_valid.push(times.is_valid(row));
                 if times.is_null(row) {
                     out.fail(now, Fault::new("the event time is NULL"));
                 } else if values.is_valid(row) {
-                    self.add(shards.value(row), values.value(row).saturating_add(1), now);
+                    // Consecutive rows are mostly of the same shard.
+                    let shard = shards.value(row);
+                    let known = last.filter(|(name, _)| *name == shard);
+                    let (_, position) =
+                        *last.insert(known.unwrap_or_else(|| (shard, self.position(shard))));
+                    self.add(position, values.value(row).saturating_add(1), now);
                 }
             }
-            let times = Int64Array::from(starts);
-            out.push(Rows { times, columns }.filter(&BooleanArray::from(are_valid)));
-            Ok(())
-        });
+            let are_valid =
+                times.nulls().map(|nulls| BooleanArray::new(nulls.inner().clone(), None));
+            rows.times = Int64Array::from(starts);
+            out.push(are_valid.map(|are_valid| rows.filter(&are_valid)).unwrap_or(rows))?;
+        }
+        Ok(())
     }
 
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        self.reached_at(bound)
+    fn advance(&mut self, _: usize, bound: i64, _: &mut dyn Output) -> StateResult<i64> {
+        Ok(self.reached_at(bound))
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![
+            &mut self.shards,
+            &mut self.positions,
+            &mut self.latest,
+            &mut self.slowest,
+            &mut self.reached,
+        ]
+    }
+
+    fn watermark(&self) -> Option<i64> {
+        Some(self.reached)
     }
 }
 
@@ -123,13 +148,13 @@ impl Operator for Watermark {
 pub(crate) struct HoldBack(pub(crate) i64);
 
 impl Operator for HoldBack {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
         let times = rows.times.unary(|time| time.saturating_sub(self.0));
-        out.push(Rows { times, columns: rows.columns });
+        out.push(Rows { times, columns: rows.columns })
     }
 
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        bound.saturating_sub(self.0)
+    fn advance(&mut self, _: usize, bound: i64, _: &mut dyn Output) -> StateResult<i64> {
+        Ok(bound.saturating_sub(self.0))
     }
 }
 
@@ -151,11 +176,11 @@ mod tests {
                 array(&Type::Timestamp, [Scalar::Long(*event)]),
                 array(&Type::Varchar(9), [Scalar::Text((*shard).to_owned())]),
             ];
-            let mut out = Output::default();
-            watermark.push(0, Rows { times: vec![*arrival].into(), columns }, &mut out);
-            found.push(out.rows[0].times.value(0));
+            let mut out = Vec::new();
+            watermark.push(0, Rows { times: vec![*arrival].into(), columns }, &mut out).unwrap();
+            found.push(out[0].times.value(0));
         }
-        (found, watermark.advance(0, end, &mut Output::default()))
+        (found, watermark.advance(0, end, &mut Vec::new()).unwrap())
     }
 
     #[test]

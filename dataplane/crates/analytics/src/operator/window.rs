@@ -1,6 +1,10 @@
 //! Windows that end when an expression of the row's time changes.
 
-use arrow_array::Int64Array;
+use std::ops::Range;
+
+use arrow_array::{ArrayRef, Int64Array};
+use arrow_ord::partition::partition;
+use serde::{Deserialize, Serialize};
 
 use crate::expression::{Expression, Node};
 use crate::rows::{Rows, Scalar, scalar};
@@ -9,7 +13,7 @@ use crate::rows::{Rows, Scalar, scalar};
 const LENGTH_LOG_MAX: u32 = 42;
 
 /// The current window of an operator.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Window {
     /// The value of the expression for its rows.
     pub(crate) value: Scalar,
@@ -26,6 +30,15 @@ impl Window {
         let time = end.map(|end| if value == Scalar::Long(end - 1) { end - 1 } else { end });
         Window { value, end, time }
     }
+
+    pub(super) fn has_ended(&self, bound: i64) -> bool {
+        self.end.is_some_and(|end| end <= bound)
+    }
+}
+
+/// The consecutive rows with the same value.
+pub(super) fn equal_ranges(values: &ArrayRef) -> Vec<Range<usize>> {
+    partition(std::slice::from_ref(values)).expect("times can be compared").ranges()
 }
 
 /// The first time at which the expression has another value than at `time`.

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use super::{Operator, Output};
 use crate::expression::Expression;
-use crate::rows::Rows;
+use crate::rows::{BATCH, BatchSize, Rows};
+use crate::state::StateResult;
 
 /// Windows of a fixed length. All lengths are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,40 +64,49 @@ impl AssignWindows {
     }
 }
 
-impl Operator for AssignWindows {
-    fn push(&mut self, _: usize, rows: Rows, out: &mut Output) {
-        out.for_valid(&rows, &mut |rows, out| {
-            let times = self.time.array(rows)?;
-            let times = times.as_primitive::<Int64Type>();
-            let (mut places, mut starts, mut ends) = (Vec::new(), Vec::new(), Vec::new());
-            let mut are_last = Vec::new();
-            for (row, number) in (0..rows.len()).zip(0_u32..) {
-                if times.is_null(row) {
-                    continue;
-                }
-                for (start, end) in self.windows.at(times.value(row)) {
-                    places.push(number);
-                    starts.push(start);
-                    ends.push(end);
-                    are_last.push(false);
-                }
-                if let Some(last) = are_last.last_mut() {
-                    *last = true;
-                }
+impl AssignWindows {
+    fn assign(&self, rows: &Rows, times: &Int64Array) -> Rows {
+        let (mut places, mut starts, mut ends) = (Vec::new(), Vec::new(), Vec::new());
+        let mut are_last = Vec::new();
+        for (row, number) in (0..rows.len()).zip(0_u32..) {
+            if times.is_null(row) {
+                continue;
             }
-            let mut rows = rows.take(&UInt32Array::from(places));
-            let last_millis = ends.iter().map(|end| Some(end - 1)).collect::<Int64Array>();
-            rows.columns.push(Arc::new(Int64Array::from(starts)));
-            rows.columns.push(Arc::new(Int64Array::from(ends)));
-            rows.columns.push(Arc::new(last_millis));
-            rows.columns.push(Arc::new(BooleanArray::from(are_last)));
-            out.push(rows);
-            Ok(())
-        });
+            for (start, end) in self.windows.at(times.value(row)) {
+                places.push(number);
+                starts.push(start);
+                ends.push(end);
+                are_last.push(false);
+            }
+            if let Some(last) = are_last.last_mut() {
+                *last = true;
+            }
+        }
+        let has_one_each = places.iter().copied().eq(0..rows.len() as u32);
+        let mut rows =
+            if has_one_each { rows.clone() } else { rows.take(&UInt32Array::from(places)) };
+        let ends = Int64Array::from(ends);
+        let last_millis: Int64Array = ends.unary(|end| end - 1);
+        rows.columns.push(Arc::new(Int64Array::from(starts)));
+        rows.columns.push(Arc::new(ends));
+        rows.columns.push(Arc::new(last_millis));
+        rows.columns.push(Arc::new(BooleanArray::from(are_last)));
+        rows
     }
+}
 
-    fn advance(&mut self, _: usize, bound: i64, _: &mut Output) -> i64 {
-        bound
+impl Operator for AssignWindows {
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        // Each row is copied for each of its windows.
+        let copies = (self.windows.size / self.windows.step / 2).max(1) as usize;
+        for rows in rows
+            .chunks(BatchSize { rows: BATCH.rows.div_ceil(copies), bytes: BATCH.bytes / copies })
+        {
+            for (rows, times) in out.valid_parts(rows, |rows| self.time.array(rows)) {
+                out.push(self.assign(&rows, times.as_primitive::<Int64Type>()))?;
+            }
+        }
+        Ok(())
     }
 }
 

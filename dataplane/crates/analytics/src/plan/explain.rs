@@ -60,6 +60,7 @@ impl Application {
             Plan::Items { length, .. } => format!("count items for {}", of(*length)),
             Plan::Watermark { .. } => "follow the event time".to_owned(),
             Plan::HoldBack { by, .. } => format!("hold the time back by {}", of(*by)),
+            Plan::Hotspots { .. } => "find the dense regions among the last rows".to_owned(),
             Plan::InOrder { .. } => "put rows in the order of their event time".to_owned(),
             Plan::Windows { .. } => "find the windows of rows".to_owned(),
             Plan::GroupWindows { settings, .. } => format!(

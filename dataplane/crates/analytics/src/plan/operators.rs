@@ -5,6 +5,7 @@ use arrow_schema::SortOptions;
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::operator::forest::ForestSettings;
+use crate::operator::hotspots::HotspotSettings;
 use crate::operator::in_order::LateRows;
 use crate::operator::items::ItemsResult;
 use crate::operator::join::JoinSide;
@@ -82,6 +83,10 @@ pub(crate) enum Plan {
         input: Box<Plan>,
         settings: ForestSettings,
     },
+    Hotspots {
+        input: Box<Plan>,
+        settings: HotspotSettings,
+    },
     Rank {
         input: Box<Plan>,
         ranking: Ranking,
@@ -107,6 +112,8 @@ pub(crate) enum Plan {
         input: Box<Plan>,
         time: Expression,
         late: Option<LateRows>,
+        /// True if the next operators need all rows of the same time in one batch.
+        keeps_peers: bool,
     },
     /// Adds the windows in which rows are.
     Windows {
@@ -135,7 +142,7 @@ pub(crate) enum Plan {
 
 impl Plan {
     /// The inputs of the first operator.
-    pub(super) fn inputs(&self) -> Vec<&Plan> {
+    pub(crate) fn inputs(&self) -> Vec<&Plan> {
         match self {
             Plan::Relation(_) => Vec::new(),
             Plan::Union(inputs) => inputs.iter().collect(),
@@ -150,6 +157,7 @@ impl Plan {
             | Plan::Distinct { input, .. }
             | Plan::Lookup { input, .. }
             | Plan::Forest { input, .. }
+            | Plan::Hotspots { input, .. }
             | Plan::Rank { input, .. }
             | Plan::Items { input, .. }
             | Plan::Watermark { input, .. }

@@ -1,4 +1,4 @@
-//! Finds the rows that an application must read again after a restart.
+//! Finds the rows that an application must read again if it has no checkpoint, as after a change of its code.
 
 use super::{Application, Plan};
 use crate::expression::Node;
@@ -90,6 +90,7 @@ impl Plan {
             | Plan::Project { .. }
             | Plan::Stagger { .. }
             | Plan::Reorder { .. }
+            | Plan::Hotspots { .. }
             | Plan::Forest { .. } => return None,
         };
         input.replay(from, starts)

@@ -10,6 +10,7 @@ use super::{Catalog, Plan};
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
 use crate::operator::forest::{Explanation, ForestSettings};
+use crate::operator::hotspots::HotspotSettings;
 use crate::operator::items::ItemsResult;
 use crate::operator::rank::Ranking;
 use crate::relation::Column;
@@ -41,11 +42,16 @@ impl Catalog {
             "RANDOM_CUT_FOREST" | "RANDOM_CUT_FOREST_WITH_EXPLANATION" => {
                 forest(name, cursor, &values)
             }
+            "HOTSPOTS" => {
+                let radius = arguments.get(1).map(|radius| binder.bind(radius)).transpose()?;
+                let radius = radius.filter(|radius| radius.kind.is_number());
+                hotspots(name, cursor, &values, radius.and_then(|radius| convert(radius, &Type::Double).constant()))
+            }
             "GROUP_RANK" => rank(name, cursor, &values),
             "COUNT_DISTINCT_ITEMS_TUMBLING" | "TOP_K_ITEMS_TUMBLING" => items(name, cursor, &values),
             _ => Err(SqlError::new(format!("there is no table function {}", name.text))
                 .at(name.span)
-                .hint("There are RANDOM_CUT_FOREST, RANDOM_CUT_FOREST_WITH_EXPLANATION, TOP_K_ITEMS_TUMBLING, COUNT_DISTINCT_ITEMS_TUMBLING and GROUP_RANK")),
+                .hint("There are RANDOM_CUT_FOREST, RANDOM_CUT_FOREST_WITH_EXPLANATION, HOTSPOTS, TOP_K_ITEMS_TUMBLING, COUNT_DISTINCT_ITEMS_TUMBLING and GROUP_RANK")),
         }
     }
 }
@@ -91,18 +97,7 @@ fn forest(
         };
     let settings =
         limits.into_iter().enumerate().map(setting).collect::<Result<Vec<usize>, _>>()?;
-    let is_used = |kind: &Type| kind.is_number() && !matches!(kind, Type::Decimal { .. });
-    let numbers = cursor.columns.iter().enumerate().filter(|(_, it)| is_used(&it.column.kind));
-    let numbers = numbers.take(POINT_NUMBERS_MAX).map(|(at, it)| {
-        let number = Expression::column(at, it.column.kind.clone());
-        (convert(number, &Type::Double), it.column.name.clone())
-    });
-    let (point, names): (Vec<Expression>, Vec<String>) = numbers.unzip();
-    if point.is_empty() {
-        return Err(SqlError::new(format!("{} needs at least one column with numbers", name.text))
-            .at(name.span)
-            .hint("DECIMAL does not count: CAST it to DOUBLE"));
-    }
+    let (point, names) = point(name, &cursor)?;
     let [trees, sample, decay, shingle] = settings[..] else {
         unreachable!("there are four settings")
     };
@@ -122,6 +117,49 @@ fn forest(
         columns.push(own_column("ANOMALY_EXPLANATION", Type::Varchar(TEXT_LENGTH_MAX)));
     }
     Ok((Plan::Forest { input: Box::new(cursor.plan), settings }, columns))
+}
+
+/// The numbers that make the point of a row, and their names.
+fn point(name: &Name, cursor: &Planned) -> Result<(Vec<Expression>, Vec<String>), SqlError> {
+    let is_used = |kind: &Type| kind.is_number() && !matches!(kind, Type::Decimal { .. });
+    let numbers = cursor.columns.iter().enumerate().filter(|(_, it)| is_used(&it.column.kind));
+    let numbers = numbers.take(POINT_NUMBERS_MAX).map(|(at, it)| {
+        let number = Expression::column(at, it.column.kind.clone());
+        (convert(number, &Type::Double), it.column.name.clone())
+    });
+    let (point, names): (Vec<Expression>, Vec<String>) = numbers.unzip();
+    if point.is_empty() {
+        return Err(SqlError::new(format!("{} needs at least one column with numbers", name.text))
+            .at(name.span)
+            .hint("DECIMAL does not count: CAST it to DOUBLE"));
+    }
+    Ok((point, names))
+}
+
+/// `HOTSPOTS(CURSOR(…), rows, radius, points)`. `radius` is the second argument as a double.
+fn hotspots(
+    name: &Name,
+    cursor: Planned,
+    values: &[Scalar],
+    radius: Option<Scalar>,
+) -> Result<(Plan, Vec<ScopeColumn>), SqlError> {
+    let settings = match (values, radius) {
+        (
+            [Scalar::Long(window @ 100..=1_000), _, Scalar::Long(points_min)],
+            Some(Scalar::Double(radius)),
+        ) if 0.0 < radius && (2..=*window).contains(points_min) => {
+            let (window, points_min) = (*window as usize, *points_min as usize);
+            HotspotSettings { point: point(name, &cursor)?.0, window, radius, points_min }
+        }
+        _ => {
+            let message = "the arguments of HOTSPOTS are CURSOR(…), 100 to 1000 rows, a radius above 0, and the smallest \
+                           number of points, from 2 to the number of rows";
+            return Err(SqlError::new(message).at(name.span));
+        }
+    };
+    let mut columns = cursor.columns;
+    columns.push(own_column("HOTSPOTS_RESULT", Type::Varchar(TEXT_LENGTH_MAX)));
+    Ok((Plan::Hotspots { input: Box::new(cursor.plan), settings }, columns))
 }
 
 fn items(

@@ -86,7 +86,7 @@ impl SearchSink {
     /// The index and the id of a record's document.
     #[must_use]
     pub(super) fn document_address(&self, record: &DeliveryRecord) -> DocumentAddress {
-        address::document_address(&self.settings, &self.stream, &record.origin)
+        address::document_address(&self.settings, &self.stream, record)
     }
 
     async fn attempt(&self, batch: &Batch) -> BatchOutcome {

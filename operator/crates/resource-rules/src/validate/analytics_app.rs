@@ -106,6 +106,12 @@ fn check_sql(sql: &SqlApp, refusals: &mut Refusals) {
         let has_key = source.s3.as_ref().is_none_or(|s3| s3.prefix.is_some());
         refusals.refuse_if(!has_key, &format!("{path}.s3.prefix"), "is required; set the key");
         check_schema(&format!("{path}.schema"), &source.schema, refusals);
+        let is_avro = source.schema.format.avro.is_some();
+        refusals.refuse_if(
+            is_avro,
+            &format!("{path}.schema.format.avro"),
+            "is for inputs; use json or csv",
+        );
     }
     let field = |at| format!("spec.sql.referenceDataSources[{at}].tableName");
     refusals.unique(field, sources.iter().map(|source| source.table_name.as_str()));
@@ -138,7 +144,11 @@ fn check_output(path: &str, output: &SqlOutput, refusals: &mut Refusals) {
 
 fn check_schema(path: &str, schema: &RecordSchema, refusals: &mut Refusals) {
     let format = &schema.format;
-    let parts = [("json", format.json.is_some()), ("csv", format.csv.is_some())];
+    let parts = [
+        ("json", format.json.is_some()),
+        ("csv", format.csv.is_some()),
+        ("avro", format.avro.is_some()),
+    ];
     refusals.exactly_one(&format!("{path}.format"), &parts);
     let field = |at| format!("{path}.columns[{at}].name");
     refusals.unique(field, schema.columns.iter().map(|column| column.name.as_str()));
@@ -147,7 +157,7 @@ fn check_schema(path: &str, schema: &RecordSchema, refusals: &mut Refusals) {
         let field = format!("{path}.columns[{at}].mapping");
         if format.csv.is_some() && mapping.parse::<u16>().is_err() {
             refusals.refuse(field, format!("{mapping:?}; for csv, the column's number from 0"));
-        } else if format.json.is_some() && !mapping.starts_with('$') {
+        } else if format.csv.is_none() && !mapping.starts_with('$') {
             refusals.refuse(field, format!("{mapping:?}; for json, a path as in $.user.id"));
         }
     }

@@ -123,8 +123,8 @@ pub struct RecordSchema {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.json), has(self.csv)].exists_one(set, set)",
-    "message": "set exactly one format: json or csv"
+    "rule": "[has(self.json), has(self.csv), has(self.avro)].exists_one(set, set)",
+    "message": "set exactly one format: json, csv or avro"
 }]))]
 pub struct RecordFormat {
     /// JSON in UTF-8.
@@ -134,6 +134,19 @@ pub struct RecordFormat {
     /// Text with delimiters, in UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub csv: Option<CsvFormat>,
+
+    /// The binary encoding of Apache Avro, for inputs. Columns have paths as for JSON.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub avro: Option<AvroFormat>,
+}
+
+/// Options for Avro records.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct AvroFormat {
+    /// The Avro schema with which the records were written, as JSON.
+    #[schemars(length(min = 1, max = 102400))]
+    pub schema: String,
 }
 
 /// Options for JSON records.

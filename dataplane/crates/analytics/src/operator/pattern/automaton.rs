@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use arrow_array::{ArrayRef, BooleanArray, NullArray};
+use serde::{Deserialize, Serialize};
 
 use super::capture::{Capture, CaptureFunction, CaptureWriter, Captured};
 use super::{RowPattern, Variable};
@@ -11,7 +12,7 @@ use crate::expression::{Expression, Fault, Node};
 use crate::rows::{Rows, Scalar, array};
 
 /// Consecutive rows of a partition that fit the beginning of the pattern.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct PartialMatch {
     /// The number of the first row within the partition.
     pub(super) start: u64,

@@ -2,9 +2,12 @@
 
 use std::collections::VecDeque;
 
+use serde::{Deserialize, Serialize};
+
 use crate::aggregate::{AggregateCall, Aggregator, State, Values};
 use crate::expression::{Expression, Fault};
 use crate::rows::{Rows, Scalar, scalar};
+use crate::state::StateValue;
 use crate::types::Type;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -24,7 +27,7 @@ pub(crate) enum CaptureFunction {
 }
 
 /// The state of a capture in one partial match. An argument without a value is an error only if a result needs it.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Captured {
     /// The first rows in their order, or the last ones from the newest on.
     Values(VecDeque<Result<Scalar, Fault>>),
@@ -130,9 +133,7 @@ impl Captured {
         size_of::<Captured>()
             + match self {
                 Captured::Values(values) => values.iter().map(value_bytes).sum(),
-                Captured::Aggregate(state) => {
-                    state.as_ref().map_or(0, State::values) * size_of::<Scalar>()
-                }
+                Captured::Aggregate(state) => state.as_ref().map_or(0, State::heap_bytes),
             }
     }
 }

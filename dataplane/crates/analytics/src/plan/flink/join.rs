@@ -75,7 +75,7 @@ impl Catalog {
             let time = shifted(&times[number], first, kinds.len());
             let late = Some(late[number].clone()).filter(|_| is_window);
             number += 1;
-            Plan::InOrder { input: Box::new(input), time, late }
+            Plan::InOrder { input: Box::new(input), time, late, keeps_peers: false }
         });
         let plan = Plan::Join { inputs: Box::new(inputs), sides, condition: all(rest) };
         // A pair has the later time, and each of its two times can be used after it.

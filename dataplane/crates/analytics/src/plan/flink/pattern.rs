@@ -93,8 +93,12 @@ impl Catalog {
         };
 
         self.needs_event_time.set(true);
-        let plan =
-            Plan::InOrder { input: Box::new(plan), time, late: Some(late_rows(&rows.sources)) };
+        let plan = Plan::InOrder {
+            input: Box::new(plan),
+            time,
+            late: Some(late_rows(&rows.sources)),
+            keeps_peers: true,
+        };
         let pattern = RowPattern {
             partition,
             order,

@@ -89,7 +89,7 @@ impl Catalog {
         {
             self.needs_event_time.set(true);
             let (time, late) = (key.clone(), Some(late_rows(&scope.sources)));
-            plan = Plan::InOrder { input: Box::new(plan), time, late };
+            plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: false };
         } else if let Some(key) = select.order_by.first() {
             return Err(SqlError::new("a stream can only be sorted by its event time")
                 .at(start(&key.expr))
@@ -131,10 +131,15 @@ impl Catalog {
                     .at(select.span)
                     .hint("Calculate the other functions in a subquery"));
             }
-            let input = Plan::InOrder { input: Box::new(plan), time: window_time(end), late };
+            let input = Plan::InOrder {
+                input: Box::new(plan),
+                time: window_time(end),
+                late,
+                keeps_peers: false,
+            };
             plan = Plan::Number { input: Box::new(input), numbering };
         } else if let Some(time) = flink.time {
-            plan = Plan::InOrder { input: Box::new(plan), time, late };
+            plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: true };
             // The arguments become columns first, so that a row without one leaves its neighbours together.
             let mut columns: Vec<Expression> = kinds
                 .iter()

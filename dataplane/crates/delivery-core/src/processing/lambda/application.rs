@@ -103,26 +103,31 @@ struct OutputResult {
     result: String,
 }
 
-/// Encodes a call that delivers results. Their ids are their positions. `attempt` counts from 0.
+/// Encodes a call that delivers results. Each has an id and data. `attempt` counts from 0.
 #[must_use]
-pub fn encode_outputs(arn: &str, invocation_id: &str, results: &[Bytes], attempt: u32) -> Bytes {
-    let record = |(at, data): (usize, &Bytes)| OutputRecord {
-        record_id: at.to_string(),
+pub fn encode_outputs(
+    arn: &str,
+    invocation_id: &str,
+    results: &[(&str, &[u8])],
+    attempt: u32,
+) -> Bytes {
+    let record = |(id, data): &(&str, &[u8])| OutputRecord {
+        record_id: (*id).to_owned(),
         lambda_delivery_record_metadata: RetryHint { retry_hint: attempt },
         data: base64_simd::STANDARD.encode_to_string(data),
     };
-    let records = results.iter().enumerate().map(record).collect();
+    let records = results.iter().map(record).collect();
     to_json(&OutputCall { invocation_id, application_arn: arn, records })
 }
 
-/// Returns the positions of the results that a function has accepted.
+/// Returns the ids of the results that a function has accepted.
 ///
 /// # Errors
 /// The response does not have the required format.
-pub fn decode_outputs(payload: &[u8]) -> Result<HashSet<usize>, serde_json::Error> {
+pub fn decode_outputs(payload: &[u8]) -> Result<HashSet<String>, serde_json::Error> {
     let reply: OutputReply = serde_json::from_slice(payload)?;
     let accepted = reply.records.into_iter().filter(|record| record.result == "Ok");
-    Ok(accepted.filter_map(|record| record.record_id.parse().ok()).collect())
+    Ok(accepted.map(|record| record.record_id).collect())
 }
 
 fn to_json(call: &impl Serialize) -> Bytes {
@@ -137,7 +142,7 @@ mod tests {
 
     #[test]
     fn results_are_accepted_one_by_one() {
-        let results = [Bytes::from_static(b"a"), Bytes::from_static(b"b")];
+        let results = [("0", &b"a"[..]), ("1", b"b")];
         let call: Value =
             serde_json::from_slice(&encode_outputs("arn", "id", &results, 2)).unwrap();
         let record = |id: &str, data: &str| json!({"recordId": id, "lambdaDeliveryRecordMetadata": {"retryHint": 2}, "data": data});
@@ -146,7 +151,7 @@ mod tests {
         });
         assert_eq!(call, want);
         let reply = br#"{"records": [{"recordId": "1", "result": "Ok"}, {"recordId": "0", "result": "DeliveryFailed"}]}"#;
-        assert_eq!(decode_outputs(reply).unwrap(), HashSet::from([1]));
+        assert_eq!(decode_outputs(reply).unwrap(), HashSet::from(["1".to_owned()]));
         assert!(decode_outputs(b"{}").is_err());
     }
 }

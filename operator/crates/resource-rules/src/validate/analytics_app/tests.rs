@@ -59,7 +59,7 @@ fn an_input_has_one_source_and_one_format() {
          spec.sql.inputs[0].parallelism: 65; set 1 to 64 | \
          spec.sql.inputs[0].schema.columns: 0 items; use 1 to 1000 | \
          spec.sql.inputs[0]: nothing is set; set one of stream or deliveryStream | \
-         spec.sql.inputs[0].schema.format: nothing is set; set one of json or csv",
+         spec.sql.inputs[0].schema.format: nothing is set; set one of json, csv or avro",
     );
     let columns = |format: &str, mapping: &str| {
         format!(

@@ -3,19 +3,21 @@
 //! The caller takes the values one by one, and no tree is built. Numbers remain text, so that a decimal keeps
 //! all digits, and strings without escapes are not copied.
 
+#![expect(clippy::missing_errors_doc, reason = "the only error is invalid JSON")]
+
 /// The deepest nesting of a record.
 const DEPTH_MAX: usize = 128;
 
 /// The position at which a text is not valid JSON, and the reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct SyntaxError {
+pub struct SyntaxError {
     /// The position in bytes, from 0.
-    pub(crate) position: usize,
-    pub(crate) what: &'static str,
+    pub position: usize,
+    pub what: &'static str,
 }
 
 /// A position in a text.
-pub(crate) struct Scanner<'a> {
+pub struct Scanner<'a> {
     text: &'a str,
     bytes: &'a [u8],
     at: usize,
@@ -24,7 +26,7 @@ pub(crate) struct Scanner<'a> {
 
 /// A value that is returned as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Scalar<'a> {
+pub enum Scalar<'a> {
     Null,
     Bool(bool),
     /// The original text of the number.
@@ -53,23 +55,26 @@ const POWERS_OF_TEN: [f64; 18] = [
 const DOUBLE_DIGITS_MAX: i64 = 1 << 53;
 
 impl<'a> Scanner<'a> {
-    pub(crate) fn new(text: &'a str) -> Scanner<'a> {
+    #[inline]
+    pub fn new(text: &'a str) -> Scanner<'a> {
         Scanner { text, bytes: text.as_bytes(), at: 0, depth: 0 }
     }
 
-    pub(crate) fn position(&self) -> usize {
+    #[inline]
+    pub fn position(&self) -> usize {
         self.at
     }
 
     /// Skips the mark with which files from Windows begin.
-    pub(crate) fn skip_byte_order_mark(&mut self) {
+    pub fn skip_byte_order_mark(&mut self) {
         if self.bytes[self.at..].starts_with("\u{feff}".as_bytes()) {
             self.at += '\u{feff}'.len_utf8();
         }
     }
 
     /// Skips spaces, and returns the next byte.
-    pub(crate) fn peek(&mut self) -> Option<u8> {
+    #[inline]
+    pub fn peek(&mut self) -> Option<u8> {
         loop {
             match self.bytes.get(self.at) {
                 Some(next) if b' ' < *next => return Some(*next),
@@ -80,18 +85,21 @@ impl<'a> Scanner<'a> {
     }
 
     /// Skips spaces, and consumes the next byte if it is `byte`.
-    pub(crate) fn take(&mut self, byte: u8) -> bool {
+    #[inline]
+    pub fn take(&mut self, byte: u8) -> bool {
         let taken = self.peek() == Some(byte);
         self.at += usize::from(taken);
         taken
     }
 
-    pub(crate) fn expect(&mut self, byte: u8, what: &'static str) -> Result<(), SyntaxError> {
+    #[inline]
+    pub fn expect(&mut self, byte: u8, what: &'static str) -> Result<(), SyntaxError> {
         if self.take(byte) { Ok(()) } else { Err(self.error(what)) }
     }
 
     /// Enters an object or an array. The scanner is at its bracket.
-    pub(crate) fn enter(&mut self) -> Result<(), SyntaxError> {
+    #[inline]
+    pub fn enter(&mut self) -> Result<(), SyntaxError> {
         if self.depth == DEPTH_MAX {
             return Err(self.error("nested deeper than 128 levels"));
         }
@@ -102,7 +110,8 @@ impl<'a> Scanner<'a> {
 
     /// Moves to the next part of an object or array. Returns false, and leaves the object or array, if `end` is
     /// next. A missing or additional comma is an error.
-    pub(crate) fn next_part(&mut self, end: u8, is_first: bool) -> Result<bool, SyntaxError> {
+    #[inline]
+    pub fn next_part(&mut self, end: u8, is_first: bool) -> Result<bool, SyntaxError> {
         match self.peek() {
             Some(next) if next == end => {
                 self.at += 1;
@@ -121,7 +130,7 @@ impl<'a> Scanner<'a> {
 
     /// Consumes `text` if it is next.
     #[inline]
-    pub(crate) fn take_text(&mut self, text: &[u8]) -> bool {
+    pub fn take_text(&mut self, text: &[u8]) -> bool {
         let end = self.at + text.len();
         let Some(next) = self.bytes.get(self.at..end) else { return false };
         let is_next = match (next.first_chunk::<8>(), next.last_chunk::<8>()) {
@@ -138,13 +147,14 @@ impl<'a> Scanner<'a> {
     }
 
     /// The text from `start` to the current position.
-    pub(crate) fn text_from(&self, start: usize) -> &'a [u8] {
+    #[inline]
+    pub fn text_from(&self, start: usize) -> &'a [u8] {
         &self.bytes[start..self.at]
     }
 
     /// Appends the next string to `out`. Returns false, and changes nothing, if the string has escapes or is invalid.
     #[inline(always)]
-    pub(crate) fn take_plain_string(&mut self, out: &mut Vec<u8>) -> bool {
+    pub fn take_plain_string(&mut self, out: &mut Vec<u8>) -> bool {
         let quote = self.at;
         if self.bytes.get(quote) != Some(&b'"') {
             return false;
@@ -164,14 +174,15 @@ impl<'a> Scanner<'a> {
         true
     }
 
-    pub(crate) fn take_boolean(&mut self) -> Option<bool> {
+    #[inline]
+    pub fn take_boolean(&mut self) -> Option<bool> {
         if self.take_text(b"true") { Some(true) } else { self.take_text(b"false").then_some(false) }
     }
 
     /// Reads the next integer. Returns `None`, and consumes nothing, if it is not a number of this type with at most
     /// 18 digits.
     #[inline(always)]
-    pub(crate) fn take_integer<T: TryFrom<i64>>(&mut self) -> Option<T> {
+    pub fn take_integer<T: TryFrom<i64>>(&mut self) -> Option<T> {
         let number = self.short_number().filter(|number| number.fraction_digits == 0)?;
         let digits = if number.is_negative { -number.digits } else { number.digits };
         let value = T::try_from(digits).ok()?;
@@ -181,7 +192,7 @@ impl<'a> Scanner<'a> {
 
     /// Reads the next number. Returns `None`, and consumes nothing, if it has an exponent or many digits.
     #[inline(always)]
-    pub(crate) fn take_double(&mut self) -> Option<f64> {
+    pub fn take_double(&mut self) -> Option<f64> {
         let number = self.short_number()?;
         // Both operands are exact, so the quotient is the nearest double.
         let power = POWERS_OF_TEN.get(number.fraction_digits)?;
@@ -220,7 +231,8 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads the next string. `scratch` contains the result if the string has escapes.
-    pub(crate) fn string<'s>(&mut self, scratch: &'s mut String) -> Result<&'s str, SyntaxError>
+    #[inline]
+    pub fn string<'s>(&mut self, scratch: &'s mut String) -> Result<&'s str, SyntaxError>
     where
         'a: 's,
     {
@@ -252,7 +264,8 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads any value, with only the work that is needed to validate it.
-    pub(crate) fn scalar<'s>(&mut self, scratch: &'s mut String) -> Result<Scalar<'s>, SyntaxError>
+    #[inline]
+    pub fn scalar<'s>(&mut self, scratch: &'s mut String) -> Result<Scalar<'s>, SyntaxError>
     where
         'a: 's,
     {
@@ -273,7 +286,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Skips a value, which still has to be well-formed.
-    pub(crate) fn skip(&mut self, scratch: &mut String) -> Result<(), SyntaxError> {
+    pub fn skip(&mut self, scratch: &mut String) -> Result<(), SyntaxError> {
         let open = match self.peek() {
             Some(open @ (b'{' | b'[')) => open,
             _ => return self.scalar(scratch).map(|_| ()),
@@ -292,7 +305,8 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    pub(crate) fn literal(&mut self, word: &'static str) -> Result<(), SyntaxError> {
+    #[inline]
+    pub fn literal(&mut self, word: &'static str) -> Result<(), SyntaxError> {
         if !self.bytes[self.at..].starts_with(word.as_bytes()) {
             return Err(self.error("expected a value"));
         }
@@ -300,6 +314,7 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
+    #[inline]
     fn number(&mut self) -> Result<&'a str, SyntaxError> {
         let start = self.at;
         self.at += usize::from(self.bytes.get(self.at) == Some(&b'-'));
@@ -322,12 +337,14 @@ impl<'a> Scanner<'a> {
         Ok(&self.text[start..self.at])
     }
 
+    #[inline]
     fn some_digits(&mut self) -> Result<(), SyntaxError> {
         let start = self.at;
         self.digits();
         if start == self.at { Err(self.error("expected a digit")) } else { Ok(()) }
     }
 
+    #[inline]
     fn digits(&mut self) {
         while let Some(b'0'..=b'9') = self.bytes.get(self.at) {
             self.at += 1;
@@ -382,14 +399,16 @@ impl<'a> Scanner<'a> {
         Some(value)
     }
 
-    pub(crate) fn error(&self, what: &'static str) -> SyntaxError {
+    #[inline]
+    pub fn error(&self, what: &'static str) -> SyntaxError {
         SyntaxError { position: self.at, what }
     }
 }
 
 /// The number of bytes before the first quote, backslash or control character.
 #[inline(always)]
-fn plain_length(bytes: &[u8]) -> usize {
+#[must_use]
+pub fn plain_length(bytes: &[u8]) -> usize {
     let (words, rest) = bytes.as_chunks();
     for (at, word) in words.iter().enumerate() {
         let special = special_bytes(u64::from_le_bytes(*word));
@@ -402,6 +421,7 @@ fn plain_length(bytes: &[u8]) -> usize {
 
 /// Sets the high bit of each byte that is a quote, a backslash or a control character. Only the lowest set bit
 /// is reliable, because the borrows of the subtractions affect higher bytes.
+#[inline]
 fn special_bytes(word: u64) -> u64 {
     const ONES: u64 = u64::from_le_bytes([1; 8]);
     const HIGHS: u64 = ONES << 7;

@@ -1,0 +1,158 @@
+"""Measures the delay of results, checkpoints and recovery, and SQL applications at ten times the usual size.
+
+    cargo build --release -p dataplane && python3 dataplane/bench/sql/state.py [NAME ...]
+
+The names, by default all of them:
+
+- latency: the time from sending a record until a client that polls has its result. Both are durable by then.
+- recovery: a window with 1 GB of state and a checkpoint every two seconds. After `kill -9`, the time from the start of the
+  process to the first result that needs this state.
+- keys: a window with 1 and with 10 million keys in random order. A fifth of them come a second time.
+- week: a sliding window of an hour and one of a minute over the records of 17 hours and of a week. Needs faketime.
+- rows: 200 and 2,000 rows of 1 MB in the window of a join.
+
+The last three run with --memory-analytics 128. Memory is the largest resident size of the whole process.
+"""
+
+import json
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from server import SHARDS, WORK, Leat, application, batches, kinesis_options, stream, wait
+
+TABLES = f"""CREATE TABLE events (k BIGINT, v STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ({kinesis_options("events")});
+    CREATE TABLE found (k BIGINT, n BIGINT) WITH ({kinesis_options("found")});"""
+BY_KEY = "FROM TABLE(TUMBLE(TABLE events, DESCRIPTOR(ts), INTERVAL '1' DAY)) GROUP BY k, window_start, window_end"
+STREAMS = [stream("events", retentionHours=200), stream("found")]
+# It ends the windows, and has no results.
+LAST_RECORD = b'{"ts":"2024-01-05 00:00:00"}'
+MEMORY = ("--memory-analytics", "128")
+
+
+def event(number: int, value: bytes = b"") -> bytes:
+    """An event whose key is a function of the number, in no order."""
+    return b'{"k":%d,"v":"%s","ts":"2024-01-01 00:00:00"}' % (number * 2_654_435_761 % 2**32, value)
+
+
+def flink_sql(query: str, **spec: object) -> dict[str, Any]:
+    return application("bench", {"dialect": "Flink", "code": f"{TABLES} INSERT INTO found {query};"}, **spec)
+
+
+def load(records: Iterable[bytes], per_request: int = 500, environment: dict[str, str] | None = None) -> None:
+    with Leat(STREAMS, environment=environment) as leat:
+        for batch in batches(records, per_request):
+            leat.put("events", batch)
+
+
+def catch_up(what: str, app: dict[str, Any], rows: int) -> float:
+    """Runs an application until it has its results, and returns the seconds."""
+    with Leat([*STREAMS, app], *MEMORY) as leat:
+        seconds = leat.wait_for("rows", rows)
+        assert leat.metric("rows") == rows
+        print(f"{what}: {seconds:.2f} s, {leat.peak_mebibytes():.0f} MiB", flush=True)
+    shutil.rmtree(WORK / "data")
+    return seconds
+
+
+def latency() -> None:
+    with Leat([*STREAMS, flink_sql("SELECT k, k + 1 FROM events")]) as leat:
+        leat.call("UpdateShardCount", {"StreamName": "found", "TargetShardCount": 1, "ScalingType": "UNIFORM_SCALING"})
+        wait(lambda: b'"ACTIVE"' in leat.call("DescribeStreamSummary", {"StreamName": "found"}))
+        start = {"StreamName": "found", "ShardId": f"shardId-{SHARDS:012}", "ShardIteratorType": "LATEST"}
+        iterator, puts, results = json.loads(leat.call("GetShardIterator", start))["ShardIterator"], [], []
+        for number in range(3_000):
+            sent, records = time.monotonic(), []
+            leat.put("events", [event(number)])
+            puts.append(time.monotonic() - sent)
+            while not records:
+                assert time.monotonic() < sent + 10
+                reply = json.loads(leat.call("GetRecords", {"ShardIterator": iterator}))
+                iterator, records = reply["NextShardIterator"], reply["Records"]
+            results.append(time.monotonic() - sent)
+            time.sleep(0.002)
+    for what, times in [("record to result", results), ("the write alone", puts)]:
+        percentiles = statistics.quantiles(times, n=100)
+        print(f"{what}: p50 {1_000 * percentiles[49]:.1f} ms, p99 {1_000 * percentiles[98]:.1f} ms")
+
+
+def recovery() -> None:
+    keys, value = 4_000_000, b"x" * 200
+    app = flink_sql(f"SELECT k, CHAR_LENGTH(LAST_VALUE(v)) {BY_KEY}", checkpointing={"intervalSeconds": 2, "minPauseSeconds": 0})
+    pauses, times = set(), set()
+    with Leat([*STREAMS, app]) as leat:
+        for number, batch in enumerate(batches(event(number, value) for number in range(keys))):
+            leat.put("events", batch)
+            if number % 100 == 0:
+                pauses.add(leat.metric("checkpoint_pause_seconds"))
+                times.add(leat.metric("checkpoint_seconds"))
+        leat.wait_for("records", keys)
+        leat.wait_for("checkpoints", int(leat.metric("checkpoints")) + 2)
+    size = sum(file.stat().st_size for file in (WORK / "data/analytics").glob("*/checkpoints/*/*"))
+    print(f"{len(pauses) - 1} checkpoints: pause at most {1_000 * max(pauses):.2f} ms, durable after at most {max(times):.1f} s")
+    with Leat([*STREAMS, app]) as leat:
+        leat.put("events", [LAST_RECORD] * SHARDS)
+        first, last = leat.wait_for("rows", 1), leat.wait_for("rows", keys)
+        print(f"recovery with {size / 1e9:.2f} GB: first result after {first:.2f} s, all {keys:,} after {last:.2f} s")
+
+
+def keys() -> None:
+    def run(count: int) -> float:
+        load(event(number % count) for number in range(count * 6 // 5))
+        load([LAST_RECORD] * SHARDS)
+        return catch_up(f"{count:,} keys", flink_sql(f"SELECT k, COUNT(*) {BY_KEY}"), count)
+
+    compare(run, 1_000_000)
+
+
+def week() -> None:
+    code = """CREATE STREAM "SUMS" ("k" BIGINT, "n" BIGINT); CREATE STREAM "FOUND" ("k" BIGINT, "n" BIGINT);
+        CREATE PUMP P1 AS INSERT INTO "SUMS" SELECT STREAM "k", COUNT(*) OVER (PARTITION BY "k" RANGE INTERVAL '1' HOUR PRECEDING) FROM "IN_001";
+        CREATE PUMP P2 AS INSERT INTO "FOUND" SELECT STREAM "k", MAX("n") FROM "SUMS" GROUP BY "k", STEP("SUMS".ROWTIME BY INTERVAL '1' MINUTE);"""
+    schema = {"format": {"json": {}}, "columns": [{"name": "k", "sqlType": "BIGINT"}]}
+    app = application("bench", {"code": code, "outputs": [{"name": "FOUND", "stream": {"name": "found"}}], "inputs": [
+        {"namePrefix": "IN", "stream": {"name": "events"}, "startingPosition": "TRIM_HORIZON", "schema": schema}]})
+    library = subprocess.run(["faketime", "-m", "now", "printenv", "LD_PRELOAD"], check=True, text=True, stdout=subprocess.PIPE).stdout
+
+    def run(hours: int) -> float:
+        # The server receives the records of each hour while its clock is at the start of that hour.
+        for hour in range(hours):
+            start = time.strftime("@%Y-%m-%d %H:00:00", time.localtime(time.time() - 3_600 * (hours + 1 - hour)))
+            clock = {"LD_PRELOAD": library.strip(), "FAKETIME": start, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+            load((event(1_000 * hour + number % 2_000) for number in range(50_000)), environment=clock)
+        return catch_up(f"{hours} hours, {hours * 50_000:,} records", app, hours * 2_000)
+
+    compare(run, 17)
+
+
+def rows() -> None:
+    def run(count: int) -> float:
+        load((event(number // 2, b"x" * 1_000_000) for number in range(count)), per_request=4)
+        load([LAST_RECORD] * SHARDS)
+        query = """SELECT a.k, CHAR_LENGTH(a.v) + CHAR_LENGTH(b.v) FROM events a JOIN events b
+            ON a.k = b.k AND a.ts BETWEEN b.ts - INTERVAL '1' HOUR AND b.ts"""
+        return catch_up(f"{count:,} rows of 1 MB", flink_sql(query), 2 * count)
+
+    compare(run, 200)
+
+
+def compare(run: Callable[[int], float], size: int) -> None:
+    small = run(size)
+    print(f"ten times the size takes {run(10 * size) / small:.1f} times as long", flush=True)
+
+
+def main() -> None:
+    benchmarks = {benchmark.__name__: benchmark for benchmark in (latency, recovery, keys, week, rows)}
+    for name in sys.argv[1:] or benchmarks:
+        shutil.rmtree(WORK, ignore_errors=True)
+        WORK.mkdir(parents=True)
+        benchmarks[name]()
+    shutil.rmtree(WORK)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,283 @@
+//! Converts records in Avro's binary encoding to JSON, from which the paths of columns take their values.
+//!
+//! The library parses the schema. Its decoder would take as much memory as the lengths in a record ask for.
+
+use std::collections::HashMap;
+use std::fmt::Write;
+
+use apache_avro::Schema;
+use apache_avro::schema::{InnerDecimalSchema, Name, ResolvedSchema, UuidSchema};
+use serde_json::Value;
+
+/// The limits of a record as JSON.
+const JSON_BYTES_MAX: usize = 16 << 20;
+const DEPTH_MAX: usize = 100;
+/// The single-object encoding has these bytes and the fingerprint of the schema before the value.
+const SINGLE_OBJECT: [u8; 2] = [0xC3, 0x01];
+
+pub(crate) struct AvroSchema {
+    root: Schema,
+    named: HashMap<Name, Schema>,
+    /// The start of a record in the single-object encoding.
+    header: Vec<u8>,
+}
+
+struct Decoder<'a> {
+    schema: &'a AvroSchema,
+    rest: &'a [u8],
+    json: String,
+}
+
+type Decoded<T = ()> = Result<T, &'static str>;
+
+impl AvroSchema {
+    /// The error is a message for people.
+    pub(crate) fn parse(text: &str) -> Result<AvroSchema, String> {
+        let root = Schema::parse_str(text).map_err(|error| error.to_string())?;
+        let resolved = ResolvedSchema::try_from(&root).map_err(|error| error.to_string())?;
+        let named = resolved
+            .get_names()
+            .iter()
+            .map(|(name, schema)| (name.clone(), (*schema).clone()))
+            .collect();
+        let header =
+            [&SINGLE_OBJECT[..], &root.fingerprint::<apache_avro::rabin::Rabin>().bytes].concat();
+        Ok(AvroSchema { root, named, header })
+    }
+
+    /// The error is a message for people.
+    pub(crate) fn to_json(&self, record: &[u8]) -> Result<String, String> {
+        let rest = record.strip_prefix(&self.header[..]).unwrap_or(record);
+        let mut decoder = Decoder { schema: self, rest, json: String::new() };
+        let decoded = decoder.value(&self.root, 0);
+        let decoded = decoded.and(if decoder.rest.is_empty() {
+            Ok(())
+        } else {
+            Err("bytes follow the value")
+        });
+        decoded
+            .map(|()| decoder.json)
+            .map_err(|why| format!("the record does not fit the Avro schema: {why}"))
+    }
+}
+
+impl<'a> Decoder<'a> {
+    fn take(&mut self, count: usize) -> Decoded<&'a [u8]> {
+        self.rest.split_off(..count).ok_or("it ends too early")
+    }
+
+    fn array<const N: usize>(&mut self) -> Decoded<[u8; N]> {
+        self.take(N).map(|bytes| bytes.try_into().expect("it has this length"))
+    }
+
+    fn long(&mut self) -> Decoded<i64> {
+        let mut zigzag = 0;
+        for shift in (0..64).step_by(7) {
+            let [byte] = self.array()?;
+            zigzag |= u64::from(byte & 0x7F) << shift;
+            if byte < 0x80 {
+                return Ok((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed());
+            }
+        }
+        Err("a number is too long")
+    }
+
+    fn index(&mut self) -> Decoded<usize> {
+        usize::try_from(self.long()?).map_err(|_| "a length or an index is negative")
+    }
+
+    fn bytes(&mut self) -> Decoded<&'a [u8]> {
+        self.index().and_then(|length| self.take(length))
+    }
+
+    fn text(&mut self) -> Decoded<Value> {
+        Ok(str::from_utf8(self.bytes()?).map_err(|_| "a string is not UTF-8")?.into())
+    }
+
+    /// The text of a time in units of which a millisecond has `per_milli`.
+    fn time(&mut self, per_milli: i64, format: &str) -> Decoded<Value> {
+        let millis = self.long()?.div_euclid(per_milli);
+        time_text(millis, format)
+    }
+
+    fn value(&mut self, schema: &Schema, depth: usize) -> Decoded {
+        const TIME: &str = "%T%.3f";
+        const TIMESTAMP: &str = "%F %T%.3f";
+        if DEPTH_MAX < depth || JSON_BYTES_MAX < self.json.len() {
+            return Err("it has more than 100 levels, or more than 16 MiB as JSON");
+        }
+        let value: Value = match schema {
+            Schema::Null => Value::Null,
+            Schema::Boolean => (self.array()? != [0]).into(),
+            Schema::Int | Schema::Long => self.long()?.into(),
+            Schema::Float => f32::from_le_bytes(self.array()?).into(),
+            Schema::Double => f64::from_le_bytes(self.array()?).into(),
+            Schema::String | Schema::Uuid(UuidSchema::String) => self.text()?,
+            Schema::Bytes | Schema::BigDecimal | Schema::Uuid(UuidSchema::Bytes) => {
+                binary(self.bytes()?)
+            }
+            Schema::Fixed(fixed)
+            | Schema::Duration(fixed)
+            | Schema::Uuid(UuidSchema::Fixed(fixed)) => binary(self.take(fixed.size)?),
+            Schema::Enum(it) => {
+                it.symbols.get(self.index()?).ok_or("an enum has no such symbol")?.as_str().into()
+            }
+            Schema::Date => time_text(self.long()?.saturating_mul(86_400_000), "%F")?,
+            Schema::TimeMillis => self.time(1, TIME)?,
+            Schema::TimeMicros => self.time(1_000, TIME)?,
+            Schema::TimestampMillis | Schema::LocalTimestampMillis => self.time(1, TIMESTAMP)?,
+            Schema::TimestampMicros | Schema::LocalTimestampMicros => {
+                self.time(1_000, TIMESTAMP)?
+            }
+            Schema::TimestampNanos | Schema::LocalTimestampNanos => {
+                self.time(1_000_000, TIMESTAMP)?
+            }
+            Schema::Decimal(decimal) => {
+                let bytes = match &decimal.inner {
+                    InnerDecimalSchema::Bytes => self.bytes()?,
+                    InnerDecimalSchema::Fixed(fixed) => self.take(fixed.size)?,
+                };
+                let sign = -i128::from(bytes.first().is_some_and(|byte| 0x80 <= *byte));
+                let digits = bytes.iter().try_fold(sign, |digits, byte| {
+                    Some(digits.checked_mul(256)? + i128::from(*byte))
+                });
+                let digits = digits.ok_or("a decimal has more than 38 digits")?;
+                let _ = write!(self.json, "{digits}e-{}", decimal.scale);
+                return Ok(());
+            }
+            Schema::Union(union) => {
+                let variant =
+                    union.variants().get(self.index()?).ok_or("a union has no such type")?;
+                return self.value(variant, depth + 1);
+            }
+            Schema::Ref { name } => {
+                return self
+                    .value(self.schema.named.get(name).ok_or("a type is unknown")?, depth + 1);
+            }
+            Schema::Array(array) => {
+                return self.items(['[', ']'], |it| it.value(&array.items, depth + 1));
+            }
+            Schema::Map(map) => {
+                return self.items(['{', '}'], |it| {
+                    it.text().and_then(|name| it.member(&name, &map.types, depth))
+                });
+            }
+            Schema::Record(record) => {
+                self.json.push('{');
+                for (at, field) in record.fields.iter().enumerate() {
+                    self.json.extend((0 < at).then_some(','));
+                    self.member(&field.name.as_str().into(), &field.schema, depth)?;
+                }
+                self.json.push('}');
+                return Ok(());
+            }
+        };
+        let _ = write!(self.json, "{value}");
+        Ok(())
+    }
+
+    fn member(&mut self, name: &Value, schema: &Schema, depth: usize) -> Decoded {
+        let _ = write!(self.json, "{name}:");
+        self.value(schema, depth + 1)
+    }
+
+    /// Reads the blocks of an array or a map.
+    fn items(&mut self, [open, close]: [char; 2], item: impl Fn(&mut Self) -> Decoded) -> Decoded {
+        self.json.push(open);
+        let start = self.json.len();
+        loop {
+            let count = self.long()?;
+            if count == 0 {
+                self.json.push(close);
+                return Ok(());
+            }
+            // The size of the block follows a negative count.
+            if count < 0 {
+                self.long()?;
+            }
+            for _ in 0..count.unsigned_abs() {
+                self.json.extend((start < self.json.len()).then_some(','));
+                item(self)?;
+            }
+        }
+    }
+}
+
+/// The text from which a binary column takes its value.
+fn binary(bytes: &[u8]) -> Value {
+    format!("X'{}'", bytes.iter().map(|byte| format!("{byte:02X}")).collect::<String>()).into()
+}
+
+fn time_text(millis: i64, format: &str) -> Decoded<Value> {
+    let time = jiff::Timestamp::from_millisecond(millis).map_err(|_| "a time is out of range")?;
+    Ok(time.strftime(format).to_string().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use apache_avro::types::Value as Avro;
+
+    use super::*;
+
+    const SCHEMA: &str = r#"{"type": "record", "name": "Order", "namespace": "shop", "fields": [
+        {"name": "item", "type": "string"},
+        {"name": "size", "type": {"type": "enum", "name": "Size", "symbols": ["S", "L"]}},
+        {"name": "price", "type": {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}},
+        {"name": "sold", "type": {"type": "long", "logicalType": "timestamp-micros"}},
+        {"name": "weights", "type": {"type": "array", "items": "double"}},
+        {"name": "codes", "type": {"type": "map", "values": "bytes"}},
+        {"name": "next", "type": ["null", "Order"]}]}"#;
+
+    fn order(next: Option<Avro>) -> Avro {
+        let fields = [
+            ("item", Avro::from("t\"ea")),
+            ("size", Avro::Enum(1, "L".into())),
+            ("price", Avro::Decimal((-450_i16).to_be_bytes().into())),
+            ("sold", Avro::TimestampMicros(1_772_355_610_123_456)),
+            ("weights", Avro::Array(vec![1.5.into(), 2.0.into()])),
+            ("codes", Avro::Map([("a".into(), Avro::Bytes(vec![255, 1]))].into())),
+            ("next", Avro::Union(next.is_some().into(), Box::new(next.unwrap_or(Avro::Null)))),
+        ];
+        Avro::Record(fields.map(|(name, value)| (name.to_owned(), value)).into())
+    }
+
+    #[test]
+    fn records_of_the_library_become_json() {
+        let schema = AvroSchema::parse(SCHEMA).unwrap();
+        let mut record = Vec::new();
+        let mut writer =
+            apache_avro::GenericSingleObjectWriter::new_with_capacity(&schema.root, 64).unwrap();
+        writer.write_value(order(Some(order(None))), &mut record).unwrap();
+        let start = r#"{"item":"t\"ea","size":"L","price":-450e-2,"sold":"2026-03-01 09:00:10.123","weights":[1.5,2.0],"codes":{"a":"X'FF01'"},"next":"#;
+        let want = format!("{start}{start}null}}}}");
+        assert_eq!(schema.to_json(&record).unwrap(), want);
+        let plain = &record[schema.header.len()..];
+        assert_eq!(schema.to_json(plain).unwrap(), want);
+        assert!((0..plain.len()).all(|length| schema.to_json(&plain[..length]).is_err()));
+        assert!(
+            schema
+                .to_json(&[plain, &[0]].concat())
+                .unwrap_err()
+                .ends_with("bytes follow the value")
+        );
+    }
+
+    #[test]
+    fn small_records_cannot_ask_for_much_memory() {
+        let error = |schema: &str, record: &[u8]| {
+            AvroSchema::parse(schema).unwrap().to_json(record).unwrap_err()
+        };
+        let huge = [0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F];
+        assert!(error(r#""string""#, &huge).ends_with("ends too early"));
+        let long_name = format!(
+            r#"{{"type": "record", "name": "R", "fields": [{{"name": "{}", "type": "null"}}]}}"#,
+            "a".repeat(500)
+        );
+        assert!(
+            error(&format!(r#"{{"type": "array", "items": {long_name}}}"#), &huge)
+                .contains("16 MiB")
+        );
+        let list = r#"{"type": "record", "name": "L", "fields": [{"name": "next", "type": ["null", "L"]}]}"#;
+        assert!(error(list, &[2; 100_000]).contains("100 levels"));
+    }
+}

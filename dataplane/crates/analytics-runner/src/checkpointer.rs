@@ -1,0 +1,212 @@
+//! Takes checkpoints and snapshots when they are due, and writes them in the background.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use analytics::{Checkpoint, Engine, STATE_FORMAT};
+use model::UnixMillis;
+use tokio::sync::watch;
+use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
+use tokio::time::Instant;
+
+use crate::checkpoint::Manifest;
+use crate::error::RunError;
+use crate::files::AppFiles;
+use crate::progress::{Position, SavedProgress};
+use crate::settings::{Settings, SnapshotSettings};
+use crate::status::StatusReport;
+
+/// The pause after a checkpoint failed.
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+pub(crate) struct Checkpointer {
+    writer: Arc<CheckpointWriter>,
+    snapshots: watch::Receiver<SnapshotSettings>,
+    /// `None` if there are no checkpoints, except for snapshots.
+    interval: Option<Duration>,
+    pause_min: Duration,
+    /// Returns true if it succeeded.
+    writing: Option<JoinHandle<bool>>,
+    last_start: Instant,
+    last_end: Instant,
+    has_failed: bool,
+    /// The last name in the settings that has a snapshot, or that is being written.
+    taken: Option<String>,
+    last_snapshot: UnixMillis,
+}
+
+struct CheckpointWriter {
+    application: String,
+    settings_hash: u64,
+    files: AppFiles,
+    /// The directory with the files of the engine.
+    working: PathBuf,
+    status: Arc<StatusReport>,
+}
+
+/// The moment between two steps at which a checkpoint is taken.
+pub(crate) struct StepBoundary<'a> {
+    pub(crate) now: UnixMillis,
+    pub(crate) reached: UnixMillis,
+    pub(crate) positions: &'a BTreeMap<String, Position>,
+    /// It must be durable, or a crash could lose the results before the checkpoint.
+    pub(crate) progress: &'a SavedProgress,
+}
+
+impl Checkpointer {
+    pub(crate) fn new(
+        settings: &Settings,
+        snapshots: watch::Receiver<SnapshotSettings>,
+        (files, working): (AppFiles, PathBuf),
+        status: Arc<StatusReport>,
+        started: UnixMillis,
+    ) -> Result<Checkpointer, RunError> {
+        let seconds =
+            |given: Option<u32>, default: u32| Duration::from_secs(given.unwrap_or(default).into());
+        let checkpointing = &settings.checkpointing;
+        let existing = block_in_place(|| files.snapshots.list())?;
+        let (application, settings_hash) = (settings.name.clone(), settings.state_hash());
+        Ok(Checkpointer {
+            writer: Arc::new(CheckpointWriter {
+                application,
+                settings_hash,
+                files,
+                working,
+                status,
+            }),
+            snapshots,
+            interval: (checkpointing.enabled != Some(false))
+                .then(|| seconds(checkpointing.interval_seconds, 60)),
+            pause_min: seconds(checkpointing.min_pause_seconds, 5),
+            writing: None,
+            last_start: Instant::now(),
+            last_end: Instant::now(),
+            has_failed: false,
+            taken: None,
+            last_snapshot: existing.last().map_or(started, |newest| newest.manifest.created),
+        })
+    }
+
+    /// The name of the snapshot that is due.
+    fn due_snapshot(&self, now: UnixMillis) -> Option<String> {
+        let settings = self.snapshots.borrow();
+        let is_due = |interval| self.last_snapshot.saturating_add(interval) <= now;
+        let periodic =
+            || settings.interval.is_some_and(is_due).then(|| format!("periodic-{}", now.0));
+        settings.take.clone().filter(|_| settings.take != self.taken).or_else(periodic)
+    }
+
+    /// True if [`take`](Self::take) has something to do. Only an application that has caught up takes snapshots.
+    pub(crate) async fn is_due(&mut self, now: UnixMillis, has_caught_up: bool) -> bool {
+        if self.writing.as_ref().is_some_and(|writing| !writing.is_finished()) {
+            return false;
+        }
+        self.wait().await;
+        if self.snapshots.borrow().take.is_none() {
+            self.taken = None;
+        }
+        let pause = self.last_end.elapsed();
+        let has_waited =
+            |interval| interval <= self.last_start.elapsed() && self.pause_min <= pause;
+        let is_due = self.interval.is_some_and(has_waited)
+            || has_caught_up && self.due_snapshot(now).is_some();
+        is_due && (!self.has_failed || RETRY_PAUSE <= pause)
+    }
+
+    /// Waits until the last checkpoint is written.
+    pub(crate) async fn wait(&mut self) {
+        if let Some(writing) = self.writing.take() {
+            let is_written = writing.await.unwrap_or(false);
+            self.finish(is_written);
+        }
+    }
+
+    fn finish(&mut self, is_written: bool) {
+        (self.has_failed, self.last_end) = (!is_written, Instant::now());
+        self.taken = self.taken.take().filter(|_| is_written);
+    }
+
+    /// Takes a checkpoint, and a snapshot if one is due. The last one must be written. If it fails, the application goes on.
+    pub(crate) fn take(&mut self, engine: &mut Engine, at: &StepBoundary<'_>) {
+        let name = self.due_snapshot(at.now).filter(|_| at.progress.delivered <= at.reached);
+        let (settings, is_kept) = (self.snapshots.borrow().clone(), self.interval.is_some());
+        if name.is_some() {
+            (self.taken, self.last_snapshot) = (settings.take.clone(), at.now);
+        } else if !is_kept {
+            return;
+        }
+        let (writer, start) = (Arc::clone(&self.writer), Instant::now());
+        self.last_start = start;
+        let checkpoint = match block_in_place(|| engine.checkpoint()) {
+            Ok(checkpoint) => checkpoint,
+            Err(error) => return self.finish(writer.report(Err(error.into()))),
+        };
+        writer.status.metrics.checkpoint_pause.set(start.elapsed().as_secs_f64());
+        let manifest = Manifest {
+            format: STATE_FORMAT,
+            name,
+            created: at.now,
+            application_version: settings.application_version,
+            settings: writer.settings_hash,
+            reached: at.reached,
+            positions: at.positions.clone(),
+            progress: at.progress.clone(),
+            files: Vec::new(),
+            checksum: 0,
+        };
+        self.writing = Some(spawn_blocking(move || {
+            let result = writer.write(checkpoint, manifest, &settings, is_kept);
+            writer.status.metrics.checkpoint_time.set(start.elapsed().as_secs_f64());
+            writer.report(result)
+        }));
+    }
+}
+
+impl CheckpointWriter {
+    fn write(
+        &self,
+        checkpoint: Checkpoint,
+        manifest: Manifest,
+        settings: &SnapshotSettings,
+        is_kept: bool,
+    ) -> Result<(), RunError> {
+        let written = checkpoint.write()?;
+        let manifest = Manifest { files: written.files.keys().copied().collect(), ..manifest };
+        let AppFiles { checkpoints, snapshots, .. } = &self.files;
+        if is_kept {
+            let stored = checkpoints.add(
+                Manifest { name: None, ..manifest.clone() },
+                &written.bytes,
+                &self.working,
+            )?;
+            checkpoints.keep_only(Some(&stored))?;
+            self.status.metrics.checkpoints.inc();
+            self.status.set_checkpoint(manifest.created);
+        }
+        let Some(name) = &manifest.name else { return Ok(()) };
+        let mut older = snapshots.list()?;
+        if older.iter().any(|snapshot| snapshot.manifest.name == manifest.name) {
+            return Ok(());
+        }
+        snapshots.add(manifest.clone(), &written.bytes, &self.working)?;
+        tracing::info!(
+            application = self.application,
+            "took the snapshot {name} of an SQL application"
+        );
+        let excess = (older.len() + 1).saturating_sub(settings.count_max);
+        // The snapshot that the settings name would be taken again.
+        older.retain(|snapshot| snapshot.manifest.name != settings.take);
+        Ok(older.iter().take(excess).try_for_each(|snapshot| snapshot.remove())?)
+    }
+
+    /// Returns true if there is no error.
+    fn report(&self, result: Result<(), RunError>) -> bool {
+        let error = result.err().map(|error| format!("a checkpoint failed, will retry: {error}"));
+        error.iter().for_each(|error| tracing::error!(application = self.application, "{error}"));
+        let is_written = error.is_none();
+        self.status.set_checkpoint_error(error);
+        is_written
+    }
+}

@@ -1,0 +1,48 @@
+//! Why an application must be started again.
+
+use std::io::{self, ErrorKind};
+use std::path::PathBuf;
+
+use analytics::StateError;
+
+use crate::tables::TableError;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RunError {
+    #[error("{0}")]
+    App(String),
+    #[error(transparent)]
+    Table(#[from] TableError),
+    #[error("the progress file {0}, without which the application would begin anew: {1}")]
+    Progress(PathBuf, io::Error),
+    #[error("there is no snapshot {0}; change or remove spec.snapshots.restore")]
+    MissingSnapshot(String),
+    #[error(
+        "it has outgrown this pod or machine: {0}. Give it more memory or disk space, use shorter windows or fewer keys, or \
+         move it to Apache Flink (runtime: Flink), which uses several machines"
+    )]
+    TooLarge(StateError),
+    #[error(transparent)]
+    State(StateError),
+    #[error("the engine stopped: {0}")]
+    Engine(#[from] tokio::task::JoinError),
+}
+
+impl From<StateError> for RunError {
+    fn from(error: StateError) -> RunError {
+        match error {
+            StateError::TooLarge(_)
+            | StateError::File(ErrorKind::StorageFull | ErrorKind::QuotaExceeded, _) => {
+                RunError::TooLarge(error)
+            }
+            error => RunError::State(error),
+        }
+    }
+}
+
+/// An error of the files with state.
+impl From<io::Error> for RunError {
+    fn from(error: io::Error) -> RunError {
+        StateError::from(error).into()
+    }
+}

@@ -1,0 +1,73 @@
+//! The files of an application.
+//!
+//! ```text
+//!  UID.json           the progress
+//!  UID/checkpoints/   the newest checkpoint
+//!  UID/snapshots/     checkpoints with names
+//!  UID/work/          the state of the running engine
+//! ```
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use resources::analytics_app::SqlSnapshot;
+use storage::crashsafe;
+
+use crate::checkpoint::{Checkpoints, StoredCheckpoint};
+use crate::progress::rfc_3339;
+use crate::state_files::remove_directory;
+
+#[derive(Clone, Debug)]
+pub struct AppFiles {
+    pub progress: PathBuf,
+    pub(crate) checkpoints: Checkpoints,
+    pub(crate) snapshots: Checkpoints,
+    pub(crate) work: PathBuf,
+}
+
+impl AppFiles {
+    /// `directory` has the files of all applications.
+    #[must_use]
+    pub fn new(directory: &Path, uid: u64) -> AppFiles {
+        let own = directory.join(format!("{uid:016x}"));
+        AppFiles {
+            progress: own.with_extension("json"),
+            checkpoints: Checkpoints(own.join("checkpoints")),
+            snapshots: Checkpoints(own.join("snapshots")),
+            work: own.join("work"),
+        }
+    }
+
+    /// The snapshots, oldest first.
+    ///
+    /// # Errors
+    /// As the operating system's.
+    pub fn list_snapshots(&self) -> io::Result<Vec<SqlSnapshot>> {
+        let describe = |StoredCheckpoint { manifest, .. }| SqlSnapshot {
+            name: manifest.name.unwrap_or_default(),
+            created: rfc_3339(manifest.created.0.cast_signed()).unwrap_or_default(),
+            application_version: manifest.application_version,
+        };
+        Ok(self.snapshots.list()?.into_iter().map(describe).collect())
+    }
+
+    /// Ignores names without a snapshot.
+    ///
+    /// # Errors
+    /// As the operating system's.
+    pub fn delete_snapshots(&self, names: &[String]) -> io::Result<()> {
+        let is_named = |it: &&StoredCheckpoint| {
+            it.manifest.name.as_ref().is_some_and(|name| names.contains(name))
+        };
+        self.snapshots.list()?.iter().filter(is_named).try_for_each(StoredCheckpoint::remove)
+    }
+
+    /// Removes all files. The application must not run.
+    ///
+    /// # Errors
+    /// As the operating system's.
+    pub fn remove(&self) -> io::Result<()> {
+        remove_directory(&self.progress.with_extension(""))?;
+        crashsafe::remove_file(&self.progress)
+    }
+}

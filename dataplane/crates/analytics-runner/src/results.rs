@@ -1,0 +1,85 @@
+//! Converts the results of a step to records, a part at a time.
+
+use analytics::{ERROR_STREAM, Progress, Rows, StateError};
+use bytes::Bytes;
+use delivery::{StreamRecord, result_id};
+use rayon::prelude::*;
+
+use crate::app::AppOutput;
+
+/// The size of the rows that are converted together.
+const PART_BYTES: usize = 1 << 20;
+/// The largest number of characters of a partition key.
+const KEY_LENGTH_MAX: usize = 256;
+
+pub(crate) struct Results {
+    pub(crate) output: Progress,
+    /// The rows of the error stream.
+    pub(crate) errors: Rows,
+    /// The number of records and rows with errors.
+    pub(crate) refused: usize,
+    /// The number of rows that came too late for their window.
+    pub(crate) late: usize,
+    /// The first error, with the name of its pump.
+    pub(crate) first_error: Option<(Option<String>, String)>,
+}
+
+impl Results {
+    /// The number of rows for an output.
+    pub(crate) fn count(&self, output: &AppOutput) -> u64 {
+        match output.relation.name.as_str() {
+            ERROR_STREAM => self.errors.len() as u64,
+            name => self.output.count(name),
+        }
+    }
+
+    /// The records for some rows of an output, from `row` on. The number in the id of the step's first row is `first_id`.
+    pub(crate) fn records_from(
+        &mut self,
+        output: &AppOutput,
+        mut row: u64,
+        first_id: u64,
+    ) -> Result<Vec<StreamRecord>, StateError> {
+        let (mut batches, mut bytes) = (Vec::new(), 0);
+        while bytes < PART_BYTES && row < self.count(output) {
+            let rows = match output.relation.name.as_str() {
+                ERROR_STREAM => {
+                    Some(self.errors.slice(row as usize, self.errors.len() - row as usize))
+                }
+                name => self.output.rows_from(name, row)?,
+            };
+            let Some(rows) = rows else { break };
+            let id = first_id.wrapping_add(row);
+            (row, bytes) = (row + rows.len() as u64, bytes + rows.bytes());
+            batches.push((rows, id));
+        }
+        let records: Vec<_> =
+            batches.par_iter().map(|(rows, id)| records(output, rows, *id)).collect();
+        Ok(records.into_iter().flatten().collect())
+    }
+}
+
+/// A record for each row. Its partition key is its id, unless the output has columns for that.
+fn records(
+    AppOutput { relation, format, partition, .. }: &AppOutput,
+    rows: &Rows,
+    first_id: u64,
+) -> Vec<StreamRecord> {
+    let (all, ends) = relation.records(rows, *format);
+    let (all, mut start) = (Bytes::from(all), 0);
+    let key = |row| {
+        let values = rows.texts(relation, row);
+        let values = partition.iter().map(|at| values[*at].as_deref().unwrap_or_default());
+        values.collect::<Vec<&str>>().join("|").chars().take(KEY_LENGTH_MAX).collect::<String>()
+    };
+    let record = |(row, end): (usize, usize)| {
+        let data = all.slice(std::mem::replace(&mut start, end)..end);
+        let key = (!partition.is_empty()).then(|| key(row)).filter(|key| !key.is_empty());
+        StreamRecord {
+            partition_key: key
+                .unwrap_or_else(|| result_id(first_id.wrapping_add(row as u64), &data)),
+            data,
+        }
+    };
+    ends.into_iter().enumerate().map(record).collect()
+}

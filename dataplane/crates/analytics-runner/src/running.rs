@@ -1,0 +1,117 @@
+//! An application that runs in the background. It is started again after errors.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::task::{JoinHandle, block_in_place};
+use tokio::time::Instant;
+
+use crate::app::unread_streams;
+use crate::context::Context;
+use crate::error::RunError;
+use crate::files::AppFiles;
+use crate::recovery::is_damage;
+use crate::runner::{End, RunParts, Runner, until_stopped};
+use crate::settings::{Settings, SnapshotSettings};
+use crate::status::{StatusReader, StatusReport};
+
+/// The pause after an error.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The pause after the state became too large. The next attempt does the same work again.
+const TOO_LARGE_PAUSE: Duration = Duration::from_secs(60);
+
+pub struct Running {
+    stop: watch::Sender<bool>,
+    snapshots: watch::Sender<SnapshotSettings>,
+    task: JoinHandle<()>,
+    report: Arc<StatusReport>,
+}
+
+impl Running {
+    #[must_use]
+    pub fn status_reader(&self) -> StatusReader {
+        StatusReader(Arc::clone(&self.report))
+    }
+
+    pub fn set_snapshots(&self, settings: SnapshotSettings) {
+        self.snapshots.send_replace(settings);
+    }
+
+    /// Stops the application. It has a limited time to deliver results, and then takes a checkpoint.
+    pub async fn stop(self) {
+        self.stop.send_replace(true);
+        if self.task.await.is_err() {
+            tracing::error!("an SQL application ended with a panic");
+        }
+    }
+}
+
+/// Starts an application.
+pub fn start(
+    context: Arc<Context>,
+    settings: Settings,
+    snapshots: SnapshotSettings,
+    files: AppFiles,
+) -> Running {
+    let ((stop, stopped), (snapshots, wanted)) = (watch::channel(false), watch::channel(snapshots));
+    let report = Arc::new(StatusReport::new(context.metrics.of(&settings.name)));
+    // Records from now on belong to a new application, also if its task begins later.
+    let now = context.environment.clock.now();
+    let parts =
+        RunParts { context, settings, snapshots: wanted, files, status: Arc::clone(&report), now };
+    Running { stop, snapshots, task: tokio::spawn(run(parts, stopped)), report }
+}
+
+async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
+    for warning in unread_streams(&parts.settings.sql) {
+        tracing::warn!(application = parts.settings.name, "{warning}");
+    }
+    let mut retry_pause = RETRY_PAUSE;
+    loop {
+        let began = Instant::now();
+        let started = tokio::select! {
+            biased;
+            started = Runner::new(&parts) => started,
+            () = until_stopped(&mut stopped) => return,
+        };
+        let ended = match started {
+            Ok(runner) => runner.run(&mut stopped).await,
+            Err(error) => Err(error),
+        };
+        // An application that fails at once does so less and less often.
+        retry_pause = match began.elapsed() < RETRY_PAUSE_MAX {
+            true => (2 * retry_pause).min(RETRY_PAUSE_MAX),
+            false => RETRY_PAUSE,
+        };
+        let error = match ended {
+            Ok(End::Stopped) => return,
+            Ok(End::TablesChanged) => continue,
+            Err(error) => error,
+        };
+        report(&parts, &error);
+        if matches!(&error, RunError::State(error) if is_damage(error)) {
+            // The next run builds the state again from the records.
+            let removed = block_in_place(|| parts.files.checkpoints.keep_only(None));
+            removed.unwrap_or_else(|error| report(&parts, &error.into()));
+        }
+        let pause =
+            if matches!(error, RunError::TooLarge(_)) { TOO_LARGE_PAUSE } else { retry_pause };
+        if tokio::time::timeout(pause, until_stopped(&mut stopped)).await.is_ok() {
+            return;
+        }
+    }
+}
+
+fn report(RunParts { settings, status, .. }: &RunParts, error: &RunError) {
+    status.set_started(false);
+    if status.set_error(Some(error.to_string())) {
+        match error {
+            RunError::Table(_) => {
+                tracing::warn!(application = settings.name, "an SQL application waits: {error}")
+            }
+            _ => tracing::error!(application = settings.name, "an SQL application failed: {error}"),
+        }
+    }
+}

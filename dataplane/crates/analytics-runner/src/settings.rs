@@ -1,0 +1,72 @@
+//! The parts of an application's spec that concern its run.
+
+use std::time::Duration;
+
+use resources::analytics_app::{AnalyticsAppSpec, Checkpointing, SqlApp};
+use twox_hash::XxHash64;
+
+/// What an application does. After a change, it must be started again.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Settings {
+    pub(crate) name: String,
+    pub(crate) sql: SqlApp,
+    /// When this text changes, the application begins anew.
+    pub(crate) reset_time: Option<String>,
+    /// When this name changes, the application returns to that snapshot.
+    pub(crate) restored_snapshot: Option<String>,
+    pub(crate) checkpointing: Checkpointing,
+}
+
+/// The snapshots that an application takes and keeps. They can change while it runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SnapshotSettings {
+    pub(crate) take: Option<String>,
+    pub(crate) interval: Option<Duration>,
+    pub(crate) count_max: usize,
+    pub(crate) application_version: u64,
+}
+
+impl Settings {
+    #[must_use]
+    pub fn new(name: String, spec: &AnalyticsAppSpec) -> Settings {
+        let restore = spec.snapshots.as_ref().and_then(|snapshots| snapshots.restore.as_ref());
+        Settings {
+            name,
+            sql: spec.sql.clone().unwrap_or_default(),
+            reset_time: spec.reset_time.clone(),
+            restored_snapshot: restore.and_then(|restore| restore.snapshot_name.clone()),
+            checkpointing: spec.checkpointing.clone().unwrap_or_default(),
+        }
+    }
+
+    /// A hash of the settings on which the state of the engine depends. It is stored, so it must not change between versions.
+    pub(crate) fn state_hash(&self) -> u64 {
+        let SqlApp { code, dialect, inputs, reference_data_sources, outputs: _ } = &self.sql;
+        let inputs = inputs.iter().map(|it| {
+            (&it.name_prefix, &it.stream, &it.delivery_stream, it.parallelism, &it.schema)
+        });
+        let tables =
+            reference_data_sources.iter().flatten().map(|it| (&it.table_name, &it.schema.columns));
+        let text = serde_json::to_vec(&(
+            code,
+            dialect,
+            inputs.collect::<Vec<_>>(),
+            tables.collect::<Vec<_>>(),
+        ));
+        XxHash64::oneshot(0, &text.unwrap_or_default())
+    }
+}
+
+impl SnapshotSettings {
+    #[must_use]
+    pub fn new(spec: &AnalyticsAppSpec, application_version: u64) -> SnapshotSettings {
+        let snapshots = spec.snapshots.clone().unwrap_or_default();
+        let deleted = snapshots.delete.unwrap_or_default();
+        SnapshotSettings {
+            take: snapshots.take.filter(|name| !deleted.contains(name)),
+            interval: snapshots.interval_seconds.map(|seconds| Duration::from_secs(seconds.into())),
+            count_max: snapshots.count_max.unwrap_or(10) as usize,
+            application_version,
+        }
+    }
+}
