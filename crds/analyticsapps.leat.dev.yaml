@@ -585,7 +585,7 @@ spec:
               resetTime:
                 description: |-
                   Any time, as in 2026-12-24T08:00:00Z. When it is set or changed, the application begins anew
-                  at the startingPosition of its inputs or at snapshots.restore.snapshotName, for runtime SQL.
+                  at the startingPosition of its inputs, for runtime SQL.
                 format: date-time
                 maxLength: 64
                 nullable: true
@@ -629,15 +629,23 @@ spec:
                   restore:
                     description: |-
                       The state with which the application starts. With runtime SQL, the application returns to
-                      snapshotName whenever that or resetTime changes.
+                      snapshotName whenever that or requestTime changes.
                     nullable: true
                     properties:
                       allowNonRestoredState:
                         description: |-
                           True to skip state in the snapshot that the application no longer uses, instead of refusing
-                          to start, for runtime Flink. false when not set.
+                          to start. With runtime SQL, a change of the code makes all state unused. false when not set.
                         nullable: true
                         type: boolean
+                      requestTime:
+                        description: |-
+                          Any time, as in 2026-12-24T08:00:00Z. Change it to return to the same snapshot again, for
+                          runtime SQL.
+                        format: date-time
+                        maxLength: 64
+                        nullable: true
+                        type: string
                       snapshotName:
                         description: The name of the snapshot, for RESTORE_FROM_CUSTOM_SNAPSHOT.
                         maxLength: 256

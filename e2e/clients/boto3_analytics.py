@@ -170,12 +170,62 @@ def version_2() -> None:
     assert sql(detail)["OutputDescriptions"] == [] and detail["ServiceExecutionRole"] == ROLE
     assert analytics.describe_application_version(ApplicationName=name, ApplicationVersionId=8)
     assert len(analytics.list_application_versions(ApplicationName=name)["ApplicationVersionSummaries"]) == 1
-    refused("UnsupportedOperationException", analytics.create_application_snapshot,
+    refused("InvalidApplicationConfigurationException", analytics.create_application_snapshot,
             ApplicationName=name, SnapshotName="s")
     names = [it["ApplicationName"] for it in analytics.list_applications(Limit=50)["ApplicationSummaries"]]
     assert name in names
     analytics.delete_application(ApplicationName=name, CreateTimestamp=detail["CreateTimestamp"])
     refused("ResourceNotFoundException", analytics.describe_application, ApplicationName=name)
+
+
+def snapshots() -> None:
+    """An application that adds up all prices returns to a snapshot."""
+    source, sink, name = f"prices-{RUN}", f"sums-{RUN}", f"sums-{RUN}"
+    code = CODE.format(least=0).replace('"ticker", "price" FROM', '"ticker", SUM("price") OVER (ROWS UNBOUNDED PRECEDING) FROM')
+    analytics.create_application(
+        ApplicationName=name, RuntimeEnvironment="SQL-1_0", ServiceExecutionRole=ROLE, ApplicationConfiguration={
+            "ApplicationCodeConfiguration": {"CodeContentType": "PLAINTEXT", "CodeContent": {"TextContent": code}},
+            "SqlApplicationConfiguration": {
+                "Inputs": [{"NamePrefix": "SOURCE_SQL_STREAM", "InputSchema": SCHEMA,
+                            "KinesisStreamsInput": {"ResourceARN": stream(source)}}],
+                "Outputs": [{"Name": "DESTINATION_SQL_STREAM", "KinesisStreamsOutput": {"ResourceARN": stream(sink)},
+                             "DestinationSchema": {"RecordFormatType": "JSON"}}]}})
+
+    def listed() -> list[tuple[str, str]]:
+        summaries = analytics.list_application_snapshots(ApplicationName=name)["SnapshotSummaries"]
+        return [(it["SnapshotName"], it["SnapshotStatus"]) for it in summaries]
+
+    def restore(snapshot: str) -> dict[str, Any]:
+        return {"ApplicationRestoreConfiguration": {"ApplicationRestoreType": "RESTORE_FROM_CUSTOM_SNAPSHOT", "SnapshotName": snapshot}}
+
+    def stop() -> None:
+        analytics.stop_application(ApplicationName=name)
+        wait("the application to stop", is_in(name, "READY"))
+
+    analytics.start_application(ApplicationName=name)
+    wait("the application to run", is_in(name, "RUNNING"))
+    put(source, 1, 2)
+    wait("the first sums", lambda: prices(sink) == [1, 3])
+    analytics.create_application_snapshot(ApplicationName=name, SnapshotName="three")
+    wait("the snapshot", lambda: listed() == [("three", "READY")])
+    refused("ResourceInUseException", analytics.create_application_snapshot, ApplicationName=name, SnapshotName="three")
+    put(source, 4)
+    want = [1, 3, 7]
+    wait("a later sum", lambda: prices(sink) == want)
+    for _ in range(2):
+        stop()
+        refused("ResourceNotFoundException", analytics.start_application, ApplicationName=name, RunConfiguration=restore("other"))
+        analytics.start_application(ApplicationName=name, RunConfiguration=restore("three"))
+        want.append(7)
+        wait("the sum after the snapshot again", lambda: prices(sink) == want)
+    # A snapshot just before a stop is taken, too. A start without one continues.
+    analytics.create_application_snapshot(ApplicationName=name, SnapshotName="seven")
+    stop()
+    analytics.delete_application_snapshot(ApplicationName=name, SnapshotName="three", SnapshotCreationTimestamp=0)
+    wait("the other snapshot", lambda: listed() == [("seven", "READY")])
+    put(source, 8)
+    analytics.start_application(ApplicationName=name)
+    wait("the next sum", lambda: prices(sink) == [*want, 15])
 
 
 def version_1_step_by_step() -> None:
@@ -209,5 +259,6 @@ def command_line() -> None:
 
 
 version_2()
+snapshots()
 version_1_step_by_step()
 command_line()

@@ -672,4 +672,5 @@ def main(archive, stream, reader, *arguments):
     print("ok: every flight arrived once and unchanged")
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

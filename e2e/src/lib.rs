@@ -28,3 +28,11 @@ pub fn repetitions(short: u32, long: u32) -> u32 {
 pub fn is_long_run() -> bool {
     std::env::var_os("LEAT_TEST_LONG").is_some()
 }
+
+/// The library that sets the clock of a process, from the Debian package `faketime`.
+#[must_use]
+pub fn faketime() -> std::path::PathBuf {
+    let folders = std::fs::read_dir("/usr/lib").into_iter().flatten().flatten();
+    let mut libraries = folders.map(|folder| folder.path().join("faketime/libfaketimeMT.so.1"));
+    libraries.find(|library| library.exists()).expect("run e2e/test.sh, which installs faketime")
+}

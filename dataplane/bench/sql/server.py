@@ -81,8 +81,11 @@ class Leat:
             return probe.connect_ex(("127.0.0.1", self.connection.port)) == 0
 
     def call(self, target: str, body: bytes | dict[str, Any]) -> bytes:
-        headers = {"X-Amz-Target": target if "." in target else f"Kinesis_20131202.{target}",
-                   "Content-Type": "application/x-amz-json-1.1"}
+        # A server without a credentials file accepts any signature.
+        service, target = ("kinesisanalytics", target) if "." in target else ("kinesis", f"Kinesis_20131202.{target}")
+        headers = {"X-Amz-Target": target, "Content-Type": "application/x-amz-json-1.1", "X-Amz-Date": "20240101T000000Z",
+                   "Authorization": f"AWS4-HMAC-SHA256 Credential=any/20240101/us-east-1/{service}/aws4_request, "
+                                    f"SignedHeaders=host;x-amz-date, Signature={'0' * 64}"}
         self.connection.request("POST", "/", body if isinstance(body, bytes) else json.dumps(body).encode(), headers)
         response = self.connection.getresponse()
         text = response.read()
@@ -97,9 +100,9 @@ class Leat:
         assert b"ErrorCode" not in reply, reply[:500]
 
     def metric(self, name: str) -> float:
-        """A metric of the only application."""
+        """A metric of the server, or of its only application."""
         self.connection.request("GET", "/metrics")
-        found = re.search(rf"^leat_sql_{name}(?:_total)?{{.*}} (.*)$", self.connection.getresponse().read().decode(), re.MULTILINE)
+        found = re.search(rf"^leat_{name}(?:_total)?(?:{{.*}})? (.*)$", self.connection.getresponse().read().decode(), re.MULTILINE)
         return float(found[1]) if found else 0
 
     def wait_for(self, metric: str, count: int) -> float:
@@ -111,5 +114,7 @@ class Leat:
         return peak_mebibytes(Path(f"/proc/{self.process.pid}/status").read_text())
 
     def delete_application(self, name: str) -> None:
-        self.call("KinesisAnalytics_20180523.DeleteApplication", {"ApplicationName": name})
+        detail = json.loads(self.call("KinesisAnalytics_20180523.DescribeApplication", {"ApplicationName": name}))
+        created = detail["ApplicationDetail"]["CreateTimestamp"]
+        self.call("KinesisAnalytics_20180523.DeleteApplication", {"ApplicationName": name, "CreateTimestamp": created})
         wait(lambda: not any((WORK / "data/analytics").iterdir()))

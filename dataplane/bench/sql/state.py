@@ -52,8 +52,8 @@ def load(records: Iterable[bytes], per_request: int = 500, environment: dict[str
 def catch_up(what: str, app: dict[str, Any], rows: int) -> float:
     """Runs an application until it has its results, and returns the seconds."""
     with Leat([*STREAMS, app], *MEMORY) as leat:
-        seconds = leat.wait_for("rows", rows)
-        assert leat.metric("rows") == rows
+        seconds = leat.wait_for("sql_rows", rows)
+        assert leat.metric("sql_rows") == rows
         print(f"{what}: {seconds:.2f} s, {leat.peak_mebibytes():.0f} MiB", flush=True)
     shutil.rmtree(WORK / "data")
     return seconds
@@ -88,15 +88,15 @@ def recovery() -> None:
         for number, batch in enumerate(batches(event(number, value) for number in range(keys))):
             leat.put("events", batch)
             if number % 100 == 0:
-                pauses.add(leat.metric("checkpoint_pause_seconds"))
-                times.add(leat.metric("checkpoint_seconds"))
-        leat.wait_for("records", keys)
-        leat.wait_for("checkpoints", int(leat.metric("checkpoints")) + 2)
+                pauses.add(leat.metric("sql_checkpoint_pause_seconds"))
+                times.add(leat.metric("sql_checkpoint_seconds"))
+        leat.wait_for("sql_records", keys)
+        leat.wait_for("sql_checkpoints", int(leat.metric("sql_checkpoints")) + 2)
     size = sum(file.stat().st_size for file in (WORK / "data/analytics").glob("*/checkpoints/*/*"))
     print(f"{len(pauses) - 1} checkpoints: pause at most {1_000 * max(pauses):.2f} ms, durable after at most {max(times):.1f} s")
     with Leat([*STREAMS, app]) as leat:
         leat.put("events", [LAST_RECORD] * SHARDS)
-        first, last = leat.wait_for("rows", 1), leat.wait_for("rows", keys)
+        first, last = leat.wait_for("sql_rows", 1), leat.wait_for("sql_rows", keys)
         print(f"recovery with {size / 1e9:.2f} GB: first result after {first:.2f} s, all {keys:,} after {last:.2f} s")
 
 

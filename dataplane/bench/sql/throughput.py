@@ -1,15 +1,18 @@
 """Compares the throughput and the memory of Nexmark's queries with Apache Flink and with DataFusion.
 
     e2e/setup.sh && e2e/flink/install.sh && cargo build --release -p dataplane
-    e2e/.venv/bin/python dataplane/bench/sql/throughput.py [--events N] [--rounds N] [--without-flink] [QUERY ...]
+    e2e/.venv/bin/python dataplane/bench/sql/throughput.py [--events N] [--without-flink] [QUERY ...]
 
-All three read the same JSON, on all processors. Each round runs them one after the other; a figure is the median.
+All read the same JSON, one after the other, on all processors. Each must return the same number of results.
 
 - Leat reads streams of two shards from disk, and writes its results durably to a stream. The time is from the start of the
-  process to the last result. The number of results must be that of DataFusion.
-- Flink reads two files for each table from the page cache, with parallelism 2, state on a heap of 1 GiB, and no checkpoints.
-  It discards its results. The same JVM first runs the job on a fifth of the events. The time of a job without events is subtracted.
-- DataFusion reads the same files as one batch, and writes its results to files as JSON, without a flush.
+  process to the last result. Memory is that of the whole process, with --memory-tail 8. The median of three runs counts.
+- Flink runs the same job on the same streams with its connector for Kinesis: parallelism 2, state on a heap of 1 GiB, no
+  checkpoints. The time is from its first read to the last result. Memory is that of the JVM, without the server. The
+  same JVM first runs the job for up to 15 seconds.
+- Flink on files is its best case: it reads the page cache and discards its results. The same JVM first runs the job on a
+  fifth of the events. The time of a job without events is subtracted.
+- DataFusion reads the files as one batch, and writes its results to files, without a flush. The median of three runs counts.
 """
 
 import argparse
@@ -19,18 +22,21 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from server import ROOT, SHARDS, WORK, Leat, application, batches, kinesis_options, peak_mebibytes, stream
+from server import ROOT, SHARDS, WORK, Leat, application, batches, kinesis_options, peak_mebibytes, stream, wait
 
 sys.path.append(str(ROOT / "e2e/clients"))
 import nexmark  # noqa: E402
 
-EVENTS_PER_SECOND = 100_000
-# It ends all windows. Only q0 and q1 return a row for it.
+EVENTS_PER_SECOND = 10_000
+# It ends all windows. Only q0 and q1 return a row for it at once.
 LAST_RECORD = b'{"ts":"2024-01-03 00:00:00.000"}'
+WARM_SECONDS = 15
+FLINK_SOURCE = "'shard-assigner' = 'uniform', 'scan.shard.getrecords.intervalmillis' = '1'"
+FLINK_SINK = "'sink.flush-buffer.timeout' = '100'"
 
 
 class Run(NamedTuple):
@@ -46,8 +52,7 @@ def load(files: Path) -> dict[str, int]:
             opened = [stack.enter_context(file.open("rb")) for file in sorted((files / table).iterdir())]
             return (line for lines in zip(*opened) for line in lines)
 
-        parts = zip(batches(lines("person"), 500), batches(lines("auction"), 1_500), batches(lines("bid"), 23_000))
-        for part in parts:
+        for part in zip(batches(lines("person"), 100), batches(lines("auction"), 300), batches(lines("bid"), 4_600)):
             for table, records in zip(counts, part):
                 counts[table] += len(records)
                 for batch in batches(records):
@@ -57,33 +62,83 @@ def load(files: Path) -> dict[str, int]:
     return counts
 
 
-def run_leat(name: str, records: int, rows: int) -> Run:
+def job(name: str, sources: dict[str, str], sink: str) -> str:
+    """The statements of a query, whose tables have these options."""
     query = nexmark.QUERIES[name]
-    code = "".join(nexmark.source_table(table, kinesis_options(table)) for table in query.tables)
-    code += f"CREATE TABLE found ({query.columns}) WITH ({kinesis_options('found')}); INSERT INTO found {query.streaming};"
-    with Leat([stream("found"), application(name, {"dialect": "Flink", "code": code})]) as leat:
-        leat.wait_for("records", records)
-        run = Run(leat.wait_for("rows", rows), leat.peak_mebibytes())
+    tables = "".join(nexmark.source_table(table, sources[table]) for table in query.tables)
+    return f"{tables} CREATE TABLE found ({query.columns}) WITH ({sink}); INSERT INTO found {query.streaming}"
+
+
+def run_leat(name: str, records: int, rows: int) -> Run:
+    code = job(name, {table: kinesis_options(table) for table in nexmark.COLUMNS}, kinesis_options("found"))
+    with Leat([stream("found"), application(name, {"dialect": "Flink", "code": code})], "--memory-tail", "8") as leat:
+        leat.wait_for("sql_records", records)
+        run = Run(leat.wait_for("sql_rows", rows), leat.peak_mebibytes())
         # The windows of the last record can have results, too.
-        assert leat.metric("rows") <= rows + 5 and leat.metric("late") == leat.metric("refused") == 0, name
+        assert leat.metric("sql_rows") <= rows + 5 and leat.metric("sql_late") == leat.metric("sql_refused") == 0, name
         leat.delete_application(name)
         leat.call("DeleteStream", {"StreamName": "found"})
-        time.sleep(1)
+        wait(lambda: b"found" not in leat.call("ListStreams", {}))
     return run
 
 
-def run_flink(name: str) -> Run:
-    query, scripts = nexmark.QUERIES[name], []
-    for files in ("warm", "empty", "events"):
-        code = "".join(nexmark.source_table(it, nexmark.file_options(WORK / files / it)) for it in query.tables)
-        code += f"CREATE TABLE found ({query.columns}) WITH ('connector' = 'blackhole'); INSERT INTO found {query.streaming};"
-        scripts.append(WORK / f"{files}.sql")
-        scripts[-1].write_text(code)
-    command = ["java", "-Xmx1g", "--add-opens=java.base/java.util=ALL-UNNAMED", "-cp", f"{ROOT}/target/flink/home/lib/*",
-               Path(__file__).with_name("TimeJobs.java"), *scripts]
-    output = subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout
-    _, empty, full = [int(line) for line in output.splitlines() if line.isdigit()]
-    return Run((full - empty) / 1_000, peak_mebibytes(output))
+class Flink:
+    def __init__(self, process: "subprocess.Popen[str]") -> None:
+        self.process = process
+
+    def call(self, command: str) -> int:
+        assert self.process.stdin and self.process.stdout
+        print(" ".join(command.split()), file=self.process.stdin, flush=True)
+        return next(int(line) for line in self.process.stdout if line.strip().isdigit())
+
+    def peak_mebibytes(self) -> float:
+        return peak_mebibytes(Path(f"/proc/{self.process.pid}/status").read_text())
+
+
+@contextmanager
+def start_flink() -> Iterator[Flink]:
+    libraries = f"{ROOT}/target/flink/home/lib/*:{ROOT}/e2e/flink/target/page-views.jar"
+    command = ["java", "-Xmx1g", "--add-opens=java.base/java.util=ALL-UNNAMED", "-cp", libraries, str(Path(__file__).with_name("RunJobs.java"))]
+    with subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        try:
+            yield Flink(process)
+        finally:
+            process.kill()
+
+
+def run_flink(name: str, rows: int) -> Run:
+    with Leat([stream("found")]) as leat, start_flink() as flink:
+        server = (f"'format' = 'json', 'aws.region' = 'us-east-1', 'aws.endpoint' = 'http://127.0.0.1:{leat.connection.port}', "
+                  "'aws.credentials.provider' = 'BASIC', 'aws.credentials.basic.accesskeyid' = 'any', 'aws.credentials.basic.secretkey' = 'any'")
+        sources = {table: f"{kinesis_options(table)}, {server}, {FLINK_SOURCE}" for table in nexmark.COLUMNS}
+        code = job(name, sources, f"'connector' = 'kinesis', 'stream' = 'found', {server}, {FLINK_SINK}")
+
+        def run(seconds_max: float) -> float:
+            reads, written = leat.metric("shard_reads"), leat.metric("shard_committed_records")
+            flink.call(code)
+            wait(lambda: reads < leat.metric("shard_reads"))
+            start = time.monotonic()
+            wait(lambda: written + rows <= leat.metric("shard_committed_records") or start + seconds_max < time.monotonic())
+            seconds = time.monotonic() - start
+            flink.call("cancel")
+            # Its last requests end.
+            time.sleep(1)
+            return seconds
+
+        run(WARM_SECONDS)
+        result = Run(run(float("inf")), flink.peak_mebibytes())
+        leat.call("DeleteStream", {"StreamName": "found"})
+        wait(lambda: b"found" not in leat.call("ListStreams", {}))
+    return result
+
+
+def run_flink_on_files(name: str) -> float:
+    seconds = {}
+    with start_flink() as flink:
+        for files in ("warm", "empty", "events"):
+            flink.call(job(name, {it: nexmark.file_options(WORK / files / it) for it in nexmark.COLUMNS}, "'connector' = 'blackhole'"))
+            seconds[files] = flink.call("wait") / 1_000
+    return seconds["events"] - seconds["empty"]
 
 
 def run_datafusion(name: str) -> tuple[float, int]:
@@ -98,8 +153,7 @@ def run_datafusion(name: str) -> tuple[float, int]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--events", type=int, default=10_000_000, help="a multiple of 500")
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--events", type=int, default=5_000_000, help="a multiple of 500")
     parser.add_argument("--without-flink", action="store_true")
     parser.add_argument("queries", nargs="*", default=["q0", "q1", "q3", "q5", "q7", "q8", "q11"])
     arguments = parser.parse_args()
@@ -107,17 +161,17 @@ def main() -> None:
     for files, events in [("events", arguments.events), ("warm", arguments.events // 5), ("empty", 0)]:
         nexmark.generate(WORK / files, events, EVENTS_PER_SECOND, SHARDS)
     counts = load(WORK / "events")
-    print("query  records/s  MiB  Flink's records/s  MiB  ratios: throughput  memory  DataFusion's records/s  ratio")
     for name in arguments.queries:
-        records, rounds = sum(counts[table] for table in nexmark.QUERIES[name].tables), []
-        for _ in range(arguments.rounds):
+        records, runs = sum(counts[table] for table in nexmark.QUERIES[name].tables), []
+        for _ in range(3):
             batch, rows = run_datafusion(name)
-            leat = run_leat(name, records, rows)
-            flink = Run(float("nan"), float("nan")) if arguments.without_flink else run_flink(name)
-            rounds.append([records / leat.seconds, leat.mebibytes, records / flink.seconds, flink.mebibytes,
-                           flink.seconds / leat.seconds, leat.mebibytes / flink.mebibytes, records / batch, batch / leat.seconds])
-        medians = map(statistics.median, zip(*rounds))
-        print("{:5} {:10,.0f} {:4.0f} {:18,.0f} {:4.0f} {:19.1f} {:7.3f} {:23,.0f} {:6.2f}".format(name, *medians), flush=True)
+            runs.append((batch, *run_leat(name, records, rows)))
+        batch, seconds, mebibytes = map(statistics.median, zip(*runs))
+        print(f"{name}: {records / seconds:,.0f} records/s, {mebibytes:.0f} MiB; {batch / seconds:.2f} times DataFusion", flush=True)
+        if not arguments.without_flink:
+            flink = run_flink(name, rows)
+            print(f"    {flink.seconds / seconds:.1f} times Flink, with {mebibytes / flink.mebibytes:.3f} of its {flink.mebibytes:.0f} MiB; "
+                  f"{run_flink_on_files(name) / seconds:.1f} times Flink on files", flush=True)
     shutil.rmtree(WORK)
 
 

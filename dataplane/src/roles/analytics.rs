@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use analytics_runner::{ReferenceTables, TableData};
 use anyhow::Context as _;
+use application_catalog::Application;
 use bytes::Bytes;
 use catalog::Catalog;
 use catalog_kube::{
@@ -32,7 +33,7 @@ use tokio::net::TcpListener;
 use crate::admin;
 use crate::args::DeliveryArgs;
 use crate::host;
-use crate::roles::applications::{Applications, RunningApplications, list_snapshots};
+use crate::roles::applications::{Applications, RunningApplications, StateMemory, list_snapshots};
 use crate::roles::groups::find_shard;
 use crate::roles::route;
 use crate::roles::secrets::NamespaceSecrets;
@@ -44,6 +45,9 @@ use crate::tls::NodeTls;
 
 /// The interval for status updates while the catalog does not change.
 const RECONCILE_INTERVAL: Duration = Duration::from_secs(1);
+/// The time to wait for another process to leave the data directory, and the pause between two attempts.
+const LOCK_WAIT_MAX: Duration = Duration::from_secs(30);
+const LOCK_PAUSE: Duration = Duration::from_millis(100);
 /// The timeout for reading a ConfigMap.
 const READ_MAX: Duration = Duration::from_secs(5);
 
@@ -60,6 +64,13 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let mut registry = Registry::default();
     let client = Client::try_default().await.context("find the API server")?;
     let data_dir = Path::new(&config.data_dir);
+    // After a forced deletion, the last pod can still be writing its checkpoints.
+    let _lock = loop {
+        match host::lock(data_dir) {
+            Err(_) if started.elapsed() < LOCK_WAIT_MAX => tokio::time::sleep(LOCK_PAUSE).await,
+            locked => break locked?,
+        }
+    };
     let (copy, namespace) =
         (|name: &str| Some(data_dir.join(name)), || Some(args.pod.namespace.clone()));
     let (streams, _watching) =
@@ -97,7 +108,6 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
             stores: Arc::clone(&context.stores),
         }),
         metrics: analytics_runner::Metrics::register(&mut registry),
-        memory_bytes_max: host::memory_bytes() / 2,
         region: args.region,
         account,
     };
@@ -109,7 +119,12 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let directory = data_dir.join("analytics");
     let mut pod = Pod {
         stateful_set: config.stateful_set,
-        applications: Applications::new(context, &directory, RunningApplications::default()),
+        applications: Applications::new(
+            context,
+            StateMemory::Shared(host::memory_bytes() / 2),
+            &directory,
+            RunningApplications::default(),
+        ),
         reporter: StatusReporter::new(client, &args.pod.namespace, &args.pod.pod),
         directory,
         secrets,
@@ -135,6 +150,9 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     tracing::info!("stopping");
     readiness.set(false);
     pod.applications.stop().await;
+    // The last checkpoint can be a snapshot, which the API finds only in the status.
+    pod.reporter.retain(|_| false);
+    pod.report(&catalog.of_set(&pod.stateful_set)).await;
     tracing::info!("stopped");
     Ok(())
 }
@@ -157,7 +175,11 @@ impl Pod {
         self.secrets.refresh(&secrets).await;
         let all: Vec<_> = assigned.iter().map(|(_, application)| Arc::clone(application)).collect();
         self.applications.reconcile(&all).await;
-        for (resource, application) in &assigned {
+        self.report(&assigned).await;
+    }
+
+    async fn report(&mut self, assigned: &[(String, Arc<Application>)]) {
+        for (resource, application) in assigned {
             let status = self.applications.status(application.uid);
             let is_running = status.is_some();
             let status = status.unwrap_or_default();

@@ -49,7 +49,16 @@ impl RunningApplications {
     }
 }
 
+/// The memory for the state of applications, in bytes.
+#[derive(Clone, Copy)]
+pub(crate) enum StateMemory {
+    ForEach(usize),
+    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code, reason = "only pods share it"))]
+    Shared(usize),
+}
+
 pub(crate) struct Applications {
+    memory: StateMemory,
     context: Arc<Context>,
     /// Has the progress and the state of each application.
     directory: PathBuf,
@@ -62,10 +71,12 @@ pub(crate) struct Applications {
 impl Applications {
     pub(crate) fn new(
         context: Context,
+        memory: StateMemory,
         directory: &Path,
         published: RunningApplications,
     ) -> Applications {
         Applications {
+            memory,
             context: Arc::new(context),
             directory: directory.to_owned(),
             known: HashSet::new(),
@@ -76,8 +87,13 @@ impl Applications {
 
     /// Starts, changes and stops applications to match the catalog, which has only these.
     pub(crate) async fn reconcile(&mut self, catalog: &[Arc<Application>]) {
+        let memory_bytes = match self.memory {
+            StateMemory::ForEach(bytes) => bytes,
+            // A new share restarts all applications, so it changes only when their number doubles.
+            StateMemory::Shared(bytes) => bytes / catalog.len().next_power_of_two(),
+        };
         let settings = |application: &Application| {
-            Settings::new(application.name.to_string(), &application.spec)
+            Settings::new(application.name.to_string(), &application.spec, memory_bytes)
         };
         let snapshots = |it: &Application| SnapshotSettings::new(&it.spec, it.application_version);
         for application in catalog {

@@ -144,7 +144,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
             stores: Arc::clone(&context.stores),
         }),
         metrics: analytics_runner::Metrics::register(&mut registry),
-        memory_bytes_max: args.memory_analytics.map_or(host::memory_bytes() / 4, |mib| mib << 20),
         region: args.region.clone(),
         account: args.account_id.clone(),
     };
@@ -253,7 +252,10 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
     let (applied, applications) = {
         let directory = args.data_dir.join("analytics");
         let lines = applications::apply(&*applications, wanted.applications, &directory).await?;
-        let running = Applications::new(analytics_context, &directory, running_applications);
+        let bytes = args.memory_analytics.map_or(host::memory_bytes() / 4, |mib| mib << 20);
+        let memory = crate::roles::applications::StateMemory::ForEach(bytes);
+        let running =
+            Applications::new(analytics_context, memory, &directory, running_applications);
         ([applied, lines].concat(), applications::start(applications, running).await)
     };
     #[cfg(feature = "vision")]

@@ -1,5 +1,9 @@
 //! Results of SQL applications, delivered like the records of producers.
 
+use std::time::Duration;
+
+use e2e::Leat;
+use e2e::cluster::wait;
 use e2e::destinations::Server;
 
 use crate::s3::columns;
@@ -84,15 +88,37 @@ fn results_of_an_application_arrive_in_s3_as_parquet() {
 }
 
 #[test]
-fn results_of_an_application_arrive_in_elasticsearch() {
-    let site = Site { flights: FLIGHTS, ..Site::new() };
-    let directory = site.directory.path().join("elasticsearch");
-    let server = Server::search("elasticsearch", "8.19.21", &directory).unwrap();
-    let endpoint = server.endpoint();
-    let spec = format!(
-        "backup: {{s3: {{bucket: lake, endpoint: S3, prefix: refused/, {CREDENTIALS}}}}}
-  destination:
-    elasticsearch: {{endpoint: '{endpoint}', indexName: flights}}"
-    );
-    copy(&site, &spec, &["search", &endpoint, "flights"]);
+fn the_examples_deliver_to_a_stream_to_s3_and_to_elasticsearch() {
+    let site = Site::new();
+    let server =
+        Server::search("elasticsearch", "8.19.21", &site.directory.path().join("elasticsearch"))
+            .unwrap();
+    let search = server.endpoint();
+    let resources = |args: &[&str]| {
+        let output = site.script("", "sql_examples.py", args).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap()
+    };
+    // The flights arrive within some minutes of a fast clock, ten hours ago.
+    std::fs::write(site.directory.path().join("resources.yaml"), resources(&["applications"]))
+        .unwrap();
+    let library = e2e::faketime();
+    let clock = [
+        ("LD_PRELOAD", library.to_str().unwrap()),
+        ("FAKETIME", "-10h x100"),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+    ];
+    let leat = Leat::start(&site.start(&[]).with_environment(&clock)).unwrap();
+    let has_snapshots = || Ok((leat.log().matches("took the snapshot").count() == 4).then_some(()));
+    wait("the snapshots", Duration::from_secs(60), has_snapshots).unwrap();
+    site.python(&leat, "sql_examples.py", &["put", flights().to_str().unwrap()]);
+    leat.stop().unwrap();
+
+    let s3 = format!("{{bucket: lake, endpoint: '{}', {CREDENTIALS}}}", site.s3.endpoint());
+    let deliveries = resources(&["deliveries", &s3, &search]);
+    for (args, copies) in [(&["applications"][..], "1"), (&["applications", "start"], "2")] {
+        let leat = site.leat(&format!("{deliveries}{}", resources(args)));
+        site.python(&leat, "sql_examples.py", &["check", &search, copies]);
+        leat.stop().unwrap();
+    }
 }

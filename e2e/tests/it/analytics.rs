@@ -16,7 +16,6 @@ use rand::{RngExt, SeedableRng};
 use crate::clients::{flights, python, rust_sdk, succeeds};
 use crate::process::read_all;
 
-const KILLS: u32 = 8;
 const RESULTS: [&str; 3] = ["counts", "pairs", "scores"];
 /// An aggregation, a join and a forest.
 const CODE: &str = r#"
@@ -52,7 +51,8 @@ fn manifest(directory: &Path, applications: &[&str]) -> String {
         let outputs = RESULTS.iter().map(output).collect::<Vec<String>>().join(", ");
         write!(
             yaml,
-            "apiVersion: leat.dev/v1alpha1\nkind: AnalyticsApp\nmetadata: {{name: {name}}}\nspec:\n  runtime: SQL\n  sql:\n    \
+            "apiVersion: leat.dev/v1alpha1\nkind: AnalyticsApp\nmetadata: {{name: {name}}}\nspec:\n  runtime: SQL\n  \
+             checkpointing: {{intervalSeconds: 1, minPauseSeconds: 0}}\n  sql:\n    \
              code: |{CODE}    outputs: [{outputs}]\n    inputs:\n      - {{namePrefix: IN, stream: {{name: clicks}}, \
              startingPosition: TRIM_HORIZON, schema: {{format: {{json: {{}}}}, columns: [{{name: id, sqlType: BIGINT}}, \
              {{name: page, sqlType: VARCHAR(9)}}, {{name: x, sqlType: DOUBLE}}]}}}}\n---\n"
@@ -84,17 +84,18 @@ async fn a_killed_application_has_the_results_of_one_that_never_stopped() {
     let killed = manifest(directory.path(), &["killed"]);
     let both = manifest(directory.path(), &["killed", "whole"]);
     let mut random = StdRng::seed_from_u64(3);
-    let mut count = 0;
-    for kill in 0..KILLS {
-        if kill == KILLS / 2 {
+    let (kills, mut count, mut restored) = (e2e::repetitions(8, 50), 0, 0);
+    for kill in 0..kills {
+        if kill == kills / 2 {
             turn_into_earlier_version(&directory.path().join("data"), "killed");
         }
         let leat = start(&killed);
         let client = rust_sdk(&leat.endpoint());
-        let end = Instant::now() + Duration::from_millis(random.random_range(100..900));
+        let end = Instant::now() + Duration::from_millis(random.random_range(100..1_500));
         // On a busy machine, the records take longer.
         let count_min = count + 30;
-        while Instant::now() < end || count < count_min {
+        let needs_checkpoint = || kill % 4 == 1 && metric(&leat, "checkpoints_total") == 0;
+        while Instant::now() < end || count < count_min || needs_checkpoint() {
             let records = (0..10).map(|_| {
                 count += 1;
                 let (page, x) = (count % 4, random.random::<f64>());
@@ -106,11 +107,13 @@ async fn a_killed_application_has_the_results_of_one_that_never_stopped() {
                 client.put_records().stream_name("clicks").set_records(Some(records.collect()));
             put.send().await.unwrap();
         }
+        restored += u32::from(leat.log().contains("continues from its checkpoint"));
         leat.kill();
     }
+    assert!(kills / 4 <= restored, "{restored} starts from a checkpoint");
     let leat = start(&both);
     let client = rust_sdk(&leat.endpoint());
-    let deadline = Instant::now() + Duration::from_secs(60);
+    let deadline = Instant::now() + Duration::from_secs(e2e::repetitions(120, 600).into());
     for result in RESULTS {
         loop {
             let [killed, whole] = [format!("killed-{result}"), format!("whole-{result}")];
@@ -138,6 +141,133 @@ async fn a_killed_application_has_the_results_of_one_that_never_stopped() {
         }
     }
     assert!(200 < count, "only {count} records were written");
+}
+
+/// A metric of the only application.
+fn metric(leat: &Leat, name: &str) -> u64 {
+    let metrics = leat.get("/metrics").unwrap();
+    let line = metrics.lines().find(|line| line.starts_with(&format!("leat_sql_{name}{{")));
+    line.map_or(0, |line| line.rsplit_once(' ').unwrap().1.parse().unwrap())
+}
+
+async fn wait_for_metric(leat: &Leat, name: &str, count: u64) {
+    let deadline = Instant::now() + Duration::from_secs(120);
+    while metric(leat, name) < count {
+        assert!(Instant::now() < deadline, "{name}: {}", leat.log());
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn state_that_exceeds_the_memory_survives_a_kill_and_damaged_files() {
+    const KEYS: u64 = 10_000;
+    let directory = tempfile::tempdir().unwrap();
+    let (manifest, data) = (directory.path().join("keys.yaml"), directory.path().join("data"));
+    let stream = |name| {
+        format!(
+            "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: {name}}}\nspec: {{shardCount: 1}}\n---\n"
+        )
+    };
+    let application = r#"
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {name: totals}
+spec:
+  runtime: SQL
+  checkpointing: {intervalSeconds: 1, minPauseSeconds: 0}
+  sql:
+    code: |
+      CREATE STREAM "OUT" ("k" BIGINT, "n" BIGINT);
+      CREATE PUMP "P" AS INSERT INTO "OUT" SELECT STREAM "k", COUNT(*) OVER (PARTITION BY "k" ROWS UNBOUNDED PRECEDING) FROM "IN_001";
+    inputs: [{namePrefix: IN, stream: {name: keys}, schema: {format: {csv: {}}, columns: [{name: k, sqlType: BIGINT}]}}]
+    outputs: [{name: OUT, stream: {name: totals}, format: CSV}]
+"#;
+    std::fs::write(&manifest, stream("keys") + &stream("totals") + application).unwrap();
+    let start =
+        Start::on(&data).with(&["-f", manifest.to_str().unwrap(), "--memory-analytics", "1"]);
+    for round in 1..=3 {
+        if round == 3 {
+            let applications = std::fs::read_dir(data.join("analytics")).unwrap().flatten();
+            let checkpoints = applications
+                .flat_map(|it| std::fs::read_dir(it.path().join("checkpoints")))
+                .flatten()
+                .flatten();
+            for file in checkpoints.flat_map(|it| std::fs::read_dir(it.path()).unwrap().flatten()) {
+                if file.path().extension().is_some_and(|extension| extension == "state") {
+                    let mut bytes = std::fs::read(file.path()).unwrap();
+                    bytes.iter_mut().step_by(3_000).for_each(|byte| *byte ^= 1);
+                    std::fs::write(file.path(), bytes).unwrap();
+                }
+            }
+        }
+        let leat = Leat::start(&start).unwrap();
+        let client = rust_sdk(&leat.endpoint());
+        let keys = Blob::new((0..KEYS).map(|key| format!("{key}\n")).collect::<String>());
+        client.put_record().stream_name("keys").partition_key("a").data(keys).send().await.unwrap();
+        wait_for_metric(&leat, "rows_total", KEYS).await;
+        wait_for_metric(&leat, "checkpoints_total", metric(&leat, "checkpoints_total") + 2).await;
+        assert!(metric(&leat, "state_memory_bytes") < 1 << 19);
+        let want: Vec<String> = (1..=round)
+            .flat_map(|count| (0..KEYS).map(move |key| format!("{key},{count}\n")))
+            .collect();
+        assert!(read_all(&client, "totals").await == want, "round {round}");
+        let log = leat.log();
+        assert_eq!(log.contains("the state is damaged"), round == 3, "{log}");
+        assert!(round != 2 || log.contains("continues from its checkpoint"), "{log}");
+        leat.kill();
+    }
+}
+
+#[tokio::test]
+async fn records_in_avro_become_rows() {
+    let directory = tempfile::tempdir().unwrap();
+    let manifest = directory.path().join("avro.yaml");
+    let stream = |name| {
+        format!(
+            "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: {name}}}\nspec: {{shardCount: 1}}\n---\n"
+        )
+    };
+    let application = r#"
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {name: avro}
+spec:
+  runtime: SQL
+  sql:
+    code: |
+      CREATE STREAM "OUT" ("item" VARCHAR(9), "price" DECIMAL(9,2), "key" VARCHAR(9));
+      CREATE PUMP "P" AS INSERT INTO "OUT" SELECT STREAM "item", "price", PARTITION_KEY FROM "IN_001";
+    inputs:
+      - namePrefix: IN
+        stream: {name: orders}
+        schema:
+          format:
+            avro:
+              schema: |
+                {"type": "record", "name": "Order", "fields": [{"name": "name", "type": "string"},
+                 {"name": "price", "type": {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}}]}
+          columns: [{name: item, sqlType: VARCHAR(9), mapping: $.name}, {name: price, sqlType: 'DECIMAL(9,2)'}]
+    outputs: [{name: OUT, stream: {name: rows}}]
+"#;
+    std::fs::write(&manifest, stream("orders") + &stream("rows") + application).unwrap();
+    let leat = Leat::start(
+        &Start::on(&directory.path().join("data")).with(&["-f", manifest.to_str().unwrap()]),
+    )
+    .unwrap();
+    let client = rust_sdk(&leat.endpoint());
+    for data in [&b"{}"[..], b"\x06tea\x04\x01\xC2"] {
+        client
+            .put_record()
+            .stream_name("orders")
+            .partition_key("ada")
+            .data(Blob::new(data))
+            .send()
+            .await
+            .unwrap();
+    }
+    wait_for_metric(&leat, "rows_total", 1).await;
+    assert_eq!(read_all(&client, "rows").await, [r#"{"item":"tea","price":4.50,"key":"ada"}"#]);
+    assert_eq!(metric(&leat, "refused_total"), 1);
 }
 
 /// The status in the AWS API.
@@ -226,7 +356,7 @@ spec:
 }
 
 #[tokio::test]
-async fn an_application_that_needs_too_much_memory_is_told_to_move_to_flink() {
+async fn an_application_that_has_a_key_larger_than_its_memory_is_told_to_move_to_flink() {
     let directory = tempfile::tempdir().unwrap();
     let manifest = manifest(directory.path(), &["large"]);
     let start = Start::on(&directory.path().join("data"));

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server, python_bin};
-use e2e::{Leat, Start, program};
+use e2e::{Leat, Start, faketime, program};
 
 /// The stored records were written on that day at 15:08, and are kept for at most a year.
 const CLOCK: &str = "@2026-12-18 15:10:00";
@@ -105,11 +105,4 @@ fn data_of_a_released_version_is_whole_and_is_delivered() {
     compare(&leat, &expected);
     // A delivery stream in the data has 1,000 undelivered records.
     run_python(&leat, &["delivered", &s3.endpoint(), "compat"]);
-}
-
-/// The library that sets the clock of a process, from the Debian package `faketime`.
-fn faketime() -> PathBuf {
-    let folders = std::fs::read_dir("/usr/lib").unwrap().map(|entry| entry.unwrap().path());
-    let mut libraries = folders.map(|folder| folder.join("faketime/libfaketime.so.1"));
-    libraries.find(|library| library.exists()).expect("run e2e/test.sh, which installs faketime")
 }

@@ -10,74 +10,124 @@ use crate::{Fixture, READY_MAX};
 
 /// The time limit for all results after the last record. It includes the start of a pod.
 const RESULTS_MAX: Duration = READY_MAX;
-/// Copies each record, and counts them in windows of two seconds.
+const RESULTS: [&str; 4] = ["copies", "totals", "pairs", "scores"];
+/// Copies each record, counts them in windows of two seconds, joins them with the last ones, and scores them.
 const APPLICATION: &str = r#"
 apiVersion: leat.dev/v1alpha1
 kind: AnalyticsApp
-metadata: {name: counts}
+metadata: {name: NAME}
 spec:
   runtime: SQL
   storage: {size: 100Mi}
+  checkpointing: {intervalSeconds: 1, minPauseSeconds: 0}
   sql:
     code: |
-      CREATE STREAM "COPIES" ("text" VARCHAR(32));
-      CREATE PUMP "P1" AS INSERT INTO "COPIES" SELECT STREAM "text" FROM "IN_001";
-      CREATE STREAM "COUNTS" ("time" TIMESTAMP, "n" BIGINT);
-      CREATE PUMP "P2" AS INSERT INTO "COUNTS" SELECT STREAM ROWTIME, COUNT(*) FROM "IN_001"
+      CREATE STREAM "copies" ("text" VARCHAR(32));
+      CREATE PUMP "P1" AS INSERT INTO "copies" SELECT STREAM "text" FROM "IN_001";
+      CREATE STREAM "totals" ("time" TIMESTAMP, "n" BIGINT);
+      CREATE PUMP "P2" AS INSERT INTO "totals" SELECT STREAM ROWTIME, COUNT(*) FROM "IN_001"
         GROUP BY STEP("IN_001".ROWTIME BY INTERVAL '2' SECOND);
+      CREATE STREAM "pairs" ("one" VARCHAR(32), "other" VARCHAR(32));
+      CREATE PUMP "P3" AS INSERT INTO "pairs" SELECT STREAM a."text", b."text"
+        FROM "IN_001" OVER (ROWS 1 PRECEDING) AS a JOIN "IN_001" OVER (ROWS 1 PRECEDING) AS b ON a."text" < b."text";
+      CREATE STREAM "scores" ("text" VARCHAR(32), "score" DOUBLE);
+      CREATE PUMP "P4" AS INSERT INTO "scores" SELECT STREAM "text", ANOMALY_SCORE FROM TABLE(RANDOM_CUT_FOREST(
+        CURSOR(SELECT STREAM "text", CAST(SUBSTRING("text" FROM 3) AS DOUBLE) AS x FROM "IN_001"), 5, 32));
     inputs:
       - {namePrefix: IN, stream: {name: clicks}, startingPosition: TRIM_HORIZON,
          schema: {format: {csv: {}}, columns: [{name: text, sqlType: VARCHAR(32)}]}}
     outputs:
-      - {name: COPIES, stream: {name: copies}, format: CSV}
-      - {name: COUNTS, stream: {name: totals}, format: CSV}
 "#;
+
+/// Starts the application with streams of its own.
+fn start(fixture: &Fixture, name: &str) {
+    let mut yaml = APPLICATION.replace("NAME", name);
+    for result in RESULTS {
+        fixture.apply(&format!("{name}-{result}"), "{shardCount: 1, pool: results}");
+        yaml.push_str(&format!(
+            "      - {{name: {result}, stream: {{name: {name}-{result}}}, format: CSV}}\n"
+        ));
+    }
+    fixture.namespace.apply(&yaml).unwrap();
+    fixture.kubectl(&["wait", "--for=condition=Ready", &format!("aapp/{name}"), "--timeout=300s"]);
+}
+
+/// Waits until the pod of the application has begun to run, and returns its log.
+fn wait_for_start(fixture: &Fixture) -> String {
+    let log = || {
+        let log = fixture.namespace.kubectl(&["logs", "counts-analytics-0"])?;
+        Ok(log.contains("running applications").then_some(log))
+    };
+    wait("the pod of the application", READY_MAX, log).unwrap()
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn results_are_complete_although_pods_are_killed() {
     let fixture = Fixture::with_clicks("analytics", 2, "{shardCount: 2}").await;
-    for stream in ["copies", "totals"] {
-        fixture.apply(stream, "{shardCount: 1, pool: results}");
-    }
-    fixture.namespace.apply(APPLICATION).unwrap();
-    fixture.kubectl(&["wait", "--for=condition=Ready", "aapp/counts", "--timeout=300s"]);
+    start(&fixture, "counts");
+    start(&fixture, "whole");
     let load = Load::start(&fixture.client, "clicks", 8);
-    for pod in ["counts-analytics-0", "clicks-stream-0", "counts-analytics-0"] {
-        tokio::time::sleep(Duration::from_secs(3)).await;
-        fixture.delete_pod(pod);
+    let (kills, mut restored) = (e2e::repetitions(2, 50), 0);
+    for kill in 0..kills {
+        wait_for_start(&fixture);
+        tokio::time::sleep(Duration::from_millis(rand::random_range(100..2_500))).await;
+        restored += u32::from(wait_for_start(&fixture).contains("continues from its checkpoint"));
+        fixture.delete_pod("counts-analytics-0");
+        if kill == 0 {
+            fixture.delete_pod("clicks-stream-0");
+        }
     }
     tokio::time::sleep(Duration::from_secs(3)).await;
     let report = load.finish().await;
     assert!(100 < report.total(), "{report:?}");
     report.check(&fixture.client, "clicks").await;
+    assert!(kills / 3 <= restored, "{restored} starts from a checkpoint");
 
     let source = read_all(&fixture.client, "clicks").await;
+    // After a crash, the results of the last moments can arrive twice.
     let distinct = |rows: Vec<String>| -> BTreeSet<String> {
         rows.iter().map(|row| row.trim_end().to_owned()).collect()
     };
     let count = |row: &String| row.rsplit_once(',')?.1.parse::<usize>().ok();
     let deadline = tokio::time::Instant::now() + RESULTS_MAX;
-    loop {
-        // After a crash, the results of the last moments can arrive twice.
-        let copies = distinct(read_all(&fixture.client, "copies").await);
-        let totals = distinct(read_all(&fixture.client, "totals").await);
-        let counted: usize = totals.iter().filter_map(count).sum();
-        if copies == distinct(source.clone()) && counted == source.len() {
-            break;
+    // The last window ends after all other results.
+    for result in ["totals", "copies", "pairs", "scores"] {
+        loop {
+            let killed = distinct(read_all(&fixture.client, &format!("counts-{result}")).await);
+            let whole = distinct(read_all(&fixture.client, &format!("whole-{result}")).await);
+            let is_complete = match result {
+                "totals" => whole.iter().filter_map(count).sum::<usize>() == source.len(),
+                "copies" => whole == distinct(source.clone()),
+                _ => source.len() / 2 < whole.len(),
+            };
+            if is_complete && killed == whole {
+                break;
+            }
+            let different: Vec<&String> = killed.symmetric_difference(&whole).take(9).collect();
+            let is_in_time = tokio::time::Instant::now() < deadline;
+            assert!(
+                is_in_time,
+                "{result}: {} for {} records; different: {different:?}",
+                whole.len(),
+                source.len()
+            );
+            tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        assert!(
-            tokio::time::Instant::now() < deadline,
-            "{} records, {} copies, {counted} counted: {totals:?}",
-            source.len(),
-            copies.len()
-        );
-        tokio::time::sleep(Duration::from_secs(1)).await;
     }
+    eprintln!(
+        "{} records, {kills} pods deleted, {restored} starts from a checkpoint",
+        source.len()
+    );
+    fixture.kubectl(&["delete", "aapp", "whole", "--wait=false"]);
 
-    let path = "jsonpath={.status.phase} {.status.progress.pod} {.status.applicationVersion}";
+    let take = r#"{"spec": {"snapshots": {"take": "last"}}}"#;
+    fixture.kubectl(&["patch", "aapp", "counts", "--type=merge", "-p", take]);
+    let path = "jsonpath={.status.phase} {.status.progress.pod} {.status.applicationVersion} {.status.progress.snapshots[*].name} \
+        {.status.progress.watermark} {.status.progress.lastCheckpointTime}";
     wait("the status of the running application", READY_MAX, || {
         let status = fixture.kubectl(&["get", "aapp", "counts", "-o", path]);
-        anyhow::ensure!(status == "RUNNING counts-analytics-0 1", "{status}");
+        let times = status.strip_prefix("RUNNING counts-analytics-0 1 last ");
+        anyhow::ensure!(times.is_some_and(|times| times.matches('Z').count() == 2), "{status}");
         Ok(Some(()))
     })
     .unwrap();

@@ -47,11 +47,15 @@ pub(crate) const FORMATS: &[&str] = &["JSON", "CSV"];
 impl SourceSchema {
     /// Writes the members to the schema of an input or a table.
     pub(crate) fn apply(&self, schema: &mut RecordSchema) {
-        if let Some(format) = &self.RecordFormat {
-            schema.format = format.to_spec();
+        // The API has no name for Avro, and describes it as JSON.
+        let format = self.RecordFormat.as_ref().map(Format::to_spec);
+        if let Some(format) =
+            format.filter(|format| schema.format.avro.is_none() || format.json.is_none())
+        {
+            schema.format = format;
         }
         if let Some(columns) = &self.RecordColumns {
-            let is_json = schema.format.json.is_some();
+            let is_json = schema.format.csv.is_none();
             schema.columns = columns.iter().map(|column| column.to_spec(is_json)).collect();
         }
     }

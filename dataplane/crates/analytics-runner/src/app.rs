@@ -35,7 +35,7 @@ pub(crate) struct AppInput {
     pub(crate) source: InputSource,
     pub(crate) schema: Arc<InputSchema>,
     /// Converts the records to JSON first.
-    pub(crate) avro: Option<Arc<AvroSchema>>,
+    pub(crate) avro: Option<AvroSchema>,
     /// The streams of the application over which the shards are distributed.
     pub(crate) targets: Range<usize>,
     /// True to begin with the oldest record, and false to begin with the first one after the start.
@@ -46,7 +46,7 @@ pub(crate) struct AppOutput {
     pub(crate) relation: Relation,
     pub(crate) destination: Destination,
     pub(crate) format: OutputFormat,
-    /// The positions of the columns whose values are the partition key. Empty for a hash of the row.
+    /// The positions of the columns whose values are the partition key. Empty for the id of the row.
     pub(crate) partition: Vec<usize>,
 }
 
@@ -174,8 +174,7 @@ fn read_input(
         (_, Some(stream)) => InputSource::DeliveryStream(name("deliveryStream", &stream.name)?),
         _ => return Err(vec![error(field, "nothing is set; set stream or deliveryStream")]),
     };
-    let avro =
-        input.schema.format.avro.as_ref().map(|avro| AvroSchema::parse(&avro.schema).map(Arc::new));
+    let avro = input.schema.format.avro.as_ref().map(|avro| AvroSchema::parse(&avro.schema));
     let avro = avro
         .transpose()
         .map_err(|wrong| vec![error(format!("{field}.schema.format.avro.schema"), wrong)])?;

@@ -11,6 +11,7 @@ use serde_json::Value;
 
 /// The limits of a record as JSON.
 const JSON_BYTES_MAX: usize = 16 << 20;
+const JSON_BYTES_PER_BYTE_MAX: usize = 200;
 const DEPTH_MAX: usize = 100;
 /// The single-object encoding has these bytes and the fingerprint of the schema before the value.
 const SINGLE_OBJECT: [u8; 2] = [0xC3, 0x01];
@@ -20,12 +21,15 @@ pub(crate) struct AvroSchema {
     named: HashMap<Name, Schema>,
     /// The start of a record in the single-object encoding.
     header: Vec<u8>,
+    /// The length of the schema, which has all names.
+    text_bytes: usize,
 }
 
 struct Decoder<'a> {
     schema: &'a AvroSchema,
     rest: &'a [u8],
     json: String,
+    json_bytes_max: usize,
 }
 
 type Decoded<T = ()> = Result<T, &'static str>;
@@ -42,13 +46,15 @@ impl AvroSchema {
             .collect();
         let header =
             [&SINGLE_OBJECT[..], &root.fingerprint::<apache_avro::rabin::Rabin>().bytes].concat();
-        Ok(AvroSchema { root, named, header })
+        Ok(AvroSchema { root, named, header, text_bytes: text.len() })
     }
 
     /// The error is a message for people.
     pub(crate) fn to_json(&self, record: &[u8]) -> Result<String, String> {
         let rest = record.strip_prefix(&self.header[..]).unwrap_or(record);
-        let mut decoder = Decoder { schema: self, rest, json: String::new() };
+        let json_bytes_max =
+            JSON_BYTES_MAX.min(self.text_bytes + JSON_BYTES_PER_BYTE_MAX * rest.len());
+        let mut decoder = Decoder { schema: self, rest, json: String::new(), json_bytes_max };
         let decoded = decoder.value(&self.root, 0);
         let decoded = decoded.and(if decoder.rest.is_empty() {
             Ok(())
@@ -103,8 +109,10 @@ impl<'a> Decoder<'a> {
     fn value(&mut self, schema: &Schema, depth: usize) -> Decoded {
         const TIME: &str = "%T%.3f";
         const TIMESTAMP: &str = "%F %T%.3f";
-        if DEPTH_MAX < depth || JSON_BYTES_MAX < self.json.len() {
-            return Err("it has more than 100 levels, or more than 16 MiB as JSON");
+        if DEPTH_MAX < depth || self.json_bytes_max < self.json.len() {
+            return Err(
+                "it has more than 100 levels, or as JSON more than 16 MiB or 200 times its size",
+            );
         }
         let value: Value = match schema {
             Schema::Null => Value::Null,

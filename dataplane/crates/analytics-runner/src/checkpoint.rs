@@ -32,7 +32,7 @@ pub(crate) struct Manifest {
     pub(crate) created: UnixMillis,
     pub(crate) application_version: u64,
     /// The hash of the settings on which the state depends.
-    pub(crate) settings: u64,
+    pub(crate) state_hash: u64,
     /// The state has all records before this time.
     #[serde(rename = "reached_ms", with = "millis")]
     pub(crate) reached: UnixMillis,

@@ -33,13 +33,13 @@ pub(crate) struct Checkpointer {
     last_end: Instant,
     has_failed: bool,
     /// The last name in the settings that has a snapshot, or that is being written.
-    taken: Option<String>,
+    taken_name: Option<String>,
     last_snapshot: UnixMillis,
 }
 
 struct CheckpointWriter {
     application: String,
-    settings_hash: u64,
+    state_hash: u64,
     files: AppFiles,
     /// The directory with the files of the engine.
     working: PathBuf,
@@ -67,15 +67,9 @@ impl Checkpointer {
             |given: Option<u32>, default: u32| Duration::from_secs(given.unwrap_or(default).into());
         let checkpointing = &settings.checkpointing;
         let existing = block_in_place(|| files.snapshots.list())?;
-        let (application, settings_hash) = (settings.name.clone(), settings.state_hash());
+        let (application, state_hash) = (settings.name.clone(), settings.state_hash());
         Ok(Checkpointer {
-            writer: Arc::new(CheckpointWriter {
-                application,
-                settings_hash,
-                files,
-                working,
-                status,
-            }),
+            writer: Arc::new(CheckpointWriter { application, state_hash, files, working, status }),
             snapshots,
             interval: (checkpointing.enabled != Some(false))
                 .then(|| seconds(checkpointing.interval_seconds, 60)),
@@ -84,7 +78,7 @@ impl Checkpointer {
             last_start: Instant::now(),
             last_end: Instant::now(),
             has_failed: false,
-            taken: None,
+            taken_name: None,
             last_snapshot: existing.last().map_or(started, |newest| newest.manifest.created),
         })
     }
@@ -95,24 +89,29 @@ impl Checkpointer {
         let is_due = |interval| self.last_snapshot.saturating_add(interval) <= now;
         let periodic =
             || settings.interval.is_some_and(is_due).then(|| format!("periodic-{}", now.0));
-        settings.take.clone().filter(|_| settings.take != self.taken).or_else(periodic)
+        settings.take.clone().filter(|_| settings.take != self.taken_name).or_else(periodic)
+    }
+
+    /// Learns of new settings, and of the end of the checkpoint that was being written.
+    pub(crate) async fn update(&mut self) {
+        if self.snapshots.has_changed().unwrap_or(false) {
+            self.snapshots.mark_unchanged();
+            // The snapshot can have been deleted.
+            self.taken_name = None;
+        }
+        if self.writing.as_ref().is_some_and(JoinHandle::is_finished) {
+            self.wait().await;
+        }
     }
 
     /// True if [`take`](Self::take) has something to do. Only an application that has caught up takes snapshots.
-    pub(crate) async fn is_due(&mut self, now: UnixMillis, has_caught_up: bool) -> bool {
-        if self.writing.as_ref().is_some_and(|writing| !writing.is_finished()) {
-            return false;
-        }
-        self.wait().await;
-        if self.snapshots.borrow().take.is_none() {
-            self.taken = None;
-        }
+    pub(crate) fn is_due(&self, now: UnixMillis, has_caught_up: bool) -> bool {
         let pause = self.last_end.elapsed();
         let has_waited =
             |interval| interval <= self.last_start.elapsed() && self.pause_min <= pause;
         let is_due = self.interval.is_some_and(has_waited)
             || has_caught_up && self.due_snapshot(now).is_some();
-        is_due && (!self.has_failed || RETRY_PAUSE <= pause)
+        is_due && self.writing.is_none() && (!self.has_failed || RETRY_PAUSE <= pause)
     }
 
     /// Waits until the last checkpoint is written.
@@ -125,16 +124,17 @@ impl Checkpointer {
 
     fn finish(&mut self, is_written: bool) {
         (self.has_failed, self.last_end) = (!is_written, Instant::now());
-        self.taken = self.taken.take().filter(|_| is_written);
+        self.taken_name = self.taken_name.take().filter(|_| is_written);
     }
 
     /// Takes a checkpoint, and a snapshot if one is due. The last one must be written. If it fails, the application goes on.
     pub(crate) fn take(&mut self, engine: &mut Engine, at: &StepBoundary<'_>) {
         let name = self.due_snapshot(at.now).filter(|_| at.progress.delivered <= at.reached);
-        let (settings, is_kept) = (self.snapshots.borrow().clone(), self.interval.is_some());
+        let (settings, has_checkpoints) =
+            (self.snapshots.borrow().clone(), self.interval.is_some());
         if name.is_some() {
-            (self.taken, self.last_snapshot) = (settings.take.clone(), at.now);
-        } else if !is_kept {
+            (self.taken_name, self.last_snapshot) = (settings.take.clone(), at.now);
+        } else if !has_checkpoints {
             return;
         }
         let (writer, start) = (Arc::clone(&self.writer), Instant::now());
@@ -149,7 +149,7 @@ impl Checkpointer {
             name,
             created: at.now,
             application_version: settings.application_version,
-            settings: writer.settings_hash,
+            state_hash: writer.state_hash,
             reached: at.reached,
             positions: at.positions.clone(),
             progress: at.progress.clone(),
@@ -157,7 +157,7 @@ impl Checkpointer {
             checksum: 0,
         };
         self.writing = Some(spawn_blocking(move || {
-            let result = writer.write(checkpoint, manifest, &settings, is_kept);
+            let result = writer.write(checkpoint, manifest, &settings, has_checkpoints);
             writer.status.metrics.checkpoint_time.set(start.elapsed().as_secs_f64());
             writer.report(result)
         }));
@@ -170,12 +170,12 @@ impl CheckpointWriter {
         checkpoint: Checkpoint,
         manifest: Manifest,
         settings: &SnapshotSettings,
-        is_kept: bool,
+        has_checkpoints: bool,
     ) -> Result<(), RunError> {
         let written = checkpoint.write()?;
         let manifest = Manifest { files: written.files.keys().copied().collect(), ..manifest };
         let AppFiles { checkpoints, snapshots, .. } = &self.files;
-        if is_kept {
+        if has_checkpoints {
             let stored = checkpoints.add(
                 Manifest { name: None, ..manifest.clone() },
                 &written.bytes,

@@ -22,8 +22,6 @@ pub struct Context {
     pub delivery_streams: Arc<dyn Streams>,
     pub tables: Arc<dyn ReferenceTables>,
     pub metrics: Metrics,
-    /// The memory for the state of an application. More state is spilled to files.
-    pub memory_bytes_max: usize,
     /// The region and the account in ARNs.
     pub region: String,
     pub account: String,

@@ -15,8 +15,8 @@ pub(crate) enum RunError {
     Table(#[from] TableError),
     #[error("the progress file {0}, without which the application would begin anew: {1}")]
     Progress(PathBuf, io::Error),
-    #[error("there is no snapshot {0}; change or remove spec.snapshots.restore")]
-    MissingSnapshot(String),
+    #[error("spec.snapshots.restore: the snapshot {0} cannot be restored: {1}")]
+    Snapshot(String, String),
     #[error(
         "it has outgrown this pod or machine: {0}. Give it more memory or disk space, use shorter windows or fewer keys, or \
          move it to Apache Flink (runtime: Flink), which uses several machines"

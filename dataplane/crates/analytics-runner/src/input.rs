@@ -1,32 +1,27 @@
 //! Processes the records of an input before they become rows.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 
+use bytes::Bytes;
 use delivery::Preprocessor;
-use model::{DeliveryRecord, Origin};
-use rayon::iter::Either;
-use rayon::prelude::*;
+use model::{DeliveryRecord, Origin, UnixMillis};
 use resources::delivery_stream::Transform;
-use tokio::task::block_in_place;
+use shard::OwnedRecord;
 
 use crate::app::AppInput;
-use crate::avro::AvroSchema;
 use crate::context::Context;
-use crate::source::{InputSource, SourceRecord};
+use crate::source::{InputSource, RecordRun};
 
 /// The records of an input, ready to become rows.
-#[derive(Default)]
 pub(crate) struct InputRecords {
-    pub(crate) records: Vec<SourceRecord>,
-    /// Records with errors, and their errors.
-    pub(crate) failed: Vec<(SourceRecord, String)>,
+    pub(crate) runs: Vec<RecordRun>,
+    /// The times, the data and the errors of records that could not be processed.
+    pub(crate) failed: Vec<(UnixMillis, Bytes, String)>,
 }
 
 pub(crate) struct InputProcessor {
     preprocessor: Preprocessor,
     has_transform: bool,
-    avro: Option<Arc<AvroSchema>>,
 }
 
 impl InputProcessor {
@@ -48,57 +43,46 @@ impl InputProcessor {
         let preprocessor = Preprocessor::new(environment, transform, arn, source_arn, region);
         let preprocessor =
             preprocessor.map_err(|error| format!("{}: {error}", input.name_prefix))?;
-        Ok(InputProcessor {
-            preprocessor,
-            has_transform: transform.is_some(),
-            avro: input.avro.clone(),
-        })
+        Ok(InputProcessor { preprocessor, has_transform: transform.is_some() })
     }
 
-    pub(crate) async fn run(&self, sources: Vec<SourceRecord>) -> Result<InputRecords, String> {
-        let mut input = self.preprocess(sources).await?;
-        if let Some(avro) = self.avro.as_ref().filter(|_| !input.records.is_empty()) {
-            let decode = |record: SourceRecord| match avro.to_json(&record.data) {
-                Ok(json) => Either::Left(SourceRecord { data: json.into(), ..record }),
-                Err(why) => Either::Right((record, why)),
+    pub(crate) async fn run(&self, mut runs: Vec<RecordRun>) -> Result<InputRecords, String> {
+        let is_plain = |record: &OwnedRecord| !Preprocessor::is_aggregated(&record.data);
+        if !self.has_transform && runs.iter().flat_map(|run| &run.records).all(is_plain) {
+            return Ok(InputRecords { runs, failed: Vec::new() });
+        }
+        // The position of each record's run.
+        let (mut records, mut positions) = (Vec::new(), HashMap::new());
+        for (at, run) in runs.iter_mut().enumerate() {
+            for record in std::mem::take(&mut run.records) {
+                let sequence_number = run.sequence_number(&record);
+                let OwnedRecord { offset, partition_key, data, timestamp } = record;
+                let origin = Origin {
+                    shard: run.shard,
+                    offset,
+                    sub: 0,
+                    sequence_number,
+                    arrival: timestamp,
+                };
+                positions.insert((run.shard, offset), at);
+                records.push(DeliveryRecord { data, partition_key, origin });
+            }
+        }
+        let done = self.preprocessor.run(records).await.map_err(|error| error.to_string())?;
+        let position = |origin: &Origin| positions[&(origin.shard, origin.offset)];
+        for DeliveryRecord { data, partition_key, origin } in done.records {
+            let record = OwnedRecord {
+                offset: origin.offset,
+                partition_key,
+                data,
+                timestamp: origin.arrival,
             };
-            let (records, failed): (_, Vec<_>) =
-                block_in_place(|| input.records.into_par_iter().partition_map(decode));
-            input.records = records;
-            input.failed.extend(failed);
+            runs[position(&origin)].records.push(record);
         }
-        Ok(input)
-    }
-
-    async fn preprocess(&self, sources: Vec<SourceRecord>) -> Result<InputRecords, String> {
-        let is_plain = |record: &SourceRecord| !Preprocessor::is_aggregated(&record.data);
-        if !self.has_transform && sources.iter().all(is_plain) {
-            return Ok(InputRecords { records: sources, failed: Vec::new() });
-        }
-        let records = sources.iter().map(|source| DeliveryRecord {
-            data: source.data.clone(),
-            partition_key: source.partition_key.clone(),
-            origin: Origin {
-                shard: source.shard,
-                offset: source.offset,
-                sub: 0,
-                sequence_number: source.sequence_number,
-                arrival: source.arrived,
-            },
-        });
-        let done = self.preprocessor.run(records.collect()).await;
-        let done = done.map_err(|error| error.to_string())?;
-        let key = |source: &SourceRecord| (source.shard, source.offset);
-        let sources: HashMap<_, _> =
-            sources.into_iter().map(|source| (key(&source), source)).collect();
-        let of = |record: DeliveryRecord| {
-            let source = &sources[&(record.origin.shard, record.origin.offset)];
-            let DeliveryRecord { data, partition_key, .. } = record;
-            SourceRecord { data, partition_key, ..source.clone() }
-        };
-        Ok(InputRecords {
-            records: done.records.into_iter().map(of).collect(),
-            failed: done.failed.into_iter().map(|(record, why)| (of(record), why)).collect(),
-        })
+        let failed = done
+            .failed
+            .into_iter()
+            .map(|(record, why)| (runs[position(&record.origin)].time, record.data, why));
+        Ok(InputRecords { failed: failed.collect(), runs })
     }
 }

@@ -5,7 +5,7 @@
 //!                                                    ▼                                 ▲
 //!                                                  runner ──────────────────────► checkpointer
 //!                                                    ▼
-//!  shards ─► source: records in order ─► work: analytics::Engine ─► results: records ─► output: other streams
+//!  shards ─► source ─► input ─► convert ─► steps: rows ─► analytics::Engine ─► results: records ─► output
 //! ```
 //!
 //! The time of a row is that at which its record arrived in the stream. So the results depend only on the records, and not on
@@ -21,6 +21,7 @@ mod avro;
 mod checkpoint;
 mod checkpointer;
 mod context;
+mod convert;
 mod error;
 mod files;
 mod input;
@@ -35,8 +36,8 @@ mod settings;
 mod source;
 mod state_files;
 mod status;
+mod steps;
 mod tables;
-mod work;
 
 pub use app::{App, check_app, unread_streams};
 pub use context::{Context, ReferenceTables, TableData};

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
+use catalog::RecordLimits;
 use delivery::{OutputFunction, StreamError, StreamRecord, Streams, records_per_request};
 use resources::delivery_stream::LambdaTransform;
 use tokio::time::Instant;
@@ -73,24 +74,35 @@ impl fmt::Display for Target {
     }
 }
 
-/// The size of a request to a stream. Each request waits for the disk, so it is much more than a limited shard accepts.
+/// The size of a request to a stream. It is large, because each request waits for the disk.
 const STREAM_REQUEST_BYTES: usize = 4 << 20;
 
 impl Target {
     /// Divides records into the parts for [`put`](Self::put).
     pub(crate) fn requests<'a>(
         &self,
+        context: &Context,
         mut records: &'a [StreamRecord],
     ) -> impl Iterator<Item = &'a [StreamRecord]> {
+        let stream = match self {
+            Target::Stream(name) => name.parse().ok().and_then(|name| context.catalog.get(&name)),
+            Target::DeliveryStream(name) => {
+                name.parse().ok().and_then(|name| context.sources.get(&name))
+            }
+            Target::Function(..) => None,
+        };
+        // A shard with limits would accept a large request, and then refuse other producers for long.
+        let is_unlimited =
+            stream.is_some_and(|stream| stream.settings.limits == RecordLimits::Unlimited);
         std::iter::from_fn(move || {
             let mut bytes = 0;
             let fits = |record: &&StreamRecord| {
                 bytes += self.request_bytes(record);
                 bytes <= STREAM_REQUEST_BYTES
             };
-            let count = match self {
-                Target::Function(..) => self.small_request(records),
-                _ => records.iter().take_while(fits).count().max(1),
+            let count = match is_unlimited {
+                false => self.small_request(records),
+                true => records.iter().take_while(fits).count().max(1),
             };
             records.split_off(..count)
         })

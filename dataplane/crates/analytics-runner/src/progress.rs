@@ -19,6 +19,13 @@ pub(crate) struct Position {
     pub(crate) shards: BTreeMap<u32, u64>,
 }
 
+/// `snapshotName` and `requestTime` of `spec.snapshots.restore`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RestoreRequest {
+    pub(crate) name: String,
+    pub(crate) time: Option<String>,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SavedProgress {
     /// The time at which the application was started first.
@@ -27,9 +34,9 @@ pub(crate) struct SavedProgress {
     /// `resetTime` of the resource. When it changes, the application begins anew.
     #[serde(default)]
     pub(crate) reset_time: Option<String>,
-    /// `snapshots.restore.snapshotName` of the resource. When it changes, the application returns to that snapshot.
+    /// The last request that was carried out.
     #[serde(default)]
-    pub(crate) restored_snapshot: Option<String>,
+    pub(crate) restore: Option<RestoreRequest>,
     /// Increases when the application begins anew or returns to a snapshot, which makes earlier checkpoints invalid.
     #[serde(default)]
     pub(crate) epoch: u64,
@@ -93,7 +100,7 @@ impl SavedProgress {
         SavedProgress {
             started,
             reset_time,
-            restored_snapshot: None,
+            restore: None,
             epoch,
             delivered,
             positions: BTreeMap::new(),

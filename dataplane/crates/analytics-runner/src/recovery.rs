@@ -12,9 +12,9 @@ use crate::app::App;
 use crate::checkpoint::{Manifest, StoredCheckpoint};
 use crate::error::RunError;
 use crate::files::AppFiles;
-use crate::progress::{Position, SavedProgress, to_signed};
+use crate::progress::{Position, RestoreRequest, SavedProgress, to_signed};
 use crate::settings::Settings;
-use crate::state_files::WorkingFiles;
+use crate::state_files::{WorkingFiles, remove_directory};
 
 /// The progress with which a run begins.
 pub(crate) enum StartingPoint {
@@ -28,35 +28,50 @@ pub(crate) fn starting_point(
     files: &AppFiles,
     settings: &Settings,
 ) -> Result<StartingPoint, RunError> {
-    let known = SavedProgress::load(&files.progress);
-    let known = known.map_err(|error| RunError::Progress(files.progress.clone(), error))?;
-    let Settings { reset_time, restored_snapshot, .. } = settings.clone();
-    let continues = |it: &SavedProgress| {
-        it.reset_time == reset_time
-            && (restored_snapshot.is_none() || it.restored_snapshot == restored_snapshot)
+    // After a crash, these files can fill the disk.
+    remove_directory(&files.work)?;
+    let failed = |error| RunError::Progress(files.progress.clone(), error);
+    let known = SavedProgress::load(&files.progress).map_err(failed)?;
+    let is_new = |request: &&RestoreRequest| {
+        known.as_ref().is_none_or(|it| it.restore.as_ref() != Some(request))
     };
-    if let Some(known) = known.clone().filter(continues) {
-        return Ok(StartingPoint::Known(SavedProgress { restored_snapshot, ..known }));
+    let request = settings.restore.as_ref().filter(is_new);
+    if let Some(known) =
+        known.as_ref().filter(|it| it.reset_time == settings.reset_time && request.is_none())
+    {
+        return Ok(StartingPoint::Known(known.clone()));
     }
     let epochs = files.checkpoints.list()?.into_iter().map(|it| it.manifest.progress.epoch);
-    let epoch = epochs.chain(known.map(|known| known.epoch)).max().map_or(0, |last| last + 1);
-    let Some(name) = restored_snapshot.clone() else { return Ok(StartingPoint::New(epoch)) };
+    let epoch =
+        epochs.chain(known.as_ref().map(|known| known.epoch)).max().map_or(0, |last| last + 1);
+    let Some(RestoreRequest { name, .. }) = request else { return Ok(StartingPoint::New(epoch)) };
+    let refuse = |why: String| RunError::Snapshot(name.clone(), why);
     let snapshot =
-        files.snapshots.list()?.into_iter().find(|it| it.manifest.name == restored_snapshot);
-    let snapshot = snapshot.ok_or_else(|| RunError::MissingSnapshot(name.clone()))?;
-    let progress = SavedProgress {
-        epoch,
-        reset_time,
-        restored_snapshot,
-        ..snapshot.manifest.progress.clone()
-    };
+        files.snapshots.list()?.into_iter().find(|it| it.manifest.name.as_ref() == Some(name));
+    let snapshot = snapshot.ok_or_else(|| refuse("it does not exist".to_owned()))?;
+    if !fits(&snapshot.manifest, settings) && !settings.allows_other_code {
+        let why = "it is for other code or inputs. With allowNonRestoredState, the application reads its windows again";
+        return Err(refuse(why.to_owned()));
+    }
+    let (reset_time, restore) = (settings.reset_time.clone(), settings.restore.clone());
+    let progress =
+        SavedProgress { epoch, reset_time, restore, ..snapshot.manifest.progress.clone() };
     let manifest = Manifest { name: None, progress: progress.clone(), ..snapshot.manifest.clone() };
-    files.checkpoints.add(manifest, &snapshot.read_engine()?, &snapshot.directory)?;
+    let copied = snapshot
+        .read_engine()
+        .and_then(|engine| files.checkpoints.add(manifest, &engine, &snapshot.directory));
+    copied.map_err(|error| refuse(format!("{}: {error}", snapshot.directory.display())))?;
+    progress.save(&files.progress).map_err(failed)?;
     tracing::info!(
         application = settings.name,
         "an SQL application returns to the snapshot {name}"
     );
     Ok(StartingPoint::Known(progress))
+}
+
+/// True if the engine for these settings can restore a checkpoint.
+fn fits(manifest: &Manifest, settings: &Settings) -> bool {
+    (manifest.format, manifest.state_hash) == (STATE_FORMAT, settings.state_hash())
 }
 
 pub(crate) struct RecoveredEngine {
@@ -75,14 +90,13 @@ pub(crate) fn recover_engine(
     settings: &Settings,
     (app, tables): (&App, &[Rows]),
     progress: &SavedProgress,
-    memory_bytes_max: usize,
 ) -> Result<RecoveredEngine, RunError> {
     let new_engine = || {
         let working = Arc::new(WorkingFiles::create(&files.work)?);
         let engine = Engine::new(
             &app.application,
             tables,
-            StateStorage::new(working.clone(), memory_bytes_max),
+            StateStorage::new(working.clone(), settings.memory_bytes_max),
         );
         Ok::<_, RunError>((engine.map_err(RunError::App)?, working))
     };
@@ -96,9 +110,9 @@ pub(crate) fn recover_engine(
         .into_iter()
         .rfind(|it| it.manifest.progress.epoch == progress.epoch);
     // An application without windows needs no earlier record, and no state.
-    let mut newest = newest.filter(|_| replay < progress.delivered);
-    let fits = |it: &Manifest| (it.format, it.settings) == (STATE_FORMAT, settings.state_hash());
-    if newest.take_if(|it| !fits(&it.manifest)).is_some() {
+    let mut newest = newest
+        .filter(|it| replay < progress.delivered && it.manifest.reached <= progress.delivered);
+    if newest.take_if(|it| !fits(&it.manifest, settings)).is_some() {
         tracing::info!(
             application,
             "the checkpoint is for other code, so an SQL application reads its windows again"

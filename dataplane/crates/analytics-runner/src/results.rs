@@ -1,11 +1,14 @@
-//! Converts the results of a step to records, a part at a time.
+//! The results of a step. They become records a part at a time.
 
-use analytics::{ERROR_STREAM, Progress, Rows, StateError};
+use analytics::{ERROR_STREAM, Engine, Progress, RefusedRow, Rows, StateError, error_rows};
 use bytes::Bytes;
 use delivery::{StreamRecord, result_id};
+use model::UnixMillis;
 use rayon::prelude::*;
 
 use crate::app::AppOutput;
+use crate::convert::InputRows;
+use crate::progress::to_signed;
 
 /// The size of the rows that are converted together.
 const PART_BYTES: usize = 1 << 20;
@@ -25,6 +28,41 @@ pub(crate) struct Results {
 }
 
 impl Results {
+    /// Gives the rows before `bound` to the engine. This can take long.
+    pub(crate) fn of_step(
+        engine: &mut Engine,
+        input: InputRows,
+        bound: UnixMillis,
+    ) -> Result<Results, StateError> {
+        input.rows.into_iter().for_each(|(stream, rows)| engine.push(stream, rows));
+        let output = engine.advance(to_signed(bound))?;
+        let of_records = input.refused.iter().map(|it| RefusedRow {
+            message: &it.message,
+            rowtime: it.rowtime,
+            record: Some(&it.data),
+            is_late: false,
+            pump: None,
+        });
+        let of_rows = output.errors.iter().map(|it| RefusedRow {
+            message: &it.message,
+            rowtime: it.rowtime,
+            record: it.late.as_deref(),
+            is_late: it.late.is_some(),
+            pump: Some(&it.pump),
+        });
+        let refused: Vec<RefusedRow<'_>> = of_records.chain(of_rows).collect();
+        let late = refused.iter().filter(|row| row.is_late).count();
+        Ok(Results {
+            errors: error_rows(to_signed(bound), &refused),
+            refused: refused.len() - late,
+            late,
+            first_error: refused
+                .first()
+                .map(|it| (it.pump.map(str::to_owned), it.message.to_owned())),
+            output,
+        })
+    }
+
     /// The number of rows for an output.
     pub(crate) fn count(&self, output: &AppOutput) -> u64 {
         match output.relation.name.as_str() {
@@ -53,9 +91,13 @@ impl Results {
             (row, bytes) = (row + rows.len() as u64, bytes + rows.bytes());
             batches.push((rows, id));
         }
-        let records: Vec<_> =
+        let records: Vec<Vec<StreamRecord>> =
             batches.par_iter().map(|(rows, id)| records(output, rows, *id)).collect();
-        Ok(records.into_iter().flatten().collect())
+        let append = |mut all: Vec<_>, more| {
+            all.extend(more);
+            all
+        };
+        Ok(records.into_iter().reduce(append).unwrap_or_default())
     }
 }
 

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use analytics::{ERROR_STREAM, Engine};
-use futures_util::future::{select_all, try_join_all};
 use model::UnixMillis;
 use tokio::sync::watch;
-use tokio::task::block_in_place;
+use tokio::task::{block_in_place, spawn_blocking};
 use tokio::time::Instant;
 use twox_hash::XxHash64;
 
@@ -23,16 +22,14 @@ use crate::progress::{Position, SavedProgress, to_signed};
 use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
 use crate::results::Results;
 use crate::settings::{Settings, SnapshotSettings};
-use crate::source::{InputReader, InputSource, Resume, SourceError};
+use crate::source::{InputReader, InputSource, Resume};
 use crate::status::StatusReport;
+use crate::steps::{InputEvent, InputEvents, InputStep, StepReader};
 use crate::tables::{Tables, hash_of};
-use crate::work::Work;
 
-/// Without new records, windows end at most this much too late.
-const CLOCK_PAUSE: Duration = Duration::from_millis(200);
-/// The pause after an input could not be read.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// After a crash, the results of at most this time are delivered again.
+/// The pause between two updates of the metric for the lag while no step ends.
+const REPORT_BEHIND_PAUSE: Duration = Duration::from_millis(500);
+/// After a crash, the results of this time and of one more request are delivered again.
 const SAVE_PAUSE: Duration = Duration::from_millis(200);
 /// The pause between two saves while there are no results. A restart reads the records of this time again.
 const IDLE_SAVE_PAUSE: Duration = Duration::from_secs(30);
@@ -58,7 +55,7 @@ pub(crate) async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
 }
 
 /// Why an application ended without an error.
-pub(crate) enum End {
+pub(crate) enum RunEnd {
     Stopped,
     /// A reference table has new data. The application must be started again.
     TablesChanged,
@@ -73,8 +70,7 @@ pub(crate) struct Runner<'a> {
     /// `None` until the results of its last step are delivered.
     engine: Option<Engine>,
     tables: Arc<Tables>,
-    readers: Vec<InputReader>,
-    processors: Vec<InputProcessor>,
+    inputs: InputEvents,
     targets: Arc<[Target]>,
     checkpointer: Checkpointer,
     progress: SavedProgress,
@@ -84,10 +80,6 @@ pub(crate) struct Runner<'a> {
     positions: Option<BTreeMap<String, Position>>,
     /// True if results were delivered since the progress was saved.
     is_changed: bool,
-    /// True after a restart, until it is known whether the records to read again still exist.
-    reads_again: bool,
-    /// The time of the last progress.
-    last_step: Instant,
     last_save: Instant,
     last_report: Option<Instant>,
 }
@@ -111,7 +103,10 @@ impl<'a> Runner<'a> {
             StartingPoint::New(epoch) => {
                 let from_oldest = app.inputs.iter().any(|input| input.from_oldest);
                 let delivered = if from_oldest { UnixMillis(0) } else { started };
-                SavedProgress::new(started, delivered, settings.reset_time.clone(), epoch)
+                SavedProgress {
+                    restore: settings.restore.clone(),
+                    ..SavedProgress::new(started, delivered, settings.reset_time.clone(), epoch)
+                }
             }
         };
         let hash = hash_of(&(serde_json::to_string(sql).unwrap_or_default(), tables.hash));
@@ -129,15 +124,8 @@ impl<'a> Runner<'a> {
         // The start of a new application is stored at once, so that it also begins there after a crash.
         let saved = block_in_place(|| progress.save(&files.progress));
         saved.map_err(|error| RunError::Progress(files.progress.clone(), error))?;
-        let RecoveredEngine { engine, working, reached, checkpoint } = block_in_place(|| {
-            recover_engine(
-                files,
-                settings,
-                (&app, &tables.rows),
-                &progress,
-                context.memory_bytes_max,
-            )
-        })?;
+        let RecoveredEngine { engine, working, reached, checkpoint } =
+            block_in_place(|| recover_engine(files, settings, (&app, &tables.rows), &progress))?;
         checkpoint.iter().for_each(|(created, _)| status.set_checkpoint(*created));
         let positions = checkpoint.map(|(_, positions)| positions);
         let readers = app.inputs.iter().map(|input| {
@@ -176,24 +164,34 @@ impl<'a> Runner<'a> {
             Arc::clone(status),
             started,
         )?;
+        let app = Arc::new(app);
+        let inputs = StepReader {
+            context: Arc::clone(context),
+            application: name.clone(),
+            status: Arc::clone(status),
+            app: Arc::clone(&app),
+            readers,
+            processors,
+            reached,
+            delivered: progress.delivered,
+            reads_again: is_restart,
+            last_step: Instant::now(),
+        };
         Ok(Runner {
             context,
             settings,
             status,
             files,
-            app: Arc::new(app),
+            app,
             engine: Some(engine),
             tables: Arc::new(tables),
-            readers,
-            processors,
+            inputs: inputs.start(),
             targets,
             checkpointer,
             progress,
             reached,
             positions,
             is_changed: false,
-            reads_again: is_restart,
-            last_step: Instant::now(),
             last_save: Instant::now(),
             last_report: None,
         })
@@ -203,7 +201,7 @@ impl<'a> Runner<'a> {
     pub(crate) async fn run(
         mut self,
         stopped: &mut watch::Receiver<bool>,
-    ) -> Result<End, RunError> {
+    ) -> Result<RunEnd, RunError> {
         self.status.set_started(true);
         let ended = self.run_steps(stopped).await;
         self.checkpointer.wait().await;
@@ -212,25 +210,25 @@ impl<'a> Runner<'a> {
         saved.and(ended)
     }
 
-    async fn run_steps(&mut self, stopped: &mut watch::Receiver<bool>) -> Result<End, RunError> {
+    async fn run_steps(&mut self, stopped: &mut watch::Receiver<bool>) -> Result<RunEnd, RunError> {
         let (context, sql, tables) = (self.context, &self.settings.sql, Arc::clone(&self.tables));
+        let (clock, behind) = (&context.environment.clock, &self.status.metrics.behind);
         let mut tables_changed = Box::pin(tables.changed(context, sql));
-        let mut are_new = false;
-        while !*stopped.borrow() {
+        let mut have_tables_changed = false;
+        while !have_tables_changed {
             let reached = self.reached.max(self.progress.delivered);
-            let behind = self.status.metrics.behind.clone();
-            let clock = Arc::clone(&context.environment.clock);
-            let mut step = Box::pin(self.step());
+            let mut step = Box::pin(self.step(stopped.clone()));
             loop {
                 tokio::select! {
-                    done = &mut step => break done?,
+                    biased;
                     () = until_stopped(stopped) => {
                         // What is not delivered until then is delivered after the next start.
                         let done = tokio::time::timeout(STOP_MAX, step).await;
-                        return done.unwrap_or(Ok(())).map(|()| End::Stopped);
+                        return done.unwrap_or(Ok(())).map(|()| RunEnd::Stopped);
                     }
-                    () = &mut tables_changed, if !are_new => are_new = true,
-                    () = tokio::time::sleep(RETRY_PAUSE) => {
+                    () = &mut tables_changed, if !have_tables_changed => have_tables_changed = true,
+                    done = &mut step => break done?,
+                    () = tokio::time::sleep(REPORT_BEHIND_PAUSE) => {
                         // Nobody knows the age of the first record before it is read.
                         if reached != UnixMillis(0) {
                             let age = clock.now().0.saturating_sub(reached.0);
@@ -240,36 +238,37 @@ impl<'a> Runner<'a> {
                 }
             }
             drop(step);
-            let (now, has_caught_up) =
-                (context.environment.clock.now(), self.progress.delivered <= self.reached);
-            match self.positions.is_some() && self.checkpointer.is_due(now, has_caught_up).await {
+            self.checkpointer.update().await;
+            let has_caught_up = self.progress.delivered <= self.reached;
+            match self.positions.is_some() && self.checkpointer.is_due(clock.now(), has_caught_up) {
                 true => self.checkpoint()?,
                 false => self.save_if_due()?,
             }
-            if are_new {
-                return Ok(End::TablesChanged);
-            }
         }
-        Ok(End::Stopped)
+        Ok(RunEnd::TablesChanged)
     }
 
-    /// Processes the next records, or waits for some.
-    async fn step(&mut self) -> Result<(), RunError> {
-        match self.read().await {
-            Ok(bound) => {
+    /// Waits for the next rows, and processes them.
+    async fn step(&mut self, mut stopped: watch::Receiver<bool>) -> Result<(), RunError> {
+        let event = tokio::select! {
+            biased;
+            () = until_stopped(&mut stopped) => return Ok(()),
+            event = self.inputs.next() => event,
+        };
+        match event {
+            InputEvent::Step(step) => {
                 self.status.set_error(None);
-                if !self.process(bound).await? {
-                    self.wait().await;
+                self.process(step).await?;
+            }
+            InputEvent::Unavailable(error) => {
+                if self.status.set_error(Some(error.to_string())) {
+                    tracing::warn!(
+                        application = self.settings.name,
+                        "an SQL application waits: {error}"
+                    );
                 }
             }
-            Err(error) => {
-                let error = error.to_string();
-                if self.status.set_error(Some(error.clone())) {
-                    let application = &self.settings.name;
-                    tracing::warn!(application, "an SQL application waits: {error}");
-                }
-                tokio::time::sleep(RETRY_PAUSE).await;
-            }
+            InputEvent::Failed(error) => return Err(RunError::App(error)),
         }
         Ok(())
     }
@@ -297,81 +296,32 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    /// Reads records. Returns the time before which the records of all inputs are there.
-    async fn read(&mut self) -> Result<UnixMillis, SourceError> {
-        let mut now = self.context.environment.clock.now();
-        if now < self.reached {
-            // The clock was set back, and time goes on nevertheless.
-            now = self.reached.saturating_add(self.last_step.elapsed());
-        }
-        if self.reached < self.progress.delivered {
-            now = now.max(self.progress.delivered);
-        }
-        let reads = self.readers.iter_mut().map(|reader| reader.read(now));
-        let bounds = try_join_all(reads).await?;
-        if std::mem::take(&mut self.reads_again) && self.readers.iter().any(|it| it.is_incomplete) {
-            tracing::warn!(
-                application = self.settings.name,
-                "records on which an SQL application depends have expired: its next results can differ"
-            );
-        }
-        let expired = self.readers.iter_mut().map(InputReader::take_expired).sum::<u64>();
-        if 0 < expired {
-            self.status.metrics.expired.inc_by(expired);
-            tracing::error!(
-                application = self.settings.name,
-                "{expired} records expired before an SQL application had read them"
-            );
-        }
-        Ok(bounds.into_iter().min().unwrap_or(now))
-    }
-
-    async fn wait(&mut self) {
-        // A record of the current millisecond can be processed in the next one.
-        let has_records = self.readers.iter().any(InputReader::has_records);
-        let pause = if has_records { Duration::from_millis(1) } else { CLOCK_PAUSE };
-        let waits = self.readers.iter().map(|reader| Box::pin(reader.wait(pause)));
-        select_all(waits).await;
-    }
-
-    /// Processes the records before `bound`, and delivers the results. Returns false if there was none.
-    async fn process(&mut self, bound: UnixMillis) -> Result<bool, RunError> {
+    /// Processes the rows of a step, and delivers the results.
+    async fn process(
+        &mut self,
+        InputStep { bound, rows, records, positions }: InputStep,
+    ) -> Result<(), RunError> {
         // Results until then were delivered before a restart.
         let is_new = self.progress.delivered <= self.reached;
-        let bound = if is_new { bound } else { bound.min(self.progress.delivered) };
-        let Some(mut engine) = self.engine.take_if(|_| self.reached < bound) else {
-            return Ok(false);
-        };
-        let taken = self.readers.iter_mut().map(|reader| reader.take_before(bound));
-        let taken: Vec<_> = taken.collect();
-        let count: usize = taken.iter().map(Vec::len).sum();
-        let processed = self.processors.iter().zip(taken);
-        let processed = try_join_all(processed.map(|(input, records)| input.run(records))).await;
-        let inputs = processed.map_err(RunError::App)?;
-        let names = self.app.inputs.iter().map(|input| input.name_prefix.clone());
-        let positions = names.zip(&self.readers);
-        let positions = positions.filter_map(|(name, reader)| Some((name, reader.position()?)));
-        let positions: BTreeMap<String, Position> = positions.collect();
-        let work = Work { app: Arc::clone(&self.app), inputs, reached: self.reached, bound };
-        let working = tokio::task::spawn_blocking(move || {
-            work.run(&mut engine).map(|results| (engine, results))
+        let mut engine = self.engine.take().expect("a run ends when a step is interrupted");
+        let working = spawn_blocking(move || {
+            Results::of_step(&mut engine, rows, bound).map(|results| (engine, results))
         });
         let (engine, results) = working.await??;
         let metrics = &self.status.metrics;
         metrics.state_memory.set(i64::try_from(engine.memory_bytes()).unwrap_or(i64::MAX));
         if is_new {
-            metrics.records.inc_by(count as u64);
+            metrics.records.inc_by(records as u64);
             self.report(&results);
             self.deliver(results).await?;
             (self.progress.delivered, self.progress.positions) = (bound, positions.clone());
             self.status.set_delivered(bound, engine.watermark().unwrap_or(to_signed(bound)));
         }
-        (self.engine, self.positions) = (Some(engine), Some(positions));
-        (self.reached, self.last_step) = (bound, Instant::now());
+        (self.engine, self.reached, self.positions) = (Some(engine), bound, Some(positions));
         let reached = bound.max(self.progress.delivered);
         let behind = self.context.environment.clock.now().0.saturating_sub(reached.0);
         metrics.behind.set(i64::try_from(behind).unwrap_or(i64::MAX));
-        Ok(0 < count)
+        Ok(())
     }
 
     async fn deliver(&mut self, mut results: Results) -> Result<(), RunError> {
@@ -389,7 +339,7 @@ impl<'a> Runner<'a> {
                 let records = block_in_place(|| {
                     results.records_from(output, self.progress.accepted[at], first_id)
                 })?;
-                for part in target.requests(&records) {
+                for part in target.requests(self.context, &records) {
                     let mut put =
                         Box::pin(target.put(self.context, &self.settings.name, status, part));
                     let too_large = loop {

@@ -12,7 +12,7 @@ use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
 use crate::recovery::is_damage;
-use crate::runner::{End, RunParts, Runner, until_stopped};
+use crate::runner::{RunEnd, RunParts, Runner, until_stopped};
 use crate::settings::{Settings, SnapshotSettings};
 use crate::status::{StatusReader, StatusReport};
 
@@ -36,7 +36,8 @@ impl Running {
     }
 
     pub fn set_snapshots(&self, settings: SnapshotSettings) {
-        self.snapshots.send_replace(settings);
+        self.snapshots
+            .send_if_modified(|current| std::mem::replace(current, settings.clone()) != settings);
     }
 
     /// Stops the application. It has a limited time to deliver results, and then takes a checkpoint.
@@ -86,8 +87,8 @@ async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
             false => RETRY_PAUSE,
         };
         let error = match ended {
-            Ok(End::Stopped) => return,
-            Ok(End::TablesChanged) => continue,
+            Ok(RunEnd::Stopped) => return,
+            Ok(RunEnd::TablesChanged) => continue,
             Err(error) => error,
         };
         report(&parts, &error);

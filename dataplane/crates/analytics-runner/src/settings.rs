@@ -5,6 +5,8 @@ use std::time::Duration;
 use resources::analytics_app::{AnalyticsAppSpec, Checkpointing, SqlApp};
 use twox_hash::XxHash64;
 
+use crate::progress::RestoreRequest;
+
 /// What an application does. After a change, it must be started again.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
@@ -12,8 +14,11 @@ pub struct Settings {
     pub(crate) sql: SqlApp,
     /// When this text changes, the application begins anew.
     pub(crate) reset_time: Option<String>,
-    /// When this name changes, the application returns to that snapshot.
-    pub(crate) restored_snapshot: Option<String>,
+    /// When this changes, the application returns to a snapshot.
+    pub(crate) restore: Option<RestoreRequest>,
+    pub(crate) allows_other_code: bool,
+    /// More state is spilled to files.
+    pub(crate) memory_bytes_max: usize,
     pub(crate) checkpointing: Checkpointing,
 }
 
@@ -28,13 +33,20 @@ pub struct SnapshotSettings {
 
 impl Settings {
     #[must_use]
-    pub fn new(name: String, spec: &AnalyticsAppSpec) -> Settings {
+    pub fn new(name: String, spec: &AnalyticsAppSpec, memory_bytes_max: usize) -> Settings {
         let restore = spec.snapshots.as_ref().and_then(|snapshots| snapshots.restore.as_ref());
         Settings {
             name,
             sql: spec.sql.clone().unwrap_or_default(),
             reset_time: spec.reset_time.clone(),
-            restored_snapshot: restore.and_then(|restore| restore.snapshot_name.clone()),
+            restore: restore.and_then(|it| {
+                Some(RestoreRequest {
+                    name: it.snapshot_name.clone()?,
+                    time: it.request_time.clone(),
+                })
+            }),
+            allows_other_code: restore.is_some_and(|it| it.allow_non_restored_state == Some(true)),
+            memory_bytes_max,
             checkpointing: spec.checkpointing.clone().unwrap_or_default(),
         }
     }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use catalog::{Catalog, StreamUid};
 use delivery::FindShard;
 use futures_util::future::{select_all, try_join_all};
@@ -51,8 +50,8 @@ struct InputShard {
     next: Offset,
     /// Records from this one on are new, and not before this time. Their own time is earlier if a clock was set back.
     first_new: (Offset, UnixMillis),
-    /// The records with their times.
-    waiting: VecDeque<(UnixMillis, OwnedRecord)>,
+    /// The records of each time.
+    waiting: VecDeque<(UnixMillis, Vec<OwnedRecord>)>,
     /// All records before this time were read.
     bound: UnixMillis,
     /// The shard is closed, and was read to its end.
@@ -69,17 +68,19 @@ pub(crate) enum InputSource {
     DeliveryStream(StreamName),
 }
 
-/// A record of a stream.
-#[derive(Clone)]
-pub(crate) struct SourceRecord {
+/// Consecutive records of a shard whose rows have the same time.
+pub(crate) struct RecordRun {
     pub(crate) shard: ShardId,
-    pub(crate) offset: Offset,
-    pub(crate) sequence_number: SequenceNumber,
-    pub(crate) partition_key: Bytes,
-    pub(crate) data: Bytes,
-    pub(crate) arrived: UnixMillis,
-    /// The time of the row.
+    shard_created: UnixMillis,
+    /// The time of the rows.
     pub(crate) time: UnixMillis,
+    pub(crate) records: Vec<OwnedRecord>,
+}
+
+impl RecordRun {
+    pub(crate) fn sequence_number(&self, record: &OwnedRecord) -> SequenceNumber {
+        SequenceNumber::of_record(self.shard, self.shard_created, record.offset, record.timestamp)
+    }
 }
 
 /// Why records cannot be read now. The call can be repeated.
@@ -184,36 +185,22 @@ impl InputReader {
     }
 
     /// Removes the records before `bound`, and returns them in the order of their arrival.
-    pub(crate) fn take_before(&mut self, bound: UnixMillis) -> Vec<SourceRecord> {
+    pub(crate) fn take_before(&mut self, bound: UnixMillis) -> Vec<RecordRun> {
         let mut taken = Vec::new();
         for (id, shard) in &mut self.shards {
-            while let Some((time, record)) = shard.waiting.pop_front_if(|it| it.0 < bound) {
-                let OwnedRecord { offset, partition_key, data, timestamp } = record;
-                taken.push(SourceRecord {
-                    shard: *id,
-                    offset,
-                    sequence_number: SequenceNumber::of_record(
-                        *id,
-                        shard.created,
-                        offset,
-                        timestamp,
-                    ),
-                    partition_key,
-                    data,
-                    arrived: timestamp,
-                    time,
-                });
+            while let Some((time, records)) = shard.waiting.pop_front_if(|it| it.0 < bound) {
+                taken.push(RecordRun { shard: *id, shard_created: shard.created, time, records });
             }
         }
         // The sort is stable: the order of the shards decides between records of the same time.
-        taken.sort_by_key(|record| record.time);
+        taken.sort_by_key(|run| run.time);
         taken
     }
 
     /// The first record of each shard that was not taken.
     pub(crate) fn position(&self) -> Option<Position> {
         let next = |shard: &InputShard| {
-            shard.waiting.front().map_or(shard.next.0, |(_, record)| record.offset.0)
+            shard.waiting.front().map_or(shard.next.0, |(_, records)| records[0].offset.0)
         };
         let shards = self.shards.iter().map(|(id, shard)| (id.0, next(shard)));
         Some(Position { stream: self.uid?.0, shards: shards.collect() })
@@ -267,7 +254,10 @@ impl InputShard {
                 let time = if is_new { record.timestamp.max(earliest) } else { record.timestamp };
                 // Further records can have the same time.
                 self.bound = time;
-                self.waiting.push_back((time, record));
+                match self.waiting.back_mut().filter(|(last, _)| *last == time) {
+                    Some((_, records)) => records.push(record),
+                    None => self.waiting.push_back((time, vec![record])),
+                }
             }
             if progress.commit_end <= self.next {
                 self.is_finished = progress.machine.closed_at().is_some();

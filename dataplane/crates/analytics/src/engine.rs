@@ -3,6 +3,8 @@
 mod memory;
 mod pump;
 mod stream;
+#[cfg(test)]
+mod tests;
 
 use crate::operator::RowFault;
 use crate::plan::Application;
@@ -10,7 +12,7 @@ use crate::rows::Rows;
 use crate::state::{Checkpoint, Loader, RowQueue, StateError, StatePart, StateStorage};
 use memory::{MeasuredOperator, MemoryBudget};
 use pump::{Pump, Tables};
-use stream::{Stream, StreamWriter};
+use stream::{PumpResults, Stream};
 
 /// The version of checkpoints. It must change when the same code gets other operators, or an operator other state.
 pub const STATE_FORMAT: u32 = 1;
@@ -128,7 +130,7 @@ impl Engine {
     /// # Errors
     /// The state cannot be read or spilled.
     pub fn advance(&mut self, bound: i64) -> Result<Progress, StateError> {
-        let mut progress = Progress::default();
+        let (mut progress, mut progress_bytes) = (Progress::default(), 0);
         for at in self.order.iter().copied() {
             let stream = &mut self.streams[at];
             if stream.writers.is_none() {
@@ -136,7 +138,7 @@ impl Engine {
             }
             let (mut rows, bound) = (stream.rows.take(), stream.bound);
             for pump in self.pumps.iter_mut().filter(|pump| pump.reads(at)) {
-                let mut writer = StreamWriter {
+                let mut writer = PumpResults {
                     stream: &mut self.streams[pump.target],
                     writer: pump.writer,
                     faults: Vec::new(),
@@ -151,11 +153,16 @@ impl Engine {
                 };
                 progress.errors.extend(writer.faults.into_iter().map(error));
             }
+            progress_bytes += rows.memory_bytes();
+            if self.storage.temporary_bytes_max() < progress_bytes {
+                progress_bytes -= rows.memory_bytes();
+                rows.spill()?;
+            }
             if !rows.is_empty() {
                 progress.rows.push((self.streams[at].relation.name.clone(), rows));
             }
         }
-        self.memory.check_all(operators(&mut self.pumps, &mut self.streams))?;
+        self.memory.finish_step(operators(&mut self.pumps, &mut self.streams))?;
         Ok(progress)
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod datetime;
 pub(crate) mod digits;
 pub(crate) mod flink;
 pub(crate) mod number;
+pub(crate) mod system_log;
 pub(crate) mod text;
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The state of operators. It is in memory as far as that lasts, and in files beyond.
+//! The state of operators. It is in memory up to a budget, and is then spilled to files.
 //!
 //! ```text
 //!  keyed: values by key    ─► table (memory) ─► run: a sorted part of a file ─┐
@@ -29,7 +29,7 @@ pub(crate) use checkpoint::{Loader, StatePart};
 pub(crate) use expiring::ExpiringState;
 pub(crate) use key::Key;
 pub(crate) use keyed::KeyedState;
-pub(crate) use queue::RowQueue;
+pub(crate) use queue::{RowQueue, STORED_BATCH};
 pub(crate) use sorter::Sorter;
 pub(crate) use storage::{Appender, StateResult};
 pub use storage::{StateError, StateFile, StateFiles, StateStorage};

@@ -49,10 +49,7 @@ fn common_numbers_are_read_in_one_pass() {
     assert!(double("-0").is_some_and(|zero| zero == 0.0 && zero.is_sign_negative()));
     assert_eq!(double("9007199254740993"), None);
     let integer = |text: &str| Scanner::new(text).take_integer::<i8>();
-    assert_eq!(
-        (integer("-128}"), integer("127"), integer("0 ")),
-        (Some(-128), Some(127), Some(0))
-    );
+    assert_eq!((integer("-128}"), integer("127"), integer("0 ")), (Some(-128), Some(127), Some(0)));
     for text in ["128", "1.0", "1e1", "01", "-", ""] {
         assert_eq!(integer(text), None, "{text}");
     }

@@ -133,15 +133,14 @@ impl DesiredResources {
     }
 }
 
-/// Fields for pods, their volumes and the checkpoints of applications. They have no effect in a single process, and are
+/// Fields for pods, their volumes and the bucket with the checkpoints of Flink. They have no effect in a single process, and are
 /// reported in the log.
-const POD_FIELDS: [&str; 9] = [
-    "/checkpointing",
+const POD_FIELDS: [&str; 8] = [
+    "/checkpointing/s3",
     "/pods",
     "/pool",
     "/replicas",
     "/shardsPerPod",
-    "/snapshots",
     "/storage/className",
     "/storage/size",
     "/storage/deletionPolicy",

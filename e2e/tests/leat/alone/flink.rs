@@ -145,6 +145,13 @@ fn queries_over_flights_have_the_results_of_flink() {
     succeeds(command.arg(if e2e::is_long_run() { "1" } else { "7" }).spawn().unwrap());
 }
 
+#[test]
+fn nexmark_has_the_results_of_flink_and_of_a_batch() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/clients/nexmark_differential.py");
+    let mut command = Command::new(python_bin("python"));
+    succeeds(command.arg(script).arg(leat::programs().unwrap().join("leat")).spawn().unwrap());
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_application_on_flink_counts_right_although_everything_is_killed() {
     let site = Site::new("flink");

@@ -92,7 +92,7 @@ pub struct AnalyticsAppSpec {
     pub state: Option<AppState>,
 
     /// Any time, as in 2026-12-24T08:00:00Z. When it is set or changed, the application begins anew
-    /// at the startingPosition of its inputs or at snapshots.restore.snapshotName, for runtime SQL.
+    /// at the startingPosition of its inputs, for runtime SQL.
     #[schemars(length(max = 64), extend("format" = "date-time"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reset_time: Option<String>,
@@ -217,7 +217,7 @@ pub struct Snapshots {
     pub count_max: Option<u32>,
 
     /// The state with which the application starts. With runtime SQL, the application returns to
-    /// snapshotName whenever that or resetTime changes.
+    /// snapshotName whenever that or requestTime changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
 
@@ -251,8 +251,14 @@ pub struct Restore {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_name: Option<String>,
 
+    /// Any time, as in 2026-12-24T08:00:00Z. Change it to return to the same snapshot again, for
+    /// runtime SQL.
+    #[schemars(length(max = 64), extend("format" = "date-time"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request_time: Option<String>,
+
     /// True to skip state in the snapshot that the application no longer uses, instead of refusing
-    /// to start, for runtime Flink. false when not set.
+    /// to start. With runtime SQL, a change of the code makes all state unused. false when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_non_restored_state: Option<bool>,
 }

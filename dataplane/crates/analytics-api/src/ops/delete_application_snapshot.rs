@@ -36,7 +36,11 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     let name = request.SnapshotName.unwrap_or_default();
-    snapshots::find(service, &application, &name)?;
+    let found = snapshots::find(service, &application, &name)?;
+    // The running engine may be writing it.
+    if application.spec.sql.is_some() && application.should_run() && found.is_creating() {
+        found.check_ready()?;
+    }
     let existing: Vec<String> =
         snapshots::all(service, &application).into_iter().map(|snapshot| snapshot.name).collect();
     let delete = |application: &mut Application| {

@@ -19,6 +19,16 @@ impl Snapshot {
     pub(super) fn is_creating(&self) -> bool {
         self.detail["SnapshotStatus"] == "CREATING"
     }
+
+    pub(super) fn check_ready(&self) -> Result<(), ApiError> {
+        match self.detail["SnapshotStatus"].as_str().unwrap_or_default() {
+            "READY" => Ok(()),
+            status => Err(ApiError::new(
+                ErrorCode::ResourceInUseException,
+                format!("Snapshot {} is {status}.", self.name),
+            )),
+        }
+    }
 }
 
 /// All snapshots, oldest first, with the one that is being taken.

@@ -80,13 +80,17 @@ pub(crate) async fn run(
             };
             run.apply(&mut application.spec);
         }
-        let restore = application.spec.snapshots.as_ref().and_then(|it| it.restore.clone());
-        let restore = restore.filter(|_| is_sql).unwrap_or_default();
-        if let Some(name) = &restore.snapshot_name {
-            snapshots::find(service, application, name)?;
+        let now = i64::try_from(service.now().0).unwrap_or(i64::MAX);
+        let now = Timestamp::from_millisecond(now).unwrap_or(Timestamp::MAX).to_string();
+        let restore = application.spec.snapshots.as_mut().and_then(|it| it.restore.as_mut());
+        let mut begins_anew = false;
+        if let Some(restore) = restore.filter(|_| is_sql) {
+            restore.request_time = Some(now.clone());
+            begins_anew = restore.type_ == Some(RestoreType::SkipRestoreFromSnapshot);
+            if let Some(name) = restore.snapshot_name.clone() {
+                snapshots::find(service, application, &name)?.check_ready()?;
+            }
         }
-        let mut begins_anew =
-            restore.type_.is_some_and(|it| it != RestoreType::RestoreFromLatestSnapshot);
         for given in request.inputs() {
             let wanted = given.InputId.as_deref().unwrap_or_default();
             let mut inputs = application.spec.sql.iter_mut().flat_map(|sql| &mut sql.inputs);
@@ -98,9 +102,7 @@ pub(crate) async fn run(
             begins_anew |= position.is_some_and(|it| it != InputStartingPosition::LastStoppedPoint);
         }
         if begins_anew {
-            let now = i64::try_from(service.now().0).unwrap_or(i64::MAX);
-            let now = Timestamp::from_millisecond(now).unwrap_or(Timestamp::MAX);
-            application.spec.reset_time = Some(now.to_string());
+            application.spec.reset_time = Some(now);
         }
         service.validate(application).map_err(not_startable)?;
         service.assign_operation(application);

@@ -13,6 +13,8 @@ pub(super) struct MemoryBudget {
     pub(super) bytes: usize,
     spill_bytes: usize,
     bytes_max: usize,
+    /// True if an operator was spilled during this step.
+    has_spilled: bool,
 }
 
 impl MeasuredOperator {
@@ -27,6 +29,7 @@ impl MemoryBudget {
             bytes: 0,
             spill_bytes: storage.spill_bytes,
             bytes_max: storage.memory_bytes_max,
+            has_spilled: false,
         }
     }
 
@@ -42,23 +45,24 @@ impl MemoryBudget {
         Ok(())
     }
 
-    /// Measures an operator that has just run, and spills it if that makes a difference. The others may be running.
-    pub(super) fn check(&mut self, measured: &mut MeasuredOperator) -> StateResult {
+    /// Measures an operator that has just run. If the budget is exceeded, spills it unless it has less than an eighth of that.
+    /// Other operators cannot be spilled now, because they may be waiting for this one.
+    pub(super) fn spill_if_exceeded(&mut self, measured: &mut MeasuredOperator) -> StateResult {
         self.measure(measured);
-        let is_large = self.spill_bytes / 8 < measured.bytes;
-        if self.spill_bytes < self.bytes && is_large { self.spill(measured) } else { Ok(()) }
+        if self.spill_bytes < self.bytes && self.spill_bytes / 8 < measured.bytes {
+            self.has_spilled = true;
+            self.spill(measured)?;
+        }
+        Ok(())
     }
 
-    /// Spills the largest operators as far as necessary. None of them may be running.
-    pub(super) fn check_all(&mut self, mut operators: Vec<&mut MeasuredOperator>) -> StateResult {
-        operators.sort_unstable_by_key(|measured| measured.bytes);
-        while self.spill_bytes < self.bytes {
-            match operators.pop() {
-                Some(largest) => self.spill(largest)?,
-                None if self.bytes_max / 2 < self.bytes => {
-                    return Err(StateError::TooLarge("the index of the spilled state"));
-                }
-                None => break,
+    /// Spills all operators if the budget was exceeded during a step, so that idle ones leave their memory to busy ones.
+    pub(super) fn finish_step(&mut self, operators: Vec<&mut MeasuredOperator>) -> StateResult {
+        if std::mem::take(&mut self.has_spilled) || self.spill_bytes < self.bytes {
+            let mut large = operators.into_iter().filter(|measured| 0 < measured.bytes);
+            large.try_for_each(|measured| self.spill(measured))?;
+            if self.bytes_max / 2 < self.bytes {
+                return Err(StateError::TooLarge("the index of the spilled state"));
             }
         }
         Ok(())

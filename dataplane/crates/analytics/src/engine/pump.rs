@@ -126,7 +126,9 @@ impl Pump {
             Plan::InOrder { time, late, keeps_peers, .. } => {
                 Box::new(InOrder::new(time, late.as_ref(), *keeps_peers, storage))
             }
-            Plan::Windows { time, windows, .. } => Box::new(AssignWindows::new(time, *windows)),
+            Plan::Windows { time, windows, needed, .. } => {
+                Box::new(AssignWindows::new(time, *windows, needed.clone()))
+            }
             Plan::GroupWindows { settings, .. } => Box::new(GroupWindows::new(settings, storage)),
             Plan::Sessions { settings, .. } => Box::new(Sessions::new(settings, storage)),
             Plan::Matches { pattern, .. } => Box::new(Matcher::new(pattern, storage)),
@@ -204,7 +206,7 @@ impl Chain<'_> {
         let RunningOperator { measured, next } = &mut rest[0];
         let mut out = Chain { operators, next: *next, memory: self.memory, end: self.end };
         let result = call(&mut *measured.operator, &mut out)?;
-        self.memory.check(measured).map(|()| result)
+        self.memory.spill_if_exceeded(measured).map(|()| result)
     }
 }
 

@@ -11,6 +11,9 @@ use crate::relation::Relation;
 use crate::rows::Rows;
 use crate::state::{RowQueue, StateResult, StateStorage};
 
+/// The limit for a pump in one step. A join can have an error for each pair of rows.
+const FAULTS_MAX: usize = 500_000;
+
 pub(super) struct Stream {
     pub(super) relation: Relation,
     /// Merges the rows of the pumps that write to the stream. `None` for an input.
@@ -36,7 +39,7 @@ impl Stream {
 }
 
 /// Writes the results of one pump to a stream.
-pub(super) struct StreamWriter<'a> {
+pub(super) struct PumpResults<'a> {
     pub(super) stream: &'a mut Stream,
     /// The position of the pump among those that write to the stream.
     pub(super) writer: usize,
@@ -50,7 +53,7 @@ struct MergedRows<'a> {
     faults: &'a mut Vec<RowFault>,
 }
 
-impl StreamWriter<'_> {
+impl PumpResults<'_> {
     fn merge(&mut self) -> (&mut MeasuredOperator, MergedRows<'_>) {
         let Stream { writers, last, rows, .. } = self.stream;
         (
@@ -64,13 +67,13 @@ impl StreamWriter<'_> {
         let writer = self.writer;
         let (merge, mut out) = self.merge();
         let bound = merge.operator.advance(writer, bound, &mut out)?;
-        memory.check(merge)?;
+        memory.spill_if_exceeded(merge)?;
         self.stream.bound = bound;
         Ok(())
     }
 }
 
-impl PumpOutput for StreamWriter<'_> {
+impl PumpOutput for PumpResults<'_> {
     fn write(&mut self, mut rows: Rows, memory: &mut MemoryBudget) -> StateResult {
         for (at, column) in self.stream.relation.columns.iter().enumerate() {
             let values = rows.columns[at].clone();
@@ -84,11 +87,17 @@ impl PumpOutput for StreamWriter<'_> {
         let writer = self.writer;
         let (merge, mut out) = self.merge();
         merge.operator.push(writer, rows, &mut out)?;
-        memory.check(merge)
+        memory.spill_if_exceeded(merge)
     }
 
-    fn report(&mut self, fault: RowFault) {
-        self.faults.push(fault);
+    fn report(&mut self, mut fault: RowFault) {
+        if self.faults.len() == FAULTS_MAX {
+            fault.message =
+                format!("further errors of this moment are not reported: {}", fault.message);
+        }
+        if self.faults.len() <= FAULTS_MAX {
+            self.faults.push(fault);
+        }
     }
 }
 

@@ -87,9 +87,12 @@ impl Hotspots {
                 .zip(&max)
                 .map(|(min, max)| (max - min).max(self.settings.radius))
                 .product();
-            hotspots.push(json!({"density": members.len() as f64 / volume, "minValues": min, "maxValues": max}));
+            let [density, min, max] =
+                [json!(members.len() as f64 / volume), json!(min), json!(max)];
+            hotspots
+                .push(format!(r#"{{"density":{density},"minValues":{min},"maxValues":{max}}}"#));
         }
-        json!({ "hotspots": hotspots }).to_string()
+        format!(r#"{{"hotspots":[{}]}}"#, hotspots.join(","))
     }
 }
 

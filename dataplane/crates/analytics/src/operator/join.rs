@@ -57,9 +57,15 @@ impl Join {
             let (own, other) = if is_right { (right, left) } else { (left, right) };
             let number = Some(own.compare_next(other, &mut met)?);
             let numbers = |met| if is_right { [Some(met), number] } else { [number, Some(met)] };
-            pairs.extend(met.drain(..).rev().map(|met| Pair { time, numbers: numbers(met) }));
             count += 1;
-            if self.batch_rows() <= count.max(pairs.len()) {
+            // A row with a frequent key can have more pairs than fit into a batch.
+            loop {
+                let batch_rows = self.batch_rows();
+                let oldest = met.drain(met.len().saturating_sub(batch_rows)..).rev();
+                pairs.extend(oldest.map(|met| Pair { time, numbers: numbers(met) }));
+                if count.max(pairs.len()) < batch_rows {
+                    break;
+                }
                 self.emit(&pairs, time, out)?;
                 pairs.clear();
                 count = 0;
@@ -86,12 +92,12 @@ impl Join {
         if spill_bytes < bytes { parts.into_iter().try_for_each(StatePart::spill) } else { Ok(()) }
     }
 
-    /// Returns the pairs for which the condition holds, and the rows without a match whose windows end before `now`.
+    /// Passes on the pairs for which the condition holds, and the rows without a match whose windows end before `now`.
     fn emit(&mut self, pairs: &[Pair], now: i64, out: &mut dyn Output) -> StateResult {
         let batch_rows = self.batch_rows();
         let mut matched = Vec::new();
         for pairs in pairs.chunks(batch_rows) {
-            self.check(pairs, &mut matched, out)?;
+            self.collect_matches(pairs, &mut matched, out)?;
         }
         let mut matched = matched.into_iter().peekable();
         let mut unmatched =
@@ -125,7 +131,7 @@ impl Join {
     }
 
     /// Adds the pairs for which the condition holds to `matched`.
-    fn check(
+    fn collect_matches(
         &mut self,
         pairs: &[Pair],
         matched: &mut Vec<Pair>,

@@ -9,11 +9,8 @@ use super::join::PAIRS_MAX;
 use super::keys::Keys;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
-use crate::rows::{BatchSize, Rows};
+use crate::rows::Rows;
 use crate::state::StateResult;
-
-/// Each row can meet many rows of the table, and the pairs of these rows must fit into memory.
-const LOOKUP_BATCH: BatchSize = BatchSize { rows: 1_024, bytes: 256 << 10 };
 
 pub(crate) struct Lookup {
     keys: Keys,
@@ -54,10 +51,18 @@ impl Lookup {
 
 impl Operator for Lookup {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for rows in rows.chunks(LOOKUP_BATCH) {
-            out.valid_parts(rows, |rows| self.join(rows))
-                .into_iter()
-                .try_for_each(|(_, pairs)| out.push(pairs))?;
+        for (rows, keys) in out.valid_parts(rows, |rows| self.keys.encode(rows)) {
+            // Each row can meet many rows of the table, and their pairs must fit into memory.
+            let (mut start, mut pairs) = (0, 0);
+            for row in 0..rows.len() {
+                pairs += self.index.get(keys.key(row)).map_or(0, Vec::len);
+                if PAIRS_MAX <= pairs || row + 1 == rows.len() {
+                    let parts =
+                        out.valid_parts(rows.slice(start, row + 1 - start), |rows| self.join(rows));
+                    parts.into_iter().try_for_each(|(_, pairs)| out.push(pairs))?;
+                    (start, pairs) = (row + 1, 0);
+                }
+            }
         }
         Ok(())
     }

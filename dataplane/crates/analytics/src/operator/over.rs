@@ -299,6 +299,12 @@ impl RunningFrame {
 
     /// Adds a row to its partition.
     fn add(&self, partition: &mut Partition, time: i64, input: &FrameRows, row: usize) {
+        // The last digits of a sum must not depend on whether an expired partition was already dropped.
+        if let (Extent::Millis(length), Some(last)) = (self.extent, partition.times.back())
+            && *last < time.saturating_sub(length)
+        {
+            *partition = self.partition();
+        }
         let Partition { times, states, value_bytes } = partition;
         let weight = times.len().min(15);
         *value_bytes = (*value_bytes * weight + input.value_bytes) / (weight + 1);

@@ -49,9 +49,10 @@ impl Operator for Project {
             let columns = columns.collect::<Result<Vec<ArrayRef>, Fault>>()?;
             Ok((columns, self.time.as_ref().map(|time| time.array(rows)).transpose()?))
         });
+        let mut results = Vec::new();
         for (rows, (columns, times)) in parts {
             let Some(times) = times else {
-                out.push(Rows { times: rows.times, columns })?;
+                results.push(Rows { times: rows.times, columns });
                 continue;
             };
             let times: Int64Array = times.as_primitive().clone();
@@ -73,9 +74,10 @@ impl Operator for Project {
                     None => out.fail(now, Fault::new("the new ROWTIME is NULL")),
                 }
             }
-            out.push(Rows { times, columns }.filter(&BooleanArray::from(are_valid)))?;
+            results.push(Rows { times, columns }.filter(&BooleanArray::from(are_valid)));
         }
-        Ok(())
+        // The next operator can need the rows of the same time in one batch.
+        if results.is_empty() { Ok(()) } else { out.push(Rows::concat(&results)) }
     }
 
     fn advance(&mut self, _: usize, bound: i64, _: &mut dyn Output) -> StateResult<i64> {

@@ -104,7 +104,10 @@ impl Session {
     fn join(mut self, later: Session, grouping: &Grouping) -> Session {
         self.end = later.end;
         for (key, later) in later.groups {
-            self.update(key, grouping, |group| grouping.merge(group, &later));
+            let is_new = !self.groups.contains_key(&key);
+            self.update(key, grouping, |group| {
+                if is_new { *group = later } else { grouping.merge(group, &later) }
+            });
         }
         self
     }

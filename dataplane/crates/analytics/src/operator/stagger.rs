@@ -10,10 +10,10 @@ use crate::state::{KeyedState, StatePart, StateResult, StateStorage, Timers};
 pub(crate) struct Stagger {
     grouping: Grouping,
     length: i64,
-    open: OpenWindows,
+    open: StaggerWindows,
 }
 
-struct OpenWindows {
+struct StaggerWindows {
     groups: KeyedState<Group>,
     /// A timer has the number of the window and then its key, so that windows end in the order of their starts.
     ends: Timers,
@@ -27,7 +27,7 @@ impl Stagger {
         calls: &[AggregateCall],
         storage: &StateStorage,
     ) -> Stagger {
-        let open = OpenWindows {
+        let open = StaggerWindows {
             groups: KeyedState::new(storage.appender()),
             ends: Timers::new(storage),
             count: 0,
@@ -36,7 +36,7 @@ impl Stagger {
     }
 }
 
-impl OpenWindows {
+impl StaggerWindows {
     /// Adds the windows that end until `now` to the results.
     fn close(
         &mut self,

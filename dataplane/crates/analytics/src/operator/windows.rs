@@ -2,7 +2,7 @@
 
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
-use arrow_array::{Array, BooleanArray, Int64Array, UInt32Array};
+use arrow_array::{Array, BooleanArray, Int64Array, NullArray, UInt32Array};
 use std::sync::Arc;
 
 use super::{Operator, Output};
@@ -56,11 +56,17 @@ impl Windows {
 pub(crate) struct AssignWindows {
     time: Expression,
     windows: Windows,
+    needed: Option<Vec<usize>>,
 }
 
 impl AssignWindows {
-    pub(crate) fn new(time: &Expression, windows: Windows) -> AssignWindows {
-        AssignWindows { time: time.clone(), windows }
+    /// With `needed`, the other columns are copied only if a row is late, for its report.
+    pub(crate) fn new(
+        time: &Expression,
+        windows: Windows,
+        needed: Option<Vec<usize>>,
+    ) -> AssignWindows {
+        AssignWindows { time: time.clone(), windows, needed }
     }
 }
 
@@ -83,8 +89,17 @@ impl AssignWindows {
             }
         }
         let has_one_each = places.iter().copied().eq(0..rows.len() as u32);
-        let mut rows =
-            if has_one_each { rows.clone() } else { rows.take(&UInt32Array::from(places)) };
+        let mut rows = rows.clone();
+        if !has_one_each {
+            let has_late_rows =
+                places.iter().zip(&ends).any(|(row, end)| *end <= rows.times.value(*row as usize));
+            if let Some(needed) = self.needed.as_ref().filter(|_| !has_late_rows) {
+                let unused =
+                    rows.columns.iter_mut().enumerate().filter(|(at, _)| !needed.contains(at));
+                unused.for_each(|(_, column)| *column = Arc::new(NullArray::new(column.len())));
+            }
+            rows = rows.take(&UInt32Array::from(places));
+        }
         let ends = Int64Array::from(ends);
         let last_millis: Int64Array = ends.unary(|end| end - 1);
         rows.columns.push(Arc::new(Int64Array::from(starts)));

@@ -364,7 +364,16 @@ impl Binder<'_> {
                     arguments.iter().map(constant).collect::<Result<Vec<Scalar>, _>>()?;
                 let constants: Vec<&Scalar> = constants.iter().collect();
                 if let Some(pattern) = log_parse::pattern(name, &constants)? {
-                    let line = argument(line.clone(), ArgumentKind::Text)?;
+                    let mut line = argument(line.clone(), ArgumentKind::Text)?;
+                    if name == "SYS_LOG_PARSE" {
+                        let (values, kind) =
+                            (vec![line, Expression::rowtime()], Type::Varchar(TEXT_LENGTH_MAX));
+                        line = Expression::call(
+                            &crate::expression::system_log::WITH_FULL_DATE,
+                            values,
+                            kind,
+                        );
+                    }
                     let values = vec![line, text_literal(&pattern.regex)];
                     return Ok(Expression::call(
                         &text::REGEX_LOG_PARSE,

@@ -94,6 +94,13 @@ pub(super) fn pattern(
             (regex, numbered(count))
         }
         ("W3C_LOG_PARSE", _) => return usage("a text, and a format in quotes"),
+        // The line has a full date by then.
+        ("SYS_LOG_PARSE", []) => {
+            let columns =
+                vec![("COLUMN1".to_owned(), Type::Timestamp), ("COLUMN2".to_owned(), TEXT)];
+            (r"(?s)(\S+ \d\d:\d\d:\d\d) (.*)".to_owned(), columns)
+        }
+        ("SYS_LOG_PARSE", _) => return usage("only a text"),
         _ => return Ok(None),
     };
     Ok(Some(LogPattern { regex, columns }))

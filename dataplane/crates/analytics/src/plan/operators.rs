@@ -120,6 +120,8 @@ pub(crate) enum Plan {
         input: Box<Plan>,
         time: Expression,
         windows: Windows,
+        /// The columns that the next operator reads, if they are known.
+        needed: Option<Vec<usize>>,
     },
     GroupWindows {
         input: Box<Plan>,

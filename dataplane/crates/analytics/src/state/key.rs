@@ -11,7 +11,7 @@ pub(crate) struct Key(SmallVec<[u8; 32]>);
 
 impl Key {
     pub(crate) fn heap_bytes(&self) -> usize {
-        if self.0.spilled() { self.0.capacity() } else { 0 }
+        if self.0.spilled() { self.0.len() } else { 0 }
     }
 }
 

@@ -11,10 +11,11 @@ use super::checkpoint::{Checkpoint, Loader, StatePart};
 use super::key::sorted_positions;
 use super::run::{Merged, Run, RunWriter, filter_hash, merge};
 use super::storage::{Appender, StateError, StateResult, WriteOnce};
-use super::table::{Entry, PARTITIONS, Partition, StateValue, Table, hash, partition_of};
+use super::table::{Entry, PARTITIONS, StateValue, Table, TablePartition, hash, partition_of};
 
-/// Fewer rows take less time than waking other threads.
-const PARALLEL_ROWS_MIN: usize = 2_048;
+/// Waking other threads takes longer than fewer rows, and than any rows of a table that fits into a processor's cache.
+const PARALLEL_ROWS_MIN: usize = 1_024;
+const PARALLEL_KEYS_MIN: usize = 100_000;
 
 pub(crate) struct KeyedState<V> {
     table: Box<Table<V>>,
@@ -74,7 +75,7 @@ impl<V: StateValue> KeyedState<V> {
         key: impl Fn(usize) -> &'k [u8] + Sync,
         change: impl Fn(usize, &mut Option<V>) + Sync,
     ) -> StateResult {
-        if rows.len() < PARALLEL_ROWS_MIN {
+        if rows.len() < PARALLEL_ROWS_MIN || self.entries() < PARALLEL_KEYS_MIN {
             return rows
                 .into_iter()
                 .try_for_each(|row| self.update(key(row), |value| change(row, value)));
@@ -87,13 +88,18 @@ impl<V: StateValue> KeyedState<V> {
             parts[partition_of(hash)].push((hash, row));
         }
         let older = &self.older;
-        let update = |(partition, rows): (&mut Partition<V>, Vec<(u64, usize)>)| {
+        let update = |(partition, rows): (&mut TablePartition<V>, Vec<(u64, usize)>)| {
             rows.into_iter().try_for_each(|(hash, row)| {
                 let key = key(row);
                 partition.update(hash, key, || older.get(hash, key), |value| change(row, value))
             })
         };
         self.table.0.par_iter_mut().zip(parts).try_for_each(update)
+    }
+
+    /// The number of entries in the table and in the runs. A key can have several.
+    fn entries(&self) -> usize {
+        self.table.len() + self.older.runs.iter().map(|run| run.entries).sum::<usize>()
     }
 
     /// Removes all values, and returns them.
@@ -211,7 +217,7 @@ impl<V: StateValue> StatePart for KeyedState<V> {
     }
 
     fn spill(&mut self) -> StateResult {
-        // It would be loaded and spilled again for each batch.
+        // A very large value would be loaded and spilled again for each batch.
         let bytes_max = self.appender.storage().memory_bytes_max / 2;
         if self
             .table
@@ -333,7 +339,7 @@ mod tests {
     fn a_checkpoint_writes_only_what_changed() {
         let storage = StateStorage::in_memory();
         let mut state: KeyedState<u64> = KeyedState::new(storage.appender());
-        let keys: Vec<[u8; 8]> = (0..20_000_u64).map(u64::to_be_bytes).collect();
+        let keys: Vec<[u8; 8]> = (0..120_000_u64).map(u64::to_be_bytes).collect();
         let mut end_after_changes = |count: usize| {
             state
                 .update_all(0..count, |row| &keys[row], |_, value| *value.get_or_insert(0) += 1)
@@ -343,9 +349,9 @@ mod tests {
             checkpoint.write().unwrap();
             state.appender.append(&mut Vec::new()).unwrap().offset
         };
-        let (all, few) = (end_after_changes(keys.len()), end_after_changes(100));
-        assert!(200_000 < all && few - all < 2_000, "{all} {few}");
-        assert_eq!((state.get(&keys[99]), state.get(&keys[100])), (Ok(Some(2)), Ok(Some(1))));
+        let (all, few) = (end_after_changes(keys.len()), end_after_changes(2_000));
+        assert!(1_200_000 < all && few - all < 30_000, "{all} {few}");
+        assert_eq!((state.get(&keys[1_999]), state.get(&keys[2_000])), (Ok(Some(2)), Ok(Some(1))));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::stored::{Encode, Stored};
 use crate::rows::{BatchSize, Rows};
 
 /// Smaller batches are joined. To read one spilled row, its whole batch is read.
-const STORED_BATCH: BatchSize = BatchSize { rows: 1_024, bytes: 128 << 10 };
+pub(crate) const STORED_BATCH: BatchSize = BatchSize { rows: 1_024, bytes: 128 << 10 };
 /// The memory for spilled batches that were read again.
 const CACHE_BYTES_MAX: usize = 4 << 20;
 

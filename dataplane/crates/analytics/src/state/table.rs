@@ -38,11 +38,11 @@ impl<V: StateValue> StateValue for Vec<V> {
     }
 }
 
-pub(super) struct Table<V>(pub(super) [Partition<V>; PARTITIONS]);
+pub(super) struct Table<V>(pub(super) [TablePartition<V>; PARTITIONS]);
 
 /// Aligned to cache lines, so that threads do not share one.
 #[repr(align(64))]
-pub(super) struct Partition<V> {
+pub(super) struct TablePartition<V> {
     entries: HashTable<Entry<V>>,
     heap_bytes: usize,
 }
@@ -70,7 +70,7 @@ pub(super) fn partition_of(hash: u64) -> usize {
 
 impl<V> Default for Table<V> {
     fn default() -> Table<V> {
-        Table(std::array::from_fn(|_| Partition { entries: HashTable::new(), heap_bytes: 0 }))
+        Table(std::array::from_fn(|_| TablePartition { entries: HashTable::new(), heap_bytes: 0 }))
     }
 }
 
@@ -94,7 +94,7 @@ impl<V: StateValue> Table<V> {
     }
 }
 
-impl<V: StateValue> Partition<V> {
+impl<V: StateValue> TablePartition<V> {
     /// Changes, adds or removes the value of a key. `load` returns it if it is not here.
     pub(super) fn update<R>(
         &mut self,

@@ -158,7 +158,8 @@ fn check_schema(path: &str, schema: &RecordSchema, refusals: &mut Refusals) {
         if format.csv.is_some() && mapping.parse::<u16>().is_err() {
             refusals.refuse(field, format!("{mapping:?}; for csv, the column's number from 0"));
         } else if format.csv.is_none() && !mapping.starts_with('$') {
-            refusals.refuse(field, format!("{mapping:?}; for json, a path as in $.user.id"));
+            refusals
+                .refuse(field, format!("{mapping:?}; for json and avro, a path as in $.user.id"));
         }
     }
 }

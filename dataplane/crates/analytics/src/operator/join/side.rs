@@ -99,7 +99,7 @@ impl Side {
         while self.batches.is_empty()
             && let Some(rows) = self.waiting.pop_before(limit)?
         {
-            // It follows larger rows at once, and smaller ones slowly.
+            // The estimate rises at once, and falls slowly.
             self.row_bytes = (rows.bytes() / rows.len()).max(self.row_bytes - self.row_bytes / 64);
             for (rows, keys) in out.valid_parts(rows, |rows| self.keys.encode(rows)) {
                 self.rows.push_in_small_batches(&rows);

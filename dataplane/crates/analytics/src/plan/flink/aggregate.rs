@@ -70,7 +70,7 @@ impl Catalog {
         self.needs_event_time.set(true);
         match kind {
             WindowKind::Assigned(windows) => {
-                (Plan::Windows { input: Box::new(plan), time, windows }, None)
+                (Plan::Windows { input: Box::new(plan), time, windows, needed: None }, None)
             }
             WindowKind::Session(gap) => (plan, Some(PlannedSession { time, gap, partition: None })),
         }
@@ -118,11 +118,16 @@ impl Catalog {
             });
         };
         self.needs_event_time.set(true);
-        let (input, calls) = (Box::new(plan), binder.aggregates.clone());
+        let (mut input, calls) = (Box::new(plan), binder.aggregates.clone());
         let mut late = late_rows(&scope.sources);
         late.is_last = late.is_last.or(old.filter(|_| session.is_none()).map(|first| first + 3));
         let (keys, mut plan) = match session {
             None => {
+                if let Plan::Windows { needed, .. } = &mut *input {
+                    *needed = Some(columns_of(
+                        bound.iter().chain(calls.iter().map(|call| &call.argument)),
+                    ));
+                }
                 let settings = WindowGroups { keys: bound.clone(), end, calls, late };
                 (bound, Plan::GroupWindows { input, settings })
             }
@@ -158,6 +163,18 @@ impl Catalog {
         }
         Ok(plan)
     }
+}
+
+/// The columns that expressions read.
+fn columns_of<'a>(expressions: impl Iterator<Item = &'a Expression>) -> Vec<usize> {
+    let mut columns = Vec::new();
+    for expression in expressions {
+        expression.any(&mut |node| {
+            columns.extend(if let Node::Column(at) = node { Some(*at) } else { None });
+            false
+        });
+    }
+    columns
 }
 
 /// The name of a function that is called, in upper case.

@@ -88,7 +88,9 @@ impl Catalog {
         }
         self.needs_event_time.set(true);
         let plan = match kind {
-            WindowKind::Assigned(windows) => Plan::Windows { input: Box::new(plan), time, windows },
+            WindowKind::Assigned(windows) => {
+                Plan::Windows { input: Box::new(plan), time, windows, needed: None }
+            }
             WindowKind::Session(gap) => {
                 part.session = Some(PlannedSession { time, gap, partition: Some(partition) });
                 plan

@@ -1,0 +1,166 @@
+//! Reads the inputs of an application, and divides their rows into steps. It runs as a task of its own, a step ahead of the
+//! engine.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::{select_all, try_join_all};
+use model::UnixMillis;
+use tokio::sync::mpsc;
+use tokio::task::{AbortHandle, block_in_place};
+use tokio::time::Instant;
+
+use crate::app::App;
+use crate::context::Context;
+use crate::convert::{InputRows, convert};
+use crate::input::InputProcessor;
+use crate::progress::Position;
+use crate::source::{InputReader, SourceError};
+use crate::status::StatusReport;
+
+/// Without new records, windows end at most this much too late.
+const CLOCK_PAUSE: Duration = Duration::from_millis(200);
+/// The pause after an input could not be read.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// The rows of all records that arrived before `bound`, and that no earlier step has.
+pub(crate) struct InputStep {
+    pub(crate) bound: UnixMillis,
+    pub(crate) rows: InputRows,
+    pub(crate) records: usize,
+    /// The next records, by the name prefix of the input.
+    pub(crate) positions: BTreeMap<String, Position>,
+}
+
+pub(crate) enum InputEvent {
+    Step(InputStep),
+    /// An input cannot be read now, and will be read again.
+    Unavailable(SourceError),
+    /// The application cannot go on. The text is a message for people.
+    Failed(String),
+}
+
+pub(crate) struct StepReader {
+    pub(crate) context: Arc<Context>,
+    pub(crate) application: String,
+    pub(crate) status: Arc<StatusReport>,
+    pub(crate) app: Arc<App>,
+    pub(crate) readers: Vec<InputReader>,
+    pub(crate) processors: Vec<InputProcessor>,
+    /// All records before this time are in steps.
+    pub(crate) reached: UnixMillis,
+    /// The results until this time were delivered before a restart. A step ends there.
+    pub(crate) delivered: UnixMillis,
+    /// True after a restart, until it is known whether the records to read again still exist.
+    pub(crate) reads_again: bool,
+    pub(crate) last_step: Instant,
+}
+
+/// The task of a [`StepReader`], which ends when this is dropped.
+pub(crate) struct InputEvents {
+    events: mpsc::Receiver<InputEvent>,
+    task: AbortHandle,
+}
+
+impl InputEvents {
+    pub(crate) async fn next(&mut self) -> InputEvent {
+        self.events.recv().await.unwrap_or_else(|| {
+            InputEvent::Failed("reading the inputs ended with a panic".to_owned())
+        })
+    }
+}
+
+impl Drop for InputEvents {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl StepReader {
+    pub(crate) fn start(mut self) -> InputEvents {
+        let (sender, events) = mpsc::channel(1);
+        let task = tokio::spawn(async move {
+            while let Ok(permit) = sender.reserve().await {
+                let bound = match self.read().await {
+                    Ok(bound) if self.reached < self.delivered => bound.min(self.delivered),
+                    Ok(bound) => bound,
+                    Err(error) => {
+                        permit.send(InputEvent::Unavailable(error));
+                        tokio::time::sleep(RETRY_PAUSE).await;
+                        continue;
+                    }
+                };
+                let mut records = 0;
+                if self.reached < bound {
+                    match self.take_step(bound).await {
+                        Ok(step) => {
+                            records = step.records;
+                            permit.send(InputEvent::Step(step));
+                        }
+                        Err(error) => return permit.send(InputEvent::Failed(error)),
+                    }
+                }
+                if records == 0 {
+                    self.wait().await;
+                }
+            }
+        });
+        InputEvents { events, task: task.abort_handle() }
+    }
+
+    /// Reads records. Returns the time before which the records of all inputs are there.
+    async fn read(&mut self) -> Result<UnixMillis, SourceError> {
+        let mut now = self.context.environment.clock.now();
+        if now < self.reached {
+            // The clock was set back, and time goes on nevertheless.
+            now = self.reached.saturating_add(self.last_step.elapsed());
+        }
+        if self.reached < self.delivered {
+            now = now.max(self.delivered);
+        }
+        let reads = self.readers.iter_mut().map(|reader| reader.read(now));
+        let bounds = try_join_all(reads).await?;
+        if std::mem::take(&mut self.reads_again) && self.readers.iter().any(|it| it.is_incomplete) {
+            tracing::warn!(
+                application = self.application,
+                "records on which an SQL application depends have expired: its next results can differ"
+            );
+        }
+        let expired = self.readers.iter_mut().map(InputReader::take_expired).sum::<u64>();
+        if 0 < expired {
+            self.status.metrics.expired.inc_by(expired);
+            tracing::error!(
+                application = self.application,
+                "{expired} records expired before an SQL application had read them"
+            );
+        }
+        Ok(bounds.into_iter().min().unwrap_or(now))
+    }
+
+    async fn wait(&mut self) {
+        // A record of the current millisecond can be processed in the next one.
+        let has_records = self.readers.iter().any(InputReader::has_records);
+        let pause = if has_records { Duration::from_millis(1) } else { CLOCK_PAUSE };
+        let waits = self.readers.iter().map(|reader| Box::pin(reader.wait(pause)));
+        select_all(waits).await;
+    }
+
+    async fn take_step(&mut self, bound: UnixMillis) -> Result<InputStep, String> {
+        let taken: Vec<_> =
+            self.readers.iter_mut().map(|reader| reader.take_before(bound)).collect();
+        let records = taken.iter().flatten().map(|run| run.records.len()).sum();
+        let inputs =
+            try_join_all(self.processors.iter().zip(taken).map(|(input, runs)| input.run(runs)))
+                .await?;
+        let rows = match records {
+            0 => InputRows::default(),
+            _ => block_in_place(|| convert(&self.app, inputs, self.reached)),
+        };
+        let positions = self.app.inputs.iter().zip(&self.readers);
+        let positions = positions
+            .filter_map(|(input, reader)| Some((input.name_prefix.clone(), reader.position()?)));
+        (self.reached, self.last_step) = (bound, Instant::now());
+        Ok(InputStep { bound, rows, records, positions: positions.collect() })
+    }
+}

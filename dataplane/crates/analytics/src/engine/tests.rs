@@ -1,0 +1,135 @@
+//! Many rows, so that operators divide them into batches, use several threads, and merge runs.
+
+use std::fmt::Write;
+
+use super::*;
+use crate::input::{Format, InputColumn, InputSchema, Record};
+use crate::output::OutputFormat;
+use crate::plan::{plan, plan_flink};
+
+const ROWS: u64 = 12_000;
+const START: i64 = 1_700_000_000_000;
+
+/// Records at 1,000 different times. Their event times are up to five seconds earlier.
+fn records() -> Vec<(i64, String)> {
+    let record = |number: u64| {
+        let random =
+            |range: u64| twox_hash::XxHash64::oneshot(range, &number.to_le_bytes()) % range;
+        let time = START + (number / 12 * 10).cast_signed();
+        let event = crate::time::timestamp_text(time - (random(50) * 100).cast_signed());
+        // Some keys are too long for a `Key` without an allocation.
+        let (key, zeros) = (random(5_000), random(2) as usize * 40);
+        let mut text = format!(
+            r#"{{"id": {number}, "k": "{key:0zeros$}", "g": {}, "ts": "{event}""#,
+            random(3)
+        );
+        write!(text, r#", "x": 0.{}}}"#, random(1_000)).unwrap();
+        (time, text)
+    };
+    (0..ROWS).map(record).collect()
+}
+
+/// The results of all streams, for steps of this many records. With `restarts`, each step starts from a checkpoint.
+fn results(
+    application: &Application,
+    schema: &InputSchema,
+    step: usize,
+    storage: &StateStorage,
+    restarts: bool,
+) -> Vec<String> {
+    let new_engine = || Engine::new(application, &[], storage.clone()).unwrap();
+    let (records, mut engine) = (records(), new_engine());
+    let mut results = vec![Vec::new(); application.relations.len()];
+    for records in records.chunks(step).chain([&[][..]]) {
+        let converted = records.iter().map(|(time, text)| Record {
+            time: *time,
+            data: text.as_bytes(),
+            ..Record::default()
+        });
+        engine.push(0, schema.read(&converted.collect::<Vec<_>>()).0);
+        let mut progress =
+            engine.advance(records.last().map_or(START + 86_400_000, |(time, _)| *time)).unwrap();
+        assert_eq!(progress.errors, []);
+        for (name, rows) in progress.all_rows().unwrap() {
+            let at = application.relations.iter().position(|it| it.name == name).unwrap();
+            results[at].extend(application.relations[at].records(&rows, OutputFormat::Csv).0);
+        }
+        if restarts {
+            let checkpoint = engine.checkpoint().unwrap().write().unwrap();
+            engine = new_engine();
+            engine.restore(&checkpoint.bytes).unwrap();
+        }
+    }
+    results.into_iter().map(|text| String::from_utf8(text).unwrap()).collect()
+}
+
+fn check(application: &Application, schema: &InputSchema) {
+    let want = results(application, schema, ROWS as usize, &StateStorage::in_memory(), false);
+    let spilling = StateStorage { spill_bytes: 200 << 10, ..StateStorage::in_memory() };
+    for (step, storage, restarts) in
+        [(701, &spilling, false), (2_503, &StateStorage::in_memory(), true)]
+    {
+        let found = results(application, schema, step, storage, restarts);
+        for ((relation, found), want) in application.relations.iter().zip(found).zip(&want) {
+            let different = found
+                .lines()
+                .zip(want.lines())
+                .enumerate()
+                .find(|(_, (found, want))| found != want);
+            assert!(found == *want, "{} in steps of {step}: {different:?}", relation.name);
+            assert!(20 < want.lines().count(), "{}: {want}", relation.name);
+        }
+    }
+}
+
+#[test]
+fn results_of_the_kinesis_dialect_do_not_depend_on_steps_spills_or_checkpoints() {
+    let queries = [
+        "SELECT STREAM K, SUM(X) FROM S GROUP BY K, STEP(S.ROWTIME BY INTERVAL '8' SECOND)",
+        "SELECT STREAM K, AVG(X) FROM S WINDOWED BY STAGGER (PARTITION BY K RANGE INTERVAL '3' SECOND)",
+        "SELECT STREAM K, SUM(X) OVER (PARTITION BY K RANGE INTERVAL '2' SECOND PRECEDING) FROM S",
+        "SELECT STREAM K, X FROM S ORDER BY STEP(S.ROWTIME BY INTERVAL '8' SECOND), G",
+        "SELECT STREAM K, X FROM S WHERE G = 0 UNION ALL SELECT STREAM K, X FROM S WHERE G = 1",
+        "SELECT STREAM A.K, B.X FROM S OVER (RANGE INTERVAL '3' SECOND PRECEDING) AS A \
+         FULL JOIN S OVER (RANGE INTERVAL '1' SECOND PRECEDING) AS B ON A.K = B.K AND A.ID < B.ID",
+        "SELECT STREAM K, ANOMALY_SCORE FROM TABLE(RANDOM_CUT_FOREST(CURSOR(SELECT STREAM K, X FROM S WHERE MOD(ID, 20) = 0), 5, 32))",
+    ];
+    let pump = |(at, query)| {
+        format!(
+            "CREATE STREAM S{at} (K VARCHAR(64), X DOUBLE); CREATE PUMP P{at} AS INSERT INTO S{at} {query};"
+        )
+    };
+    let column = |(name, kind): (&str, &str)| InputColumn {
+        name: name.to_uppercase(),
+        kind: kind.parse().unwrap(),
+        path: Some(format!("$.{name}")),
+    };
+    let columns =
+        [("id", "BIGINT"), ("k", "VARCHAR(64)"), ("g", "INTEGER"), ("x", "DOUBLE")].map(column);
+    let schema = InputSchema::new(Format::Json, columns.into()).unwrap();
+    let code: String = queries.iter().enumerate().map(pump).collect();
+    check(&plan(&code, vec![schema.stream("S")], Vec::new(), START).unwrap(), &schema);
+}
+
+#[test]
+fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
+    let queries = [
+        "SELECT k, SUM(x) FROM TABLE(HOP(TABLE s, DESCRIPTOR(ts), INTERVAL '4' SECOND, INTERVAL '8' SECOND)) \
+         GROUP BY k, window_start, window_end",
+        "SELECT k, SUM(x) FROM s GROUP BY k, SESSION(ts, INTERVAL '2' SECOND)",
+        "SELECT k, SUM(x) OVER (PARTITION BY g ORDER BY ts RANGE BETWEEN INTERVAL '1' SECOND PRECEDING AND CURRENT ROW) FROM s",
+        "SELECT k, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start, window_end, g ORDER BY x) AS n \
+         FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '1' HOUR))) WHERE n <= 3000",
+        "SELECT a.k, b.x FROM s a LEFT JOIN s b ON a.k = b.k AND a.id < b.id AND a.ts BETWEEN b.ts - INTERVAL '2' SECOND AND b.ts",
+        "SELECT * FROM s MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES B.x AS x PATTERN (A B) WITHIN INTERVAL '2' SECOND \
+         DEFINE A AS g = 0, B AS g = 1)",
+    ];
+    let insert = |(at, query)| {
+        format!("CREATE TABLE t{at} (k STRING, x DOUBLE); INSERT INTO t{at} {query};")
+    };
+    let mut code = "CREATE TABLE s (id BIGINT, k STRING, g INT, x DOUBLE, ts TIMESTAMP(3), \
+        WATERMARK FOR ts AS ts - INTERVAL '6' SECOND) WITH ('connector' = 'kinesis', 'stream' = 's');".to_owned();
+    code.extend(queries.iter().enumerate().map(insert));
+    let planned = plan_flink(&code, Vec::new(), START).unwrap();
+    check(&planned.application, &planned.sources[0].schema);
+}
