@@ -181,7 +181,7 @@ def version_2() -> None:
 def snapshots() -> None:
     """An application that adds up all prices returns to a snapshot."""
     source, sink, name = f"prices-{RUN}", f"sums-{RUN}", f"sums-{RUN}"
-    code = CODE.format(least=0).replace('"ticker", "price" FROM', '"ticker", SUM("price") OVER (ROWS UNBOUNDED PRECEDING) FROM')
+    code = CODE.format(least=0).replace('"ticker", "price" FROM', '"ticker", SUM("price") OVER (ROWS 9 PRECEDING) FROM')
     analytics.create_application(
         ApplicationName=name, RuntimeEnvironment="SQL-1_0", ServiceExecutionRole=ROLE, ApplicationConfiguration={
             "ApplicationCodeConfiguration": {"CodeContentType": "PLAINTEXT", "CodeContent": {"TextContent": code}},

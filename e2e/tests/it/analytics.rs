@@ -178,7 +178,7 @@ spec:
   sql:
     code: |
       CREATE STREAM "OUT" ("k" BIGINT, "n" BIGINT);
-      CREATE PUMP "P" AS INSERT INTO "OUT" SELECT STREAM "k", COUNT(*) OVER (PARTITION BY "k" ROWS UNBOUNDED PRECEDING) FROM "IN_001";
+      CREATE PUMP "P" AS INSERT INTO "OUT" SELECT STREAM "k", COUNT(*) OVER (PARTITION BY "k" ROWS 9 PRECEDING) FROM "IN_001";
     inputs: [{namePrefix: IN, stream: {name: keys}, schema: {format: {csv: {}}, columns: [{name: k, sqlType: BIGINT}]}}]
     outputs: [{name: OUT, stream: {name: totals}, format: CSV}]
 "#;

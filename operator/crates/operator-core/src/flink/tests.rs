@@ -205,7 +205,7 @@ fn a_stopped_application_starts_from_the_snapshot_that_the_spec_names() {
             restore.map(|(type_, snapshot)| Restore {
                 type_: Some(type_),
                 snapshot_name: snapshot.map(name),
-                allow_non_restored_state: None,
+                ..Restore::default()
             });
         world.app.spec.state = None;
         assert_eq!(world.settle(), "STARTING RUNNING");
