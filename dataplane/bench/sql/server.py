@@ -16,10 +16,11 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[3]
 LEAT = Path(os.environ.get("LEAT", ROOT / "target/release/leat"))
 WORK = ROOT / "target/sql-bench"
+ANALYTICS = "KinesisAnalytics_20180523"
 SHARDS = 2
 # Their hashes are in the first and in the second half.
 KEYS = [b"a", b"b"]
-WAIT_SECONDS_MAX = 600
+WAIT_SECONDS_MAX = 300
 
 
 def stream(name: str, **spec: object) -> dict[str, Any]:
@@ -50,7 +51,7 @@ def wait(is_done: Callable[[], bool]) -> None:
     deadline = time.monotonic() + WAIT_SECONDS_MAX
     while not is_done():
         assert time.monotonic() < deadline, f"see {WORK}/leat.log"
-        time.sleep(0.01)
+        time.sleep(0.02)
 
 
 class Leat:
@@ -105,7 +106,7 @@ class Leat:
         found = re.search(rf"^leat_{name}(?:_total)?(?:{{.*}})? (.*)$", self.connection.getresponse().read().decode(), re.MULTILINE)
         return float(found[1]) if found else 0
 
-    def wait_for(self, metric: str, count: int) -> float:
+    def wait_for(self, metric: str, count: float) -> float:
         """Returns the seconds from the start of the process until the metric has reached a count."""
         wait(lambda: count <= self.metric(metric))
         return time.monotonic() - self.started
@@ -114,7 +115,11 @@ class Leat:
         return peak_mebibytes(Path(f"/proc/{self.process.pid}/status").read_text())
 
     def delete_application(self, name: str) -> None:
-        detail = json.loads(self.call("KinesisAnalytics_20180523.DescribeApplication", {"ApplicationName": name}))
+        detail = json.loads(self.call(f"{ANALYTICS}.DescribeApplication", {"ApplicationName": name}))
         created = detail["ApplicationDetail"]["CreateTimestamp"]
-        self.call("KinesisAnalytics_20180523.DeleteApplication", {"ApplicationName": name, "CreateTimestamp": created})
+        self.call(f"{ANALYTICS}.DeleteApplication", {"ApplicationName": name, "CreateTimestamp": created})
         wait(lambda: not any((WORK / "data/analytics").iterdir()))
+
+    def delete_stream(self, name: str) -> None:
+        self.call("DeleteStream", {"StreamName": name})
+        wait(lambda: name not in json.loads(self.call("ListStreams", {}))["StreamNames"])

@@ -28,7 +28,7 @@ from server import SHARDS, WORK, Leat, application, batches, kinesis_options, st
 TABLES = f"""CREATE TABLE events (k BIGINT, v STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ({kinesis_options("events")});
     CREATE TABLE found (k BIGINT, n BIGINT) WITH ({kinesis_options("found")});"""
 BY_KEY = "FROM TABLE(TUMBLE(TABLE events, DESCRIPTOR(ts), INTERVAL '1' DAY)) GROUP BY k, window_start, window_end"
-STREAMS = [stream("events", retentionHours=200), stream("found")]
+STREAMS = [stream("events", retentionPeriodHours=200), stream("found")]
 # It ends the windows, and has no results.
 LAST_RECORD = b'{"ts":"2024-01-05 00:00:00"}'
 MEMORY = ("--memory-analytics", "128")

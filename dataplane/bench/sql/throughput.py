@@ -5,8 +5,9 @@
 
 All read the same JSON, one after the other, on all processors. Each must return the same number of results.
 
-- Leat reads streams of two shards from disk, and writes its results durably to a stream. The time is from the start of the
-  process to the last result. Memory is that of the whole process, with --memory-tail 8. The median of three runs counts.
+- Leat reads streams of two shards from disk, and writes its results durably to a stream. The time is from
+  StartApplication to the last result: the median of three runs after a first one. Memory is the peak of the whole process,
+  server included, with --memory-tail 8.
 - Flink runs the same job on the same streams with its connector for Kinesis: parallelism 2, state on a heap of 1 GiB, no
   checkpoints. The time is from its first read to the last result. Memory is that of the JVM, without the server. The
   same JVM first runs the job for up to 15 seconds.
@@ -26,7 +27,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from server import ROOT, SHARDS, WORK, Leat, application, batches, kinesis_options, peak_mebibytes, stream, wait
+from server import ANALYTICS, ROOT, SHARDS, WORK, Leat, application, batches, kinesis_options, peak_mebibytes, stream, wait
 
 sys.path.append(str(ROOT / "e2e/clients"))
 import nexmark  # noqa: E402
@@ -35,6 +36,7 @@ EVENTS_PER_SECOND = 10_000
 # It ends all windows. Only q0 and q1 return a row for it at once.
 LAST_RECORD = b'{"ts":"2024-01-03 00:00:00.000"}'
 WARM_SECONDS = 15
+RUNS = 3
 FLINK_SOURCE = "'shard-assigner' = 'uniform', 'scan.shard.getrecords.intervalmillis' = '1'"
 FLINK_SINK = "'sink.flush-buffer.timeout' = '100'"
 
@@ -71,14 +73,22 @@ def job(name: str, sources: dict[str, str], sink: str) -> str:
 
 def run_leat(name: str, records: int, rows: int) -> Run:
     code = job(name, {table: kinesis_options(table) for table in nexmark.COLUMNS}, kinesis_options("found"))
-    with Leat([stream("found"), application(name, {"dialect": "Flink", "code": code})], "--memory-tail", "8") as leat:
-        leat.wait_for("sql_records", records)
-        run = Run(leat.wait_for("sql_rows", rows), leat.peak_mebibytes())
-        # The windows of the last record can have results, too.
-        assert leat.metric("sql_rows") <= rows + 5 and leat.metric("sql_late") == leat.metric("sql_refused") == 0, name
+    anew = {"ApplicationRestoreConfiguration": {"ApplicationRestoreType": "SKIP_RESTORE_FROM_SNAPSHOT"}}
+    app, times = {"ApplicationName": name}, []
+    with Leat([stream("found"), application(name, {"dialect": "Flink", "code": code}, state="Stopped")], "--memory-tail", "8") as leat:
+        for _ in range(1 + RUNS):
+            read, written, start = leat.metric("sql_records"), leat.metric("sql_rows"), time.monotonic()
+            leat.call(f"{ANALYTICS}.StartApplication", app | {"RunConfiguration": anew})
+            leat.wait_for("sql_records", read + records)
+            leat.wait_for("sql_rows", written + rows)
+            times.append(time.monotonic() - start)
+            leat.call(f"{ANALYTICS}.StopApplication", app)
+            wait(lambda: b'"READY"' in leat.call(f"{ANALYTICS}.DescribeApplication", app))
+            # The windows of the last record can have results, too.
+            assert leat.metric("sql_rows") <= written + rows + 5 and leat.metric("sql_late") == leat.metric("sql_refused") == 0, name
+        run = Run(statistics.median(times[1:]), leat.peak_mebibytes())
         leat.delete_application(name)
-        leat.call("DeleteStream", {"StreamName": "found"})
-        wait(lambda: b"found" not in leat.call("ListStreams", {}))
+        leat.delete_stream("found")
     return run
 
 
@@ -127,8 +137,7 @@ def run_flink(name: str, rows: int) -> Run:
 
         run(WARM_SECONDS)
         result = Run(run(float("inf")), flink.peak_mebibytes())
-        leat.call("DeleteStream", {"StreamName": "found"})
-        wait(lambda: b"found" not in leat.call("ListStreams", {}))
+        leat.delete_stream("found")
     return result
 
 
@@ -162,11 +171,9 @@ def main() -> None:
         nexmark.generate(WORK / files, events, EVENTS_PER_SECOND, SHARDS)
     counts = load(WORK / "events")
     for name in arguments.queries:
-        records, runs = sum(counts[table] for table in nexmark.QUERIES[name].tables), []
-        for _ in range(3):
-            batch, rows = run_datafusion(name)
-            runs.append((batch, *run_leat(name, records, rows)))
-        batch, seconds, mebibytes = map(statistics.median, zip(*runs))
+        records = sum(counts[table] for table in nexmark.QUERIES[name].tables)
+        batch, rows = sorted(run_datafusion(name) for _ in range(RUNS))[RUNS // 2]
+        seconds, mebibytes = run_leat(name, records, rows)
         print(f"{name}: {records / seconds:,.0f} records/s, {mebibytes:.0f} MiB; {batch / seconds:.2f} times DataFusion", flush=True)
         if not arguments.without_flink:
             flink = run_flink(name, rows)

@@ -303,6 +303,9 @@ impl<'a> Runner<'a> {
     ) -> Result<(), RunError> {
         // Results until then were delivered before a restart.
         let is_new = self.progress.delivered <= self.reached;
+        let rows = rows
+            .await
+            .map_err(|_| RunError::App("converting records ended with a panic".to_owned()))?;
         let mut engine = self.engine.take().expect("a run ends when a step is interrupted");
         let working = spawn_blocking(move || {
             Results::of_step(&mut engine, rows, bound).map(|results| (engine, results))

@@ -52,6 +52,7 @@ struct InputShard {
     first_new: (Offset, UnixMillis),
     /// The records of each time.
     waiting: VecDeque<(UnixMillis, Vec<OwnedRecord>)>,
+    waiting_bytes: usize,
     /// All records before this time were read.
     bound: UnixMillis,
     /// The shard is closed, and was read to its end.
@@ -170,6 +171,7 @@ impl InputReader {
                     next,
                     first_new,
                     waiting: VecDeque::new(),
+                    waiting_bytes: 0,
                     bound: UnixMillis(0),
                     is_finished: false,
                     expired: 0,
@@ -189,6 +191,7 @@ impl InputReader {
         let mut taken = Vec::new();
         for (id, shard) in &mut self.shards {
             while let Some((time, records)) = shard.waiting.pop_front_if(|it| it.0 < bound) {
+                shard.waiting_bytes -= records.iter().map(size_in_memory).sum::<usize>();
                 taken.push(RecordRun { shard: *id, shard_created: shard.created, time, records });
             }
         }
@@ -228,10 +231,19 @@ impl InputReader {
     }
 }
 
+fn size_in_memory(record: &OwnedRecord) -> usize {
+    size_of::<OwnedRecord>() + record.data.len()
+}
+
 impl InputShard {
     /// Reads until there is a record before the returned time, or until all records before `now` were read.
     async fn read(&mut self, now: UnixMillis, bytes_max: usize) -> Result<UnixMillis, SourceError> {
-        while !self.is_finished && self.waiting.front().is_none_or(|it| self.bound <= it.0) {
+        // A shard with few waiting records would make the next step small, and the engine would then wait for the one after.
+        let mut is_low = self.waiting_bytes < bytes_max / 2;
+        while !self.is_finished
+            && (std::mem::take(&mut is_low)
+                || self.waiting.front().is_none_or(|it| self.bound <= it.0))
+        {
             // The shard answers after all writes that it received before. Later ones have a time from `now` on.
             self.handle.checkpoint("").await?;
             let progress = self.handle.progress();
@@ -254,6 +266,7 @@ impl InputShard {
                 let time = if is_new { record.timestamp.max(earliest) } else { record.timestamp };
                 // Further records can have the same time.
                 self.bound = time;
+                self.waiting_bytes += size_in_memory(&record);
                 match self.waiting.back_mut().filter(|(last, _)| *last == time) {
                     Some((_, records)) => records.push(record),
                     None => self.waiting.push_back((time, vec![record])),

@@ -1,14 +1,14 @@
-//! Reads the inputs of an application, and divides their rows into steps. It runs as a task of its own, a step ahead of the
-//! engine.
+//! Reads the inputs of an application, and divides their rows into steps. It runs as a task of its own, ahead of the engine.
 
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{select_all, try_join_all};
 use model::UnixMillis;
-use tokio::sync::mpsc;
-use tokio::task::{AbortHandle, block_in_place};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use crate::app::App;
@@ -24,10 +24,14 @@ const CLOCK_PAUSE: Duration = Duration::from_millis(200);
 /// The pause after an input could not be read.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// The number of steps that can wait for the engine.
+const STEPS_AHEAD: usize = 2;
+
 /// The rows of all records that arrived before `bound`, and that no earlier step has.
 pub(crate) struct InputStep {
     pub(crate) bound: UnixMillis,
-    pub(crate) rows: InputRows,
+    /// Other threads convert the records. An error means that this ended with a panic.
+    pub(crate) rows: oneshot::Receiver<InputRows>,
     pub(crate) records: usize,
     /// The next records, by the name prefix of the input.
     pub(crate) positions: BTreeMap<String, Position>,
@@ -79,7 +83,7 @@ impl Drop for InputEvents {
 
 impl StepReader {
     pub(crate) fn start(mut self) -> InputEvents {
-        let (sender, events) = mpsc::channel(1);
+        let (sender, events) = mpsc::channel(STEPS_AHEAD);
         let task = tokio::spawn(async move {
             while let Ok(permit) = sender.reserve().await {
                 let bound = match self.read().await {
@@ -153,10 +157,14 @@ impl StepReader {
         let inputs =
             try_join_all(self.processors.iter().zip(taken).map(|(input, runs)| input.run(runs)))
                 .await?;
-        let rows = match records {
-            0 => InputRows::default(),
-            _ => block_in_place(|| convert(&self.app, inputs, self.reached)),
-        };
+        let (app, reached) = (Arc::clone(&self.app), self.reached);
+        let (sender, rows) = oneshot::channel();
+        // The next records are read meanwhile. A panic must not reach the pool, which would end the process.
+        rayon::spawn(move || {
+            if let Ok(rows) = catch_unwind(AssertUnwindSafe(|| convert(&app, inputs, reached))) {
+                let _ = sender.send(rows);
+            }
+        });
         let positions = self.app.inputs.iter().zip(&self.readers);
         let positions = positions
             .filter_map(|(input, reader)| Some((input.name_prefix.clone(), reader.position()?)));
