@@ -7,7 +7,7 @@ use std::io::Write;
 use std::path::Path;
 
 use analytics::{Case, Outcome};
-use analytics_runner::unread_streams;
+use analytics_runner::warnings;
 use anyhow::{Context, bail};
 use model::{Clock, SystemClock};
 use resource_rules::{Manifest, SpecError, parse_manifests};
@@ -62,8 +62,8 @@ fn check(file: &Path) -> anyhow::Result<Vec<bool>> {
         results.push(errors.is_empty());
         if errors.is_empty() {
             print(&format!("ok      {}", manifest.name()));
-            for unread in app.spec.sql.iter().flat_map(unread_streams) {
-                print(&format!("warning {}: {unread}", manifest.name()));
+            for warning in app.spec.sql.iter().flat_map(warnings) {
+                print(&format!("warning {}: {warning}", manifest.name()));
             }
         }
         for SpecError { field, what } in errors {

@@ -6,7 +6,7 @@ The names, by default all of them:
 
 - latency: the time from sending a record until a client that polls has its result. Both are durable by then.
 - recovery: a window with 1 GB of state and a checkpoint every two seconds. After `kill -9`, the time from the start of the
-  process to the first result that needs this state.
+  process until a new record of a known key is processed, and until the window has ended with all its results.
 - keys: a window with 1 and with 10 million keys in random order. A fifth of them come a second time.
 - week: a sliding window of an hour and one of a minute over the records of 17 hours and of a week. Needs faketime.
 - rows: 200 and 2,000 rows of 1 MB in the window of a join.
@@ -25,7 +25,8 @@ from typing import Any
 
 from server import SHARDS, WORK, Leat, application, batches, kinesis_options, stream, wait
 
-TABLES = f"""CREATE TABLE events (k BIGINT, v STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ({kinesis_options("events")});
+TABLES = f"""CREATE TABLE events (k BIGINT, v STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
+    WITH ({kinesis_options("events")});
     CREATE TABLE found (k BIGINT, n BIGINT) WITH ({kinesis_options("found")});"""
 BY_KEY = "FROM TABLE(TUMBLE(TABLE events, DESCRIPTOR(ts), INTERVAL '1' DAY)) GROUP BY k, window_start, window_end"
 STREAMS = [stream("events", retentionPeriodHours=200), stream("found")]
@@ -95,9 +96,11 @@ def recovery() -> None:
     size = sum(file.stat().st_size for file in (WORK / "data/analytics").glob("*/checkpoints/*/*"))
     print(f"{len(pauses) - 1} checkpoints: pause at most {1_000 * max(pauses):.2f} ms, durable after at most {max(times):.1f} s")
     with Leat([*STREAMS, app]) as leat:
+        leat.put("events", [event(0, value)])
+        first = leat.wait_for("sql_records", 1)
         leat.put("events", [LAST_RECORD] * SHARDS)
-        first, last = leat.wait_for("sql_rows", 1), leat.wait_for("sql_rows", keys)
-        print(f"recovery with {size / 1e9:.2f} GB: first result after {first:.2f} s, all {keys:,} after {last:.2f} s")
+        last = leat.wait_for("sql_rows", keys)
+        print(f"recovery with {size / 1e9:.2f} GB: a record is processed after {first:.2f} s, all {keys:,} results after {last:.2f} s")
 
 
 def keys() -> None:

@@ -138,11 +138,12 @@ pub fn check_app(sql: &SqlApp, is_stopped: bool, now: UnixMillis) -> Result<(), 
     if errors.is_empty() { Ok(()) } else { Err(errors) }
 }
 
-/// A warning for each stream of an input that the code does not name. Records of some shards are only there.
+/// Messages about valid code that probably does not do what its author expects.
 #[must_use]
-pub fn unread_streams(sql: &SqlApp) -> Vec<String> {
+pub fn warnings(sql: &SqlApp) -> Vec<String> {
     let code = sql.code.to_uppercase();
-    let mut warnings = Vec::new();
+    let mut warnings =
+        App::new(sql, UnixMillis(0)).map(|app| app.application.warnings).unwrap_or_default();
     for input in &sql.inputs {
         let prefix = &input.name_prefix;
         let streams = (1..=input.parallelism.unwrap_or(1)).map(|at| format!("{prefix}_{at:03}"));

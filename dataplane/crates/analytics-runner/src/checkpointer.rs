@@ -196,8 +196,10 @@ impl CheckpointWriter {
             "took the snapshot {name} of an SQL application"
         );
         let excess = (older.len() + 1).saturating_sub(settings.count_max);
-        // The snapshot that the settings name would be taken again.
-        older.retain(|snapshot| snapshot.manifest.name != settings.take);
+        // The snapshots that the settings name are still needed.
+        older.retain(|snapshot| {
+            ![&settings.take, &settings.restore].contains(&&snapshot.manifest.name)
+        });
         Ok(older.iter().take(excess).try_for_each(|snapshot| snapshot.remove())?)
     }
 

@@ -39,7 +39,7 @@ mod status;
 mod steps;
 mod tables;
 
-pub use app::{App, check_app, unread_streams};
+pub use app::{App, check_app, warnings};
 pub use context::{Context, ReferenceTables, TableData};
 pub use files::AppFiles;
 pub use metrics::Metrics;

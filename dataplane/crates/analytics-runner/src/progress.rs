@@ -1,6 +1,6 @@
 //! The progress of an application, in a file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
@@ -34,9 +34,13 @@ pub(crate) struct SavedProgress {
     /// `resetTime` of the resource. When it changes, the application begins anew.
     #[serde(default)]
     pub(crate) reset_time: Option<String>,
-    /// The last request that was carried out.
+    /// The last request with a time that was carried out, and the last one without. The API's requests have a time, and must
+    /// not make the request of a manifest new again.
     #[serde(default)]
-    pub(crate) restore: Option<RestoreRequest>,
+    pub(crate) restores: Vec<RestoreRequest>,
+    /// The inputs that began with their oldest record, whatever their `startingPosition` is now.
+    #[serde(default)]
+    pub(crate) from_oldest: BTreeSet<String>,
     /// Increases when the application begins anew or returns to a snapshot, which makes earlier checkpoints invalid.
     #[serde(default)]
     pub(crate) epoch: u64,
@@ -100,7 +104,8 @@ impl SavedProgress {
         SavedProgress {
             started,
             reset_time,
-            restore: None,
+            restores: Vec::new(),
+            from_oldest: BTreeSet::new(),
             epoch,
             delivered,
             positions: BTreeMap::new(),

@@ -19,8 +19,11 @@ use crate::state_files::{WorkingFiles, remove_directory};
 /// The progress with which a run begins.
 pub(crate) enum StartingPoint {
     Known(SavedProgress),
-    /// The application begins anew, with this epoch.
-    New(u64),
+    /// The application begins anew, with these parts of a progress.
+    New {
+        epoch: u64,
+        restores: Vec<RestoreRequest>,
+    },
 }
 
 /// Reads the progress. Returns to a snapshot first if the settings ask for that.
@@ -32,9 +35,8 @@ pub(crate) fn starting_point(
     remove_directory(&files.work)?;
     let failed = |error| RunError::Progress(files.progress.clone(), error);
     let known = SavedProgress::load(&files.progress).map_err(failed)?;
-    let is_new = |request: &&RestoreRequest| {
-        known.as_ref().is_none_or(|it| it.restore.as_ref() != Some(request))
-    };
+    let is_new =
+        |request: &&RestoreRequest| known.as_ref().is_none_or(|it| !it.restores.contains(request));
     let request = settings.restore.as_ref().filter(is_new);
     if let Some(known) =
         known.as_ref().filter(|it| it.reset_time == settings.reset_time && request.is_none())
@@ -44,7 +46,11 @@ pub(crate) fn starting_point(
     let epochs = files.checkpoints.list()?.into_iter().map(|it| it.manifest.progress.epoch);
     let epoch =
         epochs.chain(known.as_ref().map(|known| known.epoch)).max().map_or(0, |last| last + 1);
-    let Some(RestoreRequest { name, .. }) = request else { return Ok(StartingPoint::New(epoch)) };
+    let mut restores = known.map(|known| known.restores).unwrap_or_default();
+    let Some(request) = request else { return Ok(StartingPoint::New { epoch, restores }) };
+    restores.retain(|done| done.time.is_some() != request.time.is_some());
+    restores.push(request.clone());
+    let name = &request.name;
     let refuse = |why: String| RunError::Snapshot(name.clone(), why);
     let snapshot =
         files.snapshots.list()?.into_iter().find(|it| it.manifest.name.as_ref() == Some(name));
@@ -53,9 +59,9 @@ pub(crate) fn starting_point(
         let why = "it is for other code or inputs. With allowNonRestoredState, the application reads its windows again";
         return Err(refuse(why.to_owned()));
     }
-    let (reset_time, restore) = (settings.reset_time.clone(), settings.restore.clone());
+    let reset_time = settings.reset_time.clone();
     let progress =
-        SavedProgress { epoch, reset_time, restore, ..snapshot.manifest.progress.clone() };
+        SavedProgress { epoch, reset_time, restores, ..snapshot.manifest.progress.clone() };
     let manifest = Manifest { name: None, progress: progress.clone(), ..snapshot.manifest.clone() };
     let copied = snapshot
         .read_engine()

@@ -91,7 +91,7 @@ impl<'a> Runner<'a> {
         let point = block_in_place(|| starting_point(files, settings))?;
         let (started, is_restart) = match &point {
             StartingPoint::Known(known) => (known.started, true),
-            StartingPoint::New(_) => (parts.now, false),
+            StartingPoint::New { .. } => (parts.now, false),
         };
         let app = block_in_place(|| App::new(sql, started)).map_err(|errors| {
             let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
@@ -100,15 +100,18 @@ impl<'a> Runner<'a> {
         let tables = Tables::read(context, sql, &app).await?;
         let mut progress = match point {
             StartingPoint::Known(known) => known,
-            StartingPoint::New(epoch) => {
+            StartingPoint::New { epoch, restores } => {
                 let from_oldest = app.inputs.iter().any(|input| input.from_oldest);
                 let delivered = if from_oldest { UnixMillis(0) } else { started };
                 SavedProgress {
-                    restore: settings.restore.clone(),
+                    restores,
                     ..SavedProgress::new(started, delivered, settings.reset_time.clone(), epoch)
                 }
             }
         };
+        progress
+            .from_oldest
+            .extend(app.inputs.iter().filter(|it| it.from_oldest).map(|it| it.name_prefix.clone()));
         let hash = hash_of(&(serde_json::to_string(sql).unwrap_or_default(), tables.hash));
         if progress.settings != hash {
             // Other code has other results, which cannot be compared with those that were delivered.
@@ -129,7 +132,11 @@ impl<'a> Runner<'a> {
         checkpoint.iter().for_each(|(created, _)| status.set_checkpoint(*created));
         let positions = checkpoint.map(|(_, positions)| positions);
         let readers = app.inputs.iter().map(|input| {
-            let first = if input.from_oldest { UnixMillis(0) } else { started };
+            let first = if progress.from_oldest.contains(&input.name_prefix) {
+                UnixMillis(0)
+            } else {
+                started
+            };
             let (catalog, stream) = match &input.source {
                 InputSource::Stream(name) => (&context.catalog, name),
                 InputSource::DeliveryStream(name) => (&context.sources, name),

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, block_in_place};
 use tokio::time::Instant;
 
-use crate::app::unread_streams;
+use crate::app::warnings;
 use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
@@ -66,7 +66,7 @@ pub fn start(
 }
 
 async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
-    for warning in unread_streams(&parts.settings.sql) {
+    for warning in block_in_place(|| warnings(&parts.settings.sql)) {
         tracing::warn!(application = parts.settings.name, "{warning}");
     }
     let mut retry_pause = RETRY_PAUSE;

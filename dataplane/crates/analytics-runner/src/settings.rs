@@ -26,6 +26,8 @@ pub struct Settings {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotSettings {
     pub(crate) take: Option<String>,
+    /// The snapshot to return to.
+    pub(crate) restore: Option<String>,
     pub(crate) interval: Option<Duration>,
     pub(crate) count_max: usize,
     pub(crate) application_version: u64,
@@ -76,6 +78,7 @@ impl SnapshotSettings {
         let deleted = snapshots.delete.unwrap_or_default();
         SnapshotSettings {
             take: snapshots.take.filter(|name| !deleted.contains(name)),
+            restore: snapshots.restore.and_then(|restore| restore.snapshot_name),
             interval: snapshots.interval_seconds.map(|seconds| Duration::from_secs(seconds.into())),
             count_max: snapshots.count_max.unwrap_or(10) as usize,
             application_version,

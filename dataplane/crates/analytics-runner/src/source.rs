@@ -209,8 +209,9 @@ impl InputReader {
         Some(Position { stream: self.uid?.0, shards: shards.collect() })
     }
 
-    pub(crate) fn has_records(&self) -> bool {
-        self.shards.values().any(|shard| !shard.waiting.is_empty())
+    /// The time of the earliest record that was read and not taken.
+    pub(crate) fn earliest(&self) -> Option<UnixMillis> {
+        self.shards.values().filter_map(|shard| shard.waiting.front().map(|(time, _)| *time)).min()
     }
 
     /// Returns the number of records that expired before they were read, and resets it.
@@ -221,7 +222,8 @@ impl InputReader {
 
     /// Waits until a shard has a new record, but at most for `timeout`.
     pub(crate) async fn wait(&self, timeout: Duration) {
-        let open = self.shards.values().filter(|shard| !shard.is_finished);
+        let open =
+            self.shards.values().filter(|shard| !shard.is_finished && shard.waiting.is_empty());
         let waits = open.map(|shard| Box::pin(shard.handle.wait_beyond(shard.next, timeout)));
         let waits: Vec<_> = waits.collect();
         match waits.is_empty() {

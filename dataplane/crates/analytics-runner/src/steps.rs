@@ -139,12 +139,16 @@ impl StepReader {
                 "{expired} records expired before an SQL application had read them"
             );
         }
-        Ok(bounds.into_iter().min().unwrap_or(now))
+        let bound = bounds.into_iter().min().unwrap_or(now);
+        // After a clock was set back, records can be older than the last step. They would keep their shard from reading more.
+        let has_old_records =
+            self.readers.iter().filter_map(InputReader::earliest).any(|time| time < self.reached);
+        Ok(if has_old_records { bound.max(UnixMillis(self.reached.0 + 1)) } else { bound })
     }
 
     async fn wait(&mut self) {
         // A record of the current millisecond can be processed in the next one.
-        let has_records = self.readers.iter().any(InputReader::has_records);
+        let has_records = self.readers.iter().any(|reader| reader.earliest().is_some());
         let pause = if has_records { Duration::from_millis(1) } else { CLOCK_PAUSE };
         let waits = self.readers.iter().map(|reader| Box::pin(reader.wait(pause)));
         select_all(waits).await;

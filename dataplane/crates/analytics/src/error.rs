@@ -29,6 +29,30 @@ impl SqlError {
         SqlError { hint: Some(hint.into()), ..self }
     }
 
+    /// Adds a hint if a name before the error ends with a keyword, as when a program joins the parts of its code without blanks.
+    pub(crate) fn hint_of_missing_blank(self, code: &str) -> SqlError {
+        let (line, column) = (self.place.0 as usize, self.place.1 as usize);
+        let before: String = code
+            .lines()
+            .nth(line.saturating_sub(1))
+            .unwrap_or_default()
+            .chars()
+            .take(column)
+            .collect();
+        let is_joined = |keyword: &&str| {
+            let mut words = before.split_whitespace().rev().take(4);
+            words.any(|word| {
+                word.strip_suffix(keyword).is_some_and(|name| name.ends_with(char::is_alphanumeric))
+            })
+        };
+        match ["FROM", "WHERE", "GROUP", "HAVING", "WINDOW"].into_iter().find(is_joined) {
+            Some(keyword) if !self.has_hint() => {
+                self.hint(format!("There is no blank before {keyword}"))
+            }
+            _ => self,
+        }
+    }
+
     pub(crate) fn has_hint(&self) -> bool {
         self.hint.is_some()
     }

@@ -15,6 +15,7 @@ mod scope;
 mod select;
 mod source;
 mod table_function;
+mod warnings;
 mod window_call;
 
 use std::cell::Cell;
@@ -47,6 +48,8 @@ pub struct Application {
     /// The positions of the reference tables.
     pub(crate) tables: Range<usize>,
     pub(crate) pumps: Vec<PlannedPump>,
+    /// Messages about code that probably does not do what its author expects.
+    pub warnings: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -155,7 +158,7 @@ pub fn plan_query(query: &str, inputs: Vec<Relation>, now: i64) -> Result<Applic
         let mut relations = catalog.relations;
         relations.push(Relation { name: RESULT.to_owned(), columns });
         let pump = PlannedPump { name: RESULT.to_owned(), target: count, plan };
-        Ok(Application { relations, tables: count..count, pumps: vec![pump] })
+        Ok(Application { relations, tables: count..count, pumps: vec![pump], warnings: Vec::new() })
     };
     on_large_stack(plan)
 }
@@ -169,7 +172,7 @@ fn plan_here(
     let first_own = inputs.len() + tables.len();
     let table_places = inputs.len()..first_own;
     let (relations, tables) = ([inputs, tables].concat(), table_places);
-    let statements = sql::parse(code)?;
+    let statements = sql::parse(code).map_err(|error| error.hint_of_missing_blank(code))?;
     let streams = statements.iter().filter_map(|statement| match statement {
         Statement::Stream { name, .. } => Some(name.text.clone()),
         _ => None,
@@ -209,7 +212,8 @@ fn plan_here(
         }
     }
     let Catalog { relations, tables, .. } = catalog;
-    let application = Application { relations, tables, pumps };
+    let application =
+        Application { relations, tables, pumps, warnings: warnings::warnings(code, &statements) };
     let order = application.order();
     let in_loop = application.pumps.iter().find(|pump| !order.contains(&pump.target));
     match in_loop {

@@ -9,12 +9,14 @@ use super::join::PAIRS_MAX;
 use super::keys::Keys;
 use super::{Operator, Output};
 use crate::expression::{Expression, Fault};
-use crate::rows::Rows;
+use crate::rows::{BATCH, Rows};
 use crate::state::StateResult;
 
 pub(crate) struct Lookup {
     keys: Keys,
     table: Vec<ArrayRef>,
+    /// The mean size of a row of the table.
+    row_bytes: usize,
     /// The rows of the table for each key.
     index: HashMap<Box<[u8]>, Vec<u32>>,
     /// The remaining condition, for the columns of the stream and the table.
@@ -44,8 +46,9 @@ impl Lookup {
                 index.entry(keys.key(row).into()).or_default().push(number);
             }
         }
+        let row_bytes = table.bytes() / table.len().max(1);
         let (keys, table) = (Keys::new(keys), table.columns.clone());
-        Lookup { keys, table, index, condition: condition.cloned(), is_outer }
+        Lookup { keys, table, row_bytes, index, condition: condition.cloned(), is_outer }
     }
 }
 
@@ -53,10 +56,12 @@ impl Operator for Lookup {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
         for (rows, keys) in out.valid_parts(rows, |rows| self.keys.encode(rows)) {
             // Each row can meet many rows of the table, and their pairs must fit into memory.
+            let pairs_max =
+                PAIRS_MAX.min(BATCH.bytes / (rows.bytes() / rows.len() + self.row_bytes));
             let (mut start, mut pairs) = (0, 0);
             for row in 0..rows.len() {
                 pairs += self.index.get(keys.key(row)).map_or(0, Vec::len);
-                if PAIRS_MAX <= pairs || row + 1 == rows.len() {
+                if pairs_max <= pairs || row + 1 == rows.len() {
                     let parts =
                         out.valid_parts(rows.slice(start, row + 1 - start), |rows| self.join(rows));
                     parts.into_iter().try_for_each(|(_, pairs)| out.push(pairs))?;

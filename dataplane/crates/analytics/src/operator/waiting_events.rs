@@ -127,8 +127,8 @@ impl WaitingEvents {
             self.memory_bytes -= bytes;
             let rows = rows.load()?;
             taken_bytes += rows.bytes();
-            taken.push((rows, bytes));
-            if self.keeps_peers && self.appender.storage().memory_bytes_max < taken_bytes {
+            taken.push((Arc::clone(&rows), bytes.max(rows.bytes())));
+            if self.keeps_peers && self.appender.storage().memory_bytes_max / 2 < taken_bytes {
                 return Err(StateError::TooLarge("the batch with all rows of one time"));
             }
             // No other batch has a row before `end`.

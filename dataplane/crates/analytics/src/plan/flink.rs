@@ -129,7 +129,12 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     if pumps.is_empty() {
         return Err(SqlError::new("the code writes to no table").hint("Add INSERT INTO … SELECT …"));
     }
-    let application = Application { relations: catalog.relations, tables: table_places, pumps };
+    let application = Application {
+        relations: catalog.relations,
+        tables: table_places,
+        pumps,
+        warnings: Vec::new(),
+    };
     Ok(FlinkApplication { application, sources, sinks })
 }
 
