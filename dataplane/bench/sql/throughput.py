@@ -37,7 +37,7 @@ EVENTS_PER_SECOND = 10_000
 LAST_RECORD = b'{"ts":"2024-01-03 00:00:00.000"}'
 WARM_SECONDS = 15
 RUNS = 3
-FLINK_SOURCE = "'shard-assigner' = 'uniform', 'scan.shard.getrecords.intervalmillis' = '1'"
+FLINK_SOURCE = "'scan.shard-assigner' = 'uniform', 'scan.shard.getrecords.intervalmillis' = '1'"
 FLINK_SINK = "'sink.flush-buffer.timeout' = '100'"
 
 
@@ -162,7 +162,7 @@ def run_datafusion(name: str) -> tuple[float, int]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--events", type=int, default=5_000_000, help="a multiple of 500")
+    parser.add_argument("--events", type=int, default=3_000_000, help="a multiple of 500")
     parser.add_argument("--without-flink", action="store_true")
     parser.add_argument("queries", nargs="*", default=["q0", "q1", "q3", "q5", "q7", "q8", "q11"])
     arguments = parser.parse_args()

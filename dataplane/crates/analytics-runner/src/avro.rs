@@ -61,9 +61,20 @@ impl AvroSchema {
         } else {
             Err("bytes follow the value")
         });
-        decoded
-            .map(|()| decoder.json)
-            .map_err(|why| format!("the record does not fit the Avro schema: {why}"))
+        let hint = match record {
+            [0xC3, 0x01, ..] if rest.len() == record.len() => {
+                ". Its header has the fingerprint of another schema"
+            }
+            [b'O', b'b', b'j', 1, ..] => ". Container files are not supported",
+            [0, 0, 0, ..] => {
+                ". If it has the header of a schema registry, remove that with processing"
+            }
+            _ => "",
+        };
+        let at = record.len() - decoder.rest.len();
+        decoded.map(|()| decoder.json).map_err(|why| {
+            format!("the record does not fit the Avro schema at byte {at}: {why}{hint}")
+        })
     }
 }
 
@@ -284,6 +295,10 @@ mod tests {
         assert!(
             error(&format!(r#"{{"type": "array", "items": {long_name}}}"#), &huge)
                 .contains("16 MiB")
+        );
+        assert!(
+            error(r#""int""#, b"\0\0\0\0\x01\x02")
+                .contains("at byte 1: bytes follow the value. If it has the header")
         );
         let list = r#"{"type": "record", "name": "L", "fields": [{"name": "next", "type": ["null", "L"]}]}"#;
         assert!(error(list, &[2; 100_000]).contains("100 levels"));

@@ -59,7 +59,14 @@ impl AppFiles {
         let is_named = |it: &&StoredCheckpoint| {
             it.manifest.name.as_ref().is_some_and(|name| names.contains(name))
         };
-        self.snapshots.list()?.iter().filter(is_named).try_for_each(StoredCheckpoint::remove)
+        for snapshot in self.snapshots.list()?.iter().filter(is_named) {
+            snapshot.remove()?;
+            tracing::info!(
+                snapshot = snapshot.manifest.name,
+                "deleted a snapshot of an SQL application"
+            );
+        }
+        Ok(())
     }
 
     /// Removes all files. The application must not run.

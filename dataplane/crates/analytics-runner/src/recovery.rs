@@ -56,7 +56,7 @@ pub(crate) fn starting_point(
         files.snapshots.list()?.into_iter().find(|it| it.manifest.name.as_ref() == Some(name));
     let snapshot = snapshot.ok_or_else(|| refuse("it does not exist".to_owned()))?;
     if !fits(&snapshot.manifest, settings) && !settings.allows_other_code {
-        let why = "it is for other code or inputs. With allowNonRestoredState, the application reads its windows again";
+        let why = "it is for other code or inputs. With allowNonRestoredState, the application rebuilds its state";
         return Err(refuse(why.to_owned()));
     }
     let reset_time = settings.reset_time.clone();
@@ -70,7 +70,7 @@ pub(crate) fn starting_point(
     progress.save(&files.progress).map_err(failed)?;
     tracing::info!(
         application = settings.name,
-        "an SQL application returns to the snapshot {name}"
+        "the snapshot {name} is now the checkpoint of an SQL application"
     );
     Ok(StartingPoint::Known(progress))
 }
@@ -121,7 +121,7 @@ pub(crate) fn recover_engine(
     if newest.take_if(|it| !fits(&it.manifest, settings)).is_some() {
         tracing::info!(
             application,
-            "the checkpoint is for other code, so an SQL application reads its windows again"
+            "the checkpoint is for other code, so an SQL application rebuilds its state"
         );
     }
     if let Some(checkpoint) = newest {
@@ -138,7 +138,7 @@ pub(crate) fn recover_engine(
             Err(error) if is_damage(&error) => {
                 tracing::error!(
                     application,
-                    "restoring a checkpoint failed, so an SQL application reads its windows again: {error}"
+                    "restoring a checkpoint failed, so an SQL application rebuilds its state: {error}"
                 );
             }
             Err(error) => return Err(error.into()),

@@ -63,7 +63,7 @@ pub(super) fn all(service: &AnalyticsService, application: &Application) -> Vec<
         })
         .collect();
     let pending = state.pending_snapshot.map(|pending| pending.name);
-    for name in pending.into_iter().chain(settings.take) {
+    for name in pending.into_iter().chain(settings.take.filter(|name| !deleted.contains(name))) {
         if !snapshots.iter().any(|snapshot| snapshot.name == name) {
             let version = application.application_version;
             snapshots.push(describe(&name, "CREATING", version, Timestamp(service.now())));
