@@ -62,7 +62,7 @@ class Leat:
             probe.bind(("127.0.0.1", 0))
             port = probe.getsockname()[1]
         (WORK / "manifest.yaml").write_text("\n---\n".join(map(json.dumps, resources)))
-        command = [LEAT, "standalone", "--data-dir", WORK / "data", "--listen", f"127.0.0.1:{port}", "-f", WORK / "manifest.yaml"]
+        command: list[str | Path] = [LEAT, "standalone", "--data-dir", WORK / "data", "--listen", f"127.0.0.1:{port}", "-f", WORK / "manifest.yaml"]
         self.started = time.monotonic()
         with (WORK / "leat.log").open("w") as log:
             self.process = subprocess.Popen([*command, *arguments], stdout=log, stderr=log, env=os.environ | (environment or {}))

@@ -67,7 +67,8 @@ def latency() -> None:
         start = {"StreamName": "found", "ShardId": f"shardId-{SHARDS:012}", "ShardIteratorType": "LATEST"}
         iterator, puts, results = json.loads(leat.call("GetShardIterator", start))["ShardIterator"], [], []
         for number in range(3_000):
-            sent, records = time.monotonic(), []
+            records: list[Any] = []
+            sent = time.monotonic()
             leat.put("events", [event(number)])
             puts.append(time.monotonic() - sent)
             while not records:
