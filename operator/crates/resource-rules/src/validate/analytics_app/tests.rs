@@ -77,7 +77,8 @@ fn an_input_has_one_source_and_one_format() {
     );
     check(
         &columns("json", "3"),
-        "spec.sql.inputs[0].schema.columns[0].mapping: \"3\"; for json, a path as in $.user.id",
+        "spec.sql.inputs[0].schema.columns[0].mapping: \"3\"; for json and avro, a path as \
+         in $.user.id",
     );
 }
 
