@@ -5,7 +5,6 @@ example describes: in Parquet files, in a folder for each customer and day, with
 """
 
 import datetime
-import io
 import json
 import os
 import sys
@@ -13,9 +12,9 @@ import time
 
 import boto3
 import botocore.exceptions
-import pyarrow.parquet
 from botocore.config import Config
 
+from parquet_rows import parquet_rows
 from progress import Progress
 
 CUSTOMERS = 12
@@ -43,7 +42,7 @@ def delivered(known):
             if key not in known:
                 body = s3.get_object(Bucket=bucket, Key=key)["Body"].read()
                 assert key.startswith("clicks/customer="), key
-                known[key] = pyarrow.parquet.read_table(io.BytesIO(body)).to_pylist()
+                known[key] = parquet_rows(body)
     return [(key, row) for key, rows in known.items() for row in rows]
 
 

@@ -315,8 +315,8 @@ class JsonObjects(Objects):
 class ParquetObjects(Objects):
     @staticmethod
     def decode(body):
-        import pyarrow.parquet
-        return present(pyarrow.parquet.read_table(io.BytesIO(body)).to_pylist())
+        from parquet_rows import parquet_rows
+        return present(parquet_rows(body))
 
 
 class OrcObjects(Objects):

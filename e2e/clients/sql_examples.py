@@ -7,7 +7,6 @@ and in a search engine with those that this script calculates.
     sql_examples.py check SEARCH COPIES        waits until each result was delivered this number of times
 """
 
-import io
 import itertools
 import json
 import re
@@ -134,7 +133,7 @@ def wait_for(what: str, columns: list[str], read: Callable[[], Iterable[Row]], w
 
 
 def check(search: str, copies: str) -> None:
-    import pyarrow.parquet
+    from parquet_rows import parquet_rows
 
     kinesis, bucket = boto3.client("kinesis"), deliver_flights.S3(None, "lake")
     rows = [json.loads(it["Data"]) | {"at": round(it["ApproximateArrivalTimestamp"].timestamp() * 1_000)}
@@ -144,7 +143,7 @@ def check(search: str, copies: str) -> None:
     def check_example(name: str, want: list[tuple[Any, ...]]) -> None:
         def objects() -> Iterator[Row]:
             for key in bucket.keys(f"{name}/"):
-                yield from pyarrow.parquet.read_table(io.BytesIO(bucket.get(key))).to_pylist()
+                yield from parquet_rows(bucket.get(key))
 
         assert want, name
         columns = result_stream(name)[1]
