@@ -71,7 +71,8 @@ impl Checkpointer {
         Ok(Checkpointer {
             writer: Arc::new(CheckpointWriter { application, state_hash, files, working, status }),
             snapshots,
-            interval: (checkpointing.enabled != Some(false))
+            interval: settings
+                .has_checkpoints()
                 .then(|| seconds(checkpointing.interval_seconds, 60)),
             pause_min: seconds(checkpointing.min_pause_seconds, 5),
             writing: None,

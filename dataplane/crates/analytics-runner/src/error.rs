@@ -24,8 +24,8 @@ pub(crate) enum RunError {
     TooLarge(StateError),
     #[error(transparent)]
     State(StateError),
-    #[error("the engine stopped: {0}")]
-    Engine(#[from] tokio::task::JoinError),
+    #[error("the engine stopped with a panic, whose message is in the log")]
+    Panic,
 }
 
 impl From<StateError> for RunError {

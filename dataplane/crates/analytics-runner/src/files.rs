@@ -14,7 +14,8 @@ use resources::analytics_app::SqlSnapshot;
 use storage::crashsafe;
 
 use crate::checkpoint::{Checkpoints, StoredCheckpoint};
-use crate::progress::rfc_3339;
+use crate::error::RunError;
+use crate::progress::{SavedProgress, rfc_3339};
 use crate::state_files::remove_directory;
 
 #[derive(Clone, Debug)]
@@ -36,6 +37,19 @@ impl AppFiles {
             snapshots: Checkpoints(own.join("snapshots")),
             work: own.join("work"),
         }
+    }
+
+    /// `None` for a new application.
+    pub(crate) fn load_progress(&self) -> Result<Option<SavedProgress>, RunError> {
+        SavedProgress::load(&self.progress).map_err(|error| self.progress_error(error))
+    }
+
+    pub(crate) fn save_progress(&self, progress: &SavedProgress) -> Result<(), RunError> {
+        progress.save(&self.progress).map_err(|error| self.progress_error(error))
+    }
+
+    fn progress_error(&self, error: io::Error) -> RunError {
+        RunError::Progress(self.progress.clone(), error)
     }
 
     /// The snapshots, oldest first.

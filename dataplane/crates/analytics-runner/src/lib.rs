@@ -38,6 +38,7 @@ mod state_files;
 mod status;
 mod steps;
 mod tables;
+mod worker;
 
 pub use app::{App, check_app, warnings};
 pub use context::{Context, ReferenceTables, TableData};

@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use analytics::{Engine, Rows, STATE_FORMAT, StateError, StateStorage};
+use analytics::{ERROR_STREAM, Engine, Rows, STATE_FORMAT, StateError, StateStorage};
 use model::UnixMillis;
 
 use crate::app::App;
@@ -15,26 +15,73 @@ use crate::files::AppFiles;
 use crate::progress::{Position, RestoreRequest, SavedProgress, to_signed};
 use crate::settings::Settings;
 use crate::state_files::{WorkingFiles, remove_directory};
+use crate::tables::hash_of;
 
 /// The progress with which a run begins.
 pub(crate) enum StartingPoint {
     Known(SavedProgress),
     /// The application begins anew, with these parts of a progress.
     New {
+        started: UnixMillis,
         epoch: u64,
         restores: Vec<RestoreRequest>,
     },
+}
+
+impl StartingPoint {
+    /// The time at which the application was started first.
+    pub(crate) fn started(&self) -> UnixMillis {
+        let (StartingPoint::Known(SavedProgress { started, .. })
+        | StartingPoint::New { started, .. }) = self;
+        *started
+    }
+
+    /// The progress for the current code and reference tables.
+    pub(crate) fn into_progress(
+        self,
+        settings: &Settings,
+        app: &App,
+        tables_hash: u64,
+    ) -> SavedProgress {
+        let from_oldest = app.inputs.iter().filter(|input| input.from_oldest);
+        let mut progress = match self {
+            StartingPoint::Known(known) => known,
+            StartingPoint::New { started, epoch, restores } => {
+                let delivered =
+                    if from_oldest.clone().count() == 0 { started } else { UnixMillis(0) };
+                SavedProgress {
+                    restores,
+                    ..SavedProgress::new(started, delivered, settings.reset_time.clone(), epoch)
+                }
+            }
+        };
+        progress.from_oldest.extend(from_oldest.map(|input| input.name_prefix.clone()));
+        let hash =
+            hash_of(&(serde_json::to_string(&settings.sql).unwrap_or_default(), tables_hash));
+        if progress.settings != hash {
+            // Other code has other results, which cannot be compared with those that were delivered.
+            (progress.settings, progress.accepted) = (hash, vec![0; app.outputs.len()]);
+        }
+        progress.results.resize(progress.results.len().max(app.outputs.len()), 0);
+        for (output, accepted) in app.outputs.iter().zip(&mut progress.accepted) {
+            // The order of errors depends on when records are read.
+            if output.relation.name == ERROR_STREAM {
+                *accepted = 0;
+            }
+        }
+        progress
+    }
 }
 
 /// Reads the progress. Returns to a snapshot first if the settings ask for that.
 pub(crate) fn starting_point(
     files: &AppFiles,
     settings: &Settings,
+    now: UnixMillis,
 ) -> Result<StartingPoint, RunError> {
     // After a crash, these files can fill the disk.
     remove_directory(&files.work)?;
-    let failed = |error| RunError::Progress(files.progress.clone(), error);
-    let known = SavedProgress::load(&files.progress).map_err(failed)?;
+    let known = files.load_progress()?;
     let is_new =
         |request: &&RestoreRequest| known.as_ref().is_none_or(|it| !it.restores.contains(request));
     let request = settings.restore.as_ref().filter(is_new);
@@ -47,7 +94,9 @@ pub(crate) fn starting_point(
     let epoch =
         epochs.chain(known.as_ref().map(|known| known.epoch)).max().map_or(0, |last| last + 1);
     let mut restores = known.map(|known| known.restores).unwrap_or_default();
-    let Some(request) = request else { return Ok(StartingPoint::New { epoch, restores }) };
+    let Some(request) = request else {
+        return Ok(StartingPoint::New { started: now, epoch, restores });
+    };
     restores.retain(|done| done.time.is_some() != request.time.is_some());
     restores.push(request.clone());
     let name = &request.name;
@@ -67,7 +116,7 @@ pub(crate) fn starting_point(
         .read_engine()
         .and_then(|engine| files.checkpoints.add(manifest, &engine, &snapshot.directory));
     copied.map_err(|error| refuse(format!("{}: {error}", snapshot.directory.display())))?;
-    progress.save(&files.progress).map_err(failed)?;
+    files.save_progress(&progress)?;
     tracing::info!(
         application = settings.name,
         "the snapshot {name} is now the checkpoint of an SQL application"
@@ -128,8 +177,7 @@ pub(crate) fn recover_engine(
         let (mut engine, working) = new_engine()?;
         match restore(&mut engine, &working, &checkpoint) {
             Ok(()) => {
-                let is_kept = settings.checkpointing.enabled != Some(false);
-                files.checkpoints.keep_only(is_kept.then_some(&checkpoint))?;
+                files.checkpoints.keep_only(settings.has_checkpoints().then_some(&checkpoint))?;
                 let Manifest { created, reached, positions, .. } = checkpoint.manifest;
                 tracing::info!(application, "an SQL application continues from its checkpoint");
                 let (working, checkpoint) = (working.directory.clone(), Some((created, positions)));

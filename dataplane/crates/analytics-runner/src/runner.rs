@@ -7,7 +7,7 @@ use std::time::Duration;
 use analytics::{ERROR_STREAM, Engine};
 use model::UnixMillis;
 use tokio::sync::watch;
-use tokio::task::{block_in_place, spawn_blocking};
+use tokio::task::block_in_place;
 use tokio::time::Instant;
 use twox_hash::XxHash64;
 
@@ -25,7 +25,8 @@ use crate::settings::{Settings, SnapshotSettings};
 use crate::source::{InputReader, InputSource, Resume};
 use crate::status::StatusReport;
 use crate::steps::{InputEvent, InputEvents, InputStep, StepReader};
-use crate::tables::{Tables, hash_of};
+use crate::tables::Tables;
+use crate::worker::Worker;
 
 /// The pause between two updates of the metric for the lag while no step ends.
 const REPORT_BEHIND_PAUSE: Duration = Duration::from_millis(500);
@@ -69,6 +70,9 @@ pub(crate) struct Runner<'a> {
     app: Arc<App>,
     /// `None` until the results of its last step are delivered.
     engine: Option<Engine>,
+    engine_thread: Worker,
+    /// A stop saves the progress without waiting for the engine.
+    progress_thread: Worker,
     tables: Arc<Tables>,
     inputs: InputEvents,
     targets: Arc<[Target]>,
@@ -88,45 +92,16 @@ impl<'a> Runner<'a> {
     pub(crate) async fn new(parts: &'a RunParts) -> Result<Runner<'a>, RunError> {
         let RunParts { context, settings, files, status, .. } = parts;
         let (name, sql) = (&settings.name, &settings.sql);
-        let point = block_in_place(|| starting_point(files, settings))?;
-        let (started, is_restart) = match &point {
-            StartingPoint::Known(known) => (known.started, true),
-            StartingPoint::New { .. } => (parts.now, false),
-        };
+        let point = block_in_place(|| starting_point(files, settings, parts.now))?;
+        let (started, is_restart) = (point.started(), matches!(point, StartingPoint::Known(_)));
         let app = block_in_place(|| App::new(sql, started)).map_err(|errors| {
             let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
             RunError::App(errors.join("; "))
         })?;
         let tables = Tables::read(context, sql, &app).await?;
-        let mut progress = match point {
-            StartingPoint::Known(known) => known,
-            StartingPoint::New { epoch, restores } => {
-                let from_oldest = app.inputs.iter().any(|input| input.from_oldest);
-                let delivered = if from_oldest { UnixMillis(0) } else { started };
-                SavedProgress {
-                    restores,
-                    ..SavedProgress::new(started, delivered, settings.reset_time.clone(), epoch)
-                }
-            }
-        };
-        progress
-            .from_oldest
-            .extend(app.inputs.iter().filter(|it| it.from_oldest).map(|it| it.name_prefix.clone()));
-        let hash = hash_of(&(serde_json::to_string(sql).unwrap_or_default(), tables.hash));
-        if progress.settings != hash {
-            // Other code has other results, which cannot be compared with those that were delivered.
-            (progress.settings, progress.accepted) = (hash, vec![0; app.outputs.len()]);
-        }
-        progress.results.resize(progress.results.len().max(app.outputs.len()), 0);
-        for (output, accepted) in app.outputs.iter().zip(&mut progress.accepted) {
-            // The order of errors depends on when records are read.
-            if output.relation.name == ERROR_STREAM {
-                *accepted = 0;
-            }
-        }
+        let progress = point.into_progress(settings, &app, tables.hash);
         // The start of a new application is stored at once, so that it also begins there after a crash.
-        let saved = block_in_place(|| progress.save(&files.progress));
-        saved.map_err(|error| RunError::Progress(files.progress.clone(), error))?;
+        block_in_place(|| files.save_progress(&progress))?;
         let RecoveredEngine { engine, working, reached, checkpoint } =
             block_in_place(|| recover_engine(files, settings, (&app, &tables.rows), &progress))?;
         checkpoint.iter().for_each(|(created, _)| status.set_checkpoint(*created));
@@ -191,6 +166,8 @@ impl<'a> Runner<'a> {
             files,
             app,
             engine: Some(engine),
+            engine_thread: Worker::start("leat-sql")?,
+            progress_thread: Worker::start("leat-sql-progress")?,
             tables: Arc::new(tables),
             inputs: inputs.start(),
             targets,
@@ -212,7 +189,7 @@ impl<'a> Runner<'a> {
         self.status.set_started(true);
         let ended = self.run_steps(stopped).await;
         self.checkpointer.wait().await;
-        let saved = self.checkpoint();
+        let saved = self.checkpoint().await;
         self.checkpointer.wait().await;
         saved.and(ended)
     }
@@ -248,8 +225,8 @@ impl<'a> Runner<'a> {
             self.checkpointer.update().await;
             let has_caught_up = self.progress.delivered <= self.reached;
             match self.positions.is_some() && self.checkpointer.is_due(clock.now(), has_caught_up) {
-                true => self.checkpoint()?,
-                false => self.save_if_due()?,
+                true => self.checkpoint().await?,
+                false => self.save_if_due().await?,
             }
         }
         Ok(RunEnd::TablesChanged)
@@ -280,21 +257,21 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    fn save_if_due(&mut self) -> Result<(), RunError> {
+    async fn save_if_due(&mut self) -> Result<(), RunError> {
         let pause = if self.is_changed { SAVE_PAUSE } else { IDLE_SAVE_PAUSE };
-        if pause <= self.last_save.elapsed() { self.save() } else { Ok(()) }
+        if pause <= self.last_save.elapsed() { self.save().await } else { Ok(()) }
     }
 
-    fn save(&mut self) -> Result<(), RunError> {
-        let saved = block_in_place(|| self.progress.save(&self.files.progress));
-        saved.map_err(|error| RunError::Progress(self.files.progress.clone(), error))?;
+    async fn save(&mut self) -> Result<(), RunError> {
+        let (files, progress) = (self.files.clone(), self.progress.clone());
+        self.progress_thread.run(move || files.save_progress(&progress)).await??;
         (self.is_changed, self.last_save) = (false, Instant::now());
         Ok(())
     }
 
     /// Saves the progress, and takes a checkpoint unless a step was interrupted.
-    fn checkpoint(&mut self) -> Result<(), RunError> {
-        self.save()?;
+    async fn checkpoint(&mut self) -> Result<(), RunError> {
+        self.save().await?;
         if let (Some(engine), Some(positions)) = (&mut self.engine, &self.positions) {
             let (now, reached) = (self.context.environment.clock.now(), self.reached);
             self.checkpointer
@@ -314,7 +291,7 @@ impl<'a> Runner<'a> {
             .await
             .map_err(|_| RunError::App("converting records ended with a panic".to_owned()))?;
         let mut engine = self.engine.take().expect("a run ends when a step is interrupted");
-        let working = spawn_blocking(move || {
+        let working = self.engine_thread.run(move || {
             Results::of_step(&mut engine, rows, bound).map(|results| (engine, results))
         });
         let (engine, results) = working.await??;
@@ -346,9 +323,13 @@ impl<'a> Runner<'a> {
             let first_id = salt.wrapping_add(self.progress.results[at]);
             // The first ones can have been accepted before a restart.
             while self.progress.accepted[at] < results.count(output) {
-                let records = block_in_place(|| {
-                    results.records_from(output, self.progress.accepted[at], first_id)
-                })?;
+                let (app, row) = (Arc::clone(&app), self.progress.accepted[at]);
+                let convert = move || {
+                    let records = results.records_from(&app.outputs[at], row, first_id);
+                    records.map(|records| (results, records))
+                };
+                let records;
+                (results, records) = self.engine_thread.run(convert).await??;
                 for part in target.requests(self.context, &records) {
                     let mut put =
                         Box::pin(target.put(self.context, &self.settings.name, status, part));
@@ -356,14 +337,14 @@ impl<'a> Runner<'a> {
                         tokio::select! {
                             too_large = &mut put => break too_large,
                             // The destination can be unavailable for long.
-                            () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due()?,
+                            () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due().await?,
                         }
                     };
                     status.metrics.rows.inc_by(part.len() as u64 - too_large);
                     status.metrics.refused.inc_by(too_large);
                     self.progress.accepted[at] += part.len() as u64;
                     self.is_changed = true;
-                    self.save_if_due()?;
+                    self.save_if_due().await?;
                 }
             }
         }

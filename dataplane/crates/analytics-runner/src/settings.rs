@@ -69,6 +69,10 @@ impl Settings {
         ));
         XxHash64::oneshot(0, &text.unwrap_or_default())
     }
+
+    pub(crate) fn has_checkpoints(&self) -> bool {
+        self.checkpointing.enabled != Some(false)
+    }
 }
 
 impl SnapshotSettings {

@@ -53,6 +53,21 @@ pub(crate) struct AggregateCall {
     pub(crate) kind: Type,
 }
 
+impl AggregateCall {
+    /// True if merging the states of parts of the rows gives the same result wherever they are divided. A sum of doubles
+    /// would be rounded in other places, and one of long decimals could overflow there.
+    pub(crate) fn merges_exactly(&self) -> bool {
+        use Aggregate::{Average, Count, CountAll, First, Last, Max, Min, Sum};
+        let is_short = || self.argument.kind.digits().is_some_and(|(digits, _)| digits <= 19);
+        !self.is_distinct
+            && match self.function {
+                CountAll | Count | Min | Max | First | Last => true,
+                Sum | Average => is_short(),
+                _ => false,
+            }
+    }
+}
+
 /// The rows that a function has seen.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct State {

@@ -6,7 +6,10 @@ mod discover;
 pub(crate) mod json;
 mod json_object;
 
-use arrow_array::Int64Array;
+use std::sync::Arc;
+
+use arrow_array::{ArrayRef, Int64Array, LargeStringArray};
+use arrow_buffer::OffsetBuffer;
 
 use crate::expression::convert::{self, Conversion, parse_exact, parsed, shown};
 use crate::relation::{Column, Relation};
@@ -25,6 +28,9 @@ const HIDDEN: [(&str, Type); 4] = [
     ("PARTITION_KEY", Type::Varchar(TEXT_LENGTH_MAX)),
     ("SEQUENCE_NUMBER", Type::Varchar(TEXT_LENGTH_MAX)),
 ];
+
+/// The first records of a batch tell how much memory its texts will need.
+const SAMPLE_RECORDS: usize = 32;
 
 /// How the records are encoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -148,43 +154,41 @@ impl InputSchema {
     /// wholly or in part, with the reasons.
     #[must_use]
     pub fn read(&self, records: &[Record<'_>]) -> (Rows, Vec<(usize, String)>) {
-        let kinds =
-            self.columns.iter().map(|it| &it.kind).chain(HIDDEN.iter().map(|(_, kind)| kind));
         let mut builders: Vec<ColumnBuilder> =
-            kinds.map(|kind| ColumnBuilder::new(kind, records.len())).collect();
-        let (own, hidden) = builders.split_at_mut(self.columns.len());
+            self.columns.iter().map(|it| ColumnBuilder::new(&it.kind, records.len())).collect();
         let mut objects = self.objects.as_ref().map(|paths| paths.reader(&self.columns));
-        let (mut times, mut errors) = (Vec::with_capacity(records.len()), Vec::new());
+        // The record of each row.
+        let (mut sources, mut errors) = (Vec::with_capacity(records.len()), Vec::new());
         for (at, record) in records.iter().enumerate() {
+            if at == SAMPLE_RECORDS {
+                let size =
+                    |records: &[Record<'_>]| records.iter().map(|it| it.data.len()).sum::<usize>();
+                let factor = size(&records[at..]) / size(&records[..at]).max(1);
+                builders.iter_mut().for_each(|builder| builder.reserve_times(factor));
+            }
             let fast = objects.as_mut().zip(simdutf8::basic::from_utf8(record.data).ok());
-            let mut count = usize::from(
-                fast.is_some_and(|(objects, text)| objects.read(text, own, times.len())),
-            );
-            if count == 0 {
-                for row in self.rows_of(record.data, false) {
-                    match row {
-                        Ok(values) => {
-                            own.iter_mut()
-                                .zip(values)
-                                .for_each(|(column, value)| column.push(value));
-                            count += 1;
-                        }
-                        Err(error) => errors.push((at, error)),
+            if fast.is_some_and(|(objects, text)| objects.read(text, &mut builders, sources.len()))
+            {
+                sources.push(record);
+                continue;
+            }
+            for row in self.rows_of(record.data, false) {
+                match row {
+                    Ok(values) => {
+                        builders
+                            .iter_mut()
+                            .zip(values)
+                            .for_each(|(column, value)| column.push(value));
+                        sources.push(record);
                     }
+                    Err(error) => errors.push((at, error)),
                 }
             }
-            for _ in 0..count {
-                hidden[0].push(Scalar::Long(record.arrived));
-                let texts = [record.shard, record.partition_key, record.sequence_number];
-                hidden[1..]
-                    .iter_mut()
-                    .zip(texts)
-                    .for_each(|(column, text)| column.push_bytes(text.as_bytes()));
-                times.push(record.time);
-            }
         }
-        let columns = builders.into_iter().map(ColumnBuilder::finish).collect();
-        (Rows { times: Int64Array::from(times), columns }, errors)
+        let columns =
+            builders.into_iter().map(ColumnBuilder::finish).chain(hidden_columns(&sources));
+        let times = Int64Array::from_iter_values(sources.iter().map(|record| record.time));
+        (Rows { times, columns: columns.collect() }, errors)
     }
 
     /// Converts the object of a reference table to rows of [`table`](Self::table). A value that does not fit its column is
@@ -217,6 +221,24 @@ impl InputSchema {
             }
         }
     }
+}
+
+/// The columns of [`HIDDEN`] for the records of rows.
+fn hidden_columns(records: &[&Record<'_>]) -> [ArrayRef; 4] {
+    fn texts<'a>(values: impl ExactSizeIterator<Item = &'a str> + Clone) -> ArrayRef {
+        let offsets = OffsetBuffer::<i64>::from_lengths(values.clone().map(str::len));
+        let mut bytes = Vec::with_capacity(offsets[offsets.len() - 1] as usize);
+        if 0 < bytes.capacity() {
+            values.for_each(|value| bytes.extend_from_slice(value.as_bytes()));
+        }
+        Arc::new(LargeStringArray::new(offsets, bytes.into(), None))
+    }
+    [
+        Arc::new(Int64Array::from_iter_values(records.iter().map(|it| it.arrived))),
+        texts(records.iter().map(|it| it.shard)),
+        texts(records.iter().map(|it| it.partition_key)),
+        texts(records.iter().map(|it| it.sequence_number)),
+    ]
 }
 
 /// The error for a value that does not fit its column.

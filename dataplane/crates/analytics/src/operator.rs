@@ -14,6 +14,7 @@ pub(crate) mod lookup;
 pub(crate) mod merge;
 pub(crate) mod number;
 pub(crate) mod over;
+pub(crate) mod panes;
 pub(crate) mod pattern;
 pub(crate) mod project;
 pub(crate) mod rank;

@@ -12,10 +12,12 @@
 //! ones, while another thread writes them.
 
 mod checkpoint;
+mod compaction;
 mod expiring;
 mod key;
 mod keyed;
 mod memory_files;
+mod merge;
 mod queue;
 mod run;
 mod sorter;
@@ -23,6 +25,7 @@ mod storage;
 mod stored;
 mod table;
 mod timers;
+mod version;
 
 pub use checkpoint::{Checkpoint, WrittenCheckpoint};
 pub(crate) use checkpoint::{Loader, StatePart};
@@ -36,3 +39,4 @@ pub use storage::{StateError, StateFile, StateFiles, StateStorage};
 pub(crate) use stored::Stored;
 pub(crate) use table::StateValue;
 pub(crate) use timers::Timers;
+pub(crate) use version::MergeOperator;

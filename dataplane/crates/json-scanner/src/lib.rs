@@ -409,6 +409,28 @@ impl<'a> Scanner<'a> {
 #[inline(always)]
 #[must_use]
 pub fn plain_length(bytes: &[u8]) -> usize {
+    let Some((start, rest)) = bytes.split_first_chunk::<32>() else {
+        return plain_length_by_words(bytes);
+    };
+    match plain_length_by_words(start) {
+        32 => 32 + long_plain_length(rest),
+        length => length,
+    }
+}
+
+/// Skips blocks without a branch for each byte, which the compiler turns into vector instructions.
+fn long_plain_length(bytes: &[u8]) -> usize {
+    let is_plain = |block: &&[u8; 32]| {
+        block
+            .iter()
+            .fold(true, |all, byte| all & (*byte != b'"') & (*byte != b'\\') & (0x20 <= *byte))
+    };
+    let plain = 32 * bytes.as_chunks().0.iter().take_while(is_plain).count();
+    plain + plain_length_by_words(&bytes[plain..])
+}
+
+#[inline(always)]
+fn plain_length_by_words(bytes: &[u8]) -> usize {
     let (words, rest) = bytes.as_chunks();
     for (at, word) in words.iter().enumerate() {
         let special = special_bytes(u64::from_le_bytes(*word));

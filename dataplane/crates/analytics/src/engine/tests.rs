@@ -29,17 +29,17 @@ fn records() -> Vec<(i64, String)> {
     (0..ROWS).map(record).collect()
 }
 
-/// The results of all streams, for steps of this many records. With `restarts`, each step starts from a checkpoint.
+/// The results of all streams and the errors, for steps of this many records. With `restarts`, each step starts from a checkpoint.
 fn results(
     application: &Application,
     schema: &InputSchema,
     step: usize,
     storage: &StateStorage,
     restarts: bool,
-) -> Vec<String> {
+) -> (Vec<String>, Vec<ErrorRow>) {
     let new_engine = || Engine::new(application, &[], storage.clone()).unwrap();
     let (records, mut engine) = (records(), new_engine());
-    let mut results = vec![Vec::new(); application.relations.len()];
+    let (mut results, mut errors) = (vec![Vec::new(); application.relations.len()], Vec::new());
     for records in records.chunks(step).chain([&[][..]]) {
         let converted = records.iter().map(|(time, text)| Record {
             time: *time,
@@ -49,7 +49,7 @@ fn results(
         engine.push(0, schema.read(&converted.collect::<Vec<_>>()).0);
         let mut progress =
             engine.advance(records.last().map_or(START + 86_400_000, |(time, _)| *time)).unwrap();
-        assert_eq!(progress.errors, []);
+        errors.append(&mut progress.errors);
         for (name, rows) in progress.all_rows().unwrap() {
             let at = application.relations.iter().position(|it| it.name == name).unwrap();
             results[at].extend(application.relations[at].records(&rows, OutputFormat::Csv).0);
@@ -60,16 +60,17 @@ fn results(
             engine.restore(&checkpoint.bytes).unwrap();
         }
     }
-    results.into_iter().map(|text| String::from_utf8(text).unwrap()).collect()
+    (results.into_iter().map(|text| String::from_utf8(text).unwrap()).collect(), errors)
 }
 
 fn check(application: &Application, schema: &InputSchema) {
-    let want = results(application, schema, ROWS as usize, &StateStorage::in_memory(), false);
+    let (want, _) = results(application, schema, ROWS as usize, &StateStorage::in_memory(), false);
     let spilling = StateStorage { spill_bytes: 200 << 10, ..StateStorage::in_memory() };
     for (step, storage, restarts) in
         [(701, &spilling, false), (2_503, &StateStorage::in_memory(), true)]
     {
-        let found = results(application, schema, step, storage, restarts);
+        let (found, errors) = results(application, schema, step, storage, restarts);
+        assert_eq!(errors, []);
         for ((relation, found), want) in application.relations.iter().zip(found).zip(&want) {
             let different = found
                 .lines()
@@ -86,6 +87,8 @@ fn check(application: &Application, schema: &InputSchema) {
 fn results_of_the_kinesis_dialect_do_not_depend_on_steps_spills_or_checkpoints() {
     let queries = [
         "SELECT STREAM K, SUM(X) FROM S GROUP BY K, STEP(S.ROWTIME BY INTERVAL '8' SECOND)",
+        "SELECT STREAM K, COUNT(*) + AVG(ID) + MIN(X) + 2 * FIRST_VALUE(X) + 3 * LAST_VALUE(NULLIF(G, 0)) FROM S \
+         GROUP BY K, STEP(S.ROWTIME BY INTERVAL '8' SECOND)",
         "SELECT STREAM K, AVG(X) FROM S WINDOWED BY STAGGER (PARTITION BY K RANGE INTERVAL '3' SECOND)",
         "SELECT STREAM K, SUM(X) OVER (PARTITION BY K RANGE INTERVAL '2' SECOND PRECEDING) FROM S",
         "SELECT STREAM K, X FROM S ORDER BY STEP(S.ROWTIME BY INTERVAL '8' SECOND), G",
@@ -116,6 +119,8 @@ fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
     let queries = [
         "SELECT k, SUM(x) FROM TABLE(HOP(TABLE s, DESCRIPTOR(ts), INTERVAL '4' SECOND, INTERVAL '8' SECOND)) \
          GROUP BY k, window_start, window_end",
+        "SELECT k, SUM(id) + MAX(x) + 2 * FIRST_VALUE(x) + 3 * LAST_VALUE(x) FROM s \
+         GROUP BY k, HOP(ts, INTERVAL '2' SECOND, INTERVAL '6' SECOND)",
         "SELECT k, SUM(x) FROM s GROUP BY k, SESSION(ts, INTERVAL '2' SECOND)",
         "SELECT k, SUM(x) OVER (PARTITION BY g ORDER BY ts RANGE BETWEEN INTERVAL '1' SECOND PRECEDING AND CURRENT ROW) FROM s",
         "SELECT k, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start, window_end, g ORDER BY x) AS n \
@@ -132,4 +137,36 @@ fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
     code.extend(queries.iter().enumerate().map(insert));
     let planned = plan_flink(&code, Vec::new(), START).unwrap();
     check(&planned.application, &planned.sources[0].schema);
+}
+
+#[test]
+fn rows_in_panes_have_the_results_and_errors_of_rows_in_each_window() {
+    let run = |windows: &str, condition: &str| {
+        // Some rows are late for their first windows, few for all, and few have an error.
+        let code = format!(
+            "CREATE TABLE s (id BIGINT, g INT, x DOUBLE, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '4.5' SECOND) \
+             WITH ('connector' = 'kinesis', 'stream' = 's'); CREATE TABLE t (g INT, e TIMESTAMP(3), x DOUBLE, n BIGINT); \
+             INSERT INTO t SELECT g, window_end, SUM(x), LAST_VALUE(1000 / MOD(id, 997)) \
+             FROM TABLE({windows}) {condition} GROUP BY g, window_start, window_end;"
+        );
+        let planned = plan_flink(&code, Vec::new(), START).unwrap();
+        let has_panes = !planned.application.to_string().contains("find the windows");
+        assert_eq!(has_panes, condition.is_empty());
+        results(
+            &planned.application,
+            &planned.sources[0].schema,
+            37,
+            &StateStorage::in_memory(),
+            false,
+        )
+    };
+    for windows in [
+        "HOP(TABLE s, DESCRIPTOR(ts), INTERVAL '0.1' SECOND, INTERVAL '0.3' SECOND)",
+        "HOP(TABLE s, DESCRIPTOR(ts), INTERVAL '1' SECOND, INTERVAL '4' SECOND, INTERVAL '0.35' SECOND)",
+        "CUMULATE(TABLE s, DESCRIPTOR(ts), INTERVAL '0.5' SECOND, INTERVAL '3' SECOND)",
+    ] {
+        let (want, errors) = run(windows, "WHERE window_start < window_end");
+        assert!(want.iter().any(|rows| 30 < rows.lines().count()) && !errors.is_empty());
+        assert!(run(windows, "") == (want, errors), "{windows}");
+    }
 }

@@ -9,7 +9,7 @@ use arrow_array::{
 use arrow_buffer::{NullBuffer, OffsetBuffer};
 use arrow_schema::DataType;
 
-use crate::rows::Scalar;
+use crate::rows::{BATCH, Scalar};
 use crate::types::Type;
 
 pub(super) struct ColumnBuilder {
@@ -73,12 +73,20 @@ impl ColumnBuilder {
         }
     }
 
-    pub(super) fn push_bytes(&mut self, value: &[u8]) {
+    fn push_bytes(&mut self, value: &[u8]) {
         let BuiltValues::Bytes(bytes, offsets) = &mut self.values else {
             panic!("bytes are not of the type {}", self.kind)
         };
         bytes.extend_from_slice(value);
         offsets.push(bytes.len() as i64);
+    }
+
+    /// Reserves memory for `factor` times the texts so far, and a little more.
+    pub(super) fn reserve_times(&mut self, factor: usize) {
+        if let BuiltValues::Bytes(bytes, _) = &mut self.values {
+            // Conversions can pad texts, so the size of records is no limit.
+            bytes.reserve_exact((bytes.len() * (factor + 1) * 9 / 8).min(BATCH.bytes));
+        }
     }
 
     /// Removes the values from this row on.

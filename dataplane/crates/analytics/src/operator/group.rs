@@ -24,19 +24,20 @@ impl GroupBy {
         calls: &[AggregateCall],
         storage: &StateStorage,
     ) -> GroupBy {
+        let grouping = Grouping::new(keys, calls);
         GroupBy {
-            grouping: Grouping::new(keys, calls),
+            groups: grouping.state(storage),
+            grouping,
             time_key: keys[time_column].clone(),
             time_column,
             window: None,
-            groups: KeyedState::new(storage.appender()),
         }
     }
 
     /// Returns a row for each group. `now` is the time of the row or bound that ends the window.
     fn close(&mut self, now: i64, out: &mut dyn Output) -> StateResult {
         let Some(window) = self.window.take() else { return Ok(()) };
-        self.grouping.emit_all(&self.groups.take(), window.time.unwrap_or(now), out)
+        self.grouping.emit_all(self.groups.take(), window.time.unwrap_or(now), out)
     }
 }
 

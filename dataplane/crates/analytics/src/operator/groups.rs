@@ -1,5 +1,7 @@
 //! Rows that are grouped by keys, and the results of aggregate functions for each group.
 
+use std::sync::Arc;
+
 use arrow_array::Int64Array;
 
 use super::Output;
@@ -7,21 +9,21 @@ use super::keys::{EncodedKeys, Keys};
 use crate::aggregate::{AggregateCall, Aggregator, State, Values};
 use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows, Scalar, array};
-use crate::state::{Key, KeyedState, StateResult, StateValue};
+use crate::state::{Key, KeyedState, MergeOperator, StateResult, StateStorage, StateValue};
 
 /// The state of each function for the rows of a group.
 pub(super) type Group = Vec<State>;
 
 /// The keys and the functions of a query.
 pub(super) struct Grouping {
-    keys: Keys,
-    aggregators: Vec<Aggregator>,
+    pub(super) keys: Keys,
+    aggregators: Arc<[Aggregator]>,
 }
 
 /// The keys of a batch of rows, and the arguments of the functions.
 pub(super) struct GroupRows {
     pub(super) keys: EncodedKeys,
-    arguments: Vec<Values>,
+    pub(super) arguments: Vec<Values>,
 }
 
 impl Grouping {
@@ -29,10 +31,21 @@ impl Grouping {
         Grouping { keys: Keys::new(keys), aggregators: calls.iter().map(Aggregator::new).collect() }
     }
 
+    /// An empty state for groups that are read only by [`emit_all`](Self::emit_all).
+    pub(super) fn state(&self, storage: &StateStorage) -> KeyedState<Group> {
+        let aggregators = Arc::clone(&self.aggregators);
+        let is_exact = aggregators.iter().all(|it| it.call().merges_exactly());
+        let operator: MergeOperator<Group> =
+            Arc::new(move |group, later| merge(&aggregators, group, later));
+        KeyedState::with_operator(storage.appender(), is_exact.then_some(operator))
+    }
+
     pub(super) fn read(&self, rows: &Rows) -> Result<GroupRows, Fault> {
-        let arguments = self.aggregators.iter().map(|aggregator| aggregator.values(rows));
-        let arguments = arguments.collect::<Result<_, Fault>>()?;
-        Ok(GroupRows { keys: self.keys.encode(rows)?, arguments })
+        Ok(GroupRows { arguments: self.arguments(rows)?, keys: self.keys.encode(rows)? })
+    }
+
+    pub(super) fn arguments(&self, rows: &Rows) -> Result<Vec<Values>, Fault> {
+        self.aggregators.iter().map(|aggregator| aggregator.values(rows)).collect()
     }
 
     /// A group without rows.
@@ -54,22 +67,33 @@ impl Grouping {
         rows: &GroupRows,
         positions: impl ExactSizeIterator<Item = usize>,
     ) -> StateResult {
-        let add = |row, group: &mut Option<Group>| {
-            self.add(group.get_or_insert_with(|| self.group()), rows, row)
+        self.add_runs(groups, rows, positions, std::iter::once)
+    }
+
+    /// Adds several rows to the group of each of these keys.
+    pub(super) fn add_runs<R: Iterator<Item = usize>>(
+        &self,
+        groups: &mut KeyedState<Group>,
+        rows: &GroupRows,
+        keys: impl ExactSizeIterator<Item = usize>,
+        run_of: impl Fn(usize) -> R + Sync,
+    ) -> StateResult {
+        let add = |key, group: &mut Option<Group>| {
+            let group = group.get_or_insert_with(|| self.group());
+            run_of(key).for_each(|row| self.add(group, rows, row));
         };
-        groups.update_all(positions, |row| rows.keys.key(row), add)
+        groups.update_all(keys, |key| rows.keys.key(key), add)
     }
 
     /// Adds the rows of a later group.
     pub(super) fn merge(&self, group: &mut Group, later: &Group) {
-        let states = self.aggregators.iter().zip(group).zip(later);
-        states.for_each(|((aggregator, state), later)| aggregator.merge(state, later));
+        merge(&self.aggregators, group, later);
     }
 
     /// Returns a row with this time for each group, in the order of the keys.
     pub(super) fn emit_all(
         &self,
-        groups: &KeyedState<Group>,
+        groups: KeyedState<Group>,
         time: i64,
         out: &mut dyn Output,
     ) -> StateResult {
@@ -80,6 +104,11 @@ impl Grouping {
         })?;
         results.finish(out)
     }
+}
+
+fn merge(aggregators: &[Aggregator], group: &mut Group, later: &Group) {
+    let states = aggregators.iter().zip(group).zip(later);
+    states.for_each(|((aggregator, state), later)| aggregator.merge(state, later));
 }
 
 /// Collects rows with the keys of groups and the results of their functions.

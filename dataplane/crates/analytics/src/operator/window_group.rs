@@ -6,15 +6,16 @@ use arrow_array::Array;
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
 
-use super::groups::{Group, Grouping};
+use super::groups::{Group, GroupRows, Grouping};
 use super::in_order::LateRows;
+use super::keys::Keys;
+use super::panes::{PaneRuns, PaneSettings};
+use super::windows::AssignWindows;
 use super::{Operator, Output};
-use crate::aggregate::AggregateCall;
+use crate::aggregate::{AggregateCall, Values};
 use crate::expression::Expression;
 use crate::rows::Rows;
-use crate::state::{
-    Appender, Checkpoint, KeyedState, Loader, StatePart, StateResult, StateStorage,
-};
+use crate::state::{Checkpoint, KeyedState, Loader, StatePart, StateResult, StateStorage};
 
 #[derive(Clone, Debug)]
 pub(crate) struct WindowGroups {
@@ -23,81 +24,158 @@ pub(crate) struct WindowGroups {
     pub(crate) end: usize,
     pub(crate) calls: Vec<AggregateCall>,
     pub(crate) late: LateRows,
+    /// `None` if the rows come with their windows.
+    pub(crate) panes: Option<PaneSettings>,
 }
 
 pub(crate) struct GroupWindows {
-    grouping: Grouping,
-    end: usize,
-    late: LateRows,
-    windows: OpenWindows,
+    open: OpenWindows,
+    panes: Option<Panes>,
+}
+
+struct Panes {
+    settings: PaneSettings,
+    keys: Keys,
+    assign: AssignWindows,
 }
 
 struct OpenWindows {
-    /// The groups that end at each time.
+    grouping: Grouping,
+    end: usize,
+    late: LateRows,
+    groups: GroupsByEnd,
+}
+
+struct GroupsByEnd {
     by_end: BTreeMap<i64, KeyedState<Group>>,
-    appender: Appender,
+    /// The state with which a window begins.
+    empty: KeyedState<Group>,
 }
 
 impl GroupWindows {
     pub(crate) fn new(settings: &WindowGroups, storage: &StateStorage) -> GroupWindows {
-        let WindowGroups { keys, end, calls, late } = settings;
-        let windows = OpenWindows { by_end: BTreeMap::new(), appender: storage.appender() };
-        GroupWindows {
-            grouping: Grouping::new(keys, calls),
-            end: *end,
-            late: late.clone(),
-            windows,
-        }
-    }
-
-    /// Returns the groups of the windows that end until `bound`.
-    fn close(&mut self, bound: i64, out: &mut dyn Output) -> StateResult {
-        while let Some(first) = self.windows.by_end.first_entry()
-            && *first.key() <= bound
-        {
-            let (end, groups) = first.remove_entry();
-            self.grouping.emit_all(&groups, end - 1, out)?;
-        }
-        Ok(())
+        let WindowGroups { keys, end, calls, late, panes } = settings;
+        let grouping = Grouping::new(keys, calls);
+        let groups = GroupsByEnd { by_end: BTreeMap::new(), empty: grouping.state(storage) };
+        let open = OpenWindows { grouping, end: *end, late: late.clone(), groups };
+        let panes = panes.clone().map(|settings| Panes {
+            keys: Keys::new(&settings.keys),
+            assign: AssignWindows::new(
+                &settings.time,
+                settings.windows,
+                Some(settings.needed.clone()),
+            ),
+            settings,
+        });
+        GroupWindows { open, panes }
     }
 }
 
 impl Operator for GroupWindows {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for (rows, read) in out.valid_parts(rows, |rows| self.grouping.read(rows)) {
-            let ends = read.keys.columns[self.end].as_primitive::<Int64Type>();
-            let mut by_end: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
-            for row in (0..rows.len()).filter(|row| ends.is_valid(*row)) {
-                let (bound, end) = (rows.times.value(row), ends.value(row));
-                match end <= bound {
-                    true => self.late.report(&rows, row, bound, out),
-                    false => by_end.entry(end).or_default().push(row),
-                }
+        let Some(panes) = &self.panes else { return self.open.add(rows, out) };
+        let runs = PaneRuns::find(&rows, &panes.settings, &panes.keys);
+        if let Some((runs, arguments)) = runs.zip(self.open.grouping.arguments(&rows).ok()) {
+            self.open.add_runs(&rows, &runs, arguments, &panes.assign)?;
+            return self.open.close(rows.times.value(rows.len() - 1), out);
+        }
+        for rows in panes.assign.chunks(&rows) {
+            for (_, (assigned, _)) in out.valid_parts(rows, |rows| panes.assign.assign(rows)) {
+                self.open.add(assigned, out)?;
             }
-            for (end, positions) in by_end {
-                self.grouping.add_all(self.windows.groups(end), &read, positions.into_iter())?;
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        self.open.close(bound, out).map(|()| bound)
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.open.groups]
+    }
+}
+
+impl OpenWindows {
+    /// Adds rows that have their windows.
+    fn add(&mut self, rows: Rows, out: &mut dyn Output) -> StateResult {
+        if rows.is_empty() {
+            return Ok(());
+        }
+        for (rows, read) in out.valid_parts(rows, |rows| self.grouping.read(rows)) {
+            let is_in_time = |row, end| {
+                let bound = rows.times.value(row);
+                if end <= bound {
+                    self.late.report(&rows, row, bound, out);
+                }
+                bound < end
+            };
+            for (end, positions) in rows_by_end(&read.keys.columns[self.end], is_in_time) {
+                let groups = self.groups.of_window(end);
+                self.grouping.add_all(groups, &read, positions.into_iter())?;
             }
             self.close(rows.times.value(rows.len() - 1), out)?;
         }
         Ok(())
     }
 
-    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
-        self.close(bound, out).map(|()| bound)
+    /// Adds rows that have no windows yet. Only the first row of each run is copied for its windows.
+    fn add_runs(
+        &mut self,
+        rows: &Rows,
+        runs: &PaneRuns,
+        mut arguments: Vec<Values>,
+        assign: &AssignWindows,
+    ) -> StateResult {
+        const IS_VALID: &str = "the times and the keys were calculated to find the runs";
+        let mut first_run = 0;
+        for firsts in assign.chunks(&rows.take(&runs.firsts)) {
+            let (assigned, places) = assign.assign(&firsts).expect(IS_VALID);
+            let keys = self.grouping.keys.encode(&assigned).expect(IS_VALID);
+            let read = GroupRows { keys, arguments };
+            let run_of = |key| runs.rows(first_run + places.value(key) as usize);
+            for (end, keys) in rows_by_end(&read.keys.columns[self.end], |_, _| true) {
+                let groups = self.groups.of_window(end);
+                self.grouping.add_runs(groups, &read, keys.into_iter(), run_of)?;
+            }
+            (first_run, arguments) = (first_run + firsts.len(), read.arguments);
+        }
+        Ok(())
     }
 
-    fn state(&mut self) -> Vec<&mut dyn StatePart> {
-        vec![&mut self.windows]
+    /// Returns the groups of the windows that end until `bound`.
+    fn close(&mut self, bound: i64, out: &mut dyn Output) -> StateResult {
+        while let Some(first) = self.groups.by_end.first_entry()
+            && *first.key() <= bound
+        {
+            let (end, groups) = first.remove_entry();
+            self.grouping.emit_all(groups, end - 1, out)?;
+        }
+        Ok(())
     }
 }
 
-impl OpenWindows {
-    fn groups(&mut self, end: i64) -> &mut KeyedState<Group> {
-        self.by_end.entry(end).or_insert_with(|| KeyedState::new(self.appender.clone()))
+/// The positions of the rows of each window, as far as `is_kept` is true for the position and the end.
+fn rows_by_end(
+    ends: &dyn Array,
+    mut is_kept: impl FnMut(usize, i64) -> bool,
+) -> BTreeMap<i64, Vec<usize>> {
+    let mut by_end: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
+    for (row, end) in ends.as_primitive::<Int64Type>().iter().enumerate() {
+        if let Some(end) = end.filter(|end| is_kept(row, *end)) {
+            by_end.entry(end).or_default().push(row);
+        }
+    }
+    by_end
+}
+
+impl GroupsByEnd {
+    fn of_window(&mut self, end: i64) -> &mut KeyedState<Group> {
+        self.by_end.entry(end).or_insert_with(|| self.empty.take())
     }
 }
 
-impl StatePart for OpenWindows {
+impl StatePart for GroupsByEnd {
     fn memory_bytes(&mut self) -> usize {
         /// An empty table.
         const WINDOW_BYTES: usize = 1_200;
@@ -114,6 +192,9 @@ impl StatePart for OpenWindows {
     }
 
     fn restore(&mut self, loader: &mut Loader<'_>) -> StateResult {
-        loader.value::<Vec<i64>>()?.into_iter().try_for_each(|end| self.groups(end).restore(loader))
+        loader
+            .value::<Vec<i64>>()?
+            .into_iter()
+            .try_for_each(|end| self.of_window(end).restore(loader))
     }
 }

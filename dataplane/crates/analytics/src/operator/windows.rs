@@ -3,10 +3,11 @@
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
 use arrow_array::{Array, BooleanArray, Int64Array, NullArray, UInt32Array};
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::{Operator, Output};
-use crate::expression::Expression;
+use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, BatchSize, Rows};
 use crate::state::StateResult;
 
@@ -23,8 +24,19 @@ pub(crate) struct Windows {
 }
 
 impl Windows {
+    /// True if each time is in several windows, which begin and end at whole steps.
+    pub(crate) fn have_panes(self) -> bool {
+        self.step < self.size && self.size % self.step == 0
+    }
+
+    /// The step in which a time is.
+    pub(super) fn pane(self, time: i64) -> Range<i64> {
+        let start = time.saturating_sub(time.saturating_sub(self.offset).rem_euclid(self.step));
+        start..start.saturating_add(self.step)
+    }
+
     /// The starts and ends of the windows in which a time is, the earliest end first.
-    fn at(self, time: i64) -> impl Iterator<Item = (i64, i64)> {
+    pub(super) fn at(self, time: i64) -> impl Iterator<Item = (i64, i64)> {
         let Windows { step, size, offset, is_cumulative } = self;
         let floor = |length: i64| {
             let into = time.saturating_sub(offset).rem_euclid(length);
@@ -68,10 +80,17 @@ impl AssignWindows {
     ) -> AssignWindows {
         AssignWindows { time: time.clone(), windows, needed }
     }
-}
 
-impl AssignWindows {
-    fn assign(&self, rows: &Rows, times: &Int64Array) -> Rows {
+    /// Divides rows, so that the copies for all their windows make a batch.
+    pub(super) fn chunks(&self, rows: &Rows) -> impl Iterator<Item = Rows> {
+        let copies = (self.windows.size / self.windows.step / 2).max(1) as usize;
+        rows.chunks(BatchSize { rows: BATCH.rows.div_ceil(copies), bytes: BATCH.bytes / copies })
+    }
+
+    /// Returns the rows with their windows, and the position in `rows` of each.
+    pub(super) fn assign(&self, rows: &Rows) -> Result<(Rows, UInt32Array), Fault> {
+        let times = self.time.array(rows)?;
+        let times = times.as_primitive::<Int64Type>();
         let (mut places, mut starts, mut ends) = (Vec::new(), Vec::new(), Vec::new());
         let mut are_last = Vec::new();
         for (row, number) in (0..rows.len()).zip(0_u32..) {
@@ -89,16 +108,20 @@ impl AssignWindows {
             }
         }
         let has_one_each = places.iter().copied().eq(0..rows.len() as u32);
+        let places = UInt32Array::from(places);
         let mut rows = rows.clone();
         if !has_one_each {
-            let has_late_rows =
-                places.iter().zip(&ends).any(|(row, end)| *end <= rows.times.value(*row as usize));
+            let has_late_rows = places
+                .values()
+                .iter()
+                .zip(&ends)
+                .any(|(row, end)| *end <= rows.times.value(*row as usize));
             if let Some(needed) = self.needed.as_ref().filter(|_| !has_late_rows) {
                 let unused =
                     rows.columns.iter_mut().enumerate().filter(|(at, _)| !needed.contains(at));
                 unused.for_each(|(_, column)| *column = Arc::new(NullArray::new(column.len())));
             }
-            rows = rows.take(&UInt32Array::from(places));
+            rows = rows.take(&places);
         }
         let ends = Int64Array::from(ends);
         let last_millis: Int64Array = ends.unary(|end| end - 1);
@@ -106,19 +129,15 @@ impl AssignWindows {
         rows.columns.push(Arc::new(ends));
         rows.columns.push(Arc::new(last_millis));
         rows.columns.push(Arc::new(BooleanArray::from(are_last)));
-        rows
+        Ok((rows, places))
     }
 }
 
 impl Operator for AssignWindows {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        // Each row is copied for each of its windows.
-        let copies = (self.windows.size / self.windows.step / 2).max(1) as usize;
-        for rows in rows
-            .chunks(BatchSize { rows: BATCH.rows.div_ceil(copies), bytes: BATCH.bytes / copies })
-        {
-            for (rows, times) in out.valid_parts(rows, |rows| self.time.array(rows)) {
-                out.push(self.assign(&rows, times.as_primitive::<Int64Type>()))?;
+        for rows in self.chunks(&rows) {
+            for (_, (assigned, _)) in out.valid_parts(rows, |rows| self.assign(rows)) {
+                out.push(assigned)?;
             }
         }
         Ok(())

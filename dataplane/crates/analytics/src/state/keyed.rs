@@ -1,21 +1,31 @@
 //! Values by key, as a log-structured merge tree: the values that changed last are in a table, and the others in runs.
 //!
 //! A change first loads the value. The results therefore do not depend on when state was spilled, not even in the last
-//! digit of a floating-point sum.
+//! digit of a floating-point sum. Values that can be merged exactly need no such read.
 
+use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use rayon::prelude::*;
+use smallvec::SmallVec;
 
 use super::checkpoint::{Checkpoint, Loader, StatePart};
+use super::compaction::{FAN_IN_WITH_LOOKUPS, FAN_IN_WITHOUT_LOOKUPS, kept_runs};
 use super::key::sorted_positions;
-use super::run::{Merged, Run, RunWriter, filter_hash, merge};
+use super::merge::merge;
+use super::run::{Cursor, Run, RunWriter, filter_hash};
 use super::storage::{Appender, StateError, StateResult, WriteOnce};
-use super::table::{Entry, PARTITIONS, StateValue, Table, TablePartition, hash, partition_of};
+use super::table::{
+    Entry, Older, PARTITIONS, StateValue, Table, TablePartition, hash, partition_of,
+};
+use super::version::{LazyValue, MergeOperator, Version, combine};
 
 /// Waking other threads takes longer than fewer rows, and than any rows of a table that fits into a processor's cache.
 const PARALLEL_ROWS_MIN: usize = 1_024;
 const PARALLEL_KEYS_MIN: usize = 100_000;
+/// With a merge operator, one of this many keys is loaded nevertheless, to estimate what a compaction would drop.
+const SAMPLED_KEYS: usize = 256;
 
 pub(crate) struct KeyedState<V> {
     table: Box<Table<V>>,
@@ -27,8 +37,11 @@ pub(crate) struct KeyedState<V> {
 struct OlderValues<V> {
     /// Newer than the runs.
     flush: Option<Arc<Flush<V>>>,
-    /// The oldest comes first. Each has more than twice the entries of the next one.
+    /// The oldest comes first.
     runs: Vec<Arc<Run>>,
+    /// The number of entries that a compaction would drop, as far as they were written since the last restore.
+    obsolete: usize,
+    operator: Option<MergeOperator<V>>,
 }
 
 /// A table that is being written. Together with the newest runs, it becomes a new run.
@@ -37,15 +50,25 @@ struct Flush<V> {
     runs: Vec<Arc<Run>>,
     /// The number of runs that stay as they are.
     kept: usize,
+    operator: Option<MergeOperator<V>>,
     appender: Appender,
     result: WriteOnce<Arc<Run>>,
 }
 
 impl<V: StateValue> KeyedState<V> {
     pub(crate) fn new(appender: Appender) -> KeyedState<V> {
+        KeyedState::with_operator(appender, None)
+    }
+
+    /// With an operator, changes can only add to values. They and [`get`](Self::get) may see only what was added since the
+    /// last spill or checkpoint, and [`for_each`](Self::for_each) returns the whole values.
+    pub(crate) fn with_operator(
+        appender: Appender,
+        operator: Option<MergeOperator<V>>,
+    ) -> KeyedState<V> {
         KeyedState {
             table: Box::default(),
-            older: OlderValues { flush: None, runs: Vec::new() },
+            older: OlderValues { flush: None, runs: Vec::new(), obsolete: 0, operator },
             appender,
         }
     }
@@ -65,7 +88,7 @@ impl<V: StateValue> KeyedState<V> {
         change: impl FnOnce(&mut Option<V>) -> R,
     ) -> StateResult<R> {
         let hash = hash(key);
-        self.table.0[partition_of(hash)].update(hash, key, || self.older.get(hash, key), change)
+        self.table.0[partition_of(hash)].update(hash, key, || self.older.load(hash, key), change)
     }
 
     /// Calls `change` for each row and the value of its key, on several threads. Rows of the same key keep their order.
@@ -91,7 +114,7 @@ impl<V: StateValue> KeyedState<V> {
         let update = |(partition, rows): (&mut TablePartition<V>, Vec<(u64, usize)>)| {
             rows.into_iter().try_for_each(|(hash, row)| {
                 let key = key(row);
-                partition.update(hash, key, || older.get(hash, key), |value| change(row, value))
+                partition.update(hash, key, || older.load(hash, key), |value| change(row, value))
             })
         };
         self.table.0.par_iter_mut().zip(parts).try_for_each(update)
@@ -104,40 +127,42 @@ impl<V: StateValue> KeyedState<V> {
 
     /// Removes all values, and returns them.
     pub(crate) fn take(&mut self) -> KeyedState<V> {
-        std::mem::replace(self, KeyedState::new(self.appender.clone()))
+        let empty = KeyedState::with_operator(self.appender.clone(), self.older.operator.clone());
+        std::mem::replace(self, empty)
     }
 
     /// Calls `each` for all values, in the order of their keys.
-    pub(crate) fn for_each(&self, mut each: impl FnMut(&[u8], &V) -> StateResult) -> StateResult {
-        let frozen = self.older.flush.iter().flat_map(|flush| flush.table.entries());
-        let frozen = frozen.filter(|entry| self.table.find(hash(&entry.key), &entry.key).is_none());
-        merge(
-            sorted(self.table.entries().chain(frozen)),
+    pub(crate) fn for_each(
+        mut self,
+        mut each: impl FnMut(&[u8], &V) -> StateResult,
+    ) -> StateResult {
+        self.older.finish_flush()?;
+        for_each_version(
+            &self.table,
             &self.older.runs,
-            |key, value| match value {
-                Merged::Memory(Some(value)) => each(key, value),
-                Merged::Stored(Some(bytes)) => each(key, &postcard::from_bytes(bytes)?),
-                Merged::Memory(None) | Merged::Stored(None) => Ok(()),
-            },
+            self.older.operator.as_ref(),
+            |key, version| version.value().map_or(Ok(()), |value| each(key, &*value.decode()?)),
         )
     }
 
     /// Sets the table aside to be written, and goes on with an empty one.
     fn freeze(&mut self) -> StateResult {
         self.older.finish_flush()?;
-        let mut entries = self.table.len();
-        if entries == 0 {
+        if self.table.len() == 0 {
             return Ok(());
         }
-        let mut kept = self.older.runs.len();
-        while 0 < kept && self.older.runs[kept - 1].entries <= 2 * entries {
-            kept -= 1;
-            entries += self.older.runs[kept].entries;
-        }
+        let (sampled, fan_in) = match self.older.operator {
+            Some(_) => (SAMPLED_KEYS, FAN_IN_WITHOUT_LOOKUPS),
+            None => (1, FAN_IN_WITH_LOOKUPS),
+        };
+        self.older.obsolete += self.table.obsolete() * sampled;
+        let sizes: Vec<usize> = self.older.runs.iter().map(|run| run.entries).collect();
+        let kept = kept_runs(&sizes, self.table.len(), self.older.obsolete, fan_in);
         self.older.flush = Some(Arc::new(Flush {
             table: std::mem::take(&mut self.table),
             runs: self.older.runs[kept..].to_vec(),
             kept,
+            operator: self.older.operator.clone(),
             appender: self.appender.clone(),
             result: WriteOnce::new(None),
         }));
@@ -145,35 +170,60 @@ impl<V: StateValue> KeyedState<V> {
     }
 }
 
-fn sorted<'a, V: 'a>(
-    entries: impl Iterator<Item = &'a Entry<V>>,
-) -> impl Iterator<Item = (&'a [u8], Option<&'a V>)> {
-    let entries: Vec<&Entry<V>> = entries.collect();
+/// Calls `each` for the keys of a table and of runs in their order, with all their entries combined.
+fn for_each_version<V: StateValue>(
+    table: &Table<V>,
+    runs: &[Arc<Run>],
+    operator: Option<&MergeOperator<V>>,
+    mut each: impl FnMut(&[u8], Version<LazyValue<'_, V>>) -> StateResult,
+) -> StateResult {
+    let entries: Vec<&Entry<V>> = table.entries().collect();
     let order = sorted_positions(entries.len(), |at| &entries[at].key);
-    order.into_iter().map(move |at| (&*entries[at].key, entries[at].value.as_ref()))
+    let sorted = order.into_iter().map(|at| (&*entries[at].key, entries[at]));
+    merge(sorted, runs, |key, entry, stored| {
+        let stored = stored.map(|version| version.map(LazyValue::Encoded));
+        each(key, combine(entry.map(in_memory).into_iter().chain(stored), operator)?)
+    })
+}
+
+fn in_memory<V: StateValue>(entry: &Entry<V>) -> Version<LazyValue<'_, V>> {
+    entry.version().map(|value| LazyValue::Decoded(Cow::Borrowed(value)))
 }
 
 impl<V: StateValue> OlderValues<V> {
+    /// The value for a change of a key that is not in the table.
+    fn load(&self, hash: u64, key: &[u8]) -> StateResult<(Option<V>, Older)> {
+        if self.operator.is_some() && !(hash >> 32).is_multiple_of(SAMPLED_KEYS as u64) {
+            return Ok((None, Older::Unknown));
+        }
+        let value = self.get(hash, key)?;
+        let older = if value.is_some() { Older::Loaded } else { Older::Absent };
+        Ok((value, older))
+    }
+
     fn get(&self, hash: u64, key: &[u8]) -> StateResult<Option<V>> {
-        if let Some(entry) = self.flush.as_ref().and_then(|flush| flush.table.find(hash, key)) {
-            return Ok(entry.value.clone());
-        }
-        if self.runs.is_empty() {
-            return Ok(None);
-        }
-        let hash = filter_hash(key);
-        for run in self.runs.iter().rev() {
-            if let Some(entry) = run.find(key, hash)? {
-                return Ok(entry.value().map(postcard::from_bytes).transpose()?);
+        let frozen = self.flush.as_ref().and_then(|flush| flush.table.find(hash, key));
+        let mut needs_older = frozen.is_none_or(|it| matches!(it.version(), Version::Partial(_)));
+        let mut stored: SmallVec<[Cursor<'_>; 1]> = SmallVec::new();
+        let (mut runs, hash) = (self.runs.iter().rev(), LazyCell::new(|| filter_hash(key)));
+        while needs_older && let Some(run) = runs.next() {
+            if let Some(entry) = run.find(key, *hash)? {
+                needs_older = matches!(entry.value(), Version::Partial(_));
+                stored.push(entry);
             }
         }
-        Ok(None)
+        let stored = stored.iter().map(|entry| entry.value().map(LazyValue::Encoded));
+        let combined =
+            combine(frozen.map(in_memory).into_iter().chain(stored), self.operator.as_ref())?;
+        combined.value().map(|value| Ok(value.decode()?.into_owned())).transpose()
     }
 
     /// Replaces the frozen table by its run. Writes that first, or waits for the thread that does.
     fn finish_flush(&mut self) -> StateResult {
         if let Some(flush) = &self.flush {
             let run = flush.write()?;
+            let dropped = flush.entries() - run.entries;
+            self.obsolete = if flush.kept == 0 { 0 } else { self.obsolete.saturating_sub(dropped) };
             self.runs.truncate(flush.kept);
             self.runs.push(run);
             self.flush = None;
@@ -187,20 +237,21 @@ impl<V: StateValue> Flush<V> {
         self.result.get_or_write(|| self.write_run().map(Arc::new)).cloned()
     }
 
+    fn entries(&self) -> usize {
+        self.table.len() + self.runs.iter().map(|run| run.entries).sum::<usize>()
+    }
+
     fn write_run(&self) -> StateResult<Run> {
-        let entries_max = self.table.len() + self.runs.iter().map(|run| run.entries).sum::<usize>();
-        let mut writer = RunWriter::new(&self.appender, entries_max);
-        let mut bytes = Vec::new();
-        merge(sorted(self.table.entries()), &self.runs, |key, value| match value {
-            Merged::Memory(Some(value)) => {
-                bytes.clear();
-                bytes = postcard::to_extend(value, std::mem::take(&mut bytes))?;
-                writer.add(key, Some(&bytes))
-            }
-            Merged::Stored(Some(bytes)) => writer.add(key, Some(bytes)),
-            // No older run has a value to hide.
-            Merged::Memory(None) | Merged::Stored(None) if self.kept == 0 => Ok(()),
-            Merged::Memory(None) | Merged::Stored(None) => writer.add(key, None),
+        let mut writer = RunWriter::new(&self.appender, self.entries());
+        let mut buffer = Vec::new();
+        for_each_version(&self.table, &self.runs, self.operator.as_ref(), |key, version| {
+            let bytes = match &version {
+                // No older run has a value to hide.
+                Version::Removed if self.kept == 0 => return Ok(()),
+                Version::Removed => &[],
+                Version::Whole(value) | Version::Partial(value) => value.encode(&mut buffer)?,
+            };
+            writer.add(key, version.as_ref().map(|_| bytes))
         })?;
         writer.finish()
     }
@@ -282,7 +333,7 @@ mod tests {
         .concat()
     }
 
-    fn contents(state: &KeyedState<Key>) -> Vec<(Vec<u8>, Vec<u8>)> {
+    fn contents(state: KeyedState<Key>) -> Vec<(Vec<u8>, Vec<u8>)> {
         let mut found = Vec::new();
         let each = |key: &[u8], value: &Key| {
             found.push((key.to_vec(), value.to_vec()));
@@ -300,19 +351,23 @@ mod tests {
             2 => Just(Action::Spill),
             2 => Just(Action::Save),
             1 => Just(Action::Restore),
-        ], 0..150)) {
+        ], 0..150), has_operator: bool) {
             let storage = StateStorage::in_memory();
-            let mut state: KeyedState<Key> = KeyedState::new(storage.appender());
+            let append = |value: &mut Key, later: &Key| *value = [&**value, later].concat()[..].into();
+            let operator = has_operator.then(|| Arc::new(append) as MergeOperator<Key>);
+            let mut state = KeyedState::with_operator(storage.appender(), operator);
             let (mut want, mut saved) = (BTreeMap::<Vec<u8>, Vec<u8>>::new(), None);
             for action in actions {
                 match action {
                     Action::Append(number) => {
                         let value = want.entry(key(number)).or_default();
-                        prop_assert_eq!(&*state.get(&key(number)).unwrap().unwrap_or_default(), &value[..]);
+                        prop_assert!(has_operator || *state.get(&key(number)).unwrap().unwrap_or_default() == value[..]);
                         // Few values fill a block.
-                        value.extend([number; 500]);
-                        state.update(&key(number), |old| *old = Some(value[..].into())).unwrap();
+                        let added = [(value.len() / 500) as u8; 500];
+                        value.extend(added);
+                        state.update(&key(number), |old| append(old.get_or_insert_default(), &added[..].into())).unwrap();
                     }
+                    Action::Remove(_) if has_operator => {}
                     Action::Remove(number) => {
                         let removed = state.update(&key(number), Option::take).unwrap();
                         prop_assert_eq!(removed.map(|value| value.to_vec()), want.remove(&key(number)));
@@ -326,12 +381,13 @@ mod tests {
                     Action::Restore => {
                         let Some((checkpoint, then)) = saved.take() else { continue };
                         let bytes = checkpoint.write().unwrap().bytes;
-                        (state, want) = (KeyedState::new(storage.appender()), then);
+                        state.take();
+                        want = then;
                         state.restore(&mut Loader::new(&bytes, &*storage.files)).unwrap();
                     }
                 }
             }
-            prop_assert_eq!(contents(&state), want.into_iter().collect::<Vec<_>>());
+            prop_assert_eq!(contents(state), want.into_iter().collect::<Vec<_>>());
         }
     }
 
@@ -352,6 +408,38 @@ mod tests {
         let (all, few) = (end_after_changes(keys.len()), end_after_changes(2_000));
         assert!(1_200_000 < all && few - all < 30_000, "{all} {few}");
         assert_eq!((state.get(&keys[1_999]), state.get(&keys[2_000])), (Ok(Some(2)), Ok(Some(1))));
+    }
+
+    #[test]
+    fn replaced_and_removed_values_leave_the_runs() {
+        let mut state: KeyedState<u64> = KeyedState::new(StateStorage::in_memory().appender());
+        for value in (0..10).map(Some).chain([None]) {
+            (0..100).for_each(|key| state.update(&[key], |old| *old = value).unwrap());
+            state.spill().unwrap();
+            assert!(state.entries() <= 200 * value.iter().count(), "{value:?}");
+        }
+    }
+
+    #[test]
+    fn partial_values_are_merged_before_they_take_much_space() {
+        let operator: MergeOperator<u64> = Arc::new(|sum, later| *sum += later);
+        let mut state =
+            KeyedState::with_operator(StateStorage::in_memory().appender(), Some(operator));
+        let keys: Vec<[u8; 2]> = (0..20_000_u16).map(u16::to_be_bytes).collect();
+        for _ in 0..12 {
+            state
+                .update_all(0..keys.len(), |row| &keys[row], |_, sum| *sum.get_or_insert(0) += 1)
+                .unwrap();
+            state.spill().unwrap();
+            assert!(state.entries() < 10 * keys.len());
+        }
+        let mut sums = Vec::new();
+        let collect = |_: &[u8], sum: &u64| {
+            sums.push(*sum);
+            Ok(())
+        };
+        state.for_each(collect).unwrap();
+        assert_eq!(sums, vec![12; keys.len()]);
     }
 
     #[test]

@@ -9,14 +9,14 @@ use twox_hash::XxHash64;
 use super::checkpoint::{Loader, WrittenCheckpoint};
 use super::key::Key;
 use super::storage::{Appender, Blob, StateError, StateResult};
+use super::version::Version;
 
 /// A lookup reads one block.
 const BLOCK_BYTES: usize = 4_096;
 /// With 16 bits for each key, fewer than one of a hundred lookups of a missing key read a block.
 const KEYS_PER_FILTER_WORD: usize = 4;
 
-/// An encoded value. `None` hides the values of the same key in older runs.
-pub(super) type StoredValue<'a> = Option<&'a [u8]>;
+pub(super) type StoredValue<'a> = Version<&'a [u8]>;
 
 pub(super) struct Run {
     blocks: Vec<(Key, Blob)>,
@@ -60,6 +60,11 @@ impl Run {
             cursor.advance()?;
         }
         Ok((cursor.key() == Some(key)).then_some(cursor))
+    }
+
+    /// A cursor at the first entry.
+    pub(super) fn cursor(&self) -> StateResult<Cursor<'_>> {
+        Cursor::new(&self.blocks)
     }
 
     pub(super) fn save(&self, written: &mut WrittenCheckpoint) -> StateResult {
@@ -114,7 +119,7 @@ impl<'a> RunWriter<'a> {
         let lengths = (key.len(), value.map(<[u8]>::len));
         self.block.extend_from_slice(postcard::to_slice(&lengths, &mut [0; 24])?);
         self.block.extend_from_slice(key);
-        self.block.extend_from_slice(value.unwrap_or_default());
+        self.block.extend_from_slice(value.value().unwrap_or_default());
         // The index stays small if keys are long.
         if BLOCK_BYTES.max(16 * self.first.len()) <= self.block.len() {
             self.write_block()
@@ -149,19 +154,24 @@ pub(super) struct Cursor<'a> {
     block: Vec<u8>,
     /// The current entry in the block. There is no key at the end.
     key: Option<Range<usize>>,
-    value: Option<Range<usize>>,
+    value: Version<Range<usize>>,
     next: usize,
 }
 
 impl<'a> Cursor<'a> {
     fn new(blocks: &'a [(Key, Blob)]) -> StateResult<Cursor<'a>> {
-        let mut cursor =
-            Cursor { blocks: blocks.iter(), block: Vec::new(), key: None, value: None, next: 0 };
+        let mut cursor = Cursor {
+            blocks: blocks.iter(),
+            block: Vec::new(),
+            key: None,
+            value: Version::Removed,
+            next: 0,
+        };
         cursor.advance()?;
         Ok(cursor)
     }
 
-    fn key(&self) -> Option<&[u8]> {
+    pub(super) fn key(&self) -> Option<&[u8]> {
         self.key.clone().map(|key| &self.block[key])
     }
 
@@ -169,7 +179,7 @@ impl<'a> Cursor<'a> {
         self.value.clone().map(|value| &self.block[value])
     }
 
-    fn advance(&mut self) -> StateResult {
+    pub(super) fn advance(&mut self) -> StateResult {
         if self.next == self.block.len() {
             let Some((_, blob)) = self.blocks.next() else {
                 self.key = None;
@@ -177,52 +187,33 @@ impl<'a> Cursor<'a> {
             };
             (self.block, self.next) = (blob.read()?, 0);
         }
-        let ((key, value), rest): ((usize, Option<usize>), _) =
+        let ((key, value), rest): ((usize, Version<usize>), _) =
             postcard::take_from_bytes(&self.block[self.next..])?;
-        if rest.len() < key.saturating_add(value.unwrap_or(0)) {
+        let length = value.value().unwrap_or(0);
+        if rest.len() < key.saturating_add(length) {
             return Err(StateError::Damaged("an entry is longer than its block".to_owned()));
         }
         let start = self.block.len() - rest.len();
         self.key = Some(start..start + key);
-        self.next = start + key + value.unwrap_or(0);
+        self.next = start + key + length;
         self.value = value.map(|_| start + key..self.next);
         Ok(())
     }
 }
 
-/// The newest value of a key.
-pub(super) enum Merged<'a, T> {
-    Memory(T),
-    Stored(StoredValue<'a>),
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::StateStorage;
 
-/// Calls `each` for all keys in their order. `memory` is sorted and newer than `runs`, of which the oldest comes first.
-pub(super) fn merge<'a, T>(
-    memory: impl Iterator<Item = (&'a [u8], T)>,
-    runs: &[Arc<Run>],
-    mut each: impl FnMut(&[u8], Merged<'_, T>) -> StateResult,
-) -> StateResult {
-    let cursors = runs.iter().rev().map(|run| Cursor::new(&run.blocks));
-    let mut cursors = cursors.collect::<StateResult<Vec<Cursor<'_>>>>()?;
-    let (mut memory, mut key) = (memory.peekable(), Vec::new());
-    loop {
-        let stored = cursors.iter().filter_map(|cursor| Some((cursor.key()?, cursor)));
-        // Of equal keys, this returns the first one, which is the newest.
-        let Some((stored, cursor)) = stored.min_by_key(|(key, _)| *key) else {
-            return memory.try_for_each(|(key, value)| each(key, Merged::Memory(value)));
-        };
-        let mut is_replaced = false;
-        while let Some((key, value)) = memory.next_if(|(key, _)| *key <= stored) {
-            is_replaced = key == stored;
-            each(key, Merged::Memory(value))?;
-        }
-        if !is_replaced {
-            each(stored, Merged::Stored(cursor.value()))?;
-        }
-        stored.clone_into(&mut key);
-        cursors
-            .iter_mut()
-            .filter(|cursor| cursor.key() == Some(&key))
-            .try_for_each(Cursor::advance)?;
+    #[test]
+    fn blocks_keep_their_stored_form() {
+        let appender = StateStorage::in_memory().appender();
+        let mut writer = RunWriter::new(&appender, 3);
+        writer.add(b"a", Version::Removed).unwrap();
+        writer.add(b"b", Version::Whole(b"xy")).unwrap();
+        writer.add(b"c", Version::Partial(b"z")).unwrap();
+        let block = writer.finish().unwrap().blocks[0].1.read().unwrap();
+        assert_eq!(block, b"\x01\x00a\x01\x01\x02bxy\x01\x02\x01cz");
     }
 }

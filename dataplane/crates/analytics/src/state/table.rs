@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 
 use super::key::Key;
 use super::storage::StateResult;
+use super::version::Version;
 
 pub(super) const PARTITIONS: usize = 16;
 
@@ -45,6 +46,8 @@ pub(super) struct Table<V>(pub(super) [TablePartition<V>; PARTITIONS]);
 pub(super) struct TablePartition<V> {
     entries: HashTable<Entry<V>>,
     heap_bytes: usize,
+    /// The number of stored values that the entries replace, and of entries that only remove one.
+    obsolete: usize,
 }
 
 #[derive(Clone)]
@@ -52,8 +55,31 @@ pub(super) struct Entry<V> {
     pub(super) key: Key,
     /// `None` if a stored value was removed.
     pub(super) value: Option<V>,
-    /// True if the key has a value outside of this table.
-    is_stored: bool,
+    older: Older,
+}
+
+/// What is known about the entries of a key outside of the table.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Older {
+    Absent,
+    /// The value in the table includes them.
+    Loaded,
+    /// They were not looked up, so the value in the table is partial.
+    Unknown,
+}
+
+impl<V> Entry<V> {
+    pub(super) fn version(&self) -> Version<&V> {
+        match (&self.value, self.older) {
+            (None, _) => Version::Removed,
+            (Some(value), Older::Unknown) => Version::Partial(value),
+            (Some(value), _) => Version::Whole(value),
+        }
+    }
+
+    fn obsolete(&self) -> usize {
+        usize::from(self.older == Older::Loaded) * (1 + usize::from(self.value.is_none()))
+    }
 }
 
 pub(super) fn hash(key: &[u8]) -> u64 {
@@ -70,13 +96,22 @@ pub(super) fn partition_of(hash: u64) -> usize {
 
 impl<V> Default for Table<V> {
     fn default() -> Table<V> {
-        Table(std::array::from_fn(|_| TablePartition { entries: HashTable::new(), heap_bytes: 0 }))
+        Table(std::array::from_fn(|_| TablePartition {
+            entries: HashTable::new(),
+            heap_bytes: 0,
+            obsolete: 0,
+        }))
     }
 }
 
 impl<V: StateValue> Table<V> {
     pub(super) fn len(&self) -> usize {
         self.0.iter().map(|partition| partition.entries.len()).sum()
+    }
+
+    /// The number of entries that a merge of this table with all runs would drop.
+    pub(super) fn obsolete(&self) -> usize {
+        self.0.iter().map(|partition| partition.obsolete).sum()
     }
 
     pub(super) fn memory_bytes(&self) -> usize {
@@ -100,29 +135,30 @@ impl<V: StateValue> TablePartition<V> {
         &mut self,
         hash: u64,
         key: &[u8],
-        load: impl FnOnce() -> StateResult<Option<V>>,
+        load: impl FnOnce() -> StateResult<(Option<V>, Older)>,
         change: impl FnOnce(&mut Option<V>) -> R,
     ) -> StateResult<R> {
         let bytes = |value: &Option<V>| value.as_ref().map_or(0, V::heap_bytes);
         if let Ok(mut found) = self.entries.find_entry(hash, |entry| *entry.key == *key) {
             let entry = found.get_mut();
             self.heap_bytes -= bytes(&entry.value);
+            self.obsolete -= entry.obsolete();
             let result = change(&mut entry.value);
+            self.obsolete += entry.obsolete();
             self.heap_bytes += bytes(&entry.value);
-            if entry.value.is_none() && !entry.is_stored {
+            if entry.value.is_none() && entry.older != Older::Loaded {
                 self.heap_bytes -= found.remove().0.key.heap_bytes();
             }
             return Ok(result);
         }
-        let mut value = load()?;
-        let is_stored = value.is_some();
+        let (mut value, older) = load()?;
         let result = change(&mut value);
-        if value.is_some() || is_stored {
+        if value.is_some() || older == Older::Loaded {
             let key = Key::from(key);
             self.heap_bytes += key.heap_bytes() + bytes(&value);
-            self.entries.insert_unique(hash, Entry { key, value, is_stored }, |entry| {
-                self::hash(&entry.key)
-            });
+            let entry = Entry { key, value, older };
+            self.obsolete += entry.obsolete();
+            self.entries.insert_unique(hash, entry, |entry| self::hash(&entry.key));
         }
         Ok(result)
     }

@@ -5,6 +5,7 @@ use sqlparser::ast::{Expr, FunctionArg, FunctionArgExpr, FunctionArguments};
 use super::window::{WindowKind, check_time, endless, late_rows, window_columns};
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
+use crate::operator::panes::PaneSettings;
 use crate::operator::session::SessionSettings;
 use crate::operator::window_group::WindowGroups;
 use crate::plan::bind::{Binder, start};
@@ -118,18 +119,13 @@ impl Catalog {
             });
         };
         self.needs_event_time.set(true);
-        let (mut input, calls) = (Box::new(plan), binder.aggregates.clone());
+        let calls = binder.aggregates.clone();
         let mut late = late_rows(&scope.sources);
         late.is_last = late.is_last.or(old.filter(|_| session.is_none()).map(|first| first + 3));
         let (keys, mut plan) = match session {
             None => {
-                if let Plan::Windows { needed, .. } = &mut *input {
-                    *needed = Some(columns_of(
-                        bound.iter().chain(calls.iter().map(|call| &call.argument)),
-                    ));
-                }
-                let settings = WindowGroups { keys: bound.clone(), end, calls, late };
-                (bound, Plan::GroupWindows { input, settings })
+                let settings = WindowGroups { keys: bound.clone(), end, calls, late, panes: None };
+                (bound, group_windows(plan, settings))
             }
             Some(PlannedSession { time, gap, partition }) => {
                 let is_window =
@@ -148,7 +144,7 @@ impl Catalog {
                 let keys = bound.clone();
                 let settings = SessionSettings { time, gap, partition, keys, calls, late };
                 bound.extend([0, 1, 2].map(|at| Expression::column(window + at, Type::Timestamp)));
-                (bound, Plan::Sessions { input, settings })
+                (bound, Plan::Sessions { input: Box::new(plan), settings })
             }
         };
         let change = |value: &Expression| grouped_value(value, &keys, scope);
@@ -163,6 +159,31 @@ impl Catalog {
         }
         Ok(plan)
     }
+}
+
+/// Plans the groups of windows. If the windows have panes, the same operator assigns them.
+fn group_windows(plan: Plan, mut settings: WindowGroups) -> Plan {
+    let Plan::Windows { input, time, windows, .. } = plan else {
+        return Plan::GroupWindows { input: Box::new(plan), settings };
+    };
+    let Node::Column(end) = settings.keys[settings.end].node else {
+        unreachable!("only a column has the role of the end")
+    };
+    // The columns of the window begin with its start, which is before its end.
+    let is_of_window = |at: &usize| end <= at + 1;
+    let keys = settings
+        .keys
+        .iter()
+        .filter(|key| !matches!(&key.node, Node::Column(at) if is_of_window(at)));
+    let arguments = settings.calls.iter().map(|call| &call.argument);
+    let needed = columns_of(keys.clone().chain(arguments));
+    if windows.have_panes() && !needed.iter().any(is_of_window) {
+        settings.panes =
+            Some(PaneSettings { time, windows, keys: keys.cloned().collect(), needed });
+        return Plan::GroupWindows { input, settings };
+    }
+    let input = Box::new(Plan::Windows { input, time, windows, needed: Some(needed) });
+    Plan::GroupWindows { input, settings }
 }
 
 /// The columns that expressions read.

@@ -1,0 +1,97 @@
+//! The entries of one key in a table and in runs, and the value that they make together.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::storage::{StateError, StateResult};
+use super::table::StateValue;
+
+/// Adds a later partial value to an earlier value, as the merge operator of RocksDB does.
+pub(crate) type MergeOperator<V> = Arc<dyn Fn(&mut V, &V) + Send + Sync>;
+
+/// What an entry says about its key. The numbers of the variants are stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Version<T> {
+    /// Hides the older entries.
+    Removed,
+    /// Hides the older entries.
+    Whole(T),
+    /// Must be merged with the older entries.
+    Partial(T),
+}
+
+impl<T> Version<T> {
+    pub(super) fn value(self) -> Option<T> {
+        match self {
+            Version::Removed => None,
+            Version::Whole(value) | Version::Partial(value) => Some(value),
+        }
+    }
+
+    pub(super) fn as_ref(&self) -> Version<&T> {
+        match self {
+            Version::Removed => Version::Removed,
+            Version::Whole(value) => Version::Whole(value),
+            Version::Partial(value) => Version::Partial(value),
+        }
+    }
+
+    pub(super) fn map<U>(self, change: impl FnOnce(T) -> U) -> Version<U> {
+        match self {
+            Version::Removed => Version::Removed,
+            Version::Whole(value) => Version::Whole(change(value)),
+            Version::Partial(value) => Version::Partial(change(value)),
+        }
+    }
+}
+
+/// A value that is decoded only if it is needed.
+pub(super) enum LazyValue<'a, V: Clone> {
+    Decoded(Cow<'a, V>),
+    Encoded(&'a [u8]),
+}
+
+impl<'a, V: StateValue> LazyValue<'a, V> {
+    pub(super) fn encode<'b>(&'b self, buffer: &'b mut Vec<u8>) -> StateResult<&'b [u8]> {
+        match self {
+            LazyValue::Encoded(bytes) => Ok(bytes),
+            LazyValue::Decoded(value) => {
+                buffer.clear();
+                *buffer = postcard::to_extend(value, std::mem::take(buffer))?;
+                Ok(buffer)
+            }
+        }
+    }
+
+    pub(super) fn decode(self) -> StateResult<Cow<'a, V>> {
+        match self {
+            LazyValue::Decoded(value) => Ok(value),
+            LazyValue::Encoded(bytes) => Ok(Cow::Owned(postcard::from_bytes(bytes)?)),
+        }
+    }
+}
+
+/// Combines the entries of a key, of which the newest comes first.
+pub(super) fn combine<'a, V: StateValue>(
+    mut versions: impl Iterator<Item = Version<LazyValue<'a, V>>>,
+    operator: Option<&MergeOperator<V>>,
+) -> StateResult<Version<LazyValue<'a, V>>> {
+    let mut combined = versions.next().unwrap_or(Version::Removed);
+    loop {
+        let Version::Partial(later) = combined else { return Ok(combined) };
+        let (earlier, is_whole) = match versions.next() {
+            None => return Ok(Version::Partial(later)),
+            Some(Version::Removed) => return Ok(Version::Whole(later)),
+            Some(Version::Whole(earlier)) => (earlier, true),
+            Some(Version::Partial(earlier)) => (earlier, false),
+        };
+        let unexpected =
+            || StateError::Damaged("a value is partial, and cannot be merged".to_owned());
+        let mut value = earlier.decode()?;
+        operator.ok_or_else(unexpected)?(value.to_mut(), &*later.decode()?);
+        let value = LazyValue::Decoded(value);
+        combined = if is_whole { Version::Whole(value) } else { Version::Partial(value) };
+    }
+}
