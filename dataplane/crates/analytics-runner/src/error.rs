@@ -24,8 +24,8 @@ pub(crate) enum RunError {
     TooLarge(StateError),
     #[error(transparent)]
     State(StateError),
-    #[error("the engine stopped with a panic, whose message is in the log")]
-    Panic,
+    #[error("the thread {0} ended with a panic, whose message is in the log")]
+    Panic(&'static str),
 }
 
 impl From<StateError> for RunError {

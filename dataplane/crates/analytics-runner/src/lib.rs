@@ -38,7 +38,7 @@ mod state_files;
 mod status;
 mod steps;
 mod tables;
-mod worker;
+mod thread;
 
 pub use app::{App, check_app, warnings};
 pub use context::{Context, ReferenceTables, TableData};

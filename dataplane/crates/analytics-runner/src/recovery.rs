@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use analytics::{ERROR_STREAM, Engine, Rows, STATE_FORMAT, StateError, StateStorage};
+use analytics::{ERROR_STREAM, Engine, READABLE_STATE_FORMATS, Rows, StateError, StateStorage};
 use model::UnixMillis;
 
 use crate::app::App;
@@ -126,7 +126,8 @@ pub(crate) fn starting_point(
 
 /// True if the engine for these settings can restore a checkpoint.
 fn fits(manifest: &Manifest, settings: &Settings) -> bool {
-    (manifest.format, manifest.state_hash) == (STATE_FORMAT, settings.state_hash())
+    READABLE_STATE_FORMATS.contains(&manifest.format)
+        && manifest.state_hash == settings.state_hash()
 }
 
 pub(crate) struct RecoveredEngine {

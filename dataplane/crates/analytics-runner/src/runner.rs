@@ -26,7 +26,7 @@ use crate::source::{InputReader, InputSource, Resume};
 use crate::status::StatusReport;
 use crate::steps::{InputEvent, InputEvents, InputStep, StepReader};
 use crate::tables::Tables;
-use crate::worker::Worker;
+use crate::thread::DedicatedThread;
 
 /// The pause between two updates of the metric for the lag while no step ends.
 const REPORT_BEHIND_PAUSE: Duration = Duration::from_millis(500);
@@ -70,9 +70,9 @@ pub(crate) struct Runner<'a> {
     app: Arc<App>,
     /// `None` until the results of its last step are delivered.
     engine: Option<Engine>,
-    engine_thread: Worker,
+    engine_thread: DedicatedThread,
     /// A stop saves the progress without waiting for the engine.
-    progress_thread: Worker,
+    progress_thread: DedicatedThread,
     tables: Arc<Tables>,
     inputs: InputEvents,
     targets: Arc<[Target]>,
@@ -166,8 +166,8 @@ impl<'a> Runner<'a> {
             files,
             app,
             engine: Some(engine),
-            engine_thread: Worker::start("leat-sql")?,
-            progress_thread: Worker::start("leat-sql-progress")?,
+            engine_thread: DedicatedThread::start("leat-sql")?,
+            progress_thread: DedicatedThread::start("leat-sql-progress")?,
             tables: Arc::new(tables),
             inputs: inputs.start(),
             targets,

@@ -56,7 +56,7 @@ pub(crate) struct AggregateCall {
 impl AggregateCall {
     /// True if merging the states of parts of the rows gives the same result wherever they are divided. A sum of doubles
     /// would be rounded in other places, and one of long decimals could overflow there.
-    pub(crate) fn merges_exactly(&self) -> bool {
+    pub(crate) fn is_exact_when_merged(&self) -> bool {
         use Aggregate::{Average, Count, CountAll, First, Last, Max, Min, Sum};
         let is_short = || self.argument.kind.digits().is_some_and(|(digits, _)| digits <= 19);
         !self.is_distinct

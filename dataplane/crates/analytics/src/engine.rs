@@ -15,7 +15,9 @@ use pump::{Pump, Tables};
 use stream::{PumpResults, Stream};
 
 /// The version of checkpoints. It must change when the same code gets other operators, or an operator other state.
-pub const STATE_FORMAT: u32 = 1;
+pub const STATE_FORMAT: u32 = 2;
+/// Format 1 differs only in that it has no partial values.
+pub const READABLE_STATE_FORMATS: [u32; 2] = [1, STATE_FORMAT];
 
 /// A running application.
 pub struct Engine {

@@ -36,7 +36,7 @@ mod time;
 mod types;
 
 pub use cases::{Case, CaseError, Outcome};
-pub use engine::{Engine, ErrorRow, Progress, STATE_FORMAT};
+pub use engine::{Engine, ErrorRow, Progress, READABLE_STATE_FORMATS, STATE_FORMAT};
 pub use error::SqlError;
 pub use input::{
     Format, InputColumn, InputSchema, Record, SchemaError, discover, discover_for_query,

@@ -13,6 +13,7 @@
 
 mod checkpoint;
 mod compaction;
+mod entry_value;
 mod expiring;
 mod key;
 mod keyed;
@@ -25,10 +26,10 @@ mod storage;
 mod stored;
 mod table;
 mod timers;
-mod version;
 
 pub use checkpoint::{Checkpoint, WrittenCheckpoint};
 pub(crate) use checkpoint::{Loader, StatePart};
+pub(crate) use entry_value::MergeOperator;
 pub(crate) use expiring::ExpiringState;
 pub(crate) use key::Key;
 pub(crate) use keyed::KeyedState;
@@ -39,4 +40,3 @@ pub use storage::{StateError, StateFile, StateFiles, StateStorage};
 pub(crate) use stored::Stored;
 pub(crate) use table::StateValue;
 pub(crate) use timers::Timers;
-pub(crate) use version::MergeOperator;

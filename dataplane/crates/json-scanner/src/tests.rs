@@ -172,3 +172,14 @@ proptest! {
         prop_assert_eq!(ours, serde_json::from_str::<String>(&text).ok());
     }
 }
+
+#[test]
+fn the_first_special_byte_is_found_at_each_position() {
+    let plain: Vec<u8> = (b' '..=u8::MAX).filter(|byte| !b"\"\\".contains(byte)).collect();
+    for length in 0..plain.len() {
+        assert_eq!(plain_length(&plain[..length]), length);
+        for special in [b'"', b'\\', 0, 0x1f] {
+            assert_eq!(plain_length(&[&plain[..length], &[special], &plain].concat()), length);
+        }
+    }
+}

@@ -1,13 +1,21 @@
 //! Many rows, so that operators divide them into batches, use several threads, and merge runs.
 
 use std::fmt::Write;
+use std::sync::Arc;
+
+use arrow_array::{ArrayRef, Int64Array};
 
 use super::*;
 use crate::input::{Format, InputColumn, InputSchema, Record};
+use crate::operator::Operator;
+use crate::operator::window_group::GroupWindows;
 use crate::output::OutputFormat;
-use crate::plan::{plan, plan_flink};
+use crate::plan::{Plan, plan, plan_flink};
 
 const ROWS: u64 = 12_000;
+/// Rows in this table are not late.
+const TABLE: &str = "CREATE TABLE s (id BIGINT, g INT, x DOUBLE, ts TIMESTAMP(3), \
+    WATERMARK FOR ts AS ts - INTERVAL '6' SECOND) WITH ('connector' = 'kinesis', 'stream' = 's');";
 const START: i64 = 1_700_000_000_000;
 
 /// Records at 1,000 different times. Their event times are up to five seconds earlier.
@@ -137,6 +145,52 @@ fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
     code.extend(queries.iter().enumerate().map(insert));
     let planned = plan_flink(&code, Vec::new(), START).unwrap();
     check(&planned.application, &planned.sources[0].schema);
+}
+
+#[test]
+fn an_older_window_function_can_group_the_rows_of_other_windows() {
+    let lines = |keys: &str| {
+        let code = format!(
+            "{TABLE} CREATE TABLE t (g INT, n BIGINT); INSERT INTO t SELECT g, COUNT(*) \
+             FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '4' SECOND)) GROUP BY g, {keys};"
+        );
+        let planned = plan_flink(&code, Vec::new(), START).unwrap();
+        let storage = StateStorage::in_memory();
+        let (texts, _) =
+            results(&planned.application, &planned.sources[0].schema, 5_000, &storage, false);
+        let mut lines: Vec<String> = texts[planned.application.pumps.last().unwrap().target]
+            .lines()
+            .map(str::to_owned)
+            .collect();
+        lines.sort();
+        lines
+    };
+    let hop = "HOP(ts, INTERVAL '2' SECOND, INTERVAL '6' SECOND)";
+    let found = lines(&format!("window_start, window_end, {hop}"));
+    assert!(20 < found.len());
+    assert_eq!(found, lines(&format!("{hop}, window_start, window_end")));
+}
+
+#[test]
+fn groups_are_spilled_while_one_batch_is_added_to_many_windows() {
+    let code = format!(
+        "{TABLE} CREATE TABLE t (n BIGINT); INSERT INTO t SELECT COUNT(*) FROM s \
+         GROUP BY id, HOP(ts, INTERVAL '1' HOUR, INTERVAL '40' HOUR);"
+    );
+    let planned = plan_flink(&code, Vec::new(), START).unwrap();
+    let storage = StateStorage { spill_bytes: 2 << 20, ..StateStorage::in_memory() };
+    let plan = &planned.application.pumps.last().unwrap().plan;
+    let mut plans = std::iter::successors(Some(plan), |plan| plan.inputs().pop());
+    let settings = plans.find_map(|plan| match plan {
+        Plan::GroupWindows { settings, .. } => Some(settings),
+        _ => None,
+    });
+    let mut operator = GroupWindows::new(settings.unwrap(), &storage);
+    let numbers: ArrayRef = Arc::new(Int64Array::from_iter_values(0..4_000));
+    let rows = Rows { times: vec![i64::MIN; 4_000].into(), columns: vec![numbers; 5] };
+    operator.push(0, rows, &mut Vec::new()).unwrap();
+    // All groups would need 38 MB.
+    assert!(operator.state()[0].memory_bytes() < 8 << 20);
 }
 
 #[test]

@@ -34,7 +34,7 @@ impl Grouping {
     /// An empty state for groups that are read only by [`emit_all`](Self::emit_all).
     pub(super) fn state(&self, storage: &StateStorage) -> KeyedState<Group> {
         let aggregators = Arc::clone(&self.aggregators);
-        let is_exact = aggregators.iter().all(|it| it.call().merges_exactly());
+        let is_exact = aggregators.iter().all(|it| it.call().is_exact_when_merged());
         let operator: MergeOperator<Group> =
             Arc::new(move |group, later| merge(&aggregators, group, later));
         KeyedState::with_operator(storage.appender(), is_exact.then_some(operator))
@@ -67,20 +67,20 @@ impl Grouping {
         rows: &GroupRows,
         positions: impl ExactSizeIterator<Item = usize>,
     ) -> StateResult {
-        self.add_runs(groups, rows, positions, std::iter::once)
+        self.add_several(groups, rows, positions, std::iter::once)
     }
 
     /// Adds several rows to the group of each of these keys.
-    pub(super) fn add_runs<R: Iterator<Item = usize>>(
+    pub(super) fn add_several<R: Iterator<Item = usize>>(
         &self,
         groups: &mut KeyedState<Group>,
         rows: &GroupRows,
         keys: impl ExactSizeIterator<Item = usize>,
-        run_of: impl Fn(usize) -> R + Sync,
+        rows_of: impl Fn(usize) -> R + Sync,
     ) -> StateResult {
         let add = |key, group: &mut Option<Group>| {
             let group = group.get_or_insert_with(|| self.group());
-            run_of(key).for_each(|row| self.add(group, rows, row));
+            rows_of(key).for_each(|row| self.add(group, rows, row));
         };
         groups.update_all(keys, |key| rows.keys.key(key), add)
     }

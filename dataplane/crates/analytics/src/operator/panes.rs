@@ -22,17 +22,17 @@ pub(crate) struct PaneSettings {
     pub(crate) needed: Vec<usize>,
 }
 
-/// The rows of a batch in runs: consecutive rows of one key that are in the same pane.
-pub(super) struct PaneRuns {
-    /// The first row of each run.
+/// The rows of a batch in groups: consecutive rows of one key that are in the same pane.
+pub(super) struct PaneGroups {
+    /// The first row of each group, in ascending order.
     pub(super) firsts: UInt32Array,
-    /// For each row, the next one of its run.
+    /// For each row, the next one of its group.
     next: Vec<Option<u32>>,
 }
 
-impl PaneRuns {
+impl PaneGroups {
     /// Returns `None` if a row must be reported, because it is late for a window or has an error.
-    pub(super) fn find(rows: &Rows, settings: &PaneSettings, keys: &Keys) -> Option<PaneRuns> {
+    pub(super) fn find(rows: &Rows, settings: &PaneSettings, keys: &Keys) -> Option<PaneGroups> {
         let (times, keys) = (settings.time.array(rows).ok()?, keys.encode(rows).ok()?);
         let times = times.as_primitive::<Int64Type>();
         let (mut firsts, mut next) = (Vec::new(), vec![None; rows.len()]);
@@ -53,13 +53,13 @@ impl PaneRuns {
                 _ => firsts.push(number),
             }
         }
-        Some(PaneRuns { firsts: firsts.into(), next })
+        Some(PaneGroups { firsts: firsts.into(), next })
     }
 
-    /// The rows of a run, in their order.
-    pub(super) fn rows(&self, run: usize) -> impl Iterator<Item = usize> {
+    /// The rows of a group, in their order.
+    pub(super) fn rows(&self, group: usize) -> impl Iterator<Item = usize> {
         let rows =
-            std::iter::successors(Some(self.firsts.value(run)), |row| self.next[*row as usize]);
+            std::iter::successors(Some(self.firsts.value(group)), |row| self.next[*row as usize]);
         rows.map(|row| row as usize)
     }
 }

@@ -9,7 +9,7 @@ use arrow_array::types::Int64Type;
 use super::groups::{Group, GroupRows, Grouping};
 use super::in_order::LateRows;
 use super::keys::Keys;
-use super::panes::{PaneRuns, PaneSettings};
+use super::panes::{PaneGroups, PaneSettings};
 use super::windows::AssignWindows;
 use super::{Operator, Output};
 use crate::aggregate::{AggregateCall, Values};
@@ -44,6 +44,7 @@ struct OpenWindows {
     end: usize,
     late: LateRows,
     groups: GroupsByEnd,
+    spill_bytes: usize,
 }
 
 struct GroupsByEnd {
@@ -57,7 +58,13 @@ impl GroupWindows {
         let WindowGroups { keys, end, calls, late, panes } = settings;
         let grouping = Grouping::new(keys, calls);
         let groups = GroupsByEnd { by_end: BTreeMap::new(), empty: grouping.state(storage) };
-        let open = OpenWindows { grouping, end: *end, late: late.clone(), groups };
+        let open = OpenWindows {
+            grouping,
+            end: *end,
+            late: late.clone(),
+            groups,
+            spill_bytes: storage.spill_bytes,
+        };
         let panes = panes.clone().map(|settings| Panes {
             keys: Keys::new(&settings.keys),
             assign: AssignWindows::new(
@@ -74,15 +81,15 @@ impl GroupWindows {
 impl Operator for GroupWindows {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
         let Some(panes) = &self.panes else { return self.open.add(rows, out) };
-        let runs = PaneRuns::find(&rows, &panes.settings, &panes.keys);
-        if let Some((runs, arguments)) = runs.zip(self.open.grouping.arguments(&rows).ok()) {
-            self.open.add_runs(&rows, &runs, arguments, &panes.assign)?;
-            return self.open.close(rows.times.value(rows.len() - 1), out);
+        let groups = PaneGroups::find(&rows, &panes.settings, &panes.keys);
+        if let Some((groups, arguments)) = groups.zip(self.open.grouping.arguments(&rows).ok()) {
+            return self.open.add_panes(&rows, &groups, arguments, &panes.assign, out);
         }
         for rows in panes.assign.chunks(&rows) {
             for (_, (assigned, _)) in out.valid_parts(rows, |rows| panes.assign.assign(rows)) {
                 self.open.add(assigned, out)?;
             }
+            self.open.spill_if_large()?;
         }
         Ok(())
     }
@@ -119,28 +126,37 @@ impl OpenWindows {
         Ok(())
     }
 
-    /// Adds rows that have no windows yet. Only the first row of each run is copied for its windows.
-    fn add_runs(
+    /// Adds rows that have no windows yet. Only the first row of each group is copied for its windows.
+    fn add_panes(
         &mut self,
         rows: &Rows,
-        runs: &PaneRuns,
+        in_panes: &PaneGroups,
         mut arguments: Vec<Values>,
         assign: &AssignWindows,
+        out: &mut dyn Output,
     ) -> StateResult {
-        const IS_VALID: &str = "the times and the keys were calculated to find the runs";
-        let mut first_run = 0;
-        for firsts in assign.chunks(&rows.take(&runs.firsts)) {
+        const IS_VALID: &str = "the times and the keys were calculated to find the panes";
+        let mut done = 0;
+        for firsts in assign.chunks(&rows.take(&in_panes.firsts)) {
+            // No row is late, so those from here on are in later windows.
+            self.close(firsts.times.value(0), out)?;
+            self.spill_if_large()?;
             let (assigned, places) = assign.assign(&firsts).expect(IS_VALID);
             let keys = self.grouping.keys.encode(&assigned).expect(IS_VALID);
             let read = GroupRows { keys, arguments };
-            let run_of = |key| runs.rows(first_run + places.value(key) as usize);
+            let rows_of = |key| in_panes.rows(done + places.value(key) as usize);
             for (end, keys) in rows_by_end(&read.keys.columns[self.end], |_, _| true) {
                 let groups = self.groups.of_window(end);
-                self.grouping.add_runs(groups, &read, keys.into_iter(), run_of)?;
+                self.grouping.add_several(groups, &read, keys.into_iter(), rows_of)?;
             }
-            (first_run, arguments) = (first_run + firsts.len(), read.arguments);
+            (done, arguments) = (done + firsts.len(), read.arguments);
         }
-        Ok(())
+        self.close(rows.times.value(rows.len() - 1), out)
+    }
+
+    /// A single batch can have more groups in all its windows than fit into memory.
+    fn spill_if_large(&mut self) -> StateResult {
+        if self.spill_bytes < self.groups.memory_bytes() { self.groups.spill() } else { Ok(()) }
     }
 
     /// Returns the groups of the windows that end until `bound`.

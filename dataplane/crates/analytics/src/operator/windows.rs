@@ -25,7 +25,7 @@ pub(crate) struct Windows {
 
 impl Windows {
     /// True if each time is in several windows, which begin and end at whole steps.
-    pub(crate) fn have_panes(self) -> bool {
+    pub(crate) fn has_panes(self) -> bool {
         self.step < self.size && self.size % self.step == 0
     }
 

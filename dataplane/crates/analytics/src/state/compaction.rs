@@ -2,9 +2,9 @@
 
 /// The number of runs of similar size that become one, if changes look their keys up in all runs.
 pub(super) const FAN_IN_WITH_LOOKUPS: usize = 16;
-/// Otherwise only the last merge reads the runs, and needs a block of each in memory.
+/// The same number for state with a merge operator. Only merges read its runs, and they need a block of each in memory.
 pub(super) const FAN_IN_WITHOUT_LOOKUPS: usize = 128;
-/// Smaller runs are merged early, because that costs less than to keep many of them.
+/// Smaller runs are merged early, because that costs less than keeping many of them.
 const SMALL_RUN_ENTRIES: usize = 4_096;
 
 /// The number of runs that stay as they are. `sizes` has their entries, oldest first, and `entries` those of the table.

@@ -12,14 +12,14 @@ use smallvec::SmallVec;
 
 use super::checkpoint::{Checkpoint, Loader, StatePart};
 use super::compaction::{FAN_IN_WITH_LOOKUPS, FAN_IN_WITHOUT_LOOKUPS, kept_runs};
+use super::entry_value::{EntryValue, LazyValue, MergeOperator, combine};
 use super::key::sorted_positions;
 use super::merge::merge;
 use super::run::{Cursor, Run, RunWriter, filter_hash};
 use super::storage::{Appender, StateError, StateResult, WriteOnce};
 use super::table::{
-    Entry, Older, PARTITIONS, StateValue, Table, TablePartition, hash, partition_of,
+    Entry, OlderEntries, PARTITIONS, StateValue, Table, TablePartition, hash, partition_of,
 };
-use super::version::{LazyValue, MergeOperator, Version, combine};
 
 /// Waking other threads takes longer than fewer rows, and than any rows of a table that fits into a processor's cache.
 const PARALLEL_ROWS_MIN: usize = 1_024;
@@ -39,7 +39,7 @@ struct OlderValues<V> {
     flush: Option<Arc<Flush<V>>>,
     /// The oldest comes first.
     runs: Vec<Arc<Run>>,
-    /// The number of entries that a compaction would drop, as far as they were written since the last restore.
+    /// An estimate of the number of entries that a compaction would drop.
     obsolete: usize,
     operator: Option<MergeOperator<V>>,
 }
@@ -132,17 +132,13 @@ impl<V: StateValue> KeyedState<V> {
     }
 
     /// Calls `each` for all values, in the order of their keys.
-    pub(crate) fn for_each(
-        mut self,
-        mut each: impl FnMut(&[u8], &V) -> StateResult,
-    ) -> StateResult {
-        self.older.finish_flush()?;
-        for_each_version(
-            &self.table,
-            &self.older.runs,
-            self.older.operator.as_ref(),
-            |key, version| version.value().map_or(Ok(()), |value| each(key, &*value.decode()?)),
-        )
+    pub(crate) fn for_each(self, mut each: impl FnMut(&[u8], &V) -> StateResult) -> StateResult {
+        let OlderValues { flush, runs, operator, .. } = &self.older;
+        // The frozen table is not written for this, so a window can end although the disk is full.
+        let frozen = flush.as_ref().map(|flush| &*flush.table);
+        for_each_combined(&self.table, frozen, runs, operator.as_ref(), |key, found| {
+            found.value().map_or(Ok(()), |value| each(key, &*value.decode()?))
+        })
     }
 
     /// Sets the table aside to be written, and goes on with an empty one.
@@ -170,45 +166,53 @@ impl<V: StateValue> KeyedState<V> {
     }
 }
 
-/// Calls `each` for the keys of a table and of runs in their order, with all their entries combined.
-fn for_each_version<V: StateValue>(
+/// Calls `each` for the keys of a table, an older table and runs in their order, with all their entries combined.
+fn for_each_combined<V: StateValue>(
     table: &Table<V>,
+    frozen: Option<&Table<V>>,
     runs: &[Arc<Run>],
     operator: Option<&MergeOperator<V>>,
-    mut each: impl FnMut(&[u8], Version<LazyValue<'_, V>>) -> StateResult,
+    mut each: impl FnMut(&[u8], EntryValue<LazyValue<'_, V>>) -> StateResult,
 ) -> StateResult {
-    let entries: Vec<&Entry<V>> = table.entries().collect();
+    let only_frozen = frozen.into_iter().flat_map(Table::entries);
+    let only_frozen =
+        only_frozen.filter(|entry| table.find(hash(&entry.key), &entry.key).is_none());
+    let entries: Vec<&Entry<V>> = table.entries().chain(only_frozen).collect();
     let order = sorted_positions(entries.len(), |at| &entries[at].key);
     let sorted = order.into_iter().map(|at| (&*entries[at].key, entries[at]));
     merge(sorted, runs, |key, entry, stored| {
-        let stored = stored.map(|version| version.map(LazyValue::Encoded));
-        each(key, combine(entry.map(in_memory).into_iter().chain(stored), operator)?)
+        let stored = stored.map(|found| found.map(LazyValue::Encoded));
+        let older = frozen.zip(entry).and_then(|(frozen, entry)| {
+            frozen.find(hash(key), key).filter(|older| !std::ptr::eq(*older, entry))
+        });
+        each(key, combine(entry.into_iter().chain(older).map(in_memory).chain(stored), operator)?)
     })
 }
 
-fn in_memory<V: StateValue>(entry: &Entry<V>) -> Version<LazyValue<'_, V>> {
-    entry.version().map(|value| LazyValue::Decoded(Cow::Borrowed(value)))
+fn in_memory<V: StateValue>(entry: &Entry<V>) -> EntryValue<LazyValue<'_, V>> {
+    entry.entry_value().map(|value| LazyValue::Decoded(Cow::Borrowed(value)))
 }
 
 impl<V: StateValue> OlderValues<V> {
     /// The value for a change of a key that is not in the table.
-    fn load(&self, hash: u64, key: &[u8]) -> StateResult<(Option<V>, Older)> {
+    fn load(&self, hash: u64, key: &[u8]) -> StateResult<(Option<V>, OlderEntries)> {
         if self.operator.is_some() && !(hash >> 32).is_multiple_of(SAMPLED_KEYS as u64) {
-            return Ok((None, Older::Unknown));
+            return Ok((None, OlderEntries::Unknown));
         }
         let value = self.get(hash, key)?;
-        let older = if value.is_some() { Older::Loaded } else { Older::Absent };
+        let older = if value.is_some() { OlderEntries::Loaded } else { OlderEntries::Absent };
         Ok((value, older))
     }
 
     fn get(&self, hash: u64, key: &[u8]) -> StateResult<Option<V>> {
         let frozen = self.flush.as_ref().and_then(|flush| flush.table.find(hash, key));
-        let mut needs_older = frozen.is_none_or(|it| matches!(it.version(), Version::Partial(_)));
+        let mut needs_older =
+            frozen.is_none_or(|it| matches!(it.entry_value(), EntryValue::Partial(_)));
         let mut stored: SmallVec<[Cursor<'_>; 1]> = SmallVec::new();
         let (mut runs, hash) = (self.runs.iter().rev(), LazyCell::new(|| filter_hash(key)));
         while needs_older && let Some(run) = runs.next() {
             if let Some(entry) = run.find(key, *hash)? {
-                needs_older = matches!(entry.value(), Version::Partial(_));
+                needs_older = matches!(entry.value(), EntryValue::Partial(_));
                 stored.push(entry);
             }
         }
@@ -244,14 +248,16 @@ impl<V: StateValue> Flush<V> {
     fn write_run(&self) -> StateResult<Run> {
         let mut writer = RunWriter::new(&self.appender, self.entries());
         let mut buffer = Vec::new();
-        for_each_version(&self.table, &self.runs, self.operator.as_ref(), |key, version| {
-            let bytes = match &version {
+        for_each_combined(&self.table, None, &self.runs, self.operator.as_ref(), |key, found| {
+            let bytes = match &found {
                 // No older run has a value to hide.
-                Version::Removed if self.kept == 0 => return Ok(()),
-                Version::Removed => &[],
-                Version::Whole(value) | Version::Partial(value) => value.encode(&mut buffer)?,
+                EntryValue::Removed if self.kept == 0 => return Ok(()),
+                EntryValue::Removed => &[],
+                EntryValue::Whole(value) | EntryValue::Partial(value) => {
+                    value.encode(&mut buffer)?
+                }
             };
-            writer.add(key, version.as_ref().map(|_| bytes))
+            writer.add(key, found.as_ref().map(|_| bytes))
         })?;
         writer.finish()
     }
@@ -299,6 +305,9 @@ impl<V: StateValue> StatePart for KeyedState<V> {
     fn restore(&mut self, loader: &mut Loader<'_>) -> StateResult {
         let runs = (0..loader.value::<usize>()?).map(|_| Run::restore(loader).map(Arc::new));
         self.older.runs = runs.collect::<StateResult<_>>()?;
+        // At most the entries beside the largest run have its keys. Half of them is too few to start a compaction alone.
+        let sizes = self.older.runs.iter().map(|run| run.entries);
+        self.older.obsolete = (sizes.clone().sum::<usize>() - sizes.max().unwrap_or(0)) / 2;
         Ok(())
     }
 }

@@ -7,16 +7,16 @@ use std::sync::Arc;
 use twox_hash::XxHash64;
 
 use super::checkpoint::{Loader, WrittenCheckpoint};
+use super::entry_value::EntryValue;
 use super::key::Key;
 use super::storage::{Appender, Blob, StateError, StateResult};
-use super::version::Version;
 
 /// A lookup reads one block.
 const BLOCK_BYTES: usize = 4_096;
 /// With 16 bits for each key, fewer than one of a hundred lookups of a missing key read a block.
 const KEYS_PER_FILTER_WORD: usize = 4;
 
-pub(super) type StoredValue<'a> = Version<&'a [u8]>;
+pub(super) type StoredValue<'a> = EntryValue<&'a [u8]>;
 
 pub(super) struct Run {
     blocks: Vec<(Key, Blob)>,
@@ -154,7 +154,7 @@ pub(super) struct Cursor<'a> {
     block: Vec<u8>,
     /// The current entry in the block. There is no key at the end.
     key: Option<Range<usize>>,
-    value: Version<Range<usize>>,
+    value: EntryValue<Range<usize>>,
     next: usize,
 }
 
@@ -164,7 +164,7 @@ impl<'a> Cursor<'a> {
             blocks: blocks.iter(),
             block: Vec::new(),
             key: None,
-            value: Version::Removed,
+            value: EntryValue::Removed,
             next: 0,
         };
         cursor.advance()?;
@@ -187,7 +187,7 @@ impl<'a> Cursor<'a> {
             };
             (self.block, self.next) = (blob.read()?, 0);
         }
-        let ((key, value), rest): ((usize, Version<usize>), _) =
+        let ((key, value), rest): ((usize, EntryValue<usize>), _) =
             postcard::take_from_bytes(&self.block[self.next..])?;
         let length = value.value().unwrap_or(0);
         if rest.len() < key.saturating_add(length) {
@@ -210,9 +210,9 @@ mod tests {
     fn blocks_keep_their_stored_form() {
         let appender = StateStorage::in_memory().appender();
         let mut writer = RunWriter::new(&appender, 3);
-        writer.add(b"a", Version::Removed).unwrap();
-        writer.add(b"b", Version::Whole(b"xy")).unwrap();
-        writer.add(b"c", Version::Partial(b"z")).unwrap();
+        writer.add(b"a", EntryValue::Removed).unwrap();
+        writer.add(b"b", EntryValue::Whole(b"xy")).unwrap();
+        writer.add(b"c", EntryValue::Partial(b"z")).unwrap();
         let block = writer.finish().unwrap().blocks[0].1.read().unwrap();
         assert_eq!(block, b"\x01\x00a\x01\x01\x02bxy\x01\x02\x01cz");
     }

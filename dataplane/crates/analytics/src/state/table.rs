@@ -8,9 +8,9 @@ use hashbrown::HashTable;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::entry_value::EntryValue;
 use super::key::Key;
 use super::storage::StateResult;
-use super::version::Version;
 
 pub(super) const PARTITIONS: usize = 16;
 
@@ -55,12 +55,12 @@ pub(super) struct Entry<V> {
     pub(super) key: Key,
     /// `None` if a stored value was removed.
     pub(super) value: Option<V>,
-    older: Older,
+    older: OlderEntries,
 }
 
-/// What is known about the entries of a key outside of the table.
+/// The entries of a key outside of the table.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Older {
+pub(super) enum OlderEntries {
     Absent,
     /// The value in the table includes them.
     Loaded,
@@ -69,16 +69,16 @@ pub(super) enum Older {
 }
 
 impl<V> Entry<V> {
-    pub(super) fn version(&self) -> Version<&V> {
+    pub(super) fn entry_value(&self) -> EntryValue<&V> {
         match (&self.value, self.older) {
-            (None, _) => Version::Removed,
-            (Some(value), Older::Unknown) => Version::Partial(value),
-            (Some(value), _) => Version::Whole(value),
+            (None, _) => EntryValue::Removed,
+            (Some(value), OlderEntries::Unknown) => EntryValue::Partial(value),
+            (Some(value), _) => EntryValue::Whole(value),
         }
     }
 
     fn obsolete(&self) -> usize {
-        usize::from(self.older == Older::Loaded) * (1 + usize::from(self.value.is_none()))
+        usize::from(self.older == OlderEntries::Loaded) * (1 + usize::from(self.value.is_none()))
     }
 }
 
@@ -135,7 +135,7 @@ impl<V: StateValue> TablePartition<V> {
         &mut self,
         hash: u64,
         key: &[u8],
-        load: impl FnOnce() -> StateResult<(Option<V>, Older)>,
+        load: impl FnOnce() -> StateResult<(Option<V>, OlderEntries)>,
         change: impl FnOnce(&mut Option<V>) -> R,
     ) -> StateResult<R> {
         let bytes = |value: &Option<V>| value.as_ref().map_or(0, V::heap_bytes);
@@ -146,14 +146,14 @@ impl<V: StateValue> TablePartition<V> {
             let result = change(&mut entry.value);
             self.obsolete += entry.obsolete();
             self.heap_bytes += bytes(&entry.value);
-            if entry.value.is_none() && entry.older != Older::Loaded {
+            if entry.value.is_none() && entry.older != OlderEntries::Loaded {
                 self.heap_bytes -= found.remove().0.key.heap_bytes();
             }
             return Ok(result);
         }
         let (mut value, older) = load()?;
         let result = change(&mut value);
-        if value.is_some() || older == Older::Loaded {
+        if value.is_some() || older == OlderEntries::Loaded {
             let key = Key::from(key);
             self.heap_bytes += key.heap_bytes() + bytes(&value);
             let entry = Entry { key, value, older };

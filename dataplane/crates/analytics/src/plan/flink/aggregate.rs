@@ -125,7 +125,7 @@ impl Catalog {
         let (keys, mut plan) = match session {
             None => {
                 let settings = WindowGroups { keys: bound.clone(), end, calls, late, panes: None };
-                (bound, group_windows(plan, settings))
+                (bound, group_windows(plan, settings, old))
             }
             Some(PlannedSession { time, gap, partition }) => {
                 let is_window =
@@ -161,23 +161,23 @@ impl Catalog {
     }
 }
 
-/// Plans the groups of windows. If the windows have panes, the same operator assigns them.
-fn group_windows(plan: Plan, mut settings: WindowGroups) -> Plan {
-    let Plan::Windows { input, time, windows, .. } = plan else {
-        return Plan::GroupWindows { input: Box::new(plan), settings };
+/// Plans the groups of windows. If the windows have panes, the same operator assigns them. `added` is the position of the first
+/// column of the windows of an older function.
+fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -> Plan {
+    let start = match settings.keys[settings.end].node {
+        // Beside an older function, the end of an earlier window can be the one that counts.
+        Node::Column(end) => end.checked_sub(1).filter(|start| added.is_none_or(|it| it == *start)),
+        _ => None,
     };
-    let Node::Column(end) = settings.keys[settings.end].node else {
-        unreachable!("only a column has the role of the end")
+    let (input, time, windows, start) = match (plan, start) {
+        (Plan::Windows { input, time, windows, .. }, Some(start)) => (input, time, windows, start),
+        (plan, _) => return Plan::GroupWindows { input: Box::new(plan), settings },
     };
-    // The columns of the window begin with its start, which is before its end.
-    let is_of_window = |at: &usize| end <= at + 1;
-    let keys = settings
-        .keys
-        .iter()
-        .filter(|key| !matches!(&key.node, Node::Column(at) if is_of_window(at)));
+    let keys =
+        settings.keys.iter().filter(|key| !matches!(key.node, Node::Column(at) if start <= at));
     let arguments = settings.calls.iter().map(|call| &call.argument);
     let needed = columns_of(keys.clone().chain(arguments));
-    if windows.have_panes() && !needed.iter().any(is_of_window) {
+    if windows.has_panes() && needed.iter().all(|at| *at < start) {
         settings.panes =
             Some(PaneSettings { time, windows, keys: keys.cloned().collect(), needed });
         return Plan::GroupWindows { input, settings };

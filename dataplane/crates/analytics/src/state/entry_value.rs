@@ -11,9 +11,9 @@ use super::table::StateValue;
 /// Adds a later partial value to an earlier value, as the merge operator of RocksDB does.
 pub(crate) type MergeOperator<V> = Arc<dyn Fn(&mut V, &V) + Send + Sync>;
 
-/// What an entry says about its key. The numbers of the variants are stored.
+/// The value in an entry, and its effect on older entries of the same key. The numbers of the variants are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Version<T> {
+pub(super) enum EntryValue<T> {
     /// Hides the older entries.
     Removed,
     /// Hides the older entries.
@@ -22,27 +22,27 @@ pub(super) enum Version<T> {
     Partial(T),
 }
 
-impl<T> Version<T> {
+impl<T> EntryValue<T> {
     pub(super) fn value(self) -> Option<T> {
         match self {
-            Version::Removed => None,
-            Version::Whole(value) | Version::Partial(value) => Some(value),
+            EntryValue::Removed => None,
+            EntryValue::Whole(value) | EntryValue::Partial(value) => Some(value),
         }
     }
 
-    pub(super) fn as_ref(&self) -> Version<&T> {
+    pub(super) fn as_ref(&self) -> EntryValue<&T> {
         match self {
-            Version::Removed => Version::Removed,
-            Version::Whole(value) => Version::Whole(value),
-            Version::Partial(value) => Version::Partial(value),
+            EntryValue::Removed => EntryValue::Removed,
+            EntryValue::Whole(value) => EntryValue::Whole(value),
+            EntryValue::Partial(value) => EntryValue::Partial(value),
         }
     }
 
-    pub(super) fn map<U>(self, change: impl FnOnce(T) -> U) -> Version<U> {
+    pub(super) fn map<U>(self, change: impl FnOnce(T) -> U) -> EntryValue<U> {
         match self {
-            Version::Removed => Version::Removed,
-            Version::Whole(value) => Version::Whole(change(value)),
-            Version::Partial(value) => Version::Partial(change(value)),
+            EntryValue::Removed => EntryValue::Removed,
+            EntryValue::Whole(value) => EntryValue::Whole(change(value)),
+            EntryValue::Partial(value) => EntryValue::Partial(change(value)),
         }
     }
 }
@@ -75,23 +75,23 @@ impl<'a, V: StateValue> LazyValue<'a, V> {
 
 /// Combines the entries of a key, of which the newest comes first.
 pub(super) fn combine<'a, V: StateValue>(
-    mut versions: impl Iterator<Item = Version<LazyValue<'a, V>>>,
+    mut entries: impl Iterator<Item = EntryValue<LazyValue<'a, V>>>,
     operator: Option<&MergeOperator<V>>,
-) -> StateResult<Version<LazyValue<'a, V>>> {
-    let mut combined = versions.next().unwrap_or(Version::Removed);
+) -> StateResult<EntryValue<LazyValue<'a, V>>> {
+    let mut combined = entries.next().unwrap_or(EntryValue::Removed);
     loop {
-        let Version::Partial(later) = combined else { return Ok(combined) };
-        let (earlier, is_whole) = match versions.next() {
-            None => return Ok(Version::Partial(later)),
-            Some(Version::Removed) => return Ok(Version::Whole(later)),
-            Some(Version::Whole(earlier)) => (earlier, true),
-            Some(Version::Partial(earlier)) => (earlier, false),
+        let EntryValue::Partial(later) = combined else { return Ok(combined) };
+        let (earlier, is_whole) = match entries.next() {
+            None => return Ok(EntryValue::Partial(later)),
+            Some(EntryValue::Removed) => return Ok(EntryValue::Whole(later)),
+            Some(EntryValue::Whole(earlier)) => (earlier, true),
+            Some(EntryValue::Partial(earlier)) => (earlier, false),
         };
         let unexpected =
             || StateError::Damaged("a value is partial, and cannot be merged".to_owned());
         let mut value = earlier.decode()?;
         operator.ok_or_else(unexpected)?(value.to_mut(), &*later.decode()?);
         let value = LazyValue::Decoded(value);
-        combined = if is_whole { Version::Whole(value) } else { Version::Partial(value) };
+        combined = if is_whole { EntryValue::Whole(value) } else { EntryValue::Partial(value) };
     }
 }
