@@ -31,12 +31,16 @@ impl Results {
     /// Gives the rows before `bound` to the engine. This can take long.
     pub(crate) fn of_step(
         engine: &mut Engine,
-        input: InputRows,
+        parts: Vec<InputRows>,
         bound: UnixMillis,
     ) -> Result<Results, StateError> {
-        input.rows.into_iter().for_each(|(stream, rows)| engine.push(stream, rows));
+        let mut refused = Vec::new();
+        for part in parts {
+            part.rows.into_iter().for_each(|(stream, rows)| engine.push(stream, rows));
+            refused.extend(part.refused);
+        }
         let output = engine.advance(to_signed(bound))?;
-        let of_records = input.refused.iter().map(|it| RefusedRow {
+        let of_records = refused.iter().map(|it| RefusedRow {
             message: &it.message,
             rowtime: it.rowtime,
             record: Some(&it.data),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use analytics::{ERROR_STREAM, Engine};
+use futures_util::future::try_join_all;
 use model::UnixMillis;
 use tokio::sync::watch;
 use tokio::task::block_in_place;
@@ -38,6 +39,8 @@ const IDLE_SAVE_PAUSE: Duration = Duration::from_secs(30);
 const STOP_MAX: Duration = Duration::from_secs(5);
 /// The pause between two log lines about refused rows.
 const REPORT_PAUSE: Duration = Duration::from_secs(10);
+/// Delivering fewer results mostly waits for the disk, so waiting steps are processed together and share that wait.
+const FEW_RESULTS: u64 = 4_096;
 
 /// What all runs of an application share.
 pub(crate) struct RunParts {
@@ -84,6 +87,8 @@ pub(crate) struct Runner<'a> {
     positions: Option<BTreeMap<String, Position>>,
     /// True if results were delivered since the progress was saved.
     is_changed: bool,
+    /// The number of results of the last step.
+    last_results: u64,
     last_save: Instant,
     last_report: Option<Instant>,
 }
@@ -176,6 +181,7 @@ impl<'a> Runner<'a> {
             reached,
             positions,
             is_changed: false,
+            last_results: 0,
             last_save: Instant::now(),
             last_report: None,
         })
@@ -240,7 +246,11 @@ impl<'a> Runner<'a> {
             event = self.inputs.next() => event,
         };
         match event {
-            InputEvent::Step(step) => {
+            InputEvent::Step(mut step) => {
+                // A step must end where the results from before a restart end.
+                if self.last_results < FEW_RESULTS && self.progress.delivered <= self.reached {
+                    self.inputs.extend(&mut step);
+                }
                 self.status.set_error(None);
                 self.process(step).await?;
             }
@@ -287,7 +297,7 @@ impl<'a> Runner<'a> {
     ) -> Result<(), RunError> {
         // Results until then were delivered before a restart.
         let is_new = self.progress.delivered <= self.reached;
-        let rows = rows
+        let rows = try_join_all(rows)
             .await
             .map_err(|_| RunError::App("converting records ended with a panic".to_owned()))?;
         let mut engine = self.engine.take().expect("a run ends when a step is interrupted");
@@ -300,6 +310,7 @@ impl<'a> Runner<'a> {
         if is_new {
             metrics.records.inc_by(records as u64);
             self.report(&results);
+            self.last_results = self.app.outputs.iter().map(|it| results.count(it)).sum();
             self.deliver(results).await?;
             (self.progress.delivered, self.progress.positions) = (bound, positions.clone());
             self.status.set_delivered(bound, engine.watermark().unwrap_or(to_signed(bound)));

@@ -31,7 +31,7 @@ const STEPS_AHEAD: usize = 2;
 pub(crate) struct InputStep {
     pub(crate) bound: UnixMillis,
     /// Other threads convert the records. An error means that this ended with a panic.
-    pub(crate) rows: oneshot::Receiver<InputRows>,
+    pub(crate) rows: Vec<oneshot::Receiver<InputRows>>,
     pub(crate) records: usize,
     /// The next records, by the name prefix of the input.
     pub(crate) positions: BTreeMap<String, Position>,
@@ -64,14 +64,36 @@ pub(crate) struct StepReader {
 /// The task of a [`StepReader`], which ends when this is dropped.
 pub(crate) struct InputEvents {
     events: mpsc::Receiver<InputEvent>,
+    /// An event that was received, and could not be added to a step.
+    received: Option<InputEvent>,
     task: AbortHandle,
 }
 
 impl InputEvents {
     pub(crate) async fn next(&mut self) -> InputEvent {
+        if let Some(event) = self.received.take() {
+            return event;
+        }
         self.events.recv().await.unwrap_or_else(|| {
             InputEvent::Failed("reading the inputs ended with a panic".to_owned())
         })
+    }
+
+    /// Adds the steps that are waiting to the last one from [`next`](Self::next).
+    pub(crate) fn extend(&mut self, step: &mut InputStep) {
+        for _ in 0..STEPS_AHEAD {
+            match self.events.try_recv() {
+                Ok(InputEvent::Step(later)) => {
+                    step.rows.extend(later.rows);
+                    step.records += later.records;
+                    (step.bound, step.positions) = (later.bound, later.positions);
+                }
+                other => {
+                    self.received = other.ok();
+                    return;
+                }
+            }
+        }
     }
 }
 
@@ -110,7 +132,7 @@ impl StepReader {
                 }
             }
         });
-        InputEvents { events, task: task.abort_handle() }
+        InputEvents { events, received: None, task: task.abort_handle() }
     }
 
     /// Reads records. Returns the time before which the records of all inputs are there.
@@ -173,6 +195,6 @@ impl StepReader {
         let positions = positions
             .filter_map(|(input, reader)| Some((input.name_prefix.clone(), reader.position()?)));
         (self.reached, self.last_step) = (bound, Instant::now());
-        Ok(InputStep { bound, rows, records, positions: positions.collect() })
+        Ok(InputStep { bound, rows: vec![rows], records, positions: positions.collect() })
     }
 }

@@ -134,6 +134,13 @@ impl InputSchema {
         Ok(InputSchema { columns, reader, objects })
     }
 
+    /// Allows [`read`](Self::read) to return empty texts for the columns for which `is_unused` is true.
+    pub(crate) fn skip_texts(&mut self, is_unused: impl Fn(usize) -> bool) {
+        if let Some(objects) = &mut self.objects {
+            objects.skipped = (0..self.columns.len()).map(is_unused).collect();
+        }
+    }
+
     /// The stream of the source, with its hidden columns.
     #[must_use]
     pub fn stream(&self, name: &str) -> Relation {

@@ -15,6 +15,7 @@ mod scope;
 mod select;
 mod source;
 mod table_function;
+mod used_columns;
 mod warnings;
 mod window_call;
 

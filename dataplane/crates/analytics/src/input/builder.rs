@@ -73,7 +73,7 @@ impl ColumnBuilder {
         }
     }
 
-    fn push_bytes(&mut self, value: &[u8]) {
+    pub(super) fn push_bytes(&mut self, value: &[u8]) {
         let BuiltValues::Bytes(bytes, offsets) = &mut self.values else {
             panic!("bytes are not of the type {}", self.kind)
         };

@@ -17,6 +17,8 @@ pub(super) struct ObjectPaths {
     members: Vec<Member>,
     /// The number of members on all levels.
     count: usize,
+    /// True for each column whose texts are checked, but not copied.
+    pub(super) skipped: Vec<bool>,
 }
 
 #[derive(Debug)]
@@ -41,7 +43,8 @@ pub(super) struct ObjectReader<'a> {
 impl ObjectPaths {
     /// Returns `None` if the paths need the general reader.
     pub(super) fn new(columns: &[InputColumn]) -> Option<ObjectPaths> {
-        let mut paths = ObjectPaths::default();
+        let mut paths =
+            ObjectPaths { skipped: vec![false; columns.len()], ..ObjectPaths::default() };
         for (column, InputColumn { path, .. }) in columns.iter().enumerate() {
             let (mut members, steps) = (&mut paths.members, parse(path.as_deref()?)?);
             let last = steps.len().checked_sub(1)?;
@@ -133,6 +136,13 @@ impl ObjectReader<'_> {
             (!is_repeated).then_some(())?;
             match (member.column, scanner.peek()?) {
                 (_, b'n') => scanner.literal("null").ok()?,
+                (Some(column), b'"')
+                    if self.paths.skipped[column]
+                        && matches!(self.columns[column].kind, Type::Varchar(_)) =>
+                {
+                    scanner.string(&mut self.scratch).ok()?;
+                    builders[column].push_bytes(&[]);
+                }
                 (Some(column), _) => {
                     self.value(scanner, &self.columns[column], &mut builders[column])?
                 }
