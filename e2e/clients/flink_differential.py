@@ -1,9 +1,10 @@
-"""Compares applications in Flink SQL with Apache Flink, which runs the same queries over the same flights.
+"""Compares applications in Flink SQL with Apache Flink and with a batch, which run the same queries over the same flights.
 
     flink_differential.py LEAT FLIGHTS [STEP]    the program leat, the archive of nycflights13; with 5, every fifth query
 
-Needs the Flink of e2e/flink/install.sh. Flink's rows become the expected rows of test cases, which `leat sql test` runs.
-Each query returns a text, a time and two numbers.
+Needs the Flink of e2e/flink/install.sh. The batch is DuckDB's, except for MATCH_RECOGNIZE, which DuckDB lacks. The rows on
+which both agree become the expected rows of test cases, which `leat sql test` runs. Each query returns a text, a time and two
+numbers.
 """
 
 import itertools
@@ -12,10 +13,13 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections import Counter
 from collections.abc import Iterator
 from datetime import datetime
 from pathlib import Path
 from typing import Any
+
+import duckdb
 
 from sql_differential import flights
 
@@ -25,18 +29,28 @@ TABLE = """CREATE TABLE flights (carrier STRING, flight INT, origin STRING, dest
 RESULT = "(k STRING, t TIMESTAMP(3), a BIGINT, b BIGINT)"
 FLINK_SETTINGS = {"parallelism.default": "1", "table.dml-sync": "true", "rest.bind-address": "127.0.0.1",
                   "jobmanager.bind-host": "127.0.0.1", "taskmanager.memory.managed.size": "2g"}
-WINDOWS = ["TUMBLE(TABLE flights, DESCRIPTOR(ts), INTERVAL '1' HOUR)",
-           "TUMBLE(TABLE flights, DESCRIPTOR(ts), INTERVAL '50' MINUTE, INTERVAL '7' MINUTE)",
-           "HOP(TABLE flights, DESCRIPTOR(ts), INTERVAL '30' MINUTE, INTERVAL '2' HOUR)",
-           "CUMULATE(TABLE flights, DESCRIPTOR(ts), INTERVAL '1' HOUR, INTERVAL '4' HOUR)"]
+# Each function with the starts and the ends of its windows in DuckDB, in minutes since 1970. `n` is any number from 0 to 3.
+WINDOWS = {"TUMBLE(TABLE flights, DESCRIPTOR(ts), INTERVAL '1' HOUR)": ("m // 60 * 60", "first + 60"),
+           "TUMBLE(TABLE flights, DESCRIPTOR(ts), INTERVAL '50' MINUTE, INTERVAL '7' MINUTE)": ("(m - 7) // 50 * 50 + 7", "first + 50"),
+           "HOP(TABLE flights, DESCRIPTOR(ts), INTERVAL '30' MINUTE, INTERVAL '2' HOUR)": ("(m // 30 - n) * 30", "first + 120"),
+           "CUMULATE(TABLE flights, DESCRIPTOR(ts), INTERVAL '1' HOUR, INTERVAL '4' HOUR)": ("m // 240 * 240", "first + 60 * (n + 1)")}
+BATCH_WINDOWS = """(SELECT DISTINCT * EXCLUDE (m, n, first, last), make_timestamp(first * 60_000_000) AS window_start,
+        make_timestamp(last * 60_000_000) AS window_end
+    FROM (SELECT *, epoch_ms(ts) // 60_000 AS m, {} AS first, {} AS last FROM flights, range(4) AS numbers(n)) WHERE m < last)"""
+SESSION = "SESSION(TABLE flights PARTITION BY {}, DESCRIPTOR(ts), INTERVAL '9' MINUTE)"
+BATCH_SESSIONS = """(SELECT *, MIN(ts) OVER s AS window_start, MAX(ts) OVER s + INTERVAL '9' MINUTE AS window_end
+    FROM (SELECT *, COUNT(*) FILTER (WHERE before + INTERVAL '9' MINUTE < ts) OVER (PARTITION BY {0} ORDER BY ts) AS session
+        FROM (SELECT *, LAG(ts) OVER (PARTITION BY {0} ORDER BY ts) AS before FROM flights))
+    WINDOW s AS (PARTITION BY {0}, session))"""
+KEYS = ["origin", "carrier"]
 AGGREGATES = [("COUNT(*)", "SUM(dep_delay)"), ("MIN(arr_delay)", "MAX(distance)"), ("AVG(dep_delay)", "COUNT(arr_delay)")]
 Row = dict[str, Any]
 
 
 def window_queries() -> Iterator[str]:
     more = [("COUNT(DISTINCT dest)", "SUM(distance) FILTER (WHERE dep_delay > 0)")]
-    for key, (a, b) in itertools.product(["origin", "carrier"], AGGREGATES + more):
-        for window in [*WINDOWS, f"SESSION(TABLE flights PARTITION BY {key}, DESCRIPTOR(ts), INTERVAL '9' MINUTE)"]:
+    for key, (a, b) in itertools.product(KEYS, AGGREGATES + more):
+        for window in [*WINDOWS, SESSION.format(key)]:
             yield f"SELECT {key}, window_end, {a}, {b} FROM TABLE({window}) GROUP BY {key}, window_start, window_end"
     for window, order in itertools.product(WINDOWS, ["arr_delay, flight", "distance DESC, flight"]):
         yield f"""SELECT origin, window_end, flight, n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start,
@@ -99,8 +113,7 @@ def flink_rows(tables: str, queries: list[tuple[str, str]], directory: Path) -> 
     return results
 
 
-def run_flink(queries: list[str], records: list[str], directory: Path) -> list[list[Row]]:
-    (directory / "flights.json").write_text("\n".join(records))
+def run_flink(queries: list[str], directory: Path) -> list[list[Row]]:
     # Flink 1.20 loses rows of windows with an offset when its watermark advances, so it only advances at the end.
     table = TABLE.format("'9' DAY", f"'connector' = 'filesystem', 'path' = 'file://{directory}/flights.json'")
 
@@ -109,6 +122,20 @@ def run_flink(queries: list[str], records: list[str], directory: Path) -> list[l
         return {"k": k, "t": t and time_text(datetime.fromisoformat(t)), "a": a and int(a), "b": b and int(b)}
 
     return [list(map(row, rows)) for rows in flink_rows(table, [(RESULT, query) for query in queries], directory)]
+
+
+def run_duckdb(query: str, directory: Path) -> list[Row]:
+    windows = {function: BATCH_WINDOWS.format(*bounds) for function, bounds in WINDOWS.items()}
+    for function, rows in (windows | {SESSION.format(key): BATCH_SESSIONS.format(key) for key in KEYS}).items():
+        query = query.replace(f"TABLE({function})", rows)
+    with duckdb.connect(config={"default_null_order": "nulls_first_on_asc_last_on_desc"}) as duck:
+        duck.execute(f"CREATE TABLE flights AS SELECT * REPLACE (ts::TIMESTAMP AS ts) FROM '{directory}/flights.json'")
+        # In Flink, the mean of integers is an integer.
+        return [{"k": k, "t": t and time_text(t), "a": a and int(a), "b": b and int(b)} for k, t, a, b in duck.sql(query).fetchall()]
+
+
+def counted(rows: list[Row]) -> Counter[tuple[Any, ...]]:
+    return Counter(tuple(row.values()) for row in rows)
 
 
 def main(leat: str, archive: str, step: str = "1") -> None:
@@ -120,8 +147,12 @@ def main(leat: str, archive: str, step: str = "1") -> None:
     tables += f"CREATE TABLE found {RESULT};\n"
     with tempfile.TemporaryDirectory() as directory:
         files = []
-        for number, (query, rows) in enumerate(zip(queries, run_flink(queries, records, Path(directory)))):
+        (Path(directory) / "flights.json").write_text("\n".join(records))
+        for number, (query, rows) in enumerate(zip(queries, run_flink(queries, Path(directory)), strict=True)):
             assert rows, f"Flink returns no rows for {query}"
+            if "MATCH_RECOGNIZE" not in query:
+                of_flink, of_batch = counted(rows), counted(run_duckdb(query, Path(directory)))
+                assert of_flink == of_batch, (query, of_flink - of_batch, of_batch - of_flink)
             files.append(f"{directory}/{number}.yaml")
             Path(files[-1]).write_text(json.dumps({
                 "id": f"q{number}", "title": " ".join(query.split()), "dialect": "Flink", "input": given,
