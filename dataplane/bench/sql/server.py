@@ -51,7 +51,7 @@ def wait(is_done: Callable[[], bool]) -> None:
     deadline = time.monotonic() + WAIT_SECONDS_MAX
     while not is_done():
         assert time.monotonic() < deadline, f"see {WORK}/leat.log"
-        time.sleep(0.02)
+        time.sleep(0.01)
 
 
 class Leat:

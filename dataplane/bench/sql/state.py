@@ -9,9 +9,11 @@ The names, by default all of them:
   process until a new record of a known key is processed, and until the window has ended with all its results.
 - keys: a window with 1 and with 10 million keys in random order. A fifth of them come a second time.
 - week: a sliding window of an hour and one of a minute over the records of 17 hours and of a week. Needs faketime.
-- rows: 200 and 2,000 rows of 1 MB in the window of a join.
+- rows: 500 and 5,000 rows of 1 MB that pass through a join, whose window has 200 of them.
+- held_rows: 200 and 2,000 such rows that are all in the window at once. Beside it, the same bytes in plain files.
 
-The last three run with --memory-analytics 128. Memory is the largest resident size of the whole process.
+The last four run with --memory-analytics 128, and with both sizes in turn, three times. The ratio is that of the median
+times. Memory is the largest resident size of the whole process.
 """
 
 import json
@@ -21,7 +23,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterable
-from typing import Any
+from pathlib import Path
+from typing import Any, NamedTuple
 
 from server import SHARDS, WORK, Leat, application, batches, kinesis_options, stream, wait
 
@@ -33,11 +36,12 @@ STREAMS = [stream("events", retentionPeriodHours=200), stream("found")]
 # It ends the windows, and has no results.
 LAST_RECORD = b'{"ts":"2024-01-05 00:00:00"}'
 MEMORY = ("--memory-analytics", "128")
+ROUNDS = 3
 
 
-def event(number: int, value: bytes = b"") -> bytes:
+def event(number: int, value: bytes = b"", second: int = 0) -> bytes:
     """An event whose key is a function of the number, in no order."""
-    return b'{"k":%d,"v":"%s","ts":"2024-01-01 00:00:00"}' % (number * 2_654_435_761 % 2**32, value)
+    return b'{"k":%d,"v":"%s","ts":"2024-01-01 00:%02d:%02d"}' % (number * 2_654_435_761 % 2**32, value, *divmod(second, 60))
 
 
 def flink_sql(query: str, **spec: object) -> dict[str, Any]:
@@ -50,14 +54,35 @@ def load(records: Iterable[bytes], per_request: int = 500, environment: dict[str
             leat.put("events", batch)
 
 
-def catch_up(what: str, app: dict[str, Any], rows: int) -> float:
-    """Runs an application until it has its results, and returns the seconds."""
-    with Leat([*STREAMS, app], *MEMORY) as leat:
-        seconds = leat.wait_for("sql_rows", rows)
-        assert leat.metric("sql_rows") == rows
-        print(f"{what}: {seconds:.2f} s, {leat.peak_mebibytes():.0f} MiB", flush=True)
-    shutil.rmtree(WORK / "data")
+class Job(NamedTuple):
+    """An application for the records that were loaded last."""
+
+    title: str
+    app: dict[str, Any]
+    results: int
+
+
+def catch_up(job: Job, data: Path) -> float:
+    """Runs an application on a data directory until it has its results, and returns the seconds."""
+    data.rename(WORK / "data")
+    with Leat([*STREAMS, job.app], *MEMORY) as leat:
+        seconds = leat.wait_for("sql_rows", job.results)
+        assert leat.metric("sql_rows") == job.results
+        print(f"{job.title}: {seconds:.2f} s, {leat.peak_mebibytes():.0f} MiB", flush=True)
+        leat.delete_application("bench")
+        leat.delete_stream("found")
+    (WORK / "data").rename(data)
     return seconds
+
+
+def compare(prepare: Callable[[int], Job], size: int) -> None:
+    jobs = [(prepare(count), (WORK / "data").rename(WORK / str(count))) for count in (size, 10 * size)]
+    print_ratio("Leat", [[catch_up(*job) for job in jobs] for _ in range(ROUNDS)])
+
+
+def print_ratio(what: str, rounds: list[list[float]]) -> None:
+    small, large = (statistics.median(times) for times in zip(*rounds, strict=True))
+    print(f"{what}: {small:.2f} and {large:.2f} s; ten times the size takes {large / small:.1f} times as long", flush=True)
 
 
 def latency() -> None:
@@ -105,12 +130,12 @@ def recovery() -> None:
 
 
 def keys() -> None:
-    def run(count: int) -> float:
+    def prepare(count: int) -> Job:
         load(event(number % count) for number in range(count * 6 // 5))
         load([LAST_RECORD] * SHARDS)
-        return catch_up(f"{count:,} keys", flink_sql(f"SELECT k, COUNT(*) {BY_KEY}"), count)
+        return Job(f"{count:,} keys", flink_sql(f"SELECT k, COUNT(*) {BY_KEY}"), count)
 
-    compare(run, 1_000_000)
+    compare(prepare, 1_000_000)
 
 
 def week() -> None:
@@ -122,35 +147,46 @@ def week() -> None:
         {"namePrefix": "IN", "stream": {"name": "events"}, "startingPosition": "TRIM_HORIZON", "schema": schema}]})
     library = subprocess.run(["faketime", "-m", "now", "printenv", "LD_PRELOAD"], check=True, text=True, stdout=subprocess.PIPE).stdout
 
-    def run(hours: int) -> float:
+    def prepare(hours: int) -> Job:
         # The server receives the records of each hour while its clock is at the start of that hour.
         for hour in range(hours):
             start = time.strftime("@%Y-%m-%d %H:00:00", time.localtime(time.time() - 3_600 * (hours + 1 - hour)))
             clock = {"LD_PRELOAD": library.strip(), "FAKETIME": start, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
             load((event(1_000 * hour + number % 2_000) for number in range(50_000)), environment=clock)
-        return catch_up(f"{hours} hours, {hours * 50_000:,} records", app, hours * 2_000)
+        return Job(f"{hours} hours, {hours * 50_000:,} records", app, hours * 2_000)
 
-    compare(run, 17)
+    compare(prepare, 17)
+
+
+def join_of_large_rows(count: int, seconds_per_pair: int) -> Job:
+    load((event(number // 2, b"x" * 1_000_000, number // 2 * seconds_per_pair) for number in range(count)), per_request=4)
+    load([LAST_RECORD] * SHARDS)
+    query = """SELECT a.k, CHAR_LENGTH(a.v) + CHAR_LENGTH(b.v) FROM events a JOIN events b
+        ON a.k = b.k AND a.ts BETWEEN b.ts - INTERVAL '100' SECOND(3) AND b.ts"""
+    return Job(f"{count:,} rows of 1 MB", flink_sql(query), 2 * count)
 
 
 def rows() -> None:
-    def run(count: int) -> float:
-        load((event(number // 2, b"x" * 1_000_000) for number in range(count)), per_request=4)
-        load([LAST_RECORD] * SHARDS)
-        query = """SELECT a.k, CHAR_LENGTH(a.v) + CHAR_LENGTH(b.v) FROM events a JOIN events b
-            ON a.k = b.k AND a.ts BETWEEN b.ts - INTERVAL '1' HOUR AND b.ts"""
-        return catch_up(f"{count:,} rows of 1 MB", flink_sql(query), 2 * count)
-
-    compare(run, 200)
+    compare(lambda count: join_of_large_rows(count, 1), 500)
 
 
-def compare(run: Callable[[int], float], size: int) -> None:
-    small = run(size)
-    print(f"ten times the size takes {run(10 * size) / small:.1f} times as long", flush=True)
+def held_rows() -> None:
+    def write_and_read(megabytes: int) -> float:
+        files, data, start = [WORK / f"{number}.plain" for number in range(megabytes // 16)], bytes(16_000_000), time.monotonic()
+        for file in files:
+            file.write_bytes(data)
+        for file in files:
+            file.read_bytes()
+            file.unlink()
+        return time.monotonic() - start
+
+    compare(lambda count: join_of_large_rows(count, 0), 200)
+    # Both sides of the join keep each row.
+    print_ratio("plain files", [[write_and_read(400), write_and_read(4_000)] for _ in range(ROUNDS)])
 
 
 def main() -> None:
-    benchmarks = {benchmark.__name__: benchmark for benchmark in (latency, recovery, keys, week, rows)}
+    benchmarks = {benchmark.__name__: benchmark for benchmark in (latency, recovery, keys, week, rows, held_rows)}
     for name in sys.argv[1:] or benchmarks:
         shutil.rmtree(WORK, ignore_errors=True)
         WORK.mkdir(parents=True)

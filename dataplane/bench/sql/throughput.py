@@ -6,14 +6,15 @@
 All read the same JSON, one after the other, on all processors. Each must return the same number of results.
 
 - Leat reads streams of two shards from disk, and writes its results durably to a stream. The time is from
-  StartApplication to the last result: the median of three runs after a first one. Memory is the peak of the whole process,
+  StartApplication to the last result: the median of five runs after a first one. Memory is the peak of the whole process,
   server included, with --memory-tail 8.
 - Flink runs the same job on the same streams with its connector for Kinesis: parallelism 2, state on a heap of 1 GiB, no
-  checkpoints. The time is from its first read to the last result. Memory is that of the JVM, without the server. The
-  same JVM first runs the job for up to 15 seconds.
+  checkpoints. The time is from its first read to the last result. Memory is the peak of the JVM plus that of the
+  server. The same JVM first runs the job for up to 15 seconds.
 - Flink on files is its best case: it reads the page cache and discards its results. The same JVM first runs the job on a
   fifth of the events. The time of a job without events is subtracted.
-- DataFusion reads the files as one batch, and writes its results to files, without a flush. The median of three runs counts.
+- DataFusion reads the files as one batch, and writes its results to files, without a flush. It runs in turn with Leat,
+  because the speed of a machine drifts. The median of the five ratios counts.
 """
 
 import argparse
@@ -36,7 +37,8 @@ EVENTS_PER_SECOND = 10_000
 # It ends all windows. Only q0 and q1 return a row for it at once.
 LAST_RECORD = b'{"ts":"2024-01-03 00:00:00.000"}'
 WARM_SECONDS = 15
-RUNS = 3
+RUNS = 5
+SMALL_TAIL = ("--memory-tail", "8")
 FLINK_SOURCE = "'scan.shard-assigner' = 'uniform', 'scan.shard.getrecords.intervalmillis' = '1'"
 FLINK_SINK = "'sink.flush-buffer.timeout' = '100'"
 
@@ -71,11 +73,12 @@ def job(name: str, sources: dict[str, str], sink: str) -> str:
     return f"{tables} CREATE TABLE found ({query.columns}) WITH ({sink}); INSERT INTO found {query.streaming}"
 
 
-def run_leat(name: str, records: int, rows: int) -> Run:
+def run_leat(name: str, records: int, rows: int) -> tuple[Run, float]:
+    """Also returns the speed as a multiple of DataFusion's, which runs after each run of Leat."""
     code = job(name, {table: kinesis_options(table) for table in nexmark.COLUMNS}, kinesis_options("found"))
     anew = {"ApplicationRestoreConfiguration": {"ApplicationRestoreType": "SKIP_RESTORE_FROM_SNAPSHOT"}}
-    app, times = {"ApplicationName": name}, []
-    with Leat([stream("found"), application(name, {"dialect": "Flink", "code": code}, state="Stopped")], "--memory-tail", "8") as leat:
+    app, times, ratios = {"ApplicationName": name}, [], []
+    with Leat([stream("found"), application(name, {"dialect": "Flink", "code": code}, state="Stopped")], *SMALL_TAIL) as leat:
         for _ in range(1 + RUNS):
             read, written, start = leat.metric("sql_records"), leat.metric("sql_rows"), time.monotonic()
             leat.call(f"{ANALYTICS}.StartApplication", app | {"RunConfiguration": anew})
@@ -84,12 +87,13 @@ def run_leat(name: str, records: int, rows: int) -> Run:
             times.append(time.monotonic() - start)
             leat.call(f"{ANALYTICS}.StopApplication", app)
             wait(lambda: b'"READY"' in leat.call(f"{ANALYTICS}.DescribeApplication", app))
+            ratios.append(run_datafusion(name)[0] / times[-1])
             # The windows of the last record can have results, too.
             assert leat.metric("sql_rows") <= written + rows + 5 and leat.metric("sql_late") == leat.metric("sql_refused") == 0, name
         run = Run(statistics.median(times[1:]), leat.peak_mebibytes())
         leat.delete_application(name)
         leat.delete_stream("found")
-    return run
+    return run, statistics.median(ratios[1:])
 
 
 class Flink:
@@ -116,8 +120,9 @@ def start_flink() -> Iterator[Flink]:
             process.kill()
 
 
-def run_flink(name: str, rows: int) -> Run:
-    with Leat([stream("found")]) as leat, start_flink() as flink:
+def run_flink(name: str, rows: int) -> tuple[Run, float]:
+    """Also returns the memory of the server."""
+    with Leat([stream("found")], *SMALL_TAIL) as leat, start_flink() as flink:
         server = (f"'format' = 'json', 'aws.region' = 'us-east-1', 'aws.endpoint' = 'http://127.0.0.1:{leat.connection.port}', "
                   "'aws.credentials.provider' = 'BASIC', 'aws.credentials.basic.accesskeyid' = 'any', 'aws.credentials.basic.secretkey' = 'any'")
         sources = {table: f"{kinesis_options(table)}, {server}, {FLINK_SOURCE}" for table in nexmark.COLUMNS}
@@ -136,7 +141,7 @@ def run_flink(name: str, rows: int) -> Run:
             return seconds
 
         run(WARM_SECONDS)
-        result = Run(run(float("inf")), flink.peak_mebibytes())
+        result = Run(run(float("inf")), flink.peak_mebibytes()), leat.peak_mebibytes()
         leat.delete_stream("found")
     return result
 
@@ -172,12 +177,13 @@ def main() -> None:
     counts = load(WORK / "events")
     for name in arguments.queries:
         records = sum(counts[table] for table in nexmark.QUERIES[name].tables)
-        batch, rows = sorted(run_datafusion(name) for _ in range(RUNS))[RUNS // 2]
-        seconds, mebibytes = run_leat(name, records, rows)
-        print(f"{name}: {records / seconds:,.0f} records/s, {mebibytes:.0f} MiB; {batch / seconds:.2f} times DataFusion", flush=True)
+        _, rows = run_datafusion(name)
+        (seconds, mebibytes), ratio = run_leat(name, records, rows)
+        print(f"{name}: {records / seconds:,.0f} records/s, {mebibytes:.0f} MiB; {ratio:.2f} times DataFusion", flush=True)
         if not arguments.without_flink:
-            flink = run_flink(name, rows)
-            print(f"    {flink.seconds / seconds:.1f} times Flink, with {mebibytes / flink.mebibytes:.3f} of its {flink.mebibytes:.0f} MiB; "
+            flink, server = run_flink(name, rows)
+            print(f"    {flink.seconds / seconds:.1f} times Flink, with {mebibytes / (flink.mebibytes + server):.3f} of its "
+                  f"{flink.mebibytes:.0f} MiB and the server's {server:.0f} MiB; "
                   f"{run_flink_on_files(name) / seconds:.1f} times Flink on files", flush=True)
     shutil.rmtree(WORK)
 

@@ -39,7 +39,7 @@ const IDLE_SAVE_PAUSE: Duration = Duration::from_secs(30);
 const STOP_MAX: Duration = Duration::from_secs(5);
 /// The pause between two log lines about refused rows.
 const REPORT_PAUSE: Duration = Duration::from_secs(10);
-/// Delivering fewer results mostly waits for the disk, so waiting steps are processed together and share that wait.
+/// Delivering fewer results mostly waits for the disk, so two steps are processed together and share that wait.
 const FEW_RESULTS: u64 = 4_096;
 
 /// What all runs of an application share.

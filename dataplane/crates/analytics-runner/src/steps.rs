@@ -79,20 +79,15 @@ impl InputEvents {
         })
     }
 
-    /// Adds the steps that are waiting to the last one from [`next`](Self::next).
+    /// Adds the next step to the last one from [`next`](Self::next), if it is already waiting.
     pub(crate) fn extend(&mut self, step: &mut InputStep) {
-        for _ in 0..STEPS_AHEAD {
-            match self.events.try_recv() {
-                Ok(InputEvent::Step(later)) => {
-                    step.rows.extend(later.rows);
-                    step.records += later.records;
-                    (step.bound, step.positions) = (later.bound, later.positions);
-                }
-                other => {
-                    self.received = other.ok();
-                    return;
-                }
+        match self.events.try_recv() {
+            Ok(InputEvent::Step(later)) => {
+                step.rows.extend(later.rows);
+                step.records += later.records;
+                (step.bound, step.positions) = (later.bound, later.positions);
             }
+            other => self.received = other.ok(),
         }
     }
 }
