@@ -158,11 +158,11 @@ def week() -> None:
     compare(prepare, 17)
 
 
-def join_of_large_rows(count: int, seconds_per_pair: int) -> Job:
-    load((event(number // 2, b"x" * 1_000_000, number // 2 * seconds_per_pair) for number in range(count)), per_request=4)
+def join_of_large_rows(count: int, seconds_per_request: int) -> Job:
+    load((event(number // 2, b"x" * 1_000_000, number // 4 * seconds_per_request) for number in range(count)), per_request=4)
     load([LAST_RECORD] * SHARDS)
     query = """SELECT a.k, CHAR_LENGTH(a.v) + CHAR_LENGTH(b.v) FROM events a JOIN events b
-        ON a.k = b.k AND a.ts BETWEEN b.ts - INTERVAL '100' SECOND(3) AND b.ts"""
+        ON a.k = b.k AND a.ts BETWEEN b.ts - INTERVAL '50' SECOND AND b.ts"""
     return Job(f"{count:,} rows of 1 MB", flink_sql(query), 2 * count)
 
 

@@ -354,6 +354,25 @@ outputs: [{name: pages, deliveryStream: {name: lake}}, {name: error_stream, stre
     }
 
     #[test]
+    fn a_table_that_is_read_keeps_all_values_if_it_is_an_output() {
+        let read = |output: &str| {
+            let yaml = FLINK.replace("(page STRING, ts", "(page STRING, name STRING, ts");
+            let yaml = yaml.replace("name: error_stream", &format!("name: {output}"));
+            let (start, end) =
+                (yaml.find("  INSERT INTO counts").unwrap(), yaml.find("outputs:").unwrap());
+            let sql = serde_yaml::from_str(&[&yaml[..start], &yaml[end..]].concat());
+            let app = App::new(&sql.unwrap(), UnixMillis(0))
+                .unwrap_or_else(|errors| panic!("{errors:?}"));
+            let record = analytics::Record { data: br#"{"name":"Ada"}"#, ..Default::default() };
+            let schema = &app.inputs[0].schema;
+            let name = schema.read(&[record]).0.texts(&schema.table("clicks"), 0).remove(1);
+            (name.unwrap(), app.reads_record_ids)
+        };
+        assert_eq!(read("clicks"), ("Ada".to_owned(), true));
+        assert_eq!(read("error_stream"), (String::new(), false));
+    }
+
+    #[test]
     fn errors_name_the_field() {
         let check = |old: &str, new: &str, want: &str| match app(&[(old, new)]) {
             Ok(_) => panic!("{new} is accepted"),

@@ -105,7 +105,7 @@ pub(crate) fn starting_point(
         files.snapshots.list()?.into_iter().find(|it| it.manifest.name.as_ref() == Some(name));
     let snapshot = snapshot.ok_or_else(|| refuse("it does not exist".to_owned()))?;
     if !fits(&snapshot.manifest, settings) && !settings.allows_other_code {
-        let why = "it is for other code or inputs. With allowNonRestoredState, the application rebuilds its state";
+        let why = "it is for other code or inputs, or of a later version of Leat. With allowNonRestoredState, the application rebuilds its state";
         return Err(refuse(why.to_owned()));
     }
     let reset_time = settings.reset_time.clone();
@@ -171,7 +171,7 @@ pub(crate) fn recover_engine(
     if newest.take_if(|it| !fits(&it.manifest, settings)).is_some() {
         tracing::info!(
             application,
-            "the checkpoint is for other code, so an SQL application rebuilds its state"
+            "the checkpoint is for other code or a later version of Leat, so an SQL application rebuilds its state"
         );
     }
     if let Some(checkpoint) = newest {

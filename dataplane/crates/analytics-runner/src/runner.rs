@@ -39,8 +39,8 @@ const IDLE_SAVE_PAUSE: Duration = Duration::from_secs(30);
 const STOP_MAX: Duration = Duration::from_secs(5);
 /// The pause between two log lines about refused rows.
 const REPORT_PAUSE: Duration = Duration::from_secs(10);
-/// Delivering fewer results mostly waits for the disk, so two steps are processed together and share that wait.
-const FEW_RESULTS: u64 = 4_096;
+/// Below this number of results, a delivery mostly waits for the disk, so two steps are processed together and share that wait.
+const MERGED_STEP_RESULTS_MAX: u64 = 4_096;
 
 /// What all runs of an application share.
 pub(crate) struct RunParts {
@@ -248,8 +248,10 @@ impl<'a> Runner<'a> {
         match event {
             InputEvent::Step(mut step) => {
                 // A step must end where the results from before a restart end.
-                if self.last_results < FEW_RESULTS && self.progress.delivered <= self.reached {
-                    self.inputs.extend(&mut step);
+                if self.last_results < MERGED_STEP_RESULTS_MAX
+                    && self.progress.delivered <= self.reached
+                {
+                    self.inputs.merge_waiting_step(&mut step);
                 }
                 self.status.set_error(None);
                 self.process(step).await?;

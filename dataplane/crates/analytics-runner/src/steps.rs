@@ -65,13 +65,13 @@ pub(crate) struct StepReader {
 pub(crate) struct InputEvents {
     events: mpsc::Receiver<InputEvent>,
     /// An event that was received, and could not be added to a step.
-    received: Option<InputEvent>,
+    pending: Option<InputEvent>,
     task: AbortHandle,
 }
 
 impl InputEvents {
     pub(crate) async fn next(&mut self) -> InputEvent {
-        if let Some(event) = self.received.take() {
+        if let Some(event) = self.pending.take() {
             return event;
         }
         self.events.recv().await.unwrap_or_else(|| {
@@ -80,14 +80,14 @@ impl InputEvents {
     }
 
     /// Adds the next step to the last one from [`next`](Self::next), if it is already waiting.
-    pub(crate) fn extend(&mut self, step: &mut InputStep) {
+    pub(crate) fn merge_waiting_step(&mut self, step: &mut InputStep) {
         match self.events.try_recv() {
             Ok(InputEvent::Step(later)) => {
                 step.rows.extend(later.rows);
                 step.records += later.records;
                 (step.bound, step.positions) = (later.bound, later.positions);
             }
-            other => self.received = other.ok(),
+            other => self.pending = other.ok(),
         }
     }
 }
@@ -127,7 +127,7 @@ impl StepReader {
                 }
             }
         });
-        InputEvents { events, received: None, task: task.abort_handle() }
+        InputEvents { events, pending: None, task: task.abort_handle() }
     }
 
     /// Reads records. Returns the time before which the records of all inputs are there.
@@ -191,5 +191,46 @@ impl StepReader {
             .filter_map(|(input, reader)| Some((input.name_prefix.clone(), reader.position()?)));
         (self.reached, self.last_step) = (bound, Instant::now());
         Ok(InputStep { bound, rows: vec![rows], records, positions: positions.collect() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn step(bound: u64) -> InputStep {
+        let positions =
+            [(bound.to_string(), Position { stream: 0, shards: BTreeMap::new() })].into();
+        InputStep {
+            bound: UnixMillis(bound),
+            rows: vec![oneshot::channel().1],
+            records: 3,
+            positions,
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_waiting_step_is_merged_and_no_event_is_lost() {
+        let (sender, events) = mpsc::channel(3);
+        let mut inputs =
+            InputEvents { events, pending: None, task: tokio::spawn(async {}).abort_handle() };
+        let mut merged = step(1);
+        inputs.merge_waiting_step(&mut merged);
+        for event in [
+            InputEvent::Step(step(2)),
+            InputEvent::Failed("why".to_owned()),
+            InputEvent::Step(step(3)),
+        ] {
+            assert!(sender.try_send(event).is_ok());
+        }
+        inputs.merge_waiting_step(&mut merged);
+        inputs.merge_waiting_step(&mut merged);
+        assert_eq!((merged.bound, merged.records, merged.rows.len()), (UnixMillis(2), 6, 2));
+        assert_eq!(merged.positions, step(2).positions);
+        assert!(matches!(inputs.next().await, InputEvent::Failed(_)));
+        assert!(matches!(
+            inputs.next().await,
+            InputEvent::Step(InputStep { bound: UnixMillis(3), .. })
+        ));
     }
 }

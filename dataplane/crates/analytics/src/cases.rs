@@ -255,7 +255,9 @@ impl Case {
         let tables = tables.map_err(|error| CaseError(error.to_string()))?;
         if self.dialect == CaseDialect::Flink {
             let planned = plan_flink(&self.sql, relations, start);
-            return Ok(planned.map(|FlinkApplication { application, sources, .. }| {
+            return Ok(planned.map(|mut planned| {
+                planned.skip_unused_texts(|table| self.expected.streams.contains_key(table));
+                let FlinkApplication { application, sources, .. } = planned;
                 let inputs = sources.into_iter().map(|source| (source.stream, source.schema));
                 Prepared { application, inputs: inputs.collect(), tables, records }
             }));

@@ -23,9 +23,13 @@ pub(super) fn app(
         return Err(vec![error("spec.sql.inputs", what)]);
     }
     let now = i64::try_from(now.0).unwrap_or(i64::MAX);
-    let planned = plan_flink(&sql.code, relations, now).map_err(|wrong| {
+    let mut planned = plan_flink(&sql.code, relations, now).map_err(|wrong| {
         vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(&sql.code)))]
     })?;
+    let is_output = |table: &str| sql.outputs.iter().flatten().any(|it| it.name == table);
+    planned.skip_unused_texts(is_output);
+    let reads_record_ids =
+        planned.sources.iter().any(|source| is_output(&source.name)) || names_record_ids(&sql.code);
     let FlinkApplication { application, sources, sinks } = planned;
     let input = |(at, source): (usize, TableSource)| {
         let TableSource { name, stream, from_oldest, schema } = source;
@@ -70,5 +74,5 @@ pub(super) fn app(
             partition: sink.partition,
         }));
     }
-    Ok(App { application, inputs, outputs, tables, reads_record_ids: names_record_ids(&sql.code) })
+    Ok(App { application, inputs, outputs, tables, reads_record_ids })
 }

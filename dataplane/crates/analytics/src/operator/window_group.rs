@@ -81,9 +81,10 @@ impl GroupWindows {
 impl Operator for GroupWindows {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
         let Some(panes) = &self.panes else { return self.open.add(rows, out) };
-        let groups = PaneGroups::find(&rows, &panes.settings, &panes.keys);
-        if let Some((groups, arguments)) = groups.zip(self.open.grouping.arguments(&rows).ok()) {
-            return self.open.add_panes(&rows, &groups, arguments, &panes.assign, out);
+        let in_panes = PaneGroups::find(&rows, &panes.settings, &panes.keys);
+        if let Some((in_panes, arguments)) = in_panes.zip(self.open.grouping.arguments(&rows).ok())
+        {
+            return self.open.add_panes(&rows, &in_panes, arguments, &panes.assign, out);
         }
         for rows in panes.assign.chunks(&rows) {
             for (_, (assigned, _)) in out.valid_parts(rows, |rows| panes.assign.assign(rows)) {
@@ -138,7 +139,7 @@ impl OpenWindows {
         const IS_VALID: &str = "the times and the keys were calculated to find the panes";
         let mut done = 0;
         for firsts in assign.chunks(&rows.take(&in_panes.firsts)) {
-            // No row is late, so those from here on are in later windows.
+            // No row is late, so the remaining rows are in none of the windows that close here.
             self.close(firsts.times.value(0), out)?;
             self.spill_if_large()?;
             let (assigned, places) = assign.assign(&firsts).expect(IS_VALID);

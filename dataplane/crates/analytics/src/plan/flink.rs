@@ -135,9 +135,6 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
         pumps,
         warnings: Vec::new(),
     };
-    for (at, source) in sources.iter_mut().enumerate() {
-        source.schema.skip_texts(|column| !application.is_used(at, column));
-    }
     Ok(FlinkApplication { application, sources, sinks })
 }
 

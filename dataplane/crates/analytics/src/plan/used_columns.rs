@@ -1,12 +1,20 @@
 //! Finds the columns of an input on which results or errors can depend.
 
-use super::{Application, Plan};
+use super::Plan;
+use super::flink::FlinkApplication;
 use crate::expression::{Expression, Node};
 
-impl Application {
-    /// False if no pump needs the values of a column of a relation.
-    pub(super) fn is_used(&self, relation: usize, column: usize) -> bool {
-        self.pumps.iter().any(|pump| pump.plan.uses((relation, column), &|_| true))
+impl FlinkApplication {
+    /// Lets the schemas of the sources skip the texts that no query needs. Tables that are outputs themselves stay whole.
+    pub fn skip_unused_texts(&mut self, is_output: impl Fn(&str) -> bool) {
+        let pumps = &self.application.pumps;
+        for (at, source) in
+            self.sources.iter_mut().enumerate().filter(|(_, it)| !is_output(&it.name))
+        {
+            let is_unused =
+                |column| !pumps.iter().any(|pump| pump.plan.uses((at, column), &|_| true));
+            source.schema.skip_texts(is_unused);
+        }
     }
 }
 
@@ -26,10 +34,10 @@ impl Plan {
             }),
             Plan::Project { input, columns, time } => {
                 // A calculation can fail even if its result is not wanted.
-                let counts = |(at, value): &(usize, &Expression)| {
+                let is_needed = |(at, value): &(usize, &Expression)| {
                     is_wanted(*at) || !matches!(value.node, Node::Column(_))
                 };
-                let values = columns.iter().enumerate().filter(counts).map(|(_, value)| value);
+                let values = columns.iter().enumerate().filter(is_needed).map(|(_, value)| value);
                 let values: Vec<&Expression> = values.chain(time).collect();
                 input.uses(source, &|at| values.iter().any(|value| reads(value, at)))
             }
@@ -51,7 +59,9 @@ mod tests {
                 "CREATE TABLE s (a STRING, b STRING, c STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) \
                  WITH ('connector' = 'kinesis', 'stream' = 's'); CREATE TABLE t (x STRING); INSERT INTO t {query};"
             );
-            let schema = &plan_flink(&code, Vec::new(), 0).unwrap().sources[0].schema;
+            let mut planned = plan_flink(&code, Vec::new(), 0).unwrap();
+            planned.skip_unused_texts(|_| false);
+            let schema = &planned.sources[0].schema;
             let data = br#"{"a":"a","b":"b","c":"c"}"#;
             let (rows, _) = schema.read(&[Record { data, ..Record::default() }]);
             let texts: String = rows.texts(&schema.table("s"), 0).into_iter().flatten().collect();

@@ -305,7 +305,7 @@ impl<V: StateValue> StatePart for KeyedState<V> {
     fn restore(&mut self, loader: &mut Loader<'_>) -> StateResult {
         let runs = (0..loader.value::<usize>()?).map(|_| Run::restore(loader).map(Arc::new));
         self.older.runs = runs.collect::<StateResult<_>>()?;
-        // At most the entries beside the largest run have its keys. Half of them is too few to start a compaction alone.
+        // Only entries outside the largest run can be duplicates. The estimate is half of them, which alone starts no compaction.
         let sizes = self.older.runs.iter().map(|run| run.entries);
         self.older.obsolete = (sizes.clone().sum::<usize>() - sizes.max().unwrap_or(0)) / 2;
         Ok(())

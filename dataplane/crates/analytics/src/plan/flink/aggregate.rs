@@ -162,10 +162,10 @@ impl Catalog {
 }
 
 /// Plans the groups of windows. If the windows have panes, the same operator assigns them. `added` is the position of the first
-/// column of the windows of an older function.
+/// column that `GROUP BY HOP(…)` or `TUMBLE(…)` has added.
 fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -> Plan {
     let start = match settings.keys[settings.end].node {
-        // Beside an older function, the end of an earlier window can be the one that counts.
+        // Such a query can also group by `window_end` of its source, and then its groups end with that window.
         Node::Column(end) => end.checked_sub(1).filter(|start| added.is_none_or(|it| it == *start)),
         _ => None,
     };
