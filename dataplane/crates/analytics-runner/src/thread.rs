@@ -3,9 +3,8 @@
 //! A pool would pass this work from thread to thread, and the allocator keeps free memory for each of them.
 
 use std::io;
-use std::sync::mpsc;
 
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
 
 use crate::error::RunError;
 
@@ -17,26 +16,32 @@ pub(crate) struct DedicatedThread {
 
 impl DedicatedThread {
     pub(crate) fn start(name: &'static str) -> io::Result<DedicatedThread> {
-        let (tasks, received) = mpsc::channel::<Box<dyn FnOnce() + Send>>();
+        let (tasks, mut received) = mpsc::channel::<Box<dyn FnOnce() + Send>>(1);
         let thread = std::thread::Builder::new().name(name.to_owned());
-        thread.spawn(|| received.into_iter().for_each(|task| task()))?;
+        thread.spawn(move || {
+            while let Some(task) = received.blocking_recv() {
+                task();
+            }
+        })?;
         Ok(DedicatedThread { name, tasks })
     }
 
-    /// Runs a task after the earlier ones. It is finished even if the caller stops waiting.
+    /// Runs a task after the earlier ones. Once it is queued, it is finished even if the caller stops waiting.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         task: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, RunError> {
         let (sender, result) = oneshot::channel();
         // After a panic, the task is dropped, and `sender` with it.
-        let _ = self.tasks.send(Box::new(|| drop(sender.send(task()))));
+        let _ = self.tasks.send(Box::new(|| drop(sender.send(task())))).await;
         result.await.map_err(|_| RunError::Panic(self.name))
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::mpsc::sync_channel;
+
     use futures_util::FutureExt;
 
     use super::*;
@@ -44,7 +49,7 @@ mod tests {
     #[tokio::test]
     async fn a_task_without_a_caller_ends_before_the_next_one() {
         let thread = DedicatedThread::start("test").unwrap();
-        let ((release, released), (send, sent)) = (mpsc::channel(), mpsc::channel());
+        let ((release, released), (send, sent)) = (sync_channel(1), sync_channel(1));
         assert!(thread.run(move || send.send(released.recv())).now_or_never().is_none());
         release.send(7).unwrap();
         assert_eq!(thread.run(move || sent.try_recv()).await.unwrap(), Ok(Ok(7)));
