@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::storage::{StateError, StateResult};
-use super::table::StateValue;
 
 /// Adds a later partial value to an earlier value, as the merge operator of RocksDB does.
 pub(crate) type MergeOperator<V> = Arc<dyn Fn(&mut V, &V) + Send + Sync>;
@@ -53,7 +53,7 @@ pub(super) enum LazyValue<'a, V: Clone> {
     Encoded(&'a [u8]),
 }
 
-impl<'a, V: StateValue> LazyValue<'a, V> {
+impl<'a, V: Clone + Serialize + DeserializeOwned> LazyValue<'a, V> {
     pub(super) fn encode<'b>(&'b self, buffer: &'b mut Vec<u8>) -> StateResult<&'b [u8]> {
         match self {
             LazyValue::Encoded(bytes) => Ok(bytes),
@@ -74,7 +74,7 @@ impl<'a, V: StateValue> LazyValue<'a, V> {
 }
 
 /// Combines the entries of a key, of which the newest comes first.
-pub(super) fn combine<'a, V: StateValue>(
+pub(super) fn combine<'a, V: Clone + Serialize + DeserializeOwned>(
     mut entries: impl Iterator<Item = EntryValue<LazyValue<'a, V>>>,
     operator: Option<&MergeOperator<V>>,
 ) -> StateResult<EntryValue<LazyValue<'a, V>>> {
