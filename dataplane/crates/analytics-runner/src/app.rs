@@ -87,17 +87,18 @@ impl App {
             vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(&sql.code)))]
         })?;
         let outputs = read_outputs(sql, &application, &inputs)?;
-        let has_input_as_output =
-            outputs.iter().any(|output| output.relation.columns.iter().any(|it| it.is_hidden));
-        let reads_record_ids = has_input_as_output || names_record_ids(&sql.code);
+        let reads_record_ids = reads_record_ids(&sql.code, &outputs);
         Ok(App { application, inputs, outputs, tables, reads_record_ids })
     }
 }
 
-/// `*` leaves these columns out, so code that reads them has their names.
-fn names_record_ids(code: &str) -> bool {
+/// `*` leaves these columns out, so code that reads them has their names. An input that is an output has all its columns.
+fn reads_record_ids(code: &str, outputs: &[AppOutput]) -> bool {
     let code = code.to_uppercase().replace('-', "_");
-    code.contains("PARTITION_KEY") || code.contains("SEQUENCE_NUMBER")
+    let is_input = |output: &AppOutput| output.relation.columns.iter().any(|it| it.is_hidden);
+    code.contains("PARTITION_KEY")
+        || code.contains("SEQUENCE_NUMBER")
+        || outputs.iter().any(is_input)
 }
 
 fn read_outputs(

@@ -171,7 +171,7 @@ impl InputSchema {
                 let size =
                     |records: &[Record<'_>]| records.iter().map(|it| it.data.len()).sum::<usize>();
                 let factor = size(&records[at..]) / size(&records[..at]).max(1);
-                builders.iter_mut().for_each(|builder| builder.reserve_multiple(factor));
+                builders.iter_mut().for_each(|builder| builder.reserve_by_factor(factor));
             }
             let fast = objects.as_mut().zip(simdutf8::basic::from_utf8(record.data).ok());
             if fast.is_some_and(|(objects, text)| objects.read(text, &mut builders, sources.len()))

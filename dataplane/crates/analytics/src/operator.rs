@@ -57,6 +57,12 @@ pub(crate) trait Operator: Send {
 pub(crate) trait Output {
     fn receive(&mut self, rows: Rows) -> StateResult;
     fn report(&mut self, fault: RowFault);
+
+    /// Spills the state of the operator if the application uses too much memory. The engine does that after each call of an
+    /// operator, so only one whose state can grow much within a call needs this.
+    fn limit_memory(&mut self, _state: &mut [&mut dyn StatePart]) -> StateResult {
+        Ok(())
+    }
 }
 
 /// An error for one row, which the operator left out.

@@ -7,7 +7,7 @@ use model::{StreamName, UnixMillis};
 use resource_rules::SpecError;
 use resources::analytics_app::SqlApp;
 
-use super::{App, AppInput, AppOutput, error, names_record_ids, read_outputs};
+use super::{App, AppInput, AppOutput, error, read_outputs, reads_record_ids};
 use crate::output::Destination;
 use crate::source::InputSource;
 
@@ -26,10 +26,7 @@ pub(super) fn app(
     let mut planned = plan_flink(&sql.code, relations, now).map_err(|wrong| {
         vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(&sql.code)))]
     })?;
-    let is_output = |table: &str| sql.outputs.iter().flatten().any(|it| it.name == table);
-    planned.skip_unused_texts(is_output);
-    let reads_record_ids =
-        planned.sources.iter().any(|source| is_output(&source.name)) || names_record_ids(&sql.code);
+    planned.skip_unused_texts(|table| sql.outputs.iter().flatten().any(|it| it.name == table));
     let FlinkApplication { application, sources, sinks } = planned;
     let input = |(at, source): (usize, TableSource)| {
         let TableSource { name, stream, from_oldest, schema } = source;
@@ -74,5 +71,6 @@ pub(super) fn app(
             partition: sink.partition,
         }));
     }
+    let reads_record_ids = reads_record_ids(&sql.code, &outputs);
     Ok(App { application, inputs, outputs, tables, reads_record_ids })
 }

@@ -6,7 +6,7 @@ use crate::state::{StateError, StatePart, StateResult, StateStorage};
 /// An operator, and the size of its state in memory after it last ran.
 pub(super) struct MeasuredOperator {
     pub(super) operator: Box<dyn Operator>,
-    bytes: usize,
+    pub(super) bytes: usize,
 }
 
 pub(super) struct MemoryBudget {
@@ -33,25 +33,31 @@ impl MemoryBudget {
         }
     }
 
-    fn measure(&mut self, measured: &mut MeasuredOperator) {
-        self.bytes -= measured.bytes;
-        measured.bytes = measured.operator.state().into_iter().map(StatePart::memory_bytes).sum();
-        self.bytes += measured.bytes;
+    /// Updates `bytes`, the size of an operator's state.
+    fn measure(&mut self, state: &mut [&mut dyn StatePart], bytes: &mut usize) {
+        self.bytes -= *bytes;
+        *bytes = state.iter_mut().map(|part| part.memory_bytes()).sum();
+        self.bytes += *bytes;
     }
 
-    fn spill(&mut self, measured: &mut MeasuredOperator) -> StateResult {
-        measured.operator.state().into_iter().try_for_each(StatePart::spill)?;
-        self.measure(measured);
+    fn spill(&mut self, state: &mut [&mut dyn StatePart], bytes: &mut usize) -> StateResult {
+        state.iter_mut().try_for_each(|part| part.spill())?;
+        self.measure(state, bytes);
         Ok(())
     }
 
-    /// Measures an operator that has just run. If the budget is exceeded, spills it unless it has less than an eighth of that.
-    /// Other operators cannot be spilled now, because they may be waiting for this one.
-    pub(super) fn spill_if_exceeded(&mut self, measured: &mut MeasuredOperator) -> StateResult {
-        self.measure(measured);
-        if self.spill_bytes < self.bytes && self.spill_bytes / 8 < measured.bytes {
+    /// Measures the state of the operator that runs or has just run, whose last size is `bytes`. If the budget is exceeded,
+    /// spills it unless it has less than an eighth of that. Other operators cannot be spilled now, because they may be
+    /// waiting for this one.
+    pub(super) fn spill_if_exceeded(
+        &mut self,
+        state: &mut [&mut dyn StatePart],
+        bytes: &mut usize,
+    ) -> StateResult {
+        self.measure(state, bytes);
+        if self.spill_bytes < self.bytes && self.spill_bytes / 8 < *bytes {
             self.has_spilled = true;
-            self.spill(measured)?;
+            self.spill(state, bytes)?;
         }
         Ok(())
     }
@@ -60,7 +66,7 @@ impl MemoryBudget {
     pub(super) fn finish_step(&mut self, operators: Vec<&mut MeasuredOperator>) -> StateResult {
         if std::mem::take(&mut self.has_spilled) || self.spill_bytes < self.bytes {
             let mut large = operators.into_iter().filter(|measured| 0 < measured.bytes);
-            large.try_for_each(|measured| self.spill(measured))?;
+            large.try_for_each(|it| self.spill(&mut it.operator.state(), &mut it.bytes))?;
             if self.bytes_max / 2 < self.bytes {
                 return Err(StateError::TooLarge("the index of the spilled state"));
             }

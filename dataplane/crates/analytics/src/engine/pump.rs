@@ -24,7 +24,7 @@ use crate::operator::windows::AssignWindows;
 use crate::operator::{Operator, Output, RowFault};
 use crate::plan::{Plan, PlannedPump};
 use crate::rows::{BATCH, Rows};
-use crate::state::{RowQueue, StateResult, StateStorage};
+use crate::state::{RowQueue, StatePart, StateResult, StateStorage};
 
 pub(super) struct Pump {
     pub(super) name: String,
@@ -163,7 +163,8 @@ impl Pump {
     ) -> StateResult {
         let inputs =
             self.readers.iter().filter(|(read, _)| *read == stream).map(|(_, input)| *input);
-        let mut chain = Chain { operators: &mut self.operators, next: None, memory, end };
+        let mut chain =
+            Chain { operators: &mut self.operators, next: None, state_bytes: &mut 0, memory, end };
         // A stream can be read several times, and then all readers have its rows before the first has its bound.
         for input in inputs.clone() {
             chain.next = Some(input);
@@ -192,6 +193,8 @@ pub(super) trait PumpOutput {
 struct Chain<'a> {
     operators: &'a mut [RunningOperator],
     next: Option<OperatorInput>,
+    /// The size of the running operator's state when it was last measured.
+    state_bytes: &'a mut usize,
     memory: &'a mut MemoryBudget,
     end: &'a mut dyn PumpOutput,
 }
@@ -203,10 +206,16 @@ impl Chain<'_> {
         call: impl FnOnce(&mut dyn Operator, &mut dyn Output) -> StateResult<T>,
     ) -> StateResult<T> {
         let (operators, rest) = self.operators.split_at_mut(input.operator);
-        let RunningOperator { measured, next } = &mut rest[0];
-        let mut out = Chain { operators, next: *next, memory: self.memory, end: self.end };
-        let result = call(&mut *measured.operator, &mut out)?;
-        self.memory.spill_if_exceeded(measured).map(|()| result)
+        let RunningOperator { measured: MeasuredOperator { operator, bytes }, next } = &mut rest[0];
+        let mut out = Chain {
+            operators,
+            next: *next,
+            state_bytes: bytes,
+            memory: self.memory,
+            end: self.end,
+        };
+        let result = call(&mut **operator, &mut out)?;
+        out.limit_memory(&mut operator.state()).map(|()| result)
     }
 }
 
@@ -220,5 +229,9 @@ impl Output for Chain<'_> {
 
     fn report(&mut self, fault: RowFault) {
         self.end.report(fault);
+    }
+
+    fn limit_memory(&mut self, state: &mut [&mut dyn StatePart]) -> StateResult {
+        self.memory.spill_if_exceeded(state, self.state_bytes)
     }
 }

@@ -67,7 +67,7 @@ impl PumpResults<'_> {
         let writer = self.writer;
         let (merge, mut out) = self.merge();
         let bound = merge.operator.advance(writer, bound, &mut out)?;
-        memory.spill_if_exceeded(merge)?;
+        memory.spill_if_exceeded(&mut merge.operator.state(), &mut merge.bytes)?;
         self.stream.bound = bound;
         Ok(())
     }
@@ -87,7 +87,7 @@ impl PumpOutput for PumpResults<'_> {
         let writer = self.writer;
         let (merge, mut out) = self.merge();
         merge.operator.push(writer, rows, &mut out)?;
-        memory.spill_if_exceeded(merge)
+        memory.spill_if_exceeded(&mut merge.operator.state(), &mut merge.bytes)
     }
 
     fn report(&mut self, mut fault: RowFault) {

@@ -7,10 +7,11 @@ use arrow_array::{ArrayRef, Int64Array};
 
 use super::*;
 use crate::input::{Format, InputColumn, InputSchema, Record};
-use crate::operator::Operator;
 use crate::operator::window_group::GroupWindows;
+use crate::operator::{Operator, Output, RowFault};
 use crate::output::OutputFormat;
 use crate::plan::{Plan, plan, plan_flink};
+use crate::state::{StatePart, StateResult};
 
 const ROWS: u64 = 12_000;
 /// Rows in this table are not late.
@@ -171,6 +172,26 @@ fn an_older_window_function_can_group_the_rows_of_other_windows() {
     assert_eq!(found, lines(&format!("{hop}, window_start, window_end")));
 }
 
+/// Keeps one operator within a budget, and records the largest size of its state.
+struct PeakMemory {
+    budget: MemoryBudget,
+    bytes: usize,
+    peak: usize,
+}
+
+impl Output for PeakMemory {
+    fn receive(&mut self, _: Rows) -> StateResult {
+        Ok(())
+    }
+
+    fn report(&mut self, _: RowFault) {}
+
+    fn limit_memory(&mut self, state: &mut [&mut dyn StatePart]) -> StateResult {
+        self.peak = self.peak.max(state.iter_mut().map(|part| part.memory_bytes()).sum());
+        self.budget.spill_if_exceeded(state, &mut self.bytes)
+    }
+}
+
 #[test]
 fn groups_are_spilled_while_one_batch_is_added_to_many_windows() {
     let code = format!(
@@ -188,9 +209,11 @@ fn groups_are_spilled_while_one_batch_is_added_to_many_windows() {
     let mut operator = GroupWindows::new(settings.unwrap(), &storage);
     let numbers: ArrayRef = Arc::new(Int64Array::from_iter_values(0..4_000));
     let rows = Rows { times: vec![i64::MIN; 4_000].into(), columns: vec![numbers; 5] };
-    operator.push(0, rows, &mut Vec::new()).unwrap();
+    let mut out = PeakMemory { budget: MemoryBudget::new(&storage), bytes: 0, peak: 0 };
+    operator.push(0, rows, &mut out).unwrap();
+    out.limit_memory(&mut operator.state()).unwrap();
     // All groups would need 38 MB.
-    assert!(operator.state()[0].memory_bytes() < 8 << 20);
+    assert!((2 << 20..8 << 20).contains(&out.peak), "{}", out.peak);
 }
 
 #[test]

@@ -82,7 +82,7 @@ impl ColumnBuilder {
     }
 
     /// Reserves memory for `factor` times the texts so far, and a little more.
-    pub(super) fn reserve_multiple(&mut self, factor: usize) {
+    pub(super) fn reserve_by_factor(&mut self, factor: usize) {
         if let BuiltValues::Bytes(bytes, _) = &mut self.values {
             // Conversions can pad texts, so the size of records is no limit.
             bytes.reserve_exact((bytes.len() * (factor + 1) * 9 / 8).min(BATCH.bytes));

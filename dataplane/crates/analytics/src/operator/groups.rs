@@ -67,11 +67,11 @@ impl Grouping {
         rows: &GroupRows,
         positions: impl ExactSizeIterator<Item = usize>,
     ) -> StateResult {
-        self.add_several(groups, rows, positions, std::iter::once)
+        self.add_by_key(groups, rows, positions, std::iter::once)
     }
 
-    /// Adds several rows to the group of each of these keys.
-    pub(super) fn add_several<R: Iterator<Item = usize>>(
+    /// Adds to the group of each of these keys the rows that `rows_of` returns for it.
+    pub(super) fn add_by_key<R: Iterator<Item = usize>>(
         &self,
         groups: &mut KeyedState<Group>,
         rows: &GroupRows,

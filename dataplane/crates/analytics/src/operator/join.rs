@@ -18,7 +18,6 @@ pub(crate) struct Join {
     sides: [Side; 2],
     /// The remaining condition, for the columns of both sides.
     condition: Option<Expression>,
-    spill_bytes: usize,
 }
 
 /// The number of pairs whose condition is checked at once.
@@ -39,7 +38,7 @@ impl Join {
         storage: &StateStorage,
     ) -> Join {
         let sides = sides.each_ref().map(|side| Side::new(side, storage));
-        Join { sides, condition: condition.cloned(), spill_bytes: storage.spill_bytes }
+        Join { sides, condition: condition.cloned() }
     }
 
     /// Processes the rows before `limit`.
@@ -69,7 +68,8 @@ impl Join {
                 self.emit(&pairs, time, out)?;
                 pairs.clear();
                 count = 0;
-                self.spill_if_large()?;
+                // A single step can move more rows than fit into memory from the waiting rows to the index.
+                out.limit_memory(&mut self.state())?;
             }
         }
     }
@@ -82,14 +82,6 @@ impl Join {
         } else {
             BATCH.bytes.div_ceil(row_bytes)
         }
-    }
-
-    /// A single step can move more rows than fit into memory from the waiting rows to the index.
-    fn spill_if_large(&mut self) -> StateResult {
-        let spill_bytes = self.spill_bytes;
-        let mut parts = self.state();
-        let bytes: usize = parts.iter_mut().map(|part| part.memory_bytes()).sum();
-        if spill_bytes < bytes { parts.into_iter().try_for_each(StatePart::spill) } else { Ok(()) }
     }
 
     /// Passes on the pairs for which the condition holds, and the rows without a match whose windows end before `now`.

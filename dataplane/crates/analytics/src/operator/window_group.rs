@@ -44,7 +44,6 @@ struct OpenWindows {
     end: usize,
     late: LateRows,
     groups: GroupsByEnd,
-    spill_bytes: usize,
 }
 
 struct GroupsByEnd {
@@ -58,13 +57,7 @@ impl GroupWindows {
         let WindowGroups { keys, end, calls, late, panes } = settings;
         let grouping = Grouping::new(keys, calls);
         let groups = GroupsByEnd { by_end: BTreeMap::new(), empty: grouping.state(storage) };
-        let open = OpenWindows {
-            grouping,
-            end: *end,
-            late: late.clone(),
-            groups,
-            spill_bytes: storage.spill_bytes,
-        };
+        let open = OpenWindows { grouping, end: *end, late: late.clone(), groups };
         let panes = panes.clone().map(|settings| Panes {
             keys: Keys::new(&settings.keys),
             assign: AssignWindows::new(
@@ -86,13 +79,10 @@ impl Operator for GroupWindows {
         {
             return self.open.add_panes(&rows, &in_panes, arguments, &panes.assign, out);
         }
-        for rows in panes.assign.chunks(&rows) {
-            for (_, (assigned, _)) in out.valid_parts(rows, |rows| panes.assign.assign(rows)) {
-                self.open.add(assigned, out)?;
-            }
-            self.open.spill_if_large()?;
-        }
-        Ok(())
+        panes.assign.for_each_batch(&rows, out, |assigned, out| {
+            self.open.add(assigned, out)?;
+            self.open.limit_memory(out)
+        })
     }
 
     fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
@@ -141,14 +131,14 @@ impl OpenWindows {
         for firsts in assign.chunks(&rows.take(&in_panes.firsts)) {
             // No row is late, so the remaining rows are in none of the windows that close here.
             self.close(firsts.times.value(0), out)?;
-            self.spill_if_large()?;
+            self.limit_memory(out)?;
             let (assigned, places) = assign.assign(&firsts).expect(IS_VALID);
             let keys = self.grouping.keys.encode(&assigned).expect(IS_VALID);
             let read = GroupRows { keys, arguments };
             let rows_of = |key| in_panes.rows(done + places.value(key) as usize);
             for (end, keys) in rows_by_end(&read.keys.columns[self.end], |_, _| true) {
                 let groups = self.groups.of_window(end);
-                self.grouping.add_several(groups, &read, keys.into_iter(), rows_of)?;
+                self.grouping.add_by_key(groups, &read, keys.into_iter(), rows_of)?;
             }
             (done, arguments) = (done + firsts.len(), read.arguments);
         }
@@ -156,8 +146,8 @@ impl OpenWindows {
     }
 
     /// A single batch can have more groups in all its windows than fit into memory.
-    fn spill_if_large(&mut self) -> StateResult {
-        if self.spill_bytes < self.groups.memory_bytes() { self.groups.spill() } else { Ok(()) }
+    fn limit_memory(&mut self, out: &mut dyn Output) -> StateResult {
+        out.limit_memory(&mut [&mut self.groups])
     }
 
     /// Returns the groups of the windows that end until `bound`.

@@ -31,17 +31,19 @@ impl Windows {
 
     /// The step in which a time is.
     pub(super) fn pane(self, time: i64) -> Range<i64> {
-        let start = time.saturating_sub(time.saturating_sub(self.offset).rem_euclid(self.step));
+        let start = self.floor(time, self.step);
         start..start.saturating_add(self.step)
+    }
+
+    /// Rounds a time down to the offset plus a multiple of `length`.
+    fn floor(self, time: i64, length: i64) -> i64 {
+        time.saturating_sub(time.saturating_sub(self.offset).rem_euclid(length))
     }
 
     /// The starts and ends of the windows in which a time is, the earliest end first.
     pub(super) fn at(self, time: i64) -> impl Iterator<Item = (i64, i64)> {
-        let Windows { step, size, offset, is_cumulative } = self;
-        let floor = |length: i64| {
-            let into = time.saturating_sub(offset).rem_euclid(length);
-            time.saturating_sub(into)
-        };
+        let Windows { step, size, is_cumulative, .. } = self;
+        let floor = |length| self.floor(time, length);
         let (first, count) = match is_cumulative {
             true => {
                 let start = floor(size);
@@ -85,6 +87,21 @@ impl AssignWindows {
     pub(super) fn chunks(&self, rows: &Rows) -> impl Iterator<Item = Rows> {
         let copies = (self.windows.size / self.windows.step / 2).max(1) as usize;
         rows.chunks(BatchSize { rows: BATCH.rows.div_ceil(copies), bytes: BATCH.bytes / copies })
+    }
+
+    /// Passes the rows with their windows to `receive`, and reports those whose time cannot be calculated.
+    pub(super) fn for_each_batch(
+        &self,
+        rows: &Rows,
+        out: &mut dyn Output,
+        mut receive: impl FnMut(Rows, &mut dyn Output) -> StateResult,
+    ) -> StateResult {
+        for rows in self.chunks(rows) {
+            for (_, (assigned, _)) in out.valid_parts(rows, |rows| self.assign(rows)) {
+                receive(assigned, out)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the rows with their windows, and the position in `rows` of each.
@@ -135,12 +152,7 @@ impl AssignWindows {
 
 impl Operator for AssignWindows {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for rows in self.chunks(&rows) {
-            for (_, (assigned, _)) in out.valid_parts(rows, |rows| self.assign(rows)) {
-                out.push(assigned)?;
-            }
-        }
-        Ok(())
+        self.for_each_batch(&rows, out, |assigned, out| out.push(assigned))
     }
 }
 
