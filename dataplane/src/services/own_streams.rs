@@ -17,8 +17,10 @@ pub(crate) struct OwnStreams {
 impl Streams for OwnStreams {
     fn put<'a>(&'a self, stream: &'a str, records: &'a [StreamRecord]) -> StreamPuts<'a> {
         Box::pin(async move {
-            let found = stream.parse::<StreamName>().ok().and_then(|name| self.catalog.get(&name));
-            let Some(found) = found else {
+            // The stream of a delivery stream can have another name than the one by which the catalog finds it.
+            let name = stream.parse::<StreamName>().ok();
+            let found = name.as_ref().and_then(|name| self.catalog.get(name));
+            let Some((name, found)) = name.zip(found) else {
                 let why = || StreamError::Unavailable(format!("Stream {stream} does not exist"));
                 return records.iter().map(|_| Err(why())).collect();
             };
@@ -46,7 +48,7 @@ impl Streams for OwnStreams {
                     data,
                 })
                 .collect();
-            let mut puts = match self.streams.put(&found.name, &outgoing).await {
+            let mut puts = match self.streams.put(&name, &outgoing).await {
                 Ok(puts) => puts.into_iter(),
                 Err(error) => vec![Err(error); outgoing.len()].into_iter(),
             };

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use e2e::cluster::wait;
 
+use crate::deliveries::Site;
 use crate::load::{Load, read_all};
 use crate::{Fixture, READY_MAX};
 
@@ -59,6 +60,64 @@ fn wait_for_start(fixture: &Fixture) -> String {
         Ok(log.contains("running applications").then_some(log))
     };
     wait("the pod of the application", READY_MAX, log).unwrap()
+}
+
+/// The first one adds the price from a ConfigMap and writes to a delivery stream, which the second one reads.
+const CHAIN: &str = r#"
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: prices}
+data: {all: "probe:0,7"}
+---
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {name: first}
+spec:
+  runtime: SQL
+  pool: chain
+  sql:
+    code: |
+      CREATE STREAM O (PRICE INT);
+      CREATE PUMP P AS INSERT INTO O SELECT STREAM PRICE FROM IN_001 JOIN PRICES ON IN_001.ITEM = PRICES.ITEM;
+    inputs:
+      - {namePrefix: IN, stream: {name: clicks}, startingPosition: TRIM_HORIZON,
+         schema: {format: {csv: {}}, columns: [{name: ITEM, sqlType: VARCHAR(9)}]}}
+    referenceDataSources:
+      - {tableName: PRICES, configMap: {name: prices, key: all},
+         schema: {format: {csv: {}}, columns: [{name: ITEM, sqlType: VARCHAR(9)}, {name: PRICE, sqlType: INTEGER}]}}
+    outputs: [{name: O, deliveryStream: {name: archive}, format: CSV}]
+---
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {name: second}
+spec:
+  runtime: SQL
+  pool: chain
+  sql:
+    code: CREATE STREAM O (PRICE INT); CREATE PUMP P AS INSERT INTO O SELECT STREAM 2 * PRICE FROM IN_001;
+    inputs:
+      - {namePrefix: IN, deliveryStream: {name: archive}, startingPosition: TRIM_HORIZON,
+         schema: {format: {csv: {}}, columns: [{name: PRICE, sqlType: INTEGER}]}}
+    outputs: [{name: O, stream: {name: doubled}, format: CSV}]
+"#;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn applications_of_a_pool_write_and_read_a_delivery_stream() {
+    let site = Site::new("analytics-chain");
+    let fixture = &site.fixture;
+    site.apply("archive", &format!("{{destination: {}}}", site.destination("archive/")));
+    for stream in ["clicks", "doubled"] {
+        fixture.apply(stream, "{shardCount: 1, pool: small}");
+    }
+    fixture.namespace.apply(CHAIN).unwrap();
+    fixture.kubectl(&["wait", "--for=condition=Ready", "stream/doubled", "--timeout=300s"]);
+    fixture.wait_for_put("clicks").await;
+    let deadline = tokio::time::Instant::now() + RESULTS_MAX;
+    while !read_all(&fixture.client, "doubled").await.iter().any(|row| row.trim_end() == "14") {
+        let is_in_time = tokio::time::Instant::now() < deadline;
+        assert!(is_in_time, "{}", fixture.kubectl(&["get", "aapp", "-o", "yaml"]));
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
