@@ -17,7 +17,7 @@ pub(crate) struct OwnStreams {
 impl Streams for OwnStreams {
     fn put<'a>(&'a self, stream: &'a str, records: &'a [StreamRecord]) -> StreamPuts<'a> {
         Box::pin(async move {
-            // The stream of a delivery stream can have another name than the one by which the catalog finds it.
+            // The catalog finds the stream of a delivery stream by this name, which is not always its own.
             let name = stream.parse::<StreamName>().ok();
             let found = name.as_ref().and_then(|name| self.catalog.get(name));
             let Some((name, found)) = name.zip(found) else {

@@ -52,7 +52,15 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
     }
     let now = i64::try_from(SystemClock.now().0)?;
     let planned = plan_query(&args.query, relations, now);
-    let planned = planned.map_err(|error| anyhow::anyhow!(error.explain(&args.query)))?;
+    let planned = planned.map_err(|error| {
+        let mut names =
+            sources.iter().map(|source| (&source.stream, format!("\"{}\"", source.stream)));
+        let unquoted =
+            names.find(|(name, quoted)| name.contains(['-', '.']) && !args.query.contains(quoted));
+        let hint = unquoted
+            .map(|(_, quoted)| format!("\nWrite the name of the stream in quotes: {quoted}"));
+        anyhow::anyhow!(error.explain(&args.query) + &hint.unwrap_or_default())
+    })?;
     if args.explain {
         print(planned.to_string().trim_end());
         return Ok(());
@@ -209,7 +217,9 @@ async fn read(
                 })
             });
             let (rows, errors) = source.schema.read(&records.collect::<Vec<_>>());
-            errors.iter().for_each(|(_, error)| tracing::warn!("a record has no row: {error}"));
+            errors.iter().for_each(|(_, error)| {
+                tracing::warn!("skipped a record of {}: {error}", source.stream)
+            });
             engine.push(at, rows);
         }
         let mut progress = engine.advance(bound)?;

@@ -397,6 +397,14 @@ async fn a_query_over_a_live_stream_prints_rows() {
     running.kill().unwrap();
     running.wait().unwrap();
     assert_eq!(lines, [r#"{"PAGE":"/","NEXT":8}"#; 2]);
+
+    client.create_stream().stream_name("my-clicks").shard_count(1).send().await.unwrap();
+    let put = client.put_record().stream_name("my-clicks").partition_key("k");
+    put.data(Blob::new(r#"{"a": 1}"#)).send().await.unwrap();
+    let mut query = Command::new(program());
+    query.args(["sql", "query", "--endpoint", &endpoint, "SELECT * FROM my-clicks"]);
+    let error = String::from_utf8(query.output().unwrap().stderr).unwrap();
+    assert!(error.contains(r#"in quotes: "my-clicks""#), "{error}");
 }
 
 #[tokio::test]

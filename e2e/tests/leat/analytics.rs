@@ -62,7 +62,7 @@ fn wait_for_start(fixture: &Fixture) -> String {
     wait("the pod of the application", READY_MAX, log).unwrap()
 }
 
-/// The first one adds the price from a ConfigMap and writes to a delivery stream, which the second one reads.
+/// The first application adds the price from a ConfigMap and writes to a delivery stream, which the second one reads.
 const CHAIN: &str = r#"
 apiVersion: v1
 kind: ConfigMap

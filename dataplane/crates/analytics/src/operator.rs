@@ -58,8 +58,8 @@ pub(crate) trait Output {
     fn receive(&mut self, rows: Rows) -> StateResult;
     fn report(&mut self, fault: RowFault);
 
-    /// Spills the state of the operator if the application uses too much memory. The engine does that after each call of an
-    /// operator, so only one whose state can grow much within a call needs this.
+    /// Spills the operator's state, which must be given whole, if the application uses too much memory. The engine checks this
+    /// after each call of an operator. An operator whose state can grow much during a call also checks it in between.
     fn limit_memory(&mut self, _state: &mut [&mut dyn StatePart]) -> StateResult {
         Ok(())
     }

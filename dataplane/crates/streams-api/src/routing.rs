@@ -161,7 +161,7 @@ impl StreamsService {
             }
             waiting.sort_unstable();
             let until = if is_starting { Instant::now() + START_PAUSE } else { deadline };
-            let has_moved = self.wait_for_reshard(&stream, &records[waiting[0]], until).await;
+            let has_moved = self.wait_for_reshard(name, &stream, &records[waiting[0]], until).await;
             if !has_moved && deadline <= Instant::now() {
                 let error = errors::reshard_takes_long(name, self.identity());
                 waiting.iter().for_each(|at| results[*at] = Err(error.clone()));
@@ -202,16 +202,18 @@ impl StreamsService {
         Ok(appended)
     }
 
-    /// Waits until another shard owns the hash key of the record, or the stream is deleted.
+    /// Waits until another shard owns the hash key of the record, or the stream is deleted. The catalog finds the stream of
+    /// a delivery stream by `name`, which is not always its own.
     async fn wait_for_reshard(
         &self,
+        name: &StreamName,
         before: &Arc<Stream>,
         record: &NewRecord<'_>,
         deadline: Instant,
     ) -> bool {
         let shard = route_one(before, record);
         let moved = || {
-            let now = self.options.catalog.get(&before.name);
+            let now = self.options.catalog.get(name);
             now.and_then(|stream| route_one(&stream, record)) != shard
         };
         self.wait_for(deadline.saturating_duration_since(Instant::now()), moved).await

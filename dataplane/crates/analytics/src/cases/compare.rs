@@ -150,16 +150,16 @@ impl FoundRow {
     }
 
     fn show(&self, names: &[&String]) -> String {
-        let mut parts = Vec::new();
-        if names.is_empty() || names.iter().any(|name| *name == ROWTIME) {
-            parts.push(format!("{ROWTIME}={}", timestamp_text(self.time)));
-        }
-        for (name, kind, value) in &self.values {
-            if names.is_empty() || names.contains(&name) {
-                parts.push(format!("{name}={}", crate::expression::convert::shown(value, kind)));
-            }
-        }
-        parts.join(" ")
+        let values = self.values.iter().map(|(name, kind, value)| {
+            (name.as_str(), crate::expression::convert::shown(value, kind))
+        });
+        let all = std::iter::once((ROWTIME, timestamp_text(self.time))).chain(values);
+        let position = |name: &str| names.iter().position(|wanted| *wanted == name);
+        let mut parts: Vec<_> =
+            all.filter(|(name, _)| names.is_empty() || position(name).is_some()).collect();
+        // In the order of the expected row beside it.
+        parts.sort_by_key(|(name, _)| position(name));
+        parts.iter().map(|(name, text)| format!("{name}={text}")).collect::<Vec<_>>().join(" ")
     }
 }
 

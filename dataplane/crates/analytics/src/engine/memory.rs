@@ -47,8 +47,8 @@ impl MemoryBudget {
     }
 
     /// Measures the state of the operator that runs or has just run, whose last size is `bytes`. If the budget is exceeded,
-    /// spills it unless it has less than an eighth of that. Other operators cannot be spilled now, because they may be
-    /// waiting for this one.
+    /// spills it unless it has less than an eighth of the budget. Other operators cannot be spilled now, because they may
+    /// be waiting for this one.
     pub(super) fn spill_if_exceeded(
         &mut self,
         state: &mut [&mut dyn StatePart],
