@@ -5,7 +5,7 @@ WORKDIR /src
 COPY . .
 RUN cargo build --release --locked --package dataplane --package operator
 
-# The library for applications on Apache Flink.
+# The libraries for applications on Apache Flink.
 FROM maven:3-eclipse-temurin-17 AS flink
 WORKDIR /src
 COPY operator/flink .
@@ -14,6 +14,6 @@ RUN mvn --quiet --batch-mode package
 # glibc of the same Debian release, certificates, no shell; runs as user 65532.
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /src/target/release/leat /src/target/release/leat-bench /src/target/release/leat-operator /usr/local/bin/
-COPY --from=flink /src/target/leat-flink.jar /usr/local/share/leat/
+COPY --from=flink /src/target/leat-flink.jar /src/target/leat-flink-connectors.jar /usr/local/share/leat/
 USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/leat"]

@@ -1,8 +1,13 @@
 """An application on Apache Flink through boto3, as AWS's guides create it: from a JAR in a bucket.
 
   boto3_flink.py create SOURCE_ARN SINK_ARN     creates it
-  boto3_flink.py start                          starts it, and waits until it runs
-  boto3_flink.py finish                         takes a snapshot, stops the application and deletes it
+  boto3_flink.py start [SNAPSHOT]               starts it, and waits until it runs
+  boto3_flink.py import s3://BUCKET/PREFIX      starts it from the savepoint there
+  boto3_flink.py snapshot NAME                  takes a snapshot
+  boto3_flink.py update                         changes its parallelism to 1
+  boto3_flink.py stop                           looks at its dashboard and versions, and stops it
+  boto3_flink.py force-stop
+  boto3_flink.py delete
 """
 
 import json
@@ -56,11 +61,47 @@ def create(source: str, sink: str) -> None:
     flink = detail["ApplicationConfigurationDescription"]["FlinkApplicationConfigurationDescription"]
     assert flink["CheckpointConfigurationDescription"]["CheckpointInterval"] == 3000, flink
     assert (detail["ApplicationStatus"], detail["RuntimeEnvironment"]) == ("READY", "FLINK-1_20"), detail
+    check_settings_without_effect()
 
 
-def start() -> None:
-    analytics.start_application(ApplicationName=NAME)
+def check_settings_without_effect() -> None:
+    """Terraform compares them with its definition."""
+    def vpcs() -> list[dict[str, Any]]:
+        return list(described()["ApplicationConfigurationDescription"].get("VpcConfigurationDescriptions", []))
+
+    current = {"ApplicationName": NAME, "CurrentApplicationVersionId": 1}
+    vpc = analytics.add_application_vpc_configuration(
+        **current, VpcConfiguration={"SubnetIds": ["subnet-1"], "SecurityGroupIds": ["sg-1"]})["VpcConfigurationDescription"]
+    update = {"VpcConfigurationId": vpc["VpcConfigurationId"], "SubnetIdUpdates": ["subnet-2"]}
+    updated = analytics.update_application(**current, ApplicationConfigurationUpdate={"VpcConfigurationUpdates": [update]})
+    assert "OperationId" not in updated, updated
+    wait("the changed VPC", lambda: vpcs() == [vpc | {"SubnetIds": ["subnet-2"]}])
+    analytics.delete_application_vpc_configuration(**current, VpcConfigurationId=vpc["VpcConfigurationId"])
+    wait("no VPC", lambda: not vpcs())
+    analytics.update_application_maintenance_configuration(
+        ApplicationName=NAME, ApplicationMaintenanceConfigurationUpdate={"ApplicationMaintenanceWindowStartTimeUpdate": "22:30"})
+    window = {"ApplicationMaintenanceWindowStartTime": "22:30", "ApplicationMaintenanceWindowEndTime": "06:30"}
+    wait("the window", lambda: described().get("ApplicationMaintenanceConfigurationDescription") == window)
+
+
+def start(snapshot: str = "") -> None:
+    start_from({"SnapshotName": snapshot} if snapshot else {})
+
+
+def start_from(snapshot: dict[str, str]) -> None:
+    restore = {"ApplicationRestoreType": "RESTORE_FROM_CUSTOM_SNAPSHOT" if snapshot else "RESTORE_FROM_LATEST_SNAPSHOT"}
+    analytics.start_application(ApplicationName=NAME, RunConfiguration={"ApplicationRestoreConfiguration": restore | snapshot})
     wait("the application to run", is_in("RUNNING"))
+
+
+def import_savepoint(url: str) -> None:
+    start_from({"SnapshotArn": url.replace("s3://", "arn:aws:s3:::")})
+
+
+def update() -> None:
+    parallelism = {"ParallelismConfigurationUpdate": {"ParallelismUpdate": 1}}
+    analytics.update_application(ApplicationName=NAME, CurrentApplicationVersionId=described()["ApplicationVersionId"],
+                                 ApplicationConfigurationUpdate={"FlinkApplicationConfigurationUpdate": parallelism})
 
 
 def look_at_dashboard() -> None:
@@ -108,16 +149,19 @@ def return_to_last_version() -> None:
     assert "'fail': 'now'" in str(earlier["ApplicationVersionDetail"]), earlier
 
 
-def finish() -> None:
+def snapshots() -> list[str]:
+    found = analytics.list_application_snapshots(ApplicationName=NAME)["SnapshotSummaries"]
+    return [snapshot["SnapshotName"] for snapshot in found if snapshot["SnapshotStatus"] == "READY"]
+
+
+def take_snapshot(name: str) -> None:
+    analytics.create_application_snapshot(ApplicationName=NAME, SnapshotName=name)
+    wait("the snapshot", lambda: name in snapshots())
+
+
+def stop() -> None:
     look_at_dashboard()
     return_to_last_version()
-    analytics.create_application_snapshot(ApplicationName=NAME, SnapshotName="last")
-
-    def snapshots() -> list[str]:
-        found = analytics.list_application_snapshots(ApplicationName=NAME)["SnapshotSummaries"]
-        return [snapshot["SnapshotName"] for snapshot in found if snapshot["SnapshotStatus"] == "READY"]
-
-    wait("the snapshot", lambda: "last" in snapshots())
     before = len(snapshots())
     operation = analytics.stop_application(ApplicationName=NAME)["OperationId"]
     wait("the application to stop", is_in("READY"))
@@ -125,7 +169,18 @@ def finish() -> None:
     details = details["ApplicationOperationInfoDetails"]
     assert (details["Operation"], details["OperationStatus"]) == ("StopApplication", "SUCCESSFUL"), details
     assert len(snapshots()) == before + 1, snapshots()
+
+
+def force_stop() -> None:
+    analytics.stop_application(ApplicationName=NAME, Force=True)
+    wait("the application to stop", is_in("READY"))
+
+
+def delete() -> None:
     analytics.delete_application(ApplicationName=NAME, CreateTimestamp=described()["CreateTimestamp"])
 
 
-{"create": create, "start": start, "finish": finish}[sys.argv[1]](*sys.argv[2:])
+COMMANDS: dict[str, Callable[..., None]] = {
+    "create": create, "start": start, "import": import_savepoint, "snapshot": take_snapshot, "update": update, "stop": stop,
+    "force-stop": force_stop, "delete": delete}
+COMMANDS[sys.argv[1]](*sys.argv[2:])

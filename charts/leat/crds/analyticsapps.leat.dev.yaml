@@ -310,7 +310,9 @@ spec:
                     - message: set exactly one of url and persistentVolumeClaim
                       rule: '[has(self.url), has(self.persistentVolumeClaim)].exists_one(set, set)'
                   libraries:
-                    description: More JAR files on the class path of all pods, such as connectors for SQL.
+                    description: |-
+                      More JAR files on the class path of all pods, such as connectors for SQL. When not set, a program
+                      in SQL has the connectors kinesis and firehose.
                     items:
                       description: The location of the JAR file. Set exactly one.
                       properties:
@@ -468,8 +470,6 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: set exactly one of jar and sql
-                  rule: has(self.jar) != has(self.sql)
                 - message: 'entryClass and args are for a jar: remove them'
                   rule: has(self.jar) || !(has(self.entryClass) || has(self.args))
                 - message: 'autoscaling.parallelismMax is less than parallelism: raise it'
@@ -591,7 +591,9 @@ spec:
                 nullable: true
                 type: string
               runtime:
-                description: The engine that runs the application. Cannot be changed.
+                description: |-
+                  The engine that runs the application. One with sql in the dialect Flink can move to the other
+                  engine, without its state.
                 enum:
                 - SQL
                 - Flink
@@ -690,7 +692,7 @@ spec:
                     type: string
                 type: object
               sql:
-                description: The application, for runtime SQL.
+                description: The application, for runtime SQL. Runtime Flink runs its code if the dialect is Flink.
                 nullable: true
                 properties:
                   code:
@@ -1498,10 +1500,16 @@ spec:
             - runtime
             type: object
             x-kubernetes-validations:
-            - message: 'runtime cannot be changed: create another AnalyticsApp'
-              rule: self.runtime == oldSelf.runtime
-            - message: set sql with runtime SQL, or flink with runtime Flink, and not the other
-              rule: (self.runtime == 'SQL') == has(self.sql) && (self.runtime == 'Flink') == has(self.flink)
+            - message: 'runtime can be changed only for the code in sql: create another AnalyticsApp'
+              rule: self.runtime == oldSelf.runtime || has(self.sql) && has(oldSelf.sql)
+            - message: with runtime SQL, set sql and not flink
+              rule: self.runtime == 'Flink' || has(self.sql) && !has(self.flink)
+            - message: with runtime Flink, set exactly one of flink.jar, flink.sql and sql
+              rule: self.runtime == 'SQL' || [has(self.sql), has(self.flink) && has(self.flink.jar), has(self.flink) && has(self.flink.sql)].exists_one(set, set)
+            - message: 'Apache Flink does not understand the dialect Kinesis: rewrite sql.code, and set sql.dialect to Flink'
+              rule: self.runtime == 'SQL' || !has(self.sql) || has(self.sql.dialect) && self.sql.dialect == 'Flink'
+            - message: 'Apache Flink does not understand sql.outputs and sql.referenceDataSources: use tables with a connector instead'
+              rule: self.runtime == 'SQL' || !has(self.sql) || (!has(self.sql.outputs) || size(self.sql.outputs) == 0) && (!has(self.sql.referenceDataSources) || size(self.sql.referenceDataSources) == 0)
             - message: 'storage cannot be changed: create another AnalyticsApp'
               rule: has(self.storage) == has(oldSelf.storage) && (!has(self.storage) || self.storage == oldSelf.storage)
             - message: 'pool cannot be changed, because stored data would stay behind: create another AnalyticsApp'
@@ -1509,9 +1517,9 @@ spec:
             - message: 'applicationName cannot be changed: create another AnalyticsApp'
               rule: has(self.applicationName) == has(oldSelf.applicationName) && (!has(self.applicationName) || self.applicationName == oldSelf.applicationName)
             - message: 'pool is for runtime SQL: remove it'
-              rule: self.runtime == 'SQL' || !has(self.pool)
+              rule: has(self.sql) || !has(self.pool)
             - message: 'storage is for runtime SQL: set checkpointing.s3 instead'
-              rule: self.runtime == 'SQL' || !has(self.storage)
+              rule: has(self.sql) || !has(self.storage)
           status:
             description: The observed state of an application.
             nullable: true

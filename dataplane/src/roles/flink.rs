@@ -9,6 +9,8 @@ use crate::args::{AwsNamesArgs, FlinkFilesArgs};
 
 /// Our own program for Flink SQL, and AWS's runtime library, which programs expect in the service.
 const LIBRARY: &str = "leat-flink.jar";
+/// Apache Flink's connectors for Kinesis and Firehose.
+const CONNECTORS: &str = "leat-flink-connectors.jar";
 
 /// Fetches the files that a pod needs before Flink starts.
 pub(crate) async fn fetch_files(args: FlinkFilesArgs) -> anyhow::Result<()> {
@@ -18,9 +20,13 @@ pub(crate) async fn fetch_files(args: FlinkFilesArgs) -> anyhow::Result<()> {
     let downloads: Downloads = serde_json::from_str(&text).context("parse --config")?;
     let libraries = args.target.join("lib");
     std::fs::create_dir_all(&libraries)?;
-    let library = args.libraries.join(LIBRARY);
-    let copied = std::fs::copy(&library, libraries.join(LIBRARY));
-    copied.with_context(|| format!("copy {}, which the container image has", library.display()))?;
+    for name in [LIBRARY].into_iter().chain(downloads.connectors.then_some(CONNECTORS)) {
+        let library = args.libraries.join(name);
+        let copied = std::fs::copy(&library, libraries.join(name));
+        copied.with_context(|| {
+            format!("copy {}, which the container image has", library.display())
+        })?;
+    }
     if !downloads.names.is_empty() {
         create_certificate(&downloads.names, &args.target.join("names"))?;
     }

@@ -18,7 +18,7 @@ const LIBRARIES: [&str; 6] =
 pub const IMAGE: &str = "leat.dev/flink:VERSION";
 const TAG: &str = "leat.dev/flink:1.20";
 /// What the script that starts Flink calls, and Hadoop's library for S3.
-const PROGRAMS: [&str; 7] = ["bash", "cat", "chmod", "ln", "ls", "mkdir", "readlink"];
+const PROGRAMS: [&str; 8] = ["bash", "cat", "chmod", "ln", "ls", "mkdir", "python3", "readlink"];
 
 /// Builds the image and loads it on every node.
 ///
@@ -37,6 +37,12 @@ pub fn load_image(cluster: &Cluster) -> anyhow::Result<()> {
         let java = parts.join("java");
         let mut programs = vec![java.join("bin/java"), java.join("lib/server/libjvm.so")];
         programs.extend(PROGRAMS.iter().map(|name| Path::new("/bin").join(name)));
+        let python = python_library()?;
+        add_directory(&mut entries, &python, &python.to_string_lossy())?;
+        add_directory(&mut entries, &parts.join("pyflink"), "/usr/lib/python3/dist-packages")?;
+        for extension in std::fs::read_dir(python.join("lib-dynload"))? {
+            programs.push(extension?.path());
+        }
         let mut known: BTreeSet<String> =
             entries.iter().map(|entry: &Entry| entry.path().to_owned()).collect();
         for program in &programs {
@@ -58,12 +64,37 @@ pub fn load_image(cluster: &Cluster) -> anyhow::Result<()> {
             }
         }
         let mut config = Config::new(TAG, "/bin/bash");
-        config.env = ["PATH=/opt/java/bin:/bin", "JAVA_HOME=/opt/java"].map(str::to_owned).into();
+        let env = ["PATH=/opt/java/bin:/bin", "JAVA_HOME=/opt/java", "PYTHONHOME=/usr"];
+        config.env = env.map(str::to_owned).into();
         let unfinished = parts.join("image.tar.new");
         image::build(&unfinished, &config, &entries)?;
         std::fs::rename(unfinished, &archive)?;
     }
     cluster.load(&archive)
+}
+
+/// The directory with the standard library of this machine's Python.
+fn python_library() -> anyhow::Result<PathBuf> {
+    let script = "import sysconfig; print(sysconfig.get_path('stdlib'), end='')";
+    let output = Command::new("/bin/python3").args(["-c", script]).output()?;
+    Ok(String::from_utf8(output.stdout)?.into())
+}
+
+/// Writes the zip file with the application in Python that tests run.
+///
+/// # Errors
+/// `e2e/flink/install.sh` has not run.
+pub fn pack_python_application(target: &Path) -> anyhow::Result<()> {
+    let sources = root().join("e2e/flink/python");
+    let mut zip = Command::new("/bin/python3");
+    zip.args(["-m", "zipfile", "-c"]).arg(target);
+    zip.args([sources.join("main.py"), sources.join("modules"), connectors()]);
+    anyhow::ensure!(zip.status()?.success(), "packing the application failed");
+    Ok(())
+}
+
+fn connectors() -> PathBuf {
+    root().join("operator/flink/target/leat-flink-connectors.jar")
 }
 
 /// The application for Flink that tests run.
@@ -94,7 +125,7 @@ fn add_directory(entries: &mut Vec<Entry>, host: &Path, path: &str) -> anyhow::R
         let (host, path) = (file.path(), format!("{path}/{}", file.file_name().to_string_lossy()));
         if host.is_dir() {
             add_directory(entries, &host, &path)?;
-        } else {
+        } else if host.exists() {
             entries.push(Entry::file(&host, &path, 0o755));
         }
     }

@@ -33,9 +33,13 @@ pub struct AccessKey {
 /// A program or one of its libraries is missing.
 pub fn build_image(directory: &Path, target: &Path) -> anyhow::Result<()> {
     let programs = ["leat", "leat-bench", "leat-operator"].map(|name| directory.join(name));
+    let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../operator/flink/target");
+    let mut jars = vec![built.join("leat-flink.jar"), built.join("leat-flink-connectors.jar")];
+    jars.retain(|jar| jar.exists());
+    let tag = format!("{REPOSITORY}:{}", digest(&[&programs[..], &jars].concat())?);
     let config = Config {
         env: vec!["PATH=/usr/local/bin".to_owned()],
-        ..Config::new(&format!("{REPOSITORY}:{}", digest(&programs)?), "/usr/local/bin/leat")
+        ..Config::new(&tag, "/usr/local/bin/leat")
     };
     let mut entries: Vec<Entry> = Vec::new();
     let mut added: BTreeSet<String> = BTreeSet::new();
@@ -45,10 +49,9 @@ pub fn build_image(directory: &Path, target: &Path) -> anyhow::Result<()> {
         let new = image::with_libraries(program, &format!("/usr/local/bin/{name}"))?;
         entries.extend(new.into_iter().filter(|entry| added.insert(entry.path().to_owned())));
     }
-    let library =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../operator/flink/target/leat-flink.jar");
-    if library.exists() {
-        entries.push(Entry::file(&library, "/usr/local/share/leat/leat-flink.jar", 0o644));
+    for jar in &jars {
+        let name = jar.file_name().context("a library has a name")?.to_string_lossy();
+        entries.push(Entry::file(jar, &format!("/usr/local/share/leat/{name}"), 0o644));
     }
     image::build(target, &config, &entries)
 }

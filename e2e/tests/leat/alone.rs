@@ -1,5 +1,5 @@
 //! Tests with faults that affect the whole cluster. `e2e/cluster-tests.sh` runs them one at a time,
-//! after all other tests. Of those in `flink`, only one uses the cluster, so they run together.
+//! after all other tests. Those in `flink` run together, because they bear the faults of each other.
 
 mod deliveries;
 mod flink;

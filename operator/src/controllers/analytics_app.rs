@@ -80,12 +80,18 @@ async fn reconcile(app: &AnalyticsApp, ctx: &Context) -> Result<(Action, Outcome
     let all = ctx.all.state();
     let readable = all.iter().filter_map(|guarded| guarded.0.as_ref().ok());
     let namesake = application_namesake(app, readable.clone());
+    let members = application_members(app, readable);
     if app.spec.runtime == Runtime::Flink {
-        return flink::reconcile(app, parts, namesake, &ctx.loads).await;
+        let sql_set = app.status.as_ref().and_then(|status| status.stateful_set.as_deref());
+        let sql_set = sql_set.filter(|_| members.len() == 1);
+        return flink::reconcile(app, parts, namesake, sql_set, &ctx.loads).await;
+    }
+    if app.status.as_ref().is_some_and(|status| status.flink.is_some()) {
+        flink::remove_pods(app, parts).await?;
     }
     let observed = ApplicationObserved {
         children: parts.children(&namespace, &name).await?,
-        members: application_members(app, readable),
+        members,
         namesake,
     };
     let mut decided = decide_application(app, &parts.settings, &observed, now);

@@ -29,17 +29,22 @@ use crate::metrics::{Outcome, ReconciledKind};
 
 const KIND: ReconciledKind = ReconciledKind::AnalyticsApp;
 
+/// `sql_set` is a StatefulSet that only this application has used, with runtime SQL.
 pub(super) async fn reconcile(
     app: &AnalyticsApp,
     parts: &ControllerParts,
     namesake: Option<String>,
+    sql_set: Option<&str>,
     loads: &LoadHistories,
 ) -> Result<(Action, Outcome), ExecuteError> {
     let (now, namespace, name) =
         (SystemClock.now(), app.namespace().unwrap_or_default(), names::flink_set(app));
-    let children = children(app, parts, &namespace, &name).await?;
+    let mut children = children(app, parts, &namespace, &name).await?;
+    if let Some(set) = sql_set {
+        children.sql_set = parts.child(&namespace, "StatefulSet", set).await?;
+    }
     let key = program_key(children.shared.get("Secret"));
-    let sets = [&children.job_manager, &children.task_manager];
+    let sets = [&children.job_manager, &children.task_manager, &children.sql_set];
     let pods = u32::try_from(sets.iter().filter(|set| set.is_some()).count()).unwrap_or_default();
     let job = flink_job_id(app).map(|id| Job { host: format!("{name}.{namespace}.svc"), id });
     let flink = app.status.as_ref().and_then(|status| status.flink.as_ref());
@@ -97,6 +102,21 @@ pub(super) async fn reconcile(
     let is_changed = patch.is_some() || !decided.changes.is_empty();
     let outcome = if is_changed { Outcome::Changed } else { Outcome::Unchanged };
     Ok((Action::requeue(decided.next), outcome))
+}
+
+/// Deletes the StatefulSets of an application that has returned to runtime SQL.
+pub(super) async fn remove_pods(
+    app: &AnalyticsApp,
+    parts: &ControllerParts,
+) -> Result<(), ExecuteError> {
+    let namespace = app.namespace().unwrap_or_default();
+    let stateful_sets: Api<StatefulSet> = Api::namespaced(parts.client.clone(), &namespace);
+    for set in [names::job_manager_set(app), names::task_manager_set(app)] {
+        if parts.child(&namespace, "StatefulSet", &set).await?.is_some() {
+            execute::unless_gone(stateful_sets.delete(&set, &DeleteParams::foreground()).await)?;
+        }
+    }
+    Ok(())
 }
 
 /// The recent load of applications with autoscaling, by their uids.

@@ -5,15 +5,18 @@ use aws_protocol::Timestamp;
 use aws_service::Identity;
 use resources::analytics_app::{FlinkApp, SqlApp};
 use serde::Serialize;
+use serde_json::Value;
 
 use crate::configuration::{Described, SERVICE_ROLE};
 use crate::flink::{self, CodeLocation, FlinkConfiguration, Properties, Run, SnapshotSettings};
 use crate::input::Input;
 use crate::logging::{self, LoggingOption};
+use crate::maintenance;
 use crate::output::Output;
 use crate::reference::Reference;
 use crate::service::AnalyticsService;
 use crate::target::arn;
+use crate::vpc::{self, VpcConfiguration};
 
 pub(crate) const RUNTIME: &str = "SQL-1_0";
 pub(crate) const DESCRIPTION: &str = "ApplicationDescription";
@@ -50,6 +53,8 @@ pub(crate) struct Detail {
     last_update_timestamp: Timestamp,
     application_configuration_description: ConfigurationDescription,
     cloud_watch_logging_option_descriptions: Vec<LoggingOption>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application_maintenance_configuration_description: Option<Value>,
     /// For version 1.
     #[serde(flatten)]
     sql: SqlDescription,
@@ -74,6 +79,8 @@ struct FlinkDescription {
     environment_property_descriptions: Properties,
     application_snapshot_configuration_description: SnapshotSettings,
     run_configuration_description: Run,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    vpc_configuration_descriptions: Vec<VpcConfiguration>,
 }
 
 #[derive(Clone, Serialize)]
@@ -107,7 +114,7 @@ impl Summary {
             application_arn: arn(service.identity(), &application.name),
             application_status: (service.options.status)(application),
             application_version_id: application.application_version,
-            runtime_environment: match &application.spec.flink {
+            runtime_environment: match &application.spec.flink_program() {
                 Some(flink) => flink::runtime(flink),
                 None => RUNTIME.to_owned(),
             },
@@ -137,7 +144,7 @@ impl Detail {
             application_version_updated_from: from("UpdateApplication"),
             application_version_rolled_back_from: from("RollbackApplication"),
             last_update_timestamp: Timestamp(application.updated.unwrap_or(application.created)),
-            application_configuration_description: match &application.spec.flink {
+            application_configuration_description: match &application.spec.flink_program() {
                 Some(flink) => ConfigurationDescription::of_flink(service, application, flink),
                 None => ConfigurationDescription {
                     application_code_configuration_description: CodeDescription {
@@ -152,6 +159,7 @@ impl Detail {
                 },
             },
             cloud_watch_logging_option_descriptions: logging::all(described),
+            application_maintenance_configuration_description: maintenance::describe(described),
             sql: description,
             application_code: sql.code,
         }
@@ -184,6 +192,10 @@ impl ConfigurationDescription {
                     &snapshots,
                 ),
                 run_configuration_description: Run::describe(&snapshots),
+                vpc_configuration_descriptions: vpc::all(Described {
+                    application,
+                    identity: service.identity(),
+                }),
             }),
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use aws_protocol::ApiError;
-use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, Within, shapes};
+use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, TextRule, Within, shapes};
 use aws_service::invalid_argument;
 use resources::analytics_app::{
     AnalyticsAppSpec, Autoscaling, FlinkApp, FlinkJar, FlinkStatus, LogLevel, MetricsLevel,
@@ -17,6 +17,9 @@ use crate::texts::{ARN, ID, KEY, SNAPSHOT};
 /// The start of the names of Flink's runtimes, as in `FLINK-1_20`.
 const RUNTIME: &str = "FLINK-";
 const DEFAULT: &str = "DEFAULT";
+/// The start of the ARN of a bucket.
+const BUCKET: &str = "arn:aws:s3:::";
+static SAVEPOINT: TextRule = TextRule::like(1, 256, "arn:aws:s3:::[^/]+/.+");
 const TYPES: OneOf = OneOf(&["DEFAULT", "CUSTOM"]);
 
 shapes! {
@@ -93,6 +96,8 @@ shapes! {
         ApplicationRestoreType: String, Always,
             OneOf(&["SKIP_RESTORE_FROM_SNAPSHOT", "RESTORE_FROM_LATEST_SNAPSHOT", "RESTORE_FROM_CUSTOM_SNAPSHOT"]);
         SnapshotName: String, Never, SNAPSHOT;
+        /// The directory of a savepoint in a bucket, instead of an enhanced snapshot.
+        SnapshotArn: String, Never, SAVEPOINT;
     }
 }
 
@@ -264,8 +269,7 @@ impl CodeLocation {
     pub(crate) fn apply(&self, flink: &mut FlinkApp) -> Result<(), ApiError> {
         let before = CodeLocation::describe(flink).unwrap_or_default();
         let bucket = self.BucketARN.clone().or(before.BucketARN).unwrap_or_default();
-        let Some(bucket) = bucket.strip_prefix("arn:aws:s3:::").filter(|it| !it.contains('/'))
-        else {
+        let Some(bucket) = bucket.strip_prefix(BUCKET).filter(|it| !it.contains('/')) else {
             return Err(invalid_argument(format!("{bucket} is not the ARN of a bucket.")));
         };
         let key = self.FileKey.clone().or(before.FileKey).unwrap_or_default();
@@ -284,7 +288,7 @@ impl CodeLocation {
             None => (key, None),
         };
         Some(CodeLocation {
-            BucketARN: Some(format!("arn:aws:s3:::{bucket}")),
+            BucketARN: Some(format!("{BUCKET}{bucket}")),
             FileKey: Some(key.to_owned()),
             ObjectVersion: version,
         })
@@ -297,7 +301,8 @@ impl Run {
         let mut restore = snapshots.restore.take().unwrap_or_default();
         if let Some(given) = &self.ApplicationRestoreConfiguration {
             restore.type_ = given.ApplicationRestoreType.as_deref().and_then(parse);
-            restore.snapshot_name.clone_from(&given.SnapshotName);
+            let url = given.SnapshotArn.as_ref().map(|arn| arn.replacen(BUCKET, "s3://", 1));
+            restore.snapshot_name = url.or_else(|| given.SnapshotName.clone());
         }
         if let Some(given) = &self.FlinkRunConfiguration {
             restore.allow_non_restored_state = given.AllowNonRestoredState;
@@ -309,13 +314,16 @@ impl Run {
         let restore = snapshots.restore.clone().unwrap_or_default();
         let type_ = restore.type_.and_then(|type_| json!(type_).as_str().map(str::to_owned));
         let newest = || "RESTORE_FROM_LATEST_SNAPSHOT".to_owned();
+        let path = restore.snapshot_name.as_ref().and_then(|name| name.split_once("://"));
+        let arn = path.map(|(_, path)| format!("{BUCKET}{path}"));
         Run {
             FlinkRunConfiguration: Some(FlinkRun {
                 AllowNonRestoredState: Some(restore.allow_non_restored_state == Some(true)),
             }),
             ApplicationRestoreConfiguration: Some(RestoreSettings {
                 ApplicationRestoreType: Some(type_.unwrap_or_else(newest)),
-                SnapshotName: restore.snapshot_name,
+                SnapshotName: restore.snapshot_name.filter(|_| arn.is_none()),
+                SnapshotArn: arn,
             }),
         }
     }

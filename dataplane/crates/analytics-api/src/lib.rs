@@ -19,6 +19,7 @@ mod errors;
 mod flink;
 mod input;
 mod logging;
+mod maintenance;
 mod ops;
 mod output;
 mod reference;
@@ -26,6 +27,7 @@ mod schema;
 mod service;
 mod target;
 mod texts;
+mod vpc;
 
 pub use discovery::{DiscoveredSchema, Sample, SampleSource, Samples};
 pub use ops::OPERATIONS;

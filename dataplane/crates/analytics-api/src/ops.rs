@@ -5,6 +5,7 @@ mod add_application_input;
 mod add_application_input_processing_configuration;
 mod add_application_output;
 mod add_application_reference_data_source;
+mod add_application_vpc_configuration;
 mod create_application;
 mod create_application_presigned_url;
 mod create_application_snapshot;
@@ -14,6 +15,7 @@ mod delete_application_input_processing_configuration;
 mod delete_application_output;
 mod delete_application_reference_data_source;
 mod delete_application_snapshot;
+mod delete_application_vpc_configuration;
 mod describe_application;
 mod describe_application_operation;
 mod describe_application_snapshot;
@@ -30,6 +32,7 @@ mod stop_application;
 mod tag_resource;
 mod untag_resource;
 mod update_application;
+mod update_application_maintenance_configuration;
 
 mod operations;
 mod pages;
@@ -55,6 +58,7 @@ operations! {
     AddApplicationInputProcessingConfiguration => add_application_input_processing_configuration,
     AddApplicationOutput => add_application_output,
     AddApplicationReferenceDataSource => add_application_reference_data_source,
+    AddApplicationVpcConfiguration => add_application_vpc_configuration,
     CreateApplication => create_application,
     CreateApplicationPresignedUrl => create_application_presigned_url,
     CreateApplicationSnapshot => create_application_snapshot,
@@ -64,6 +68,7 @@ operations! {
     DeleteApplicationOutput => delete_application_output,
     DeleteApplicationReferenceDataSource => delete_application_reference_data_source,
     DeleteApplicationSnapshot => delete_application_snapshot,
+    DeleteApplicationVpcConfiguration => delete_application_vpc_configuration,
     DescribeApplication => describe_application,
     DescribeApplicationOperation => describe_application_operation,
     DescribeApplicationSnapshot => describe_application_snapshot,
@@ -80,6 +85,7 @@ operations! {
     TagResource => tag_resource,
     UntagResource => untag_resource,
     UpdateApplication => update_application,
+    UpdateApplicationMaintenanceConfiguration => update_application_maintenance_configuration,
 }
 
 impl Service for AnalyticsService {
@@ -104,7 +110,19 @@ impl Service for AnalyticsService {
     }
 
     fn unknown_operation(&self, operation: &str) -> ApiError {
-        unsupported(format!("{operation} is not supported by this version."))
+        let instead = match operation {
+            "ImportSnapshot" => {
+                " Start the application with arn:aws:s3:::BUCKET/PREFIX as SnapshotArn instead."
+            }
+            "ExportSnapshot" => {
+                " A snapshot is a savepoint in your bucket: status.flink.snapshots of the AnalyticsApp has its directory."
+            }
+            _ if operation.contains("Snapshot") => {
+                " Use the snapshots of an application, as in CreateApplicationSnapshot."
+            }
+            _ => "",
+        };
+        unsupported(format!("{operation} is not supported by this version.{instead}"))
     }
 }
 

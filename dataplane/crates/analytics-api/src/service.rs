@@ -154,7 +154,10 @@ impl AnalyticsService {
                 application.application_version += 1;
             }
             application.updated = Some(self.now());
-            self.assign_operation(application);
+            // The operator does not notice other changes.
+            if application.spec != before.spec {
+                self.assign_operation(application);
+            }
             Ok(true)
         };
         self.change_state(name, decide).await

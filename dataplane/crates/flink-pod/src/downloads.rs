@@ -31,6 +31,9 @@ pub struct Downloads {
     /// AWS's host names that lead to Leat.
     #[serde(default)]
     pub names: Vec<String>,
+    /// True if the program uses the connectors in Leat's image.
+    #[serde(default)]
+    pub connectors: bool,
     /// The state from which Flink starts, as a URL in which `*` is any name: the newest one counts.
     state: Option<String>,
 }

@@ -114,6 +114,10 @@ pub fn decide_application(
 
     note_version(app, &mut status, now);
     status.stateful_set = Some(set.name);
+    if let Some(flink) = &mut status.flink {
+        // The application has returned from Apache Flink.
+        (flink.run, flink.pending_snapshot, flink.job_state) = (None, None, None);
+    }
     let ready = ready_pods(&observed.children);
     let is_running = 0 < ready && status.progress.as_ref().is_some_and(|it| it.is_running);
     let should_run = app.spec.state != Some(AppState::Stopped);

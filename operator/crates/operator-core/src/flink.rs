@@ -58,6 +58,8 @@ pub struct FlinkChildren {
     pub shared: Children,
     pub job_manager: Option<Value>,
     pub task_manager: Option<Value>,
+    /// The StatefulSet in which the application ran with runtime SQL, unless other applications use it.
+    pub sql_set: Option<Value>,
 }
 
 /// An AWS access key for an application.
@@ -120,7 +122,8 @@ pub fn decide_flink(
     note_version(app, &mut status, now);
     let cluster = cluster(app, key, settings, &observed.streams);
     let sets = [&children.job_manager, &children.task_manager];
-    let (changes, removals) = match &cluster {
+    let name = |set: &Value| Some(set["metadata"]["name"].as_str()?.to_owned());
+    let (changes, mut removals) = match &cluster {
         Some(cluster) => {
             let mut changes = differing(manifests::shared(cluster), &children.shared);
             let wanted = [manifests::job_manager(cluster), manifests::task_manager(cluster)];
@@ -130,11 +133,10 @@ pub fn decide_flink(
             }
             (changes, Vec::new())
         }
-        None => {
-            let name = |set: &Value| Some(set["metadata"]["name"].as_str()?.to_owned());
-            (Vec::new(), sets.into_iter().flatten().filter_map(name).collect())
-        }
+        None => (Vec::new(), sets.into_iter().flatten().filter_map(name).collect()),
     };
+    // Its volume stays, so that the application can return to that runtime.
+    removals.extend(children.sql_set.iter().filter_map(name));
     let mut flink = status.flink.take().unwrap_or_default();
     if let Some(chosen) = &observed.parallelism {
         flink.autoscaling = Some(chosen.clone());

@@ -44,13 +44,30 @@ use crate::schemas;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
-        "rule": "self.runtime == oldSelf.runtime",
-        "message": "runtime cannot be changed: create another AnalyticsApp"
+        "rule": "self.runtime == oldSelf.runtime || has(self.sql) && has(oldSelf.sql)",
+        "message": "runtime can be changed only for the code in sql: create another AnalyticsApp"
     },
     {
-        "rule": "(self.runtime == 'SQL') == has(self.sql) && \
-            (self.runtime == 'Flink') == has(self.flink)",
-        "message": "set sql with runtime SQL, or flink with runtime Flink, and not the other"
+        "rule": "self.runtime == 'Flink' || has(self.sql) && !has(self.flink)",
+        "message": "with runtime SQL, set sql and not flink"
+    },
+    {
+        "rule": "self.runtime == 'SQL' || [has(self.sql), has(self.flink) && has(self.flink.jar), \
+            has(self.flink) && has(self.flink.sql)].exists_one(set, set)",
+        "message": "with runtime Flink, set exactly one of flink.jar, flink.sql and sql"
+    },
+    {
+        "rule": "self.runtime == 'SQL' || !has(self.sql) || \
+            has(self.sql.dialect) && self.sql.dialect == 'Flink'",
+        "message": "Apache Flink does not understand the dialect Kinesis: rewrite sql.code, \
+            and set sql.dialect to Flink"
+    },
+    {
+        "rule": "self.runtime == 'SQL' || !has(self.sql) || \
+            (!has(self.sql.outputs) || size(self.sql.outputs) == 0) && \
+            (!has(self.sql.referenceDataSources) || size(self.sql.referenceDataSources) == 0)",
+        "message": "Apache Flink does not understand sql.outputs and sql.referenceDataSources: \
+            use tables with a connector instead"
     },
     {
         "rule": "has(self.storage) == has(oldSelf.storage) && \
@@ -69,11 +86,11 @@ use crate::schemas;
         "message": "applicationName cannot be changed: create another AnalyticsApp"
     },
     {
-        "rule": "self.runtime == 'SQL' || !has(self.pool)",
+        "rule": "has(self.sql) || !has(self.pool)",
         "message": "pool is for runtime SQL: remove it"
     },
     {
-        "rule": "self.runtime == 'SQL' || !has(self.storage)",
+        "rule": "has(self.sql) || !has(self.storage)",
         "message": "storage is for runtime SQL: set checkpointing.s3 instead"
     }
 ]))]
@@ -84,7 +101,8 @@ pub struct AnalyticsAppSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub application_name: Option<String>,
 
-    /// The engine that runs the application. Cannot be changed.
+    /// The engine that runs the application. One with sql in the dialect Flink can move to the other
+    /// engine, without its state.
     pub runtime: Runtime,
 
     /// The desired state of the application. Running when not set.
@@ -97,7 +115,7 @@ pub struct AnalyticsAppSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reset_time: Option<String>,
 
-    /// The application, for runtime SQL.
+    /// The application, for runtime SQL. Runtime Flink runs its code if the dialect is Flink.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sql: Option<SqlApp>,
 
@@ -428,6 +446,17 @@ pub struct SqlSnapshot {
 
     /// The version of the application in the AWS API that wrote it.
     pub application_version: u64,
+}
+
+impl AnalyticsAppSpec {
+    /// The program for Apache Flink, whose code can be that of `sql`. `None` with runtime SQL.
+    #[must_use]
+    pub fn flink_program(&self) -> Option<FlinkApp> {
+        (self.runtime == Runtime::Flink).then(|| {
+            let flink = self.flink.clone().unwrap_or_default();
+            FlinkApp { sql: self.sql.as_ref().map(|sql| sql.code.clone()).or(flink.sql), ..flink }
+        })
+    }
 }
 
 impl AnalyticsApp {

@@ -28,6 +28,7 @@ use crate::reference::Reference;
 use crate::service::AnalyticsService;
 use crate::target::{Call, NewApplication, Use, parse_name};
 use crate::texts::{ARN, CODE, NAME};
+use crate::vpc::{self, VpcConfiguration};
 
 shapes! {
     Request {
@@ -51,6 +52,7 @@ shapes! {
         FlinkApplicationConfiguration: FlinkConfiguration, Never, Nested;
         EnvironmentProperties: Properties, Never, Nested;
         ApplicationSnapshotConfiguration: SnapshotSettings, Never, Nested;
+        VpcConfigurations: Vec<VpcConfiguration>, Never, Each(Nested);
     }
 
     SqlConfiguration {
@@ -186,6 +188,7 @@ impl Request {
             self.sql().add_to(&mut draft)?;
         } else if let Some(given) = &self.ApplicationConfiguration {
             given.flink().apply(&mut draft.application.spec)?;
+            given.VpcConfigurations.iter().flatten().for_each(|it| vpc::add(&mut draft, it));
         }
         Ok(application)
     }

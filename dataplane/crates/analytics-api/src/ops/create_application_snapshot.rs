@@ -6,6 +6,7 @@ use application_catalog::Application;
 use aws_protocol::shapes::shapes;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
+use resources::analytics_app::Runtime;
 use serde_json::{Value, json};
 
 use super::{check_request, snapshots};
@@ -48,7 +49,9 @@ pub(crate) async fn run(
     let is_pending = |name: &&String| {
         snapshots::find(service, &application, name).is_ok_and(|it| it.is_creating())
     };
-    if let Some(pending) = pending.filter(|_| application.spec.sql.is_some()).filter(is_pending) {
+    if let Some(pending) =
+        pending.filter(|_| application.spec.runtime == Runtime::Sql).filter(is_pending)
+    {
         let message =
             format!("Application {} is still taking the snapshot {pending}.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));

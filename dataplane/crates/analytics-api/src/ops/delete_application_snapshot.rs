@@ -6,6 +6,7 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, shapes};
 use aws_service::{Body, Permission};
+use resources::analytics_app::Runtime;
 use serde_json::{Value, json};
 
 use super::{check_request, snapshots};
@@ -38,7 +39,7 @@ pub(crate) async fn run(
     let name = request.SnapshotName.unwrap_or_default();
     let found = snapshots::find(service, &application, &name)?;
     // The running engine may be writing it.
-    if application.spec.sql.is_some() && application.should_run() && found.is_creating() {
+    if application.spec.runtime == Runtime::Sql && application.should_run() && found.is_creating() {
         found.check_ready()?;
     }
     let existing: Vec<String> =

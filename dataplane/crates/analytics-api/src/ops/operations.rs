@@ -15,10 +15,14 @@ pub(super) fn flink_state(
     service: &AnalyticsService,
     application: &Application,
 ) -> Result<FlinkStatus, ApiError> {
-    if application.spec.runtime != Runtime::Flink {
-        return Err(unsupported("This operation is for applications on Apache Flink."));
+    require_flink(application).map(|()| service.flink_state(application))
+}
+
+pub(super) fn require_flink(application: &Application) -> Result<(), ApiError> {
+    match application.spec.runtime {
+        Runtime::Flink => Ok(()),
+        Runtime::Sql => Err(unsupported("This operation is for applications on Apache Flink.")),
     }
-    Ok(service.flink_state(application))
 }
 
 /// A time in the status of a resource.

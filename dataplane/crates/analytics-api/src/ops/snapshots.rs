@@ -39,7 +39,7 @@ pub(super) fn all(service: &AnalyticsService, application: &Application) -> Vec<
         created,
         application_version,
     };
-    let (stored, runtime) = match &application.spec.flink {
+    let (stored, runtime) = match &application.spec.flink_program() {
         Some(flink) => (state.snapshots.into_iter().map(of_flink).collect(), flink::runtime(flink)),
         None => ((service.options.snapshots)(application), "SQL-1_0".to_owned()),
     };

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use application_catalog::Application;
 use aws_protocol::ApiError;
-use aws_protocol::shapes::{Checks, Each, Nested, Shape, Within, shapes};
-use aws_service::{Body, Permission};
+use aws_protocol::shapes::{Anything, Checks, Each, Nested, Shape, Within, shapes};
+use aws_service::{Body, Permission, invalid_argument};
 use resources::analytics_app::Runtime;
 use serde::Serialize;
 
@@ -14,7 +14,7 @@ use super::{expected_version, operations};
 use crate::configuration::{Draft, SERVICE_ROLE};
 use crate::description::Detail;
 use crate::errors::part_not_found;
-use crate::flink::{FlinkConfiguration, FlinkSettings, Properties, Run, SnapshotSettings};
+use crate::flink::{self, FlinkConfiguration, FlinkSettings, Properties, Run, SnapshotSettings};
 use crate::input::{self, Input};
 use crate::logging::{self, LoggingOption};
 use crate::output::{self, Output as SqlOutput};
@@ -22,6 +22,7 @@ use crate::reference::{self, Reference};
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::{ApplicationTarget, Call, Use, parse_name};
 use crate::texts::{ARN, CODE, NAME, TOKEN};
+use crate::vpc::{self, VpcConfiguration};
 
 shapes! {
     Request {
@@ -32,6 +33,7 @@ shapes! {
         ServiceExecutionRoleUpdate: String, Never, ARN;
         CloudWatchLoggingOptionUpdates: Vec<LoggingOption>, Never, Each(Nested);
         RunConfigurationUpdate: Run, Never, Nested;
+        RuntimeEnvironmentUpdate: String, Never, Anything;
         /// Of version 1.
         ApplicationUpdate: SqlUpdate, Never, Nested;
     }
@@ -42,6 +44,7 @@ shapes! {
         FlinkApplicationConfigurationUpdate: FlinkConfiguration, Never, Nested;
         EnvironmentPropertyUpdates: Properties, Never, Nested;
         ApplicationSnapshotConfigurationUpdate: SnapshotSettings, Never, Nested;
+        VpcConfigurationUpdates: Vec<VpcConfiguration>, Never, Each(Nested);
     }
 
     /// AWS's `SqlApplicationConfigurationUpdate`, and `ApplicationUpdate` of version 1.
@@ -98,7 +101,10 @@ pub(crate) async fn run(
 ) -> Result<Body<Output>, ApiError> {
     let decide = |draft: &mut Draft<'_>| request.apply(draft);
     let stored = service.change(&application.name, &expected, decide).await?;
-    Ok(Body(Output::of(service, &stored)))
+    let mut output = Output::of(service, &stored);
+    // Clients would wait for an operation that never begins.
+    output.operation_id.take_if(|_| stored.spec == application.spec);
+    Ok(Body(output))
 }
 
 impl Request {
@@ -115,6 +121,17 @@ impl Request {
         }
         let configuration = self.ApplicationConfigurationUpdate.as_ref();
         if draft.application.spec.runtime == Runtime::Flink {
+            if let Some(runtime) = &self.RuntimeEnvironmentUpdate {
+                let version = flink::version(runtime).ok_or_else(|| {
+                    invalid_argument(format!(
+                        "{runtime} is no runtime of Apache Flink, such as FLINK-1_20."
+                    ))
+                })?;
+                draft.application.spec.flink.get_or_insert_default().version = Some(version);
+            }
+            for given in configuration.iter().flat_map(|it| &it.VpcConfigurationUpdates).flatten() {
+                vpc::update(draft, given)?;
+            }
             if let Some(run) = &self.RunConfigurationUpdate {
                 run.apply(&mut draft.application.spec);
             }

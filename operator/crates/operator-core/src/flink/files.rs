@@ -48,7 +48,8 @@ fn configuration(cluster: &Cluster<'_>) -> String {
     set("blob.server.port", "6124");
     set("rest.port", "8081");
     set("rest.bind-address", "0.0.0.0");
-    set("rest.address", &format!("{}.{}.svc", cluster.name, cluster.namespace));
+    let service = format!("{}.{}.svc", cluster.name, cluster.namespace);
+    set("rest.address", &service);
     // The dashboard only shows: the operator starts and stops the job.
     set("web.cancel.enable", "false");
     set("web.submit.enable", "false");
@@ -98,6 +99,8 @@ fn configuration(cluster: &Cluster<'_>) -> String {
         // A JobManager that starts again after the end of a job finds its result here, and does not repeat it.
         set("job-result-store.delete-on-commit", "false");
         set("job-result-store.storage-path", &format!("{directory}/results/{id}"));
+    } else {
+        set("jobmanager.rpc.address", &service);
     }
     if let Some(options) = run.python() {
         set("python.client.executable", "python3");
@@ -185,6 +188,7 @@ fn downloads(cluster: &Cluster<'_>) -> Value {
         "files": files.collect::<Vec<Value>>(),
         "s3": {"endpoint": s3.endpoint, "region": s3.region, "hasKey": s3.credentials.is_some()},
         "names": cluster.aws_names(),
+        "connectors": cluster.run.uses_own_connectors(),
         "state": cluster.state.filter(|state| state.contains(ANY)),
     })
 }

@@ -52,7 +52,7 @@ impl RunSettings {
             checkpointing.s3 = Some(S3Location { credentials, ..storage.location.clone() });
         }
         RunSettings {
-            flink: spec.flink.clone().unwrap_or_default(),
+            flink: spec.flink_program().unwrap_or_default(),
             checkpointing,
             pods: spec.pods.clone().unwrap_or_default(),
             restore: spec.snapshots.as_ref().and_then(|snapshots| snapshots.restore.clone()),
@@ -93,6 +93,11 @@ impl RunSettings {
     pub(super) fn python(&self) -> Option<&BTreeMap<String, String>> {
         let groups = self.flink.property_groups.as_ref().filter(|_| self.flink.jar.is_some())?;
         groups.get(PYTHON_GROUP).filter(|options| options.contains_key("python"))
+    }
+
+    /// True if the pods use the connectors in Leat's image. They would conflict with other versions in `libraries`.
+    pub(super) fn uses_own_connectors(&self) -> bool {
+        self.flink.sql.is_some() && self.flink.libraries.is_none()
     }
 
     /// The directory of an application in the bucket for its state. `None` if the run stores none.

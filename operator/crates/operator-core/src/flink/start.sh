@@ -64,7 +64,9 @@ case $role in
 jobmanager)
     class=org.apache.flink.container.entrypoint.StandaloneApplicationClusterEntryPoint
     sizes=GET_JM_RESOURCE_PARAMS
-    address=(-D "jobmanager.rpc.address=$POD_IP")
+    # With high availability, the leader publishes its own address. Otherwise, all pods use the name of the Service.
+    address=()
+    [[ $(<$files/config.yaml) == *jobmanager.rpc.address:* ]] || address=(-D "jobmanager.rpc.address=$POD_IP")
     # The newest state of the last run, which the container before this one has found.
     if [ -s $work/state ]; then
         set -- --fromSavepoint "$(cat $work/state)" "$@"

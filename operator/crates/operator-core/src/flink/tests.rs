@@ -160,6 +160,20 @@ fn a_change_continues_from_a_snapshot() {
 }
 
 #[test]
+fn the_code_of_an_sql_application_runs_when_its_pod_is_gone() {
+    let mut world = world();
+    world.app.spec.flink = None;
+    world.app.spec.sql = serde_json::from_value(json!({"dialect": "Flink", "code": "x"})).unwrap();
+    world.children.sql_set = Some(json!({"metadata": {"name": "fraud-analytics"}}));
+    world.observed.pods = 1;
+    world.step();
+    assert_eq!((&world.children.sql_set, &world.flink().run), (&None, &None));
+    assert_eq!(world.settle(), "STARTING RUNNING");
+    let settings = RunSettings::of_run(world.flink().run.as_ref().unwrap());
+    assert_eq!((settings.flink.sql.as_deref(), settings.uses_own_connectors()), (Some("x"), true));
+}
+
+#[test]
 fn settings_that_cannot_start_are_given_up() {
     let mut world = world();
     world.settle();

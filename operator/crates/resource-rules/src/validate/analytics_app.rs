@@ -68,14 +68,36 @@ fn check_runtime_sql(spec: &AnalyticsAppSpec, refusals: &mut Refusals) {
 }
 
 fn check_runtime_flink(spec: &AnalyticsAppSpec, refusals: &mut Refusals) {
-    let what = "is for runtime SQL; remove it";
-    refusals.refuse_if(spec.sql.is_some(), "spec.sql", what);
-    refusals.refuse_if(spec.pool.is_some(), "spec.pool", what);
-    let what = "is for runtime SQL; set spec.checkpointing.s3 instead";
-    refusals.refuse_if(spec.storage.is_some(), "spec.storage", what);
-    match &spec.flink {
-        None => refusals.refuse("spec.flink", "is required with runtime Flink; set it"),
-        Some(flink) => check_flink(flink, refusals),
+    if let Some(sql) = &spec.sql {
+        let has_program = spec.flink.iter().any(|it| it.jar.is_some() || it.sql.is_some());
+        if has_program {
+            return refusals
+                .refuse("spec.sql", "is a second program beside spec.flink; remove one");
+        }
+        check_sql_on_flink(sql, refusals);
+    } else {
+        refusals.refuse_if(spec.pool.is_some(), "spec.pool", "is for runtime SQL; remove it");
+        let what = "is for runtime SQL; set spec.checkpointing.s3 instead";
+        refusals.refuse_if(spec.storage.is_some(), "spec.storage", what);
+        if spec.flink.is_none() {
+            return refusals.refuse("spec.flink", "is required with runtime Flink; set it");
+        }
+    }
+    spec.flink_program().iter().for_each(|flink| check_flink(flink, refusals));
+}
+
+/// Refuses the parts of an SQL application that only Leat's own engine understands.
+fn check_sql_on_flink(sql: &SqlApp, refusals: &mut Refusals) {
+    let what = "Apache Flink does not understand Kinesis; rewrite the code, and set Flink";
+    refusals.refuse_if(sql.dialect != Some(SqlDialect::Flink), "spec.sql.dialect", what);
+    let parts = [
+        ("inputs", sql.inputs.len()),
+        ("outputs", sql.outputs.iter().flatten().count()),
+        ("referenceDataSources", sql.reference_data_sources.iter().flatten().count()),
+    ];
+    for (name, count) in parts {
+        let what = "Apache Flink does not understand it; use tables with a connector instead";
+        refusals.refuse_if(0 < count, &format!("spec.sql.{name}"), what);
     }
 }
 

@@ -12,10 +12,6 @@ use crate::pods::{ClientTls, SecretRef};
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
-        "rule": "has(self.jar) != has(self.sql)",
-        "message": "set exactly one of jar and sql"
-    },
-    {
         "rule": "has(self.jar) || !(has(self.entryClass) || has(self.args))",
         "message": "entryClass and args are for a jar: remove them"
     },
@@ -36,7 +32,8 @@ pub struct FlinkApp {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub jar: Option<FlinkJar>,
 
-    /// More JAR files on the class path of all pods, such as connectors for SQL.
+    /// More JAR files on the class path of all pods, such as connectors for SQL. When not set, a program
+    /// in SQL has the connectors kinesis and firehose.
     #[schemars(length(max = 20))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub libraries: Option<Vec<FlinkJar>>,

@@ -47,6 +47,22 @@ fn each_runtime_requires_its_own_settings() {
 }
 
 #[test]
+fn only_flink_sql_with_connectors_moves_to_apache_flink() {
+    let moved = "runtime: Flink, pool: small, sql: {dialect: Flink, code: x}";
+    check(moved, "valid");
+    check(&format!("{moved}, flink: {{parallelism: 4}}"), "valid");
+    check(
+        &format!("{moved}, flink: {{sql: x}}"),
+        "spec.sql: is a second program beside spec.flink; remove one",
+    );
+    check(
+        "runtime: Flink, sql: {code: x, outputs: [{name: error_stream, stream: {name: a}}]}",
+        "spec.sql.dialect: Apache Flink does not understand Kinesis; rewrite the code, and set Flink | \
+         spec.sql.outputs: Apache Flink does not understand it; use tables with a connector instead",
+    );
+}
+
+#[test]
 fn an_input_has_one_source_and_one_format() {
     check(
         "runtime: SQL, sql: {code: x, inputs: []}",

@@ -2,7 +2,6 @@ package leat.e2e;
 
 import com.amazonaws.services.kinesisanalytics.runtime.KinesisAnalyticsRuntime;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
@@ -40,7 +39,10 @@ public final class PageViews {
         if (input.containsKey("fail")) {
             throw new IllegalStateException("the property fail is set");
         }
-        // As most applications do it, the sink is told only the region, and so connects to AWS's host name.
+        // As most applications do it, the connectors are told only the region, and so connect to AWS's host names.
+        Map<String, String> source = Map.of(
+                "aws.region", input.getProperty("aws.region"),
+                "flink.stream.initpos", input.getProperty("flink.stream.initpos"));
         Properties output = new Properties();
         output.put("aws.region", groups.get("OutputStream0").getProperty("aws.region"));
 
@@ -48,7 +50,7 @@ public final class PageViews {
         env.fromSource(
                         KinesisStreamsSource.<Views>builder()
                                 .setStreamArn(input.getProperty("stream.arn"))
-                                .setSourceConfig(settings(input))
+                                .setSourceConfig(Configuration.fromMap(source))
                                 .setDeserializationSchema(new JsonDeserializationSchema<>(Views.class))
                                 .build(),
                         WatermarkStrategy.<Views>forBoundedOutOfOrderness(Duration.ofSeconds(1))
@@ -69,11 +71,5 @@ public final class PageViews {
                                 .build())
                 .uid("counts");
         env.execute("page views");
-    }
-
-    private static Configuration settings(Properties properties) {
-        Map<String, String> map = new HashMap<>();
-        properties.stringPropertyNames().forEach(name -> map.put(name, properties.getProperty(name)));
-        return Configuration.fromMap(map);
     }
 }

@@ -12,12 +12,17 @@ import org.apache.flink.table.api.TableEnvironment;
 
 /** Runs a file with Flink SQL statements. All INSERT statements together are one job. */
 public final class SqlProgram {
+    private static final String CATALOG = "default_catalog";
     private static final Pattern SET = Pattern.compile("(?is)SET\\s+'([^']+)'\\s*=\\s*'([^']*)'");
 
     private SqlProgram() {}
 
     public static void main(String[] args) throws Exception {
-        TableEnvironment tables = TableEnvironment.create(EnvironmentSettings.inStreamingMode());
+        TableEnvironment tables = TableEnvironment.create(
+                EnvironmentSettings.newInstance().inStreamingMode().withBuiltInCatalogName("built_in").build());
+        // It has the name of Flink's own catalog, which statements can use.
+        tables.registerCatalog(CATALOG, new EndpointCatalog(CATALOG, tables.getCurrentDatabase()));
+        tables.useCatalog(CATALOG);
         StatementSet inserts = tables.createStatementSet();
         int count = 0;
         for (String statement : split(Files.readString(Path.of(args[0])))) {

@@ -1,0 +1,49 @@
+//! DeleteApplicationVpcConfiguration.
+
+use std::sync::Arc;
+
+use application_catalog::Application;
+use aws_protocol::ApiError;
+use aws_protocol::shapes::{Within, shapes};
+use aws_service::{Body, Permission};
+use serde_json::Value;
+
+use super::{changed, check_request, expected_version};
+use crate::configuration::Draft;
+use crate::service::{AnalyticsService, ExpectedVersion};
+use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::texts::{ID, NAME, TOKEN};
+use crate::vpc;
+
+shapes! {
+    Request {
+        ApplicationName: String, Always, NAME;
+        CurrentApplicationVersionId: i64, Never, Within(1..=999_999_999);
+        ConditionalToken: String, Never, TOKEN;
+        VpcConfigurationId: String, Always, ID;
+    }
+}
+
+pub(crate) const PERMISSION: Permission = Permission::new("update");
+
+pub(crate) fn check(
+    call: &Call<'_>,
+) -> Result<(ApplicationTarget, (Request, ExpectedVersion)), ApiError> {
+    let request: Request = call.decode()?;
+    check_request(&request)?;
+    let expected =
+        expected_version(request.CurrentApplicationVersionId, request.ConditionalToken.as_ref())?;
+    let name = parse_name(request.ApplicationName.as_ref())?;
+    Ok((ApplicationTarget::new(call, name), (request, expected)))
+}
+
+pub(crate) async fn run(
+    service: &AnalyticsService,
+    application: Arc<Application>,
+    (request, expected): (Request, ExpectedVersion),
+) -> Result<Body<Value>, ApiError> {
+    let id = request.VpcConfigurationId.unwrap_or_default();
+    let remove = |draft: &mut Draft<'_>| vpc::remove(draft, &id);
+    let stored = service.change(&application.name, &expected, remove).await?;
+    Ok(Body(changed(service, &stored, "", Value::Null)))
+}

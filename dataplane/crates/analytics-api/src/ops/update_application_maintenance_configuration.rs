@@ -1,0 +1,61 @@
+//! UpdateApplicationMaintenanceConfiguration.
+
+use std::sync::Arc;
+
+use application_catalog::Application;
+use aws_protocol::ApiError;
+use aws_protocol::shapes::{Nested, TextRule, shapes};
+use aws_service::{Body, Permission};
+use serde_json::{Value, json};
+
+use super::{changed, check_request, operations};
+use crate::configuration::{Described, Draft};
+use crate::maintenance;
+use crate::service::{AnalyticsService, ExpectedVersion};
+use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::texts::NAME;
+
+static TIME: TextRule = TextRule::like(5, 5, "([01][0-9]|2[0-3]):[0-5][0-9]");
+
+shapes! {
+    Request {
+        ApplicationName: String, Always, NAME;
+        ApplicationMaintenanceConfigurationUpdate: Window, Always, Nested;
+    }
+
+    Window {
+        ApplicationMaintenanceWindowStartTimeUpdate: String, Always, TIME;
+    }
+}
+
+pub(crate) const PERMISSION: Permission = Permission::new("update");
+
+pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Window), ApiError> {
+    let request: Request = call.decode()?;
+    check_request(&request)?;
+    let name = parse_name(request.ApplicationName.as_ref())?;
+    let window = request.ApplicationMaintenanceConfigurationUpdate.unwrap_or_default();
+    Ok((ApplicationTarget::new(call, name), window))
+}
+
+pub(crate) async fn run(
+    service: &AnalyticsService,
+    application: Arc<Application>,
+    window: Window,
+) -> Result<Body<Value>, ApiError> {
+    operations::require_flink(&application)?;
+    let set = |draft: &mut Draft<'_>| {
+        let start = window.ApplicationMaintenanceWindowStartTimeUpdate.as_ref();
+        draft.set_aws_only(maintenance::START, start);
+        Ok(())
+    };
+    let stored = service.change(&application.name, &ExpectedVersion(None), set).await?;
+    let window =
+        maintenance::describe(Described { application: &stored, identity: service.identity() });
+    Ok(Body(changed(
+        service,
+        &stored,
+        "ApplicationMaintenanceConfigurationDescription",
+        json!(window),
+    )))
+}
