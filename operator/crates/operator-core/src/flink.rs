@@ -24,6 +24,7 @@ mod run;
 mod tests;
 mod time;
 
+use std::cmp::{max_by, min_by};
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ResourceRequirements;
@@ -42,10 +43,12 @@ pub use run::RunSettings;
 
 use crate::application::{note_version, refused};
 use crate::decide::{ObjectChange, differing, time as condition_time};
+use crate::difference::quantity;
 use crate::manifests::Settings;
 use crate::pod_owners::{Children, state};
 
 const JOB_MANAGER_MEMORY: &str = "1600m";
+const KPU_MEMORY: &str = "4Gi";
 /// The interval between two steps of a change.
 const STEP_PAUSE: Duration = Duration::from_secs(1);
 /// The interval between two looks at a job that runs.
@@ -230,15 +233,27 @@ fn run(app: &AnalyticsApp) -> Option<&FlinkRun> {
 impl Cluster<'_> {
     /// The CPU and memory of a TaskManager.
     fn resources(&self) -> ResourceRequirements {
-        let quantities = |pairs: &[(&str, &str)]| {
-            let quantity = |pair: &(&str, &str)| (pair.0.to_owned(), Quantity(pair.1.to_owned()));
-            Some(pairs.iter().map(quantity).collect())
-        };
-        // As a KPU on AWS.
         let own = self.run.pods.resources.clone().unwrap_or_default();
+        let size = |amount: &Quantity| quantity(&amount.0).unwrap_or_default();
+        let by_size = |left: &Quantity, right: &Quantity| size(left).total_cmp(&size(right));
+        // The defaults are those of a KPU on AWS, but Kubernetes refuses a request above its limit.
+        let requests = own.requests.unwrap_or_else(|| {
+            let request = |(name, default): (&str, &str)| {
+                let limit = own.limits.as_ref().and_then(|limits| limits.get(name)).cloned();
+                let default = Quantity(default.to_owned());
+                (name.to_owned(), limit.into_iter().fold(default, |a, b| min_by(a, b, by_size)))
+            };
+            [("cpu", "1"), ("memory", KPU_MEMORY)].map(request).into()
+        });
+        let mut limits = own.limits.unwrap_or_default();
+        // Flink divides this size among its kinds of memory.
+        limits.entry("memory".to_owned()).or_insert_with(|| {
+            let requested = requests.get("memory").cloned().into_iter();
+            requested.fold(Quantity(KPU_MEMORY.to_owned()), |a, b| max_by(b, a, by_size))
+        });
         ResourceRequirements {
-            requests: own.requests.or_else(|| quantities(&[("cpu", "1"), ("memory", "4Gi")])),
-            limits: own.limits.or_else(|| quantities(&[("memory", "4Gi")])),
+            requests: Some(requests),
+            limits: Some(limits),
             ..ResourceRequirements::default()
         }
     }

@@ -174,6 +174,25 @@ fn the_code_of_an_sql_application_runs_when_its_pod_is_gone() {
 }
 
 #[test]
+fn default_resources_fit_those_in_the_spec() {
+    let check = |own: Value, [cpu, request, limit]: [Option<&str>; 3]| {
+        let mut world = world();
+        world.app.spec.pods = serde_json::from_value(json!({ "resources": own })).unwrap();
+        world.settle();
+        let set = world.children.task_manager.unwrap();
+        let found = &set["spec"]["template"]["spec"]["containers"][0]["resources"];
+        let (requests, limits) = (&found["requests"], &found["limits"]);
+        let found = [&requests["cpu"], &requests["memory"], &limits["memory"]].map(Value::as_str);
+        assert_eq!(found, [cpu, request, limit], "{own}");
+    };
+    check(json!({}), ["1", "4Gi", "4Gi"].map(Some));
+    check(json!({"limits": {"memory": "2Gi"}}), ["1", "2Gi", "2Gi"].map(Some));
+    check(json!({"limits": {"memory": "8Gi"}}), ["1", "4Gi", "8Gi"].map(Some));
+    check(json!({"limits": {"cpu": "500m"}}), ["500m", "4Gi", "4Gi"].map(Some));
+    check(json!({"requests": {"memory": "8Gi"}}), [None, Some("8Gi"), Some("8Gi")]);
+}
+
+#[test]
 fn settings_that_cannot_start_are_given_up() {
     let mut world = world();
     world.settle();
