@@ -62,10 +62,16 @@ def create(source: str, sink: str) -> None:
     assert flink["CheckpointConfigurationDescription"]["CheckpointInterval"] == 3000, flink
     assert (detail["ApplicationStatus"], detail["RuntimeEnvironment"]) == ("READY", "FLINK-1_20"), detail
     check_settings_without_effect()
+    try:
+        analytics.update_application(ApplicationName=NAME, CurrentApplicationVersionId=1, ApplicationConfigurationUpdate={
+            "ApplicationCodeConfigurationUpdate": {"CodeContentUpdate": {"TextContentUpdate": "SELECT 1"}}})
+        raise AssertionError("a text replaced the JAR")
+    except analytics.exceptions.InvalidArgumentException as error:
+        assert "S3ContentLocation" in str(error), error
 
 
 def check_settings_without_effect() -> None:
-    """Terraform compares them with its definition."""
+    """Descriptions return these settings, because Terraform compares them with its definition."""
     def vpcs() -> list[dict[str, Any]]:
         return list(described()["ApplicationConfigurationDescription"].get("VpcConfigurationDescriptions", []))
 

@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::create_application::CodeConfiguration;
 use super::{expected_version, operations};
 use crate::configuration::{Draft, SERVICE_ROLE};
-use crate::description::Detail;
+use crate::description::{Detail, RUNTIME};
 use crate::errors::part_not_found;
 use crate::flink::{self, FlinkConfiguration, FlinkSettings, Properties, Run, SnapshotSettings};
 use crate::input::{self, Input};
@@ -120,29 +120,57 @@ impl Request {
             logging::update(draft, option)?;
         }
         let configuration = self.ApplicationConfigurationUpdate.as_ref();
-        if draft.application.spec.runtime == Runtime::Flink {
-            if let Some(runtime) = &self.RuntimeEnvironmentUpdate {
-                let version = flink::version(runtime).ok_or_else(|| {
-                    invalid_argument(format!(
-                        "{runtime} is no runtime of Apache Flink, such as FLINK-1_20."
-                    ))
-                })?;
-                draft.application.spec.flink.get_or_insert_default().version = Some(version);
-            }
-            for given in configuration.iter().flat_map(|it| &it.VpcConfigurationUpdates).flatten() {
-                vpc::update(draft, given)?;
-            }
-            if let Some(run) = &self.RunConfigurationUpdate {
-                run.apply(&mut draft.application.spec);
-            }
-            return configuration
-                .map_or(Ok(()), |it| it.flink().apply(&mut draft.application.spec));
-        }
         let code = configuration.and_then(|it| it.ApplicationCodeConfigurationUpdate.as_ref());
+        if draft.application.spec.runtime == Runtime::Flink {
+            return self.apply_to_flink(draft, code);
+        }
+        if self.RuntimeEnvironmentUpdate.as_ref().is_some_and(|runtime| runtime != RUNTIME) {
+            return Err(invalid_argument(
+                "RuntimeEnvironmentUpdate is for applications on Apache Flink. To move this one there, change runtime in its AnalyticsApp.",
+            ));
+        }
         if let Some(code) = code.map(CodeConfiguration::text).transpose()?.flatten() {
             draft.sql().code = code;
         }
         self.sql_updates().try_for_each(|update| update.apply(draft))
+    }
+
+    fn apply_to_flink(
+        &self,
+        draft: &mut Draft<'_>,
+        code: Option<&CodeConfiguration>,
+    ) -> Result<(), ApiError> {
+        let configuration = self.ApplicationConfigurationUpdate.as_ref();
+        for given in configuration.iter().flat_map(|it| &it.VpcConfigurationUpdates).flatten() {
+            vpc::update(draft, given)?;
+        }
+        let spec = &mut draft.application.spec;
+        if let Some(runtime) = &self.RuntimeEnvironmentUpdate {
+            let version = flink::version(runtime).ok_or_else(|| {
+                invalid_argument(format!(
+                    "{runtime} is not a runtime of Apache Flink, such as FLINK-1_20."
+                ))
+            })?;
+            spec.flink.get_or_insert_default().version = Some(version);
+        }
+        let content = code.and_then(|code| code.CodeContent.clone()).unwrap_or_default();
+        let statements = match &mut spec.sql {
+            Some(sql) => Some(&mut sql.code),
+            None => spec.flink.as_mut().and_then(|flink| flink.sql.as_mut()),
+        };
+        match (content.TextContent, statements) {
+            (None, _) if content.ZipFileContent.is_none() => {}
+            (Some(text), Some(statements)) => *statements = text,
+            _ => {
+                return Err(invalid_argument(
+                    "A JAR or zip file must be in S3ContentLocation; TextContent is for programs in SQL.",
+                ));
+            }
+        }
+        if let Some(run) = &self.RunConfigurationUpdate {
+            run.apply(spec);
+        }
+        configuration.map_or(Ok(()), |it| it.flink().apply(spec))
     }
 }
 
