@@ -592,8 +592,8 @@ spec:
                 type: string
               runtime:
                 description: |-
-                  The engine that runs the application. One with sql in the dialect Flink can move to the other
-                  engine, without its state.
+                  The engine that runs the application. An application whose sql has the dialect Flink can
+                  move to the other engine, without its state.
                 enum:
                 - SQL
                 - Flink
@@ -1500,7 +1500,7 @@ spec:
             - runtime
             type: object
             x-kubernetes-validations:
-            - message: 'runtime can be changed only for the code in sql: create another AnalyticsApp'
+            - message: 'runtime can be changed only while sql is set: create another AnalyticsApp'
               rule: self.runtime == oldSelf.runtime || has(self.sql) && has(oldSelf.sql)
             - message: with runtime SQL, set sql and not flink
               rule: self.runtime == 'Flink' || has(self.sql) && !has(self.flink)

@@ -25,4 +25,7 @@ cargo test --quiet --workspace --test leat -- --skip alone:: --test-threads=3
 if [ -d target/steps ]; then touch target/steps/pods.passed; fi
 cargo test --quiet --workspace --test leat -- alone:: --skip alone::flink --test-threads=1
 # Apache Flink needs the most processor time. It comes last, when the other steps of e2e/test.sh are ending.
-cargo test --quiet --workspace --test leat -- alone::flink
+cargo test --quiet --workspace --test leat -- alone::flink --skip alone::flink::tables
+if [ -n "${LEAT_TEST_LONG:-}" ]; then
+    cargo test --quiet --workspace --test leat -- alone::flink::tables
+fi

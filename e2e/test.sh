@@ -5,7 +5,7 @@
 #   e2e/test.sh          kills Leat 5 times in each delivery test, and delivers 12,000 records in most of them
 #   e2e/test.sh --long   kills Leat 20 times in each delivery test, and delivers 336,776 records in most of them;
 #                        kills the leader of KCL's workers; runs the slowest jq programs; fuzzes with AddressSanitizer;
-#                        installs Leat with cargo; replaces a killed test cluster
+#                        installs Leat with cargo; replaces a killed test cluster; runs SQL and Python on Flink's pods
 #
 # Steps run in parallel, with their output in target/steps. The script stops at the first failure and shows the output
 # of the failed step. At the end, it prints a table of the steps and the number of tests.

@@ -108,7 +108,8 @@ pub fn application() -> PathBuf {
 pub fn sql_program() -> Command {
     let flink = root().join("target/flink");
     let library = root().join("operator/flink/target/leat-flink.jar");
-    let path = format!("{}:{}/home/lib/*", library.display(), flink.display());
+    let path =
+        format!("{}:{}:{}/home/lib/*", library.display(), connectors().display(), flink.display());
     let mut command = Command::new(flink.join("java/bin/java"));
     command.args(["-cp", &path, "dev.leat.flink.SqlProgram"]);
     command

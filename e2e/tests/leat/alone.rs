@@ -1,5 +1,5 @@
 //! Tests with faults that affect the whole cluster. `e2e/cluster-tests.sh` runs them one at a time,
-//! after all other tests. Those in `flink` run together, because they bear the faults of each other.
+//! after all other tests. Those in `flink` can run in parallel.
 
 mod deliveries;
 mod flink;

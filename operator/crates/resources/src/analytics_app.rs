@@ -45,7 +45,7 @@ use crate::schemas;
 #[schemars(extend("x-kubernetes-validations" = [
     {
         "rule": "self.runtime == oldSelf.runtime || has(self.sql) && has(oldSelf.sql)",
-        "message": "runtime can be changed only for the code in sql: create another AnalyticsApp"
+        "message": "runtime can be changed only while sql is set: create another AnalyticsApp"
     },
     {
         "rule": "self.runtime == 'Flink' || has(self.sql) && !has(self.flink)",
@@ -101,8 +101,8 @@ pub struct AnalyticsAppSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub application_name: Option<String>,
 
-    /// The engine that runs the application. One with sql in the dialect Flink can move to the other
-    /// engine, without its state.
+    /// The engine that runs the application. An application whose sql has the dialect Flink can
+    /// move to the other engine, without its state.
     pub runtime: Runtime,
 
     /// The desired state of the application. Running when not set.

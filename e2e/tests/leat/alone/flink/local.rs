@@ -3,14 +3,23 @@
 use std::process::Command;
 use std::time::Duration;
 
+use aws_sdk_kinesis::Client;
+use e2e::cluster::leat::AccessKey;
 use e2e::cluster::{flink, leat, wait};
 use e2e::destinations::python_bin;
+use e2e::{Leat, Start};
 
+use crate::config;
 use crate::deliveries::{flights, succeeds};
+use crate::load::read_all;
 
-#[test]
-fn statements_of_flink_sql_run_as_one_job() {
+#[tokio::test(flavor = "multi_thread")]
+async fn statements_of_flink_sql_run_as_one_job() {
     let directory = tempfile::tempdir().unwrap();
+    let server = Leat::start(&Start::on(&directory.path().join("leat"))).unwrap();
+    let key = AccessKey { id: "any".to_owned(), secret: "any".to_owned() };
+    let client = Client::from_conf(config(&key, &server.endpoint()).build());
+    client.create_stream().stream_name("numbers").shard_count(1).send().await.unwrap();
     let path = directory.path().display();
     let file = |name: &str| {
         format!(
@@ -18,11 +27,13 @@ fn statements_of_flink_sql_run_as_one_job() {
         )
     };
     let sql = format!(
-        "-- A comment with a ;\nSET 'parallelism.default' = '1';
+        "-- A comment with a ;\nSET 'parallelism.default' = '1'; SET 'table.dml-sync' = 'true';
         CREATE TABLE numbers (n INT, `text;` AS 'it''s; ' || CAST(n AS STRING)) WITH ('connector' = 'datagen',
           'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '2');
         CREATE TABLE texts (a STRING) {};
         CREATE TABLE doubles (b INT) {}; /* ; */
+        CREATE TABLE sent (n INT) WITH ('connector' = 'kinesis', 'stream' = 'numbers', 'format' = 'json');
+        INSERT INTO sent SELECT n FROM default_catalog.default_database.numbers;
         INSERT INTO texts SELECT `text;` FROM numbers;
         insert into doubles SELECT n * 2 FROM numbers",
         file("texts"),
@@ -30,7 +41,10 @@ fn statements_of_flink_sql_run_as_one_job() {
     );
     let program = directory.path().join("program.sql");
     std::fs::write(&program, sql).unwrap();
-    let output = flink::sql_program().arg(&program).output().unwrap();
+    let mut command = flink::sql_program();
+    command.envs([("AWS_ENDPOINT_URL_KINESIS", &*server.endpoint()), ("AWS_REGION", "us-east-1")]);
+    command.envs([("AWS_ACCESS_KEY_ID", &key.id), ("AWS_SECRET_ACCESS_KEY", &key.secret)]);
+    let output = command.arg(&program).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let wanted = [("texts", "\"it's; 1\"\n\"it's; 2\"\n"), ("doubles", "2\n4\n")];
     for (name, wanted) in wanted {
@@ -42,6 +56,7 @@ fn statements_of_flink_sql_run_as_one_job() {
         })
         .unwrap();
     }
+    assert_eq!(read_all(&client, "numbers").await, [r#"{"n":1}"#, r#"{"n":2}"#]);
 }
 
 #[test]

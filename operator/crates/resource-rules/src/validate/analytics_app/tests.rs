@@ -57,7 +57,7 @@ fn only_flink_sql_with_connectors_moves_to_apache_flink() {
     );
     check(
         "runtime: Flink, sql: {code: x, outputs: [{name: error_stream, stream: {name: a}}]}",
-        "spec.sql.dialect: Apache Flink does not understand Kinesis; rewrite the code, and set Flink | \
+        "spec.sql.dialect: Apache Flink does not understand the dialect Kinesis; rewrite the code in the dialect Flink | \
          spec.sql.outputs: Apache Flink does not understand it; use tables with a connector instead",
     );
 }

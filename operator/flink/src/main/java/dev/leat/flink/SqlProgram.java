@@ -20,7 +20,7 @@ public final class SqlProgram {
     public static void main(String[] args) throws Exception {
         TableEnvironment tables = TableEnvironment.create(
                 EnvironmentSettings.newInstance().inStreamingMode().withBuiltInCatalogName("built_in").build());
-        // It has the name of Flink's own catalog, which statements can use.
+        // Our catalog has the name of Flink's default one, which statements can contain.
         tables.registerCatalog(CATALOG, new EndpointCatalog(CATALOG, tables.getCurrentDatabase()));
         tables.useCatalog(CATALOG);
         StatementSet inserts = tables.createStatementSet();
