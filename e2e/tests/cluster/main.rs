@@ -203,7 +203,7 @@ fn the_example_resources_are_accepted() {
     let crds = apply_crds(&cluster);
     let namespace = cluster.namespace("smoke").unwrap();
     let examples = format!("{crds}/examples");
-    let look = || namespace.kubectl(&["apply", "-f", &examples]).map(Some);
+    let look = || namespace.kubectl(&["apply", "--dry-run=server", "-f", &examples]).map(Some);
     wait("the API of the new kinds", READY_MAX, look).unwrap();
 }
 

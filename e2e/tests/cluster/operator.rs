@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{MutexGuard, Once, RwLockReadGuard};
 use std::time::Duration;
@@ -36,6 +36,7 @@ const CLICKS: &str = "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {na
 struct Operator {
     child: Child,
     listen: String,
+    log: PathBuf,
 }
 
 impl Operator {
@@ -52,11 +53,11 @@ impl Operator {
             .args(images)
             .args(["--listen", &listen, "--log-format", "text"])
             .env("KUBECONFIG", setup.cluster.kubeconfig())
-            .stderr(File::create(log).unwrap())
+            .stderr(File::create(&log).unwrap())
             .stdin(Stdio::null())
             .spawn()
             .unwrap();
-        Operator { child, listen }
+        Operator { child, listen, log }
     }
 
     /// The sum of a metric over all its labels.
@@ -85,6 +86,10 @@ impl Drop for Operator {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
+        if std::thread::panicking() {
+            let log = std::fs::read_to_string(&self.log).unwrap_or_default();
+            eprintln!("--- {}\n{log}", self.log.display());
+        }
     }
 }
 
@@ -183,12 +188,13 @@ impl Setup {
 
 impl Drop for Setup {
     fn drop(&mut self) {
-        // Without an operator, the finalizers would block the deletion of the namespace.
-        let streams = self.namespace.kubectl(&["get", "streams", "-o", "name"]);
-        for stream in streams.unwrap_or_default().lines() {
+        // The operator of the next test would reconcile resources of any kind that are left. Without an operator, the
+        // finalizers would block their deletion.
+        let resources = self.namespace.kubectl(&["get", "leat", "-o", "name"]);
+        for resource in resources.unwrap_or_default().lines() {
             let patch = r#"{"metadata": {"finalizers": null}}"#;
-            let _ = self.namespace.kubectl(&["delete", stream, "--wait=false"]);
-            let _ = self.namespace.kubectl(&["patch", stream, "--type=merge", "-p", patch]);
+            let _ = self.namespace.kubectl(&["delete", resource, "--wait=false"]);
+            let _ = self.namespace.kubectl(&["patch", resource, "--type=merge", "-p", patch]);
         }
     }
 }
