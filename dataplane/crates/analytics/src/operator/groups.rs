@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use arrow_array::Int64Array;
+use serde::{Deserialize, Serialize, Serializer};
+use smallvec::{SmallVec, smallvec};
 
 use super::Output;
 use super::keys::{EncodedKeys, Keys};
@@ -11,8 +13,29 @@ use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows, Scalar, array};
 use crate::state::{Key, KeyedState, MergeOperator, StateResult, StateStorage, StateValue};
 
-/// The state of each function for the rows of a group.
-pub(super) type Group = Vec<State>;
+/// The state of each function for the rows of a group. That of a single function needs no allocation.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(from = "Vec<State>")]
+pub(super) struct Group(SmallVec<[State; 1]>);
+
+impl From<Vec<State>> for Group {
+    fn from(states: Vec<State>) -> Group {
+        Group(states.into())
+    }
+}
+
+impl Serialize for Group {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        self.0[..].serialize(to)
+    }
+}
+
+impl StateValue for Group {
+    fn heap_bytes(&self) -> usize {
+        let states = if self.0.spilled() { size_of_val(&self.0[..]) } else { 0 };
+        states + self.0.iter().map(State::heap_bytes).sum::<usize>()
+    }
+}
 
 /// The keys and the functions of a query.
 pub(super) struct Grouping {
@@ -50,12 +73,12 @@ impl Grouping {
 
     /// A group without rows.
     pub(super) fn group(&self) -> Group {
-        vec![State::default(); self.aggregators.len()]
+        Group(smallvec![State::default(); self.aggregators.len()])
     }
 
     pub(super) fn add(&self, group: &mut Group, rows: &GroupRows, row: usize) {
-        for ((aggregator, values), state) in self.aggregators.iter().zip(&rows.arguments).zip(group)
-        {
+        let functions = self.aggregators.iter().zip(&rows.arguments);
+        for ((aggregator, values), state) in functions.zip(&mut group.0) {
             aggregator.add(state, values, row);
         }
     }
@@ -107,7 +130,7 @@ impl Grouping {
 }
 
 fn merge(aggregators: &[Aggregator], group: &mut Group, later: &Group) {
-    let states = aggregators.iter().zip(group).zip(later);
+    let states = aggregators.iter().zip(&mut group.0).zip(&later.0);
     states.for_each(|((aggregator, state), later)| aggregator.merge(state, later));
 }
 
@@ -139,8 +162,9 @@ impl<'a> GroupResults<'a> {
         time: i64,
         out: &mut dyn Output,
     ) -> bool {
-        self.columns.resize(group.len(), Vec::new());
-        for (at, (aggregator, state)) in self.grouping.aggregators.iter().zip(group).enumerate() {
+        self.columns.resize(group.0.len(), Vec::new());
+        for (at, (aggregator, state)) in self.grouping.aggregators.iter().zip(&group.0).enumerate()
+        {
             match aggregator.result(state) {
                 Ok(result) => self.columns[at].push(result),
                 Err(fault) => {

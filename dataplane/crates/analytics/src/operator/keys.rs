@@ -25,9 +25,17 @@ pub(crate) struct EncodedKeys {
 
 impl Keys {
     pub(crate) fn new(expressions: &[Expression]) -> Keys {
-        let fields = expressions.iter().map(|key| SortField::new(key.kind.arrow())).collect();
+        Keys::ordered(expressions.iter().map(|key| (key.clone(), SortOptions::default())))
+    }
+
+    /// Keys whose bytes are in this order.
+    pub(crate) fn ordered(order: impl Iterator<Item = (Expression, SortOptions)>) -> Keys {
+        let field = |(key, options): (Expression, _)| {
+            (SortField::new_with_options(key.kind.arrow(), options), key)
+        };
+        let (fields, expressions) = order.map(field).unzip();
         let converter = RowConverter::new(fields).expect("all types can be compared");
-        Keys { expressions: expressions.to_vec(), converter }
+        Keys { expressions, converter }
     }
 
     pub(crate) fn encode(&self, rows: &Rows) -> Result<EncodedKeys, Fault> {

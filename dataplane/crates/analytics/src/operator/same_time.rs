@@ -6,6 +6,11 @@ use crate::state::{RowQueue, StatePart, StateResult, StateStorage};
 
 /// A function of all rows that have the same time.
 pub(crate) trait SameTimeFunction: Send {
+    /// Leaves out rows on which the result cannot depend, whatever other rows have the same time.
+    fn reduce(&self, rows: Rows) -> Rows {
+        rows
+    }
+
     fn emit(&self, rows: RowQueue, storage: &StateStorage, out: &mut dyn Output) -> StateResult;
 }
 
@@ -41,7 +46,7 @@ impl<F: SameTimeFunction> Operator for SameTime<F> {
             let time = rows.times.value(range.start);
             self.emit_before(time, out)?;
             self.time = Some(time);
-            self.waiting.push(rows.slice(range.start, range.len()));
+            self.waiting.push(self.function.reduce(rows.slice(range.start, range.len())));
         }
         Ok(())
     }

@@ -49,7 +49,8 @@ struct Session {
     start: i64,
     /// The time of the last row and the gap.
     end: i64,
-    groups: BTreeMap<Key, Group>,
+    /// Boxed, because most places in the nodes of these small maps stay empty.
+    groups: BTreeMap<Key, Box<Group>>,
     /// The size of the groups.
     memory_bytes: usize,
 }
@@ -92,8 +93,10 @@ impl Session {
                 group.into_mut()
             }
             Entry::Vacant(missing) => {
-                self.memory_bytes += 2 * size_of::<(Key, Group)>() + missing.key().heap_bytes();
-                missing.insert(grouping.group())
+                self.memory_bytes += 2 * size_of::<(Key, Box<Group>)>()
+                    + size_of::<Group>()
+                    + missing.key().heap_bytes();
+                missing.insert(Box::new(grouping.group()))
             }
         };
         change(group);
@@ -106,7 +109,7 @@ impl Session {
         for (key, later) in later.groups {
             let is_new = !self.groups.contains_key(&key);
             self.update(key, grouping, |group| {
-                if is_new { *group = later } else { grouping.merge(group, &later) }
+                if is_new { *group = *later } else { grouping.merge(group, &later) }
             });
         }
         self

@@ -74,7 +74,10 @@ impl Application {
             Plan::Matches { pattern, .. } => {
                 format!("match a pattern of {}", count(pattern.variables.len(), "variable"))
             }
-            Plan::Number { .. } => "number the rows of each window".to_owned(),
+            Plan::Number { numbering, .. } => match numbering.number_max {
+                Some(count) => format!("number the rows of each window, up to {count}"),
+                None => "number the rows of each window".to_owned(),
+            },
         }
     }
 }

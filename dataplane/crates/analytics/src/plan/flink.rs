@@ -13,6 +13,7 @@ mod select;
 mod table;
 #[cfg(test)]
 mod tests;
+mod top;
 mod window;
 
 use std::cell::Cell;

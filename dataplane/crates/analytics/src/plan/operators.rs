@@ -139,6 +139,8 @@ pub(crate) enum Plan {
     Number {
         input: Box<Plan>,
         numbering: Numbering,
+        /// The position of the numbers.
+        column: usize,
     },
 }
 

@@ -166,7 +166,7 @@ impl Binder<'_> {
         let order = order.collect::<Result<Vec<_>, SqlError>>()?;
         let is_end = |key: &&Expression| matches!(key.node, Node::Column(at) if self.scope.role(at) == ColumnRole::WindowEnd);
         if let Some(end) = partition.iter().find(is_end).cloned() {
-            let numbering = Numbering { partition, order };
+            let numbering = Numbering { partition, order, number_max: None };
             match &self.flink.numbering {
                 Some((known, _)) if *known != numbering => {
                     return Err(SqlError::new("a SELECT can number rows in one way")

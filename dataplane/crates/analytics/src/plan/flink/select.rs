@@ -4,6 +4,7 @@ use arrow_schema::SortOptions;
 use sqlparser::ast::{OrderByExpr, OrderBySort};
 
 use super::aggregate::GroupWindow;
+use super::top::limit_numbering;
 use super::window::{check_time, late_rows, window_time};
 use crate::aggregate::Aggregate;
 use crate::error::SqlError;
@@ -45,6 +46,7 @@ impl Catalog {
                     .at(select.span)
                     .hint("Write HAVING"));
             }
+            limit_numbering(&mut plan, &condition);
             plan = Plan::Filter { input: Box::new(plan), condition };
         }
         let old = self.group_window(select, &scope)?;
@@ -137,7 +139,7 @@ impl Catalog {
                 late,
                 keeps_peers: false,
             };
-            plan = Plan::Number { input: Box::new(input), numbering };
+            plan = Plan::Number { input: Box::new(input), numbering, column: width };
         } else if let Some(time) = flink.time {
             plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: true };
             // The arguments become columns first, so that a row without one leaves its neighbours together.

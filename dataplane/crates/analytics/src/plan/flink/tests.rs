@@ -51,6 +51,29 @@ fn errors_say_what_to_write() {
 }
 
 #[test]
+fn a_condition_on_row_numbers_limits_the_numbering() {
+    let numbered = "SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start, window_end ORDER BY id) AS n \
+        FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(ts), INTERVAL '1' MINUTE))";
+    for (condition, want) in [
+        ("n <= 3", Some("3")),
+        ("n < 3", Some("2")),
+        ("n = 3", Some("3")),
+        ("3 >= n", Some("3")),
+        ("3 > n", Some("2")),
+        ("n BETWEEN 2 AND 4 AND id < 1", Some("4")),
+        ("n >= 3", None),
+        ("n <= 2.5", None),
+        ("n <= id", None),
+        ("id <= 3", None),
+        ("n <= 3 OR id = 1", None),
+    ] {
+        let plan = error(&format!("SELECT userId FROM ({numbered}) WHERE {condition}"));
+        let (_, rest) = plan.split_once("number the rows of each window").expect(&plan);
+        assert_eq!(rest.lines().next().unwrap().strip_prefix(", up to "), want, "{condition}");
+    }
+}
+
+#[test]
 fn errors_in_patterns_say_what_to_write() {
     let valid = "SELECT u FROM clicks MATCH_RECOGNIZE (PARTITION BY id ORDER BY ts MEASURES A.userId AS u \
         ONE ROW PER MATCH AFTER MATCH SKIP TO LAST B PATTERN (A B) WITHIN INTERVAL '1' HOUR DEFINE B AS B.id > 1)";
