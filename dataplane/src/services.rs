@@ -113,6 +113,7 @@ pub(crate) struct AccountApplications {
     pub(crate) snapshots: analytics_api::SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub(crate) flink: Option<analytics_api::FlinkState>,
+    pub(crate) enhanced_snapshots: Option<Arc<application_catalog::SnapshotCatalog>>,
     pub(crate) dashboard: Option<analytics_api::DashboardLink>,
     pub(crate) samples: Arc<dyn analytics_api::Samples>,
 }
@@ -135,6 +136,7 @@ impl AccountApplications {
             status: Arc::clone(&self.status),
             snapshots: Arc::clone(&self.snapshots),
             flink: self.flink.clone(),
+            enhanced_snapshots: self.enhanced_snapshots.clone(),
             dashboard: self.dashboard.clone(),
             samples: Arc::clone(&self.samples),
             authorizer: account.authorizer.clone(),

@@ -1,8 +1,7 @@
 """An application on Apache Flink through boto3, as AWS's guides create it: from a JAR in a bucket.
 
   boto3_flink.py create SOURCE_ARN SINK_ARN     creates it
-  boto3_flink.py start [SNAPSHOT]               starts it, and waits until it runs
-  boto3_flink.py import s3://BUCKET/PREFIX      starts it from the savepoint there
+  boto3_flink.py start [SNAPSHOT]               starts it from a snapshot with this name or ARN, and waits until it runs
   boto3_flink.py snapshot NAME                  takes a snapshot
   boto3_flink.py update                         changes its parallelism to 1
   boto3_flink.py stop                           looks at its dashboard and versions, and stops it
@@ -23,6 +22,7 @@ import boto3
 
 analytics = boto3.client("kinesisanalyticsv2")
 NAME = "views"
+SNAPSHOTS = {"SnapshotsEnabled": True, "SnapshotMode": "ENHANCED_SNAPSHOTS"}
 
 
 def wait(what: str, look: Callable[[], Any]) -> None:
@@ -52,6 +52,7 @@ def create(source: str, sink: str) -> None:
                 "S3ContentLocation": {"BucketARN": "arn:aws:s3:::lake", "FileKey": "page-views.jar"}}},
             "EnvironmentProperties": {"PropertyGroups": [
                 {"PropertyGroupId": name, "PropertyMap": group} for name, group in groups.items()]},
+            "ApplicationSnapshotConfiguration": SNAPSHOTS,
             "FlinkApplicationConfiguration": {
                 "CheckpointConfiguration": {
                     "ConfigurationType": "CUSTOM", "CheckpointInterval": 3000, "MinPauseBetweenCheckpoints": 1000},
@@ -61,6 +62,7 @@ def create(source: str, sink: str) -> None:
     flink = detail["ApplicationConfigurationDescription"]["FlinkApplicationConfigurationDescription"]
     assert flink["CheckpointConfigurationDescription"]["CheckpointInterval"] == 3000, flink
     assert (detail["ApplicationStatus"], detail["RuntimeEnvironment"]) == ("READY", "FLINK-1_20"), detail
+    assert detail["ApplicationConfigurationDescription"]["ApplicationSnapshotConfigurationDescription"] == SNAPSHOTS, detail
     check_settings_without_effect()
     try:
         analytics.update_application(ApplicationName=NAME, CurrentApplicationVersionId=1, ApplicationConfigurationUpdate={
@@ -91,17 +93,13 @@ def check_settings_without_effect() -> None:
 
 
 def start(snapshot: str = "") -> None:
-    start_from({"SnapshotName": snapshot} if snapshot else {})
-
-
-def start_from(snapshot: dict[str, str]) -> None:
     restore = {"ApplicationRestoreType": "RESTORE_FROM_CUSTOM_SNAPSHOT" if snapshot else "RESTORE_FROM_LATEST_SNAPSHOT"}
-    analytics.start_application(ApplicationName=NAME, RunConfiguration={"ApplicationRestoreConfiguration": restore | snapshot})
+    if snapshot:
+        restore["SnapshotArn" if snapshot.startswith("arn:") else "SnapshotName"] = snapshot
+    analytics.start_application(ApplicationName=NAME, RunConfiguration={"ApplicationRestoreConfiguration": restore})
     wait("the application to run", is_in("RUNNING"))
-
-
-def import_savepoint(url: str) -> None:
-    start_from({"SnapshotArn": url.replace("s3://", "arn:aws:s3:::")})
+    run = described()["ApplicationConfigurationDescription"]["RunConfigurationDescription"]
+    assert run["ApplicationRestoreConfigurationDescription"] == restore, run
 
 
 def update() -> None:
@@ -187,6 +185,6 @@ def delete() -> None:
 
 
 COMMANDS: dict[str, Callable[..., None]] = {
-    "create": create, "start": start, "import": import_savepoint, "snapshot": take_snapshot, "update": update, "stop": stop,
+    "create": create, "start": start, "snapshot": take_snapshot, "update": update, "stop": stop,
     "force-stop": force_stop, "delete": delete}
 COMMANDS[sys.argv[1]](*sys.argv[2:])

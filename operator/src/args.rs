@@ -23,7 +23,7 @@ pub(crate) struct Args {
 pub(crate) enum Command {
     /// Print the custom resource definitions, for `kubectl apply --server-side -f -`.
     Crds,
-    /// Reconcile Streams, DeliveryStreams, AnalyticsApps and VideoStreams in all namespaces.
+    /// Reconcile Streams, DeliveryStreams, AnalyticsApps, AnalyticsSnapshots and VideoStreams in all namespaces.
     ///
     /// Several operators can run at the same time: the one that holds the Lease works, the others
     /// wait for it. The operator connects to the cluster of the pod's service account. Outside a

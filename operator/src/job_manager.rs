@@ -9,7 +9,11 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
-use operator_core::{FlinkLoad, FlinkObserved, JobObserved, JobRequest, SnapshotProgress};
+use operator_core::{
+    FlinkLoad, FlinkObserved, JobObserved, JobRequest, SnapshotProgress, flink_job_id,
+};
+use resource_rules::names;
+use resources::AnalyticsApp;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
@@ -39,6 +43,12 @@ pub(crate) struct Job {
 }
 
 impl Job {
+    /// The job of the current run of an application.
+    pub(crate) fn of(app: &AnalyticsApp) -> Option<Job> {
+        let host = format!("{}.{}.svc", names::flink_set(app), app.metadata.namespace.as_ref()?);
+        Some(Job { host, id: flink_job_id(app)? })
+    }
+
     /// The state of the job and of the snapshot with this trigger. Without a job if the JobManager does not answer.
     pub(crate) async fn observe(&self, trigger: Option<&str>, pods: u32) -> FlinkObserved {
         let job = match self.job().await {

@@ -13,6 +13,7 @@ mod observe;
 mod pki;
 mod pod_requests;
 mod run;
+mod savepoints;
 mod server;
 mod trust;
 mod turns;

@@ -22,6 +22,7 @@ pub(crate) enum ReconciledKind {
     Stream,
     DeliveryStream,
     AnalyticsApp,
+    AnalyticsSnapshot,
     VideoStream,
 }
 

@@ -14,7 +14,9 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::args::RunArgs;
 use crate::controllers::shared::ControllerParts;
-use crate::controllers::{analytics_app, delivery_stream, stream, video_stream};
+use crate::controllers::{
+    analytics_app, analytics_snapshot, delivery_stream, stream, video_stream,
+};
 use crate::lease::Lease;
 use crate::metrics::Metrics;
 use crate::observe;
@@ -107,6 +109,7 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         () = stream::run(all(), watched, settings(), args.pace(), of_streams, m(), r()) => {}
         () = delivery_stream::run(parts()) => {}
         () = analytics_app::run(parts()) => {}
+        () = analytics_snapshot::run(parts()) => {}
         () = video_stream::run(parts()) => {}
     }
 }

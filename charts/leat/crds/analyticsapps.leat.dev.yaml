@@ -649,8 +649,10 @@ spec:
                         nullable: true
                         type: string
                       snapshotName:
-                        description: The name of the snapshot, for RESTORE_FROM_CUSTOM_SNAPSHOT.
-                        maxLength: 256
+                        description: |-
+                          The name of the snapshot, for RESTORE_FROM_CUSTOM_SNAPSHOT. With runtime Flink, also the URL of
+                          a savepoint, such as status.location of an AnalyticsSnapshot.
+                        maxLength: 2048
                         minLength: 1
                         nullable: true
                         type: string

@@ -22,7 +22,7 @@ rules:
   resources: [streams/status]
   verbs: [update, patch]
 - apiGroups: [leat.dev]
-  resources: [deliverystreams, analyticsapps, videostreams, signalingchannels]
+  resources: [deliverystreams, analyticsapps, analyticssnapshots, videostreams, signalingchannels]
   verbs: [get, list, watch, create, update, patch, delete]
 # Access keys are Secrets with the label leat.dev/access-key=true. RBAC cannot select labels, so
 # this allows all Secrets.

@@ -18,13 +18,18 @@ rules:
 # Secrets and ConfigMaps that they refer to. Kubernetes requires that the operator has these
 # permissions itself.
 - apiGroups: [leat.dev]
-  resources: [streams, deliverystreams, analyticsapps, videostreams]
+  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams]
   verbs: [get, list, watch, update, patch]
 - apiGroups: [leat.dev]
   resources: [streams]
   verbs: [create]
 - apiGroups: [leat.dev]
-  resources: [streams/status, deliverystreams/status, analyticsapps/status, videostreams/status]
+  resources:
+  - streams/status
+  - deliverystreams/status
+  - analyticsapps/status
+  - analyticssnapshots/status
+  - videostreams/status
   verbs: [update, patch]
 # Required for owner references if the cluster uses OwnerReferencesPermissionEnforcement.
 - apiGroups: [leat.dev]

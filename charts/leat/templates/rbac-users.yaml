@@ -28,7 +28,9 @@ rules:
   - analyticsapps
   - analyticsapps/tags
   - analyticsapps/status
-  - analyticsapps/tags
+  - analyticssnapshots
+  - analyticssnapshots/status
+  - analyticssnapshots/tags
   - videostreams
   - videostreams/status
   - videostreams/media
@@ -61,6 +63,8 @@ rules:
   - deliverystreams/tags
   - analyticsapps
   - analyticsapps/tags
+  - analyticssnapshots
+  - analyticssnapshots/tags
   - videostreams
   - videostreams/media
   - videostreams/tags

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 #[cfg(feature = "analytics")]
-use catalog_kube::Applications;
+use catalog_kube::{Applications, Snapshots};
 use catalog_kube::{DeliveryStreams, SignalingChannels, Streams, VideoStreams};
 use model::SystemClock;
 use prometheus_client::registry::Registry;
@@ -65,6 +65,9 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     #[cfg(feature = "analytics")]
     let (applications, _watching_applications) =
         Applications::start(client.clone(), None, copy("applications.json")).await?;
+    #[cfg(feature = "analytics")]
+    let (snapshots, _watching_snapshots) =
+        Snapshots::start(client.clone(), None, copy("snapshots.json")).await?;
 
     let mut registry = Registry::default();
     let load_counters = LoadCounters::default();
@@ -83,6 +86,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
         #[cfg(feature = "analytics")]
         applications,
+        #[cfg(feature = "analytics")]
+        snapshots,
         #[cfg(feature = "analytics")]
         dashboards: dashboards.clone(),
         shared: Shared {

@@ -187,6 +187,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
                 })
             },
             flink: None,
+            enhanced_snapshots: None,
             dashboard: None,
             samples: Arc::new(SampleReader {
                 streams: Arc::clone(&catalog) as Arc<dyn Catalog>,

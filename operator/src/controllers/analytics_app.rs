@@ -86,7 +86,8 @@ async fn reconcile(app: &AnalyticsApp, ctx: &Context) -> Result<(Action, Outcome
         let sql_set = sql_set.filter(|_| members.len() == 1);
         return flink::reconcile(app, parts, namesake, sql_set, &ctx.loads).await;
     }
-    if app.status.as_ref().is_some_and(|status| status.flink.is_some()) {
+    // The status names the StatefulSet again when the deletion of these pods has begun.
+    if app.status.as_ref().is_some_and(|it| it.flink.is_some() && it.stateful_set.is_none()) {
         flink::remove_pods(app, parts).await?;
     }
     let observed = ApplicationObserved {

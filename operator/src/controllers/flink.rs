@@ -13,7 +13,7 @@ use model::{Clock, SystemClock};
 use operator_core::{
     FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, ProgramKey,
     application_conditions, application_status_patch, autoscales, choose_parallelism, decide_flink,
-    flink_config_maps, flink_job_id, flink_job_record,
+    flink_config_maps, flink_job_record,
 };
 use resource_rules::names;
 use resources::analytics_app::ChosenParallelism;
@@ -46,7 +46,7 @@ pub(super) async fn reconcile(
     let key = program_key(children.shared.get("Secret"));
     let sets = [&children.job_manager, &children.task_manager, &children.sql_set];
     let pods = u32::try_from(sets.iter().filter(|set| set.is_some()).count()).unwrap_or_default();
-    let job = flink_job_id(app).map(|id| Job { host: format!("{name}.{namespace}.svc"), id });
+    let job = Job::of(app);
     let flink = app.status.as_ref().and_then(|status| status.flink.as_ref());
     let trigger = flink.and_then(|flink| flink.pending_snapshot.as_ref());
     let trigger = trigger.map(|pending| pending.trigger.as_str());

@@ -1,6 +1,7 @@
 //! The controllers: one for each kind.
 
 pub(crate) mod analytics_app;
+pub(crate) mod analytics_snapshot;
 pub(crate) mod delivery_stream;
 mod flink;
 pub(crate) mod shared;

@@ -174,6 +174,7 @@ impl ConfigurationDescription {
     ) -> ConfigurationDescription {
         let (spec, state) = (&application.spec, service.flink_state(application));
         let snapshots = spec.snapshots.clone().unwrap_or_default();
+        let described = Described { application, identity: service.identity() };
         ConfigurationDescription {
             application_code_configuration_description: CodeDescription {
                 code_content_type: if flink.sql.is_some() { "PLAINTEXT" } else { "ZIPFILE" },
@@ -189,13 +190,10 @@ impl ConfigurationDescription {
                 ),
                 environment_property_descriptions: Properties::describe(flink),
                 application_snapshot_configuration_description: SnapshotSettings::describe(
-                    &snapshots,
+                    &snapshots, described,
                 ),
-                run_configuration_description: Run::describe(&snapshots),
-                vpc_configuration_descriptions: vpc::all(Described {
-                    application,
-                    identity: service.identity(),
-                }),
+                run_configuration_description: Run::describe(service, &snapshots),
+                vpc_configuration_descriptions: vpc::all(described),
             }),
         }
     }

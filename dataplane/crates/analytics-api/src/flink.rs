@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use aws_protocol::ApiError;
-use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, TextRule, Within, shapes};
+use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, Within, shapes};
 use aws_service::invalid_argument;
 use resources::analytics_app::{
     AnalyticsAppSpec, Autoscaling, FlinkApp, FlinkJar, FlinkStatus, LogLevel, MetricsLevel,
@@ -12,14 +12,16 @@ use resources::analytics_app::{
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
+use crate::configuration::{Described, Draft};
+use crate::enhanced_snapshot::{MODE, arn_of, url_of};
+use crate::service::AnalyticsService;
 use crate::texts::{ARN, ID, KEY, SNAPSHOT};
 
 /// The start of the names of Flink's runtimes, as in `FLINK-1_20`.
 const RUNTIME: &str = "FLINK-";
 const DEFAULT: &str = "DEFAULT";
 /// The start of the ARN of a bucket.
-const BUCKET: &str = "arn:aws:s3:::";
-static SAVEPOINT: TextRule = TextRule::like(1, 256, "arn:aws:s3:::[^/]+/.+");
+pub(crate) const BUCKET: &str = "arn:aws:s3:::";
 const TYPES: OneOf = OneOf(&["DEFAULT", "CUSTOM"]);
 
 shapes! {
@@ -72,6 +74,8 @@ shapes! {
     /// AWS's `ApplicationSnapshotConfiguration`.
     SnapshotSettings {
         SnapshotsEnabled / "SnapshotsEnabledUpdate" / "SnapshotsEnabled": bool, OnCreate, Anything;
+        SnapshotMode / "SnapshotModeUpdate" / "SnapshotMode": String, Never,
+            OneOf(&["APPLICATION_SNAPSHOTS_LEGACY", "ENHANCED_SNAPSHOTS"]);
     }
 
     /// AWS's `S3ContentLocation`.
@@ -96,8 +100,8 @@ shapes! {
         ApplicationRestoreType: String, Always,
             OneOf(&["SKIP_RESTORE_FROM_SNAPSHOT", "RESTORE_FROM_LATEST_SNAPSHOT", "RESTORE_FROM_CUSTOM_SNAPSHOT"]);
         SnapshotName: String, Never, SNAPSHOT;
-        /// The directory of a savepoint in a bucket, instead of an enhanced snapshot.
-        SnapshotArn: String, Never, SAVEPOINT;
+        /// An enhanced snapshot, or the directory of a savepoint in a bucket.
+        SnapshotArn: String, Never, ARN;
     }
 }
 
@@ -131,8 +135,10 @@ pub(crate) struct FlinkSettings<'a> {
 }
 
 impl FlinkSettings<'_> {
-    /// Writes the settings to a spec. What the request omits stays as it is.
-    pub(crate) fn apply(&self, spec: &mut AnalyticsAppSpec) -> Result<(), ApiError> {
+    /// Writes the settings to an application. What the request omits stays as it is.
+    pub(crate) fn apply(&self, draft: &mut Draft<'_>) -> Result<(), ApiError> {
+        draft.set_aws_only(MODE, self.snapshots.and_then(|it| it.SnapshotMode.as_ref()));
+        let spec = &mut draft.application.spec;
         let flink = spec.flink.get_or_insert_default();
         if let Some(code) = self.code {
             code.apply(flink)?;
@@ -259,8 +265,11 @@ impl SnapshotSettings {
         snapshots.enabled = self.SnapshotsEnabled.or(snapshots.enabled);
     }
 
-    pub(crate) fn describe(snapshots: &Snapshots) -> SnapshotSettings {
-        SnapshotSettings { SnapshotsEnabled: Some(snapshots.enabled != Some(false)) }
+    pub(crate) fn describe(snapshots: &Snapshots, described: Described<'_>) -> SnapshotSettings {
+        SnapshotSettings {
+            SnapshotsEnabled: Some(snapshots.enabled != Some(false)),
+            SnapshotMode: described.aws_only(MODE),
+        }
     }
 }
 
@@ -296,26 +305,30 @@ impl CodeLocation {
 }
 
 impl Run {
-    pub(crate) fn apply(&self, spec: &mut AnalyticsAppSpec) {
+    pub(crate) fn apply(
+        &self,
+        service: &AnalyticsService,
+        spec: &mut AnalyticsAppSpec,
+    ) -> Result<(), ApiError> {
         let snapshots = spec.snapshots.get_or_insert_default();
         let mut restore = snapshots.restore.take().unwrap_or_default();
         if let Some(given) = &self.ApplicationRestoreConfiguration {
             restore.type_ = given.ApplicationRestoreType.as_deref().and_then(parse);
-            let url = given.SnapshotArn.as_ref().map(|arn| arn.replacen(BUCKET, "s3://", 1));
+            let url = given.SnapshotArn.as_ref().map(|arn| url_of(service, arn)).transpose()?;
             restore.snapshot_name = url.or_else(|| given.SnapshotName.clone());
         }
         if let Some(given) = &self.FlinkRunConfiguration {
             restore.allow_non_restored_state = given.AllowNonRestoredState;
         }
         snapshots.restore = Some(restore).filter(|restore| *restore != Restore::default());
+        Ok(())
     }
 
-    pub(crate) fn describe(snapshots: &Snapshots) -> Run {
+    pub(crate) fn describe(service: &AnalyticsService, snapshots: &Snapshots) -> Run {
         let restore = snapshots.restore.clone().unwrap_or_default();
         let type_ = restore.type_.and_then(|type_| json!(type_).as_str().map(str::to_owned));
         let newest = || "RESTORE_FROM_LATEST_SNAPSHOT".to_owned();
-        let path = restore.snapshot_name.as_ref().and_then(|name| name.split_once("://"));
-        let arn = path.map(|(_, path)| format!("{BUCKET}{path}"));
+        let arn = restore.snapshot_name.as_ref().and_then(|name| arn_of(service, name));
         Run {
             FlinkRunConfiguration: Some(FlinkRun {
                 AllowNonRestoredState: Some(restore.allow_non_restored_state == Some(true)),

@@ -15,6 +15,7 @@
 mod configuration;
 mod description;
 mod discovery;
+mod enhanced_snapshot;
 mod errors;
 mod flink;
 mod input;

@@ -1,4 +1,4 @@
-//! The maintenance window: stored and returned, and without effect. Leat restarts no application by itself.
+//! The maintenance window: stored and returned, and without effect. Leat restarts no application for maintenance.
 
 use jiff::SignedDuration;
 use jiff::civil::Time;

@@ -9,6 +9,7 @@ mod add_application_vpc_configuration;
 mod create_application;
 mod create_application_presigned_url;
 mod create_application_snapshot;
+mod create_snapshot;
 mod delete_application;
 mod delete_application_cloud_watch_logging_option;
 mod delete_application_input_processing_configuration;
@@ -16,15 +17,22 @@ mod delete_application_output;
 mod delete_application_reference_data_source;
 mod delete_application_snapshot;
 mod delete_application_vpc_configuration;
+mod delete_snapshot;
 mod describe_application;
 mod describe_application_operation;
 mod describe_application_snapshot;
 mod describe_application_version;
+mod describe_snapshot;
+mod describe_snapshot_operation;
 mod discover_input_schema;
+mod export_snapshot;
+mod import_snapshot;
 mod list_application_operations;
 mod list_application_snapshots;
 mod list_application_versions;
 mod list_applications;
+mod list_snapshot_operations;
+mod list_snapshots;
 mod list_tags_for_resource;
 mod rollback_application;
 mod start_application;
@@ -37,6 +45,7 @@ mod update_application_maintenance_configuration;
 mod operations;
 mod pages;
 mod snapshots;
+mod tagged;
 mod tags;
 
 use application_catalog::Application;
@@ -47,6 +56,7 @@ use aws_service::{
 };
 use serde_json::{Value, json};
 
+pub(crate) use self::operations::timestamp;
 use crate::errors::unsupported;
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::arn;
@@ -62,6 +72,7 @@ operations! {
     CreateApplication => create_application,
     CreateApplicationPresignedUrl => create_application_presigned_url,
     CreateApplicationSnapshot => create_application_snapshot,
+    CreateSnapshot => create_snapshot,
     DeleteApplication => delete_application,
     DeleteApplicationCloudWatchLoggingOption => delete_application_cloud_watch_logging_option,
     DeleteApplicationInputProcessingConfiguration => delete_application_input_processing_configuration,
@@ -69,15 +80,22 @@ operations! {
     DeleteApplicationReferenceDataSource => delete_application_reference_data_source,
     DeleteApplicationSnapshot => delete_application_snapshot,
     DeleteApplicationVpcConfiguration => delete_application_vpc_configuration,
+    DeleteSnapshot => delete_snapshot,
     DescribeApplication => describe_application,
     DescribeApplicationOperation => describe_application_operation,
     DescribeApplicationSnapshot => describe_application_snapshot,
     DescribeApplicationVersion => describe_application_version,
+    DescribeSnapshot => describe_snapshot,
+    DescribeSnapshotOperation => describe_snapshot_operation,
     DiscoverInputSchema => discover_input_schema,
+    ExportSnapshot => export_snapshot,
+    ImportSnapshot => import_snapshot,
     ListApplicationOperations => list_application_operations,
     ListApplicationSnapshots => list_application_snapshots,
     ListApplicationVersions => list_application_versions,
     ListApplications => list_applications,
+    ListSnapshotOperations => list_snapshot_operations,
+    ListSnapshots => list_snapshots,
     ListTagsForResource => list_tags_for_resource,
     RollbackApplication => rollback_application,
     StartApplication => start_application,
@@ -106,23 +124,17 @@ impl Service for AnalyticsService {
     }
 
     fn refresh(&self) -> Refresh<'_> {
-        self.options.catalog.refresh()
+        Box::pin(async {
+            let has_changes = self.options.catalog.refresh().await?;
+            match &self.options.enhanced_snapshots {
+                Some(snapshots) => Ok(snapshots.refresh().await? || has_changes),
+                None => Ok(has_changes),
+            }
+        })
     }
 
     fn unknown_operation(&self, operation: &str) -> ApiError {
-        let instead = match operation {
-            "ImportSnapshot" => {
-                " Start the application with arn:aws:s3:::BUCKET/PREFIX as SnapshotArn instead."
-            }
-            "ExportSnapshot" => {
-                " A snapshot is a savepoint in your bucket: status.flink.snapshots of the AnalyticsApp has its directory."
-            }
-            _ if operation.contains("Snapshot") => {
-                " Use the snapshots of an application, as in CreateApplicationSnapshot."
-            }
-            _ => "",
-        };
-        unsupported(format!("{operation} is not supported by this version.{instead}"))
+        unsupported(format!("{operation} is not supported by this version."))
     }
 }
 

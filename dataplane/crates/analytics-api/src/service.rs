@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use application_catalog::{Application, ApplicationCatalog};
+use application_catalog::{Application, ApplicationCatalog, EnhancedSnapshot, SnapshotCatalog};
 use aws_protocol::{ApiError, Declaration};
 use aws_service::{Authorizer, Changes, Identity};
 use model::{Clock, StreamName, UnixMillis};
@@ -14,6 +14,7 @@ use serde_json::json;
 
 use crate::configuration::Draft;
 use crate::discovery::Samples;
+use crate::enhanced_snapshot::{self, SNAPSHOT};
 use crate::errors::{APPLICATION, invalid_application, unsupported, version_mismatch};
 
 /// The protocol of Kinesis Data Analytics, version 2.
@@ -58,6 +59,8 @@ pub struct AnalyticsOptions {
     pub snapshots: SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub flink: Option<FlinkState>,
+    /// `None` where Leat does not start Apache Flink.
+    pub enhanced_snapshots: Option<Arc<SnapshotCatalog>>,
     /// `None` where nobody can open Flink's dashboard.
     pub dashboard: Option<DashboardLink>,
     /// For DiscoverInputSchema.
@@ -71,6 +74,7 @@ pub struct AnalyticsOptions {
 pub struct AnalyticsService {
     pub(crate) options: Arc<AnalyticsOptions>,
     changes: Arc<Changes>,
+    snapshot_changes: Arc<Changes>,
 }
 
 /// The version of an application that a request expects.
@@ -81,7 +85,8 @@ impl AnalyticsService {
     #[must_use]
     pub fn new(options: AnalyticsOptions) -> AnalyticsService {
         let changes = Arc::new(Changes::new(APPLICATION));
-        AnalyticsService { options: Arc::new(options), changes }
+        let snapshot_changes = Arc::new(Changes::new(SNAPSHOT));
+        AnalyticsService { options: Arc::new(options), changes, snapshot_changes }
     }
 
     pub(crate) fn now(&self) -> UnixMillis {
@@ -130,6 +135,16 @@ impl AnalyticsService {
     ) -> Result<Arc<Application>, ApiError> {
         let catalog = &*self.options.catalog;
         self.changes.change(catalog, self.identity(), name, decide).await
+    }
+
+    pub(crate) async fn change_snapshot(
+        &self,
+        name: &StreamName,
+        change: impl Fn(&mut EnhancedSnapshot) -> Result<(), ApiError>,
+    ) -> Result<(), ApiError> {
+        let catalog = enhanced_snapshot::catalog(self)?;
+        let decide = |snapshot: &mut EnhancedSnapshot| change(snapshot).map(|()| true);
+        self.snapshot_changes.change(catalog, self.identity(), name, decide).await.map(drop)
     }
 
     /// Changes what an application does, if its version is the expected one.

@@ -12,7 +12,7 @@ use crate::service::AnalyticsService;
 
 pub(crate) type Call<'a> = aws_service::Call<'a, AnalyticsService>;
 
-const RBAC_RESOURCE: &str = "analyticsapps";
+pub(crate) const RBAC_RESOURCE: &str = "analyticsapps";
 
 pub(crate) fn arn(identity: &Identity, name: &StreamName) -> String {
     identity.arn("kinesisanalytics", format_args!("application/{name}"))

@@ -1,5 +1,5 @@
-//! The catalog on Kubernetes: streams, delivery streams, applications, video streams and signaling channels are custom resources,
-//! which gateways and pods watch.
+//! The catalog on Kubernetes: streams, delivery streams, applications, snapshots, video streams and signaling channels are custom
+//! resources, which gateways and pods watch.
 //!
 //! ```text
 //!  API server ──watch──► ResourceCache: one namespace, or all ──► Namespace: implements Entries
@@ -23,9 +23,12 @@ mod copy;
 mod delivery;
 mod namespace;
 mod pause;
+mod snapshot;
 mod video;
 
-use resources::{AnalyticsApp, DeliveryStream, SignalingChannel, Stream, VideoStream};
+use resources::{
+    AnalyticsApp, AnalyticsSnapshot, DeliveryStream, SignalingChannel, Stream, VideoStream,
+};
 
 pub use cache::{CatalogResource, ResourceCache, ResourceEdit, ShardPlacement, WatchError};
 pub use delivery::{DeliveryNamespace, SourceStreams};
@@ -36,12 +39,15 @@ pub use video::MediaStreams;
 pub type Streams = ResourceCache<Stream>;
 pub type DeliveryStreams = ResourceCache<DeliveryStream>;
 pub type Applications = ResourceCache<AnalyticsApp>;
+pub type Snapshots = ResourceCache<AnalyticsSnapshot>;
 pub type VideoStreams = ResourceCache<VideoStream>;
 pub type SignalingChannels = ResourceCache<SignalingChannel>;
 /// The catalog of one namespace.
 pub type NamespaceCatalog = Namespace<Stream>;
 /// The applications of one namespace.
 pub type ApplicationNamespace = Namespace<AnalyticsApp>;
+/// The enhanced snapshots of one namespace.
+pub type SnapshotNamespace = Namespace<AnalyticsSnapshot>;
 /// The video streams of one namespace.
 pub type VideoNamespace = Namespace<VideoStream>;
 /// The signaling channels of one namespace.

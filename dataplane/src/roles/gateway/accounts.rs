@@ -7,7 +7,7 @@ use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::Authorizer;
 #[cfg(feature = "analytics")]
-use catalog_kube::ApplicationNamespace;
+use catalog_kube::{ApplicationNamespace, SnapshotNamespace};
 use catalog_kube::{
     ChannelNamespace, DeliveryNamespace, DeliveryStreams, NamespaceCatalog, SignalingChannels,
     SourceStreams, Streams, VideoStreams,
@@ -38,6 +38,8 @@ pub(super) struct AccountsOptions {
     pub(super) turn: Option<Arc<TurnServer>>,
     #[cfg(feature = "analytics")]
     pub(super) applications: Arc<catalog_kube::Applications>,
+    #[cfg(feature = "analytics")]
+    pub(super) snapshots: Arc<catalog_kube::Snapshots>,
     #[cfg(feature = "analytics")]
     pub(super) dashboards: crate::server::Dashboards,
     pub(super) shared: Shared,
@@ -141,6 +143,8 @@ impl Namespaces {
             (Arc::clone(&self.options.streams), Arc::clone(&self.options.deliveries));
         #[cfg(feature = "analytics")]
         let applications = Arc::clone(&self.options.applications);
+        #[cfg(feature = "analytics")]
+        let snapshots = Arc::clone(&self.options.snapshots);
         let videos = Arc::clone(&self.options.videos);
         let channels = Arc::clone(&self.options.channels);
         let namespace = namespace.to_owned();
@@ -150,6 +154,8 @@ impl Namespaces {
             "signalingchannels" => channels.resource_name(&namespace, name),
             #[cfg(feature = "analytics")]
             "analyticsapps" => applications.resource_name(&namespace, name),
+            #[cfg(feature = "analytics")]
+            "analyticssnapshots" => snapshots.resource_name(&namespace, name),
             _ => deliveries.resource_name(&namespace, name),
         })
     }
@@ -188,6 +194,10 @@ impl Namespaces {
             flink: Some(Arc::new(move |application| {
                 flink_cache.flink_state(&flink_of, &application.name).unwrap_or_default()
             })),
+            enhanced_snapshots: Some(Arc::new(SnapshotNamespace::new(
+                Arc::clone(&self.options.snapshots),
+                namespace,
+            ))),
             samples: Arc::new(SampleReader {
                 streams: Arc::new(NamespaceCatalog::new(Arc::clone(streams), namespace)),
                 sources: Arc::new(sources),

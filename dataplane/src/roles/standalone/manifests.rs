@@ -117,6 +117,10 @@ impl DesiredResources {
                 let what = "this build of leat runs no applications: build it with the feature \"analytics\", which is on by default";
                 return Err(vec![SpecError { field: "kind".into(), what: what.to_owned() }]);
             }
+            Manifest::AnalyticsSnapshot(_) => {
+                let what = "is for Apache Flink on Kubernetes; here, set snapshots.take in the application";
+                return Err(vec![SpecError { field: "kind".into(), what: what.to_owned() }]);
+            }
             Manifest::VideoStream(stream) => {
                 super::videos::check(&stream)?;
                 let resource =

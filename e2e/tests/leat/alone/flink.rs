@@ -10,9 +10,9 @@ use std::sync::Once;
 use std::time::Duration;
 
 use e2e::cluster::{flink, wait};
-use e2e::destinations::{ACCESS_KEY, SECRET_KEY, python_bin};
+use e2e::destinations::{ACCESS_KEY, SECRET_KEY};
 
-use crate::deliveries::Site;
+use crate::deliveries::{Site, python};
 use crate::installed;
 
 /// The time limit for a change of an application, which includes a start of Flink.
@@ -36,20 +36,21 @@ fn site(name: &str) -> Site {
 }
 
 fn upload(site: &Site, file: &Path, key: &str) {
-    let script =
-        "import boto3, sys; boto3.client('s3').upload_file(sys.argv[1], 'lake', sys.argv[2])";
-    s3_script(site, script, &[file.to_str().unwrap(), key]);
+    bucket(site, &["upload", file.to_str().unwrap(), key]);
 }
 
-/// Runs Python code whose boto3 calls the S3 server of the site.
-fn s3_script(site: &Site, script: &str, arguments: &[&str]) {
-    let status = Command::new(python_bin("python"))
-        .args(["-c", script])
-        .args(arguments)
-        .envs([("AWS_ENDPOINT_URL", &*site.s3.endpoint()), ("AWS_DEFAULT_REGION", "us-east-1")])
-        .envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)])
-        .status();
-    assert!(status.unwrap().success(), "{script}");
+/// Runs `bucket.py` with the S3 server of the site, and returns its output.
+fn bucket(site: &Site, arguments: &[&str]) -> String {
+    let mut command = python(&site.fixture, "bucket.py");
+    command.args(arguments).env("AWS_ENDPOINT_URL", site.s3.endpoint());
+    output(command.envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)]))
+}
+
+fn output(command: &mut Command) -> String {
+    let output = command.output().unwrap();
+    let arguments: Vec<_> = command.get_args().collect();
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }
 
 /// Changes the application of a site, which has the name `views`.

@@ -115,8 +115,7 @@ pub fn decide_application(
     note_version(app, &mut status, now);
     status.stateful_set = Some(set.name);
     if let Some(flink) = &mut status.flink {
-        // The application has returned from Apache Flink.
-        (flink.run, flink.pending_snapshot, flink.job_state) = (None, None, None);
+        crate::flink::end_run(flink, now);
     }
     let ready = ready_pods(&observed.children);
     let is_running = 0 < ready && status.progress.as_ref().is_some_and(|it| it.is_running);
@@ -227,6 +226,8 @@ pub fn application_status_patch(app: &AnalyticsApp, status: &AnalyticsAppStatus)
     }
     let mut written = json!(status);
     written.as_object_mut()?.remove("progress");
+    // Null removes it.
+    written["statefulSet"] = json!(status.stateful_set);
     if let Some(before) = app.status.as_ref().and_then(|status| status.flink.as_ref()) {
         // A merge removes only fields that it names.
         written["flink"] = merge_patch(&json!(before), &written["flink"]);

@@ -8,6 +8,7 @@
 //!  access      which streams the program may use
 //!  manifests   the objects of the run in the status
 //!  files       Flink's configuration, and what its pods download
+//!  snapshot    the steps of an AnalyticsSnapshot
 //! ```
 //!
 //! Flink runs in standalone application mode: a JobManager and its TaskManagers, in two StatefulSets that the operator creates.
@@ -20,11 +21,11 @@ mod history;
 mod lifecycle;
 mod manifests;
 mod run;
+mod snapshot;
 #[cfg(test)]
 mod tests;
 mod time;
 
-use std::cmp::{max_by, min_by};
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ResourceRequirements;
@@ -40,6 +41,9 @@ pub use access::NamedStream;
 pub use autoscaling::{FlinkLoad, LoadHistory, autoscales, choose_parallelism};
 pub use lifecycle::{FlinkObserved, JobObserved, JobRequest, SnapshotProgress};
 pub use run::RunSettings;
+pub use snapshot::{
+    SnapshotObserved, SnapshotStep, StorageTask, decide_snapshot, snapshot_source, snapshot_trigger,
+};
 
 use crate::application::{note_version, refused};
 use crate::decide::{ObjectChange, differing, time as condition_time};
@@ -140,6 +144,7 @@ pub fn decide_flink(
     };
     // Its volume stays, so that the application can return to that runtime.
     removals.extend(children.sql_set.iter().filter_map(name));
+    status.stateful_set.take_if(|_| children.sql_set.is_none());
     let mut flink = status.flink.take().unwrap_or_default();
     if let Some(chosen) = &observed.parallelism {
         flink.autoscaling = Some(chosen.clone());
@@ -168,6 +173,12 @@ pub fn decide_flink(
     status.flink = Some(step.flink);
     let next = if is_settled { LOOK_PAUSE } else { STEP_PAUSE };
     FlinkDecision { changes, removals, status, request: step.request, next }
+}
+
+/// Ends the run of an application that has returned to runtime SQL. It takes no snapshot, because state does not move.
+pub(crate) fn end_run(flink: &mut FlinkStatus, now: UnixMillis) {
+    (flink.run, flink.pending_snapshot, flink.job_state) = (None, None, None);
+    history::cancel_operation(flink, now);
 }
 
 fn refusal(app: &AnalyticsApp, settings: &Settings, namesake: Option<&str>) -> Option<String> {
@@ -235,21 +246,21 @@ impl Cluster<'_> {
     fn resources(&self) -> ResourceRequirements {
         let own = self.run.pods.resources.clone().unwrap_or_default();
         let size = |amount: &Quantity| quantity(&amount.0).unwrap_or_default();
-        let by_size = |left: &Quantity, right: &Quantity| size(left).total_cmp(&size(right));
         // The defaults are those of a KPU on AWS, but Kubernetes refuses a request above its limit.
         let requests = own.requests.unwrap_or_else(|| {
             let request = |(name, default): (&str, &str)| {
                 let limit = own.limits.as_ref().and_then(|limits| limits.get(name)).cloned();
                 let default = Quantity(default.to_owned());
-                (name.to_owned(), limit.into_iter().fold(default, |a, b| min_by(a, b, by_size)))
+                (name.to_owned(), limit.filter(|it| size(it) < size(&default)).unwrap_or(default))
             };
             [("cpu", "1"), ("memory", KPU_MEMORY)].map(request).into()
         });
         let mut limits = own.limits.unwrap_or_default();
         // Flink divides this size among its kinds of memory.
         limits.entry("memory".to_owned()).or_insert_with(|| {
-            let requested = requests.get("memory").cloned().into_iter();
-            requested.fold(Quantity(KPU_MEMORY.to_owned()), |a, b| max_by(b, a, by_size))
+            let default = Quantity(KPU_MEMORY.to_owned());
+            let larger = requests.get("memory").filter(|it| size(&default) < size(it));
+            larger.cloned().unwrap_or(default)
         });
         ResourceRequirements {
             requests: Some(requests),

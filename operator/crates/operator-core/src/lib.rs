@@ -28,8 +28,9 @@ pub use delivery::{
 pub use difference::first_difference;
 pub use flink::{
     FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest, LoadHistory,
-    NamedStream, ProgramKey, RunSettings, SnapshotProgress, autoscales, choose_parallelism,
-    decide_flink, flink_config_maps, flink_job_id, flink_job_record,
+    NamedStream, ProgramKey, RunSettings, SnapshotObserved, SnapshotProgress, SnapshotStep,
+    StorageTask, autoscales, choose_parallelism, decide_flink, decide_snapshot, flink_config_maps,
+    flink_job_id, flink_job_record, snapshot_source, snapshot_trigger,
 };
 pub use unreadable::unreadable;
 pub use video::{VideoDecision, VideoObserved, decide_video, video_members, video_status_patch};

@@ -3,13 +3,16 @@
 use std::borrow::Cow;
 
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
-use resources::{API_VERSION, AnalyticsApp, DeliveryStream, SignalingChannel, Stream, VideoStream};
+use resources::{
+    API_VERSION, AnalyticsApp, AnalyticsSnapshot, DeliveryStream, SignalingChannel, Stream,
+    VideoStream,
+};
 use serde::{Deserialize, Serialize};
 use serde_yaml::Value;
 
 use crate::validate::{
-    SpecError, validate, validate_analytics_app, validate_delivery_stream,
-    validate_signaling_channel, validate_video_stream,
+    SpecError, validate, validate_analytics_app, validate_analytics_snapshot,
+    validate_delivery_stream, validate_signaling_channel, validate_video_stream,
 };
 use document::{Document, Fault, documents};
 
@@ -45,8 +48,8 @@ pub enum ManifestError {
     /// The document is a resource of an unsupported API version or kind.
     #[error(
         "line {line}: {api_version} {kind} is not supported by this version; supported: \
-         {API_VERSION} Stream, DeliveryStream, AnalyticsApp, VideoStream, SignalingChannel, \
-         and v1 Secret and ConfigMap"
+         {API_VERSION} Stream, DeliveryStream, AnalyticsApp, AnalyticsSnapshot, VideoStream, \
+         SignalingChannel, and v1 Secret and ConfigMap"
     )]
     Unknown { line: usize, api_version: String, kind: String },
 }
@@ -57,6 +60,7 @@ pub enum Manifest {
     Stream(Box<Stream>),
     DeliveryStream(Box<DeliveryStream>),
     AnalyticsApp(Box<AnalyticsApp>),
+    AnalyticsSnapshot(Box<AnalyticsSnapshot>),
     VideoStream(Box<VideoStream>),
     SignalingChannel(Box<SignalingChannel>),
     /// Credentials and keys that other resources refer to.
@@ -90,6 +94,7 @@ impl Manifest {
             Manifest::Stream(_) => "stream",
             Manifest::DeliveryStream(_) => "deliverystream",
             Manifest::AnalyticsApp(_) => "analyticsapp",
+            Manifest::AnalyticsSnapshot(_) => "analyticssnapshot",
             Manifest::VideoStream(_) => "videostream",
             Manifest::SignalingChannel(_) => "signalingchannel",
             Manifest::Secret(_) => "secret",
@@ -104,6 +109,7 @@ impl Manifest {
             Manifest::Stream(stream) => &stream.metadata,
             Manifest::DeliveryStream(stream) => &stream.metadata,
             Manifest::AnalyticsApp(app) => &app.metadata,
+            Manifest::AnalyticsSnapshot(snapshot) => &snapshot.metadata,
             Manifest::VideoStream(stream) => &stream.metadata,
             Manifest::SignalingChannel(channel) => &channel.metadata,
             Manifest::Secret(secret) => &secret.metadata,
@@ -121,6 +127,7 @@ impl Manifest {
             Manifest::Stream(stream) => validate(stream).map(drop),
             Manifest::DeliveryStream(stream) => validate_delivery_stream(stream).map(drop),
             Manifest::AnalyticsApp(app) => validate_analytics_app(app),
+            Manifest::AnalyticsSnapshot(snapshot) => validate_analytics_snapshot(snapshot),
             Manifest::VideoStream(stream) => validate_video_stream(stream),
             Manifest::SignalingChannel(channel) => validate_signaling_channel(channel),
             Manifest::Secret(_) | Manifest::ConfigMap(_) => Ok(()),
@@ -174,6 +181,7 @@ fn parse_document(document: &Document<'_>) -> Result<Manifest, ManifestError> {
         (API_VERSION, "Stream") => document.read().map(Manifest::Stream),
         (API_VERSION, "DeliveryStream") => document.read().map(Manifest::DeliveryStream),
         (API_VERSION, "AnalyticsApp") => document.read().map(Manifest::AnalyticsApp),
+        (API_VERSION, "AnalyticsSnapshot") => document.read().map(Manifest::AnalyticsSnapshot),
         (API_VERSION, "VideoStream") => document.read().map(Manifest::VideoStream),
         (API_VERSION, "SignalingChannel") => document.read().map(Manifest::SignalingChannel),
         ("v1", "Secret") => document.read().map(Manifest::Secret),

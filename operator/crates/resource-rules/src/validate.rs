@@ -1,6 +1,7 @@
 //! Validates resources: the result is a parsed spec or a list of all errors.
 
 mod analytics_app;
+mod analytics_snapshot;
 mod bounds;
 mod delivery_stream;
 mod destination;
@@ -19,6 +20,7 @@ use model::{Boundaries, HashKey, StreamName, limits};
 use resources::{DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, StreamSpec};
 
 pub use analytics_app::validate_analytics_app;
+pub use analytics_snapshot::validate_analytics_snapshot;
 pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_delivery_stream};
 pub use signaling_channel::validate_signaling_channel;
 pub use video_stream::validate_video_stream;

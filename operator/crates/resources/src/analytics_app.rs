@@ -264,8 +264,9 @@ pub struct Restore {
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub type_: Option<RestoreType>,
 
-    /// The name of the snapshot, for RESTORE_FROM_CUSTOM_SNAPSHOT.
-    #[schemars(length(min = 1, max = 256))]
+    /// The name of the snapshot, for RESTORE_FROM_CUSTOM_SNAPSHOT. With runtime Flink, also the URL of
+    /// a savepoint, such as status.location of an AnalyticsSnapshot.
+    #[schemars(length(min = 1, max = 2048))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_name: Option<String>,
 

@@ -49,6 +49,12 @@ pub mod reasons {
     pub const RUNNING: &str = "Running";
     /// Ready is False: the application is meant to be stopped.
     pub const STOPPED: &str = "Stopped";
+    /// Ready is False: the files of the snapshot are being written.
+    pub const CREATING: &str = "Creating";
+    /// Ready is True: applications can start from the snapshot.
+    pub const STORED: &str = "Stored";
+    /// Ready is False: the snapshot could not be taken or imported.
+    pub const FAILED: &str = "Failed";
     /// Ready is False: the resource is being deleted.
     pub const DELETING: &str = "Deleting";
     /// Progressing is True: shards are being split or merged.

@@ -7,6 +7,7 @@
 #![warn(missing_docs)]
 
 pub mod analytics_app;
+pub mod analytics_snapshot;
 pub mod conditions;
 pub mod delivery_stream;
 pub mod pods;
@@ -19,6 +20,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube_core::CustomResourceExt;
 
 pub use analytics_app::{AnalyticsApp, AnalyticsAppSpec, AnalyticsAppStatus};
+pub use analytics_snapshot::{AnalyticsSnapshot, AnalyticsSnapshotSpec, AnalyticsSnapshotStatus};
 pub use delivery_stream::{DeliveryStream, DeliveryStreamSpec, DeliveryStreamStatus};
 pub use signaling_channel::{SignalingChannel, SignalingChannelSpec};
 pub use stream::{
@@ -37,6 +39,7 @@ pub fn definitions() -> Vec<CustomResourceDefinition> {
         Stream::crd(),
         DeliveryStream::crd(),
         AnalyticsApp::crd(),
+        AnalyticsSnapshot::crd(),
         VideoStream::crd(),
         SignalingChannel::crd(),
     ]

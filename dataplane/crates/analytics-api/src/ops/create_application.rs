@@ -187,7 +187,7 @@ impl Request {
         if draft.application.spec.runtime == Runtime::Sql {
             self.sql().add_to(&mut draft)?;
         } else if let Some(given) = &self.ApplicationConfiguration {
-            given.flink().apply(&mut draft.application.spec)?;
+            given.flink().apply(&mut draft)?;
             given.VpcConfigurations.iter().flatten().for_each(|it| vpc::add(&mut draft, it));
         }
         Ok(application)

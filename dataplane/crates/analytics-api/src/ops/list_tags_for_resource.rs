@@ -1,16 +1,14 @@
 //! ListTagsForResource.
 
-use std::sync::Arc;
-
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::shapes;
 use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
-use super::{check_request, tags};
+use super::check_request;
+use super::tagged::{Tagged, TaggedTarget};
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call};
+use crate::target::Call;
 use crate::texts::ARN;
 
 shapes! {
@@ -21,18 +19,18 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("get").on("tags");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, ()), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, ()), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((ApplicationTarget::new(call, tags::name_of(request.ResourceARN.as_ref())?), ()))
+    Ok((TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?, ()))
 }
 
 pub(crate) async fn run(
     _: &AnalyticsService,
-    application: Arc<Application>,
+    tagged: Tagged,
     (): (),
 ) -> Result<Body<Value>, ApiError> {
-    let tags = application.spec.tags.iter();
+    let tags = tagged.tags().iter();
     let tags = tags.map(|(key, value)| json!({"Key": key, "Value": value}));
     Ok(Body(json!({"Tags": tags.collect::<Vec<Value>>()})))
 }

@@ -26,7 +26,7 @@ pub(super) fn require_flink(application: &Application) -> Result<(), ApiError> {
 }
 
 /// A time in the status of a resource.
-pub(super) fn timestamp(text: &str) -> Timestamp {
+pub(crate) fn timestamp(text: &str) -> Timestamp {
     let time: Time = text.parse().unwrap_or(Time::UNIX_EPOCH);
     Timestamp(UnixMillis(u64::try_from(time.as_millisecond()).unwrap_or_default()))
 }

@@ -1,5 +1,7 @@
 //! Pages of lists, which several operations return.
 
+use aws_protocol::ApiError;
+use aws_service::invalid_argument;
 use serde_json::{Value, json};
 
 const LENGTH_DEFAULT: usize = 50;
@@ -25,6 +27,22 @@ pub(super) fn page(
         output["NextToken"] = next.into();
     }
     output
+}
+
+/// The entries whose members have the given values. A request can give at most one.
+pub(super) fn filter(
+    mut all: Vec<(String, Value)>,
+    filters: &[(&str, Option<String>)],
+) -> Result<Vec<(String, Value)>, ApiError> {
+    let mut given = filters.iter().filter_map(|(member, value)| Some((*member, value.as_ref()?)));
+    match (given.next(), given.next()) {
+        (Some((one, _)), Some((other, _))) => {
+            return Err(invalid_argument(format!("Specify {one} or {other}, not both.")));
+        }
+        (Some((member, value)), None) => all.retain(|(_, entry)| entry[member] == **value),
+        (None, _) => {}
+    }
+    Ok(all)
 }
 
 #[cfg(test)]

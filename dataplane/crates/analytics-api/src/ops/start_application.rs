@@ -78,7 +78,7 @@ pub(crate) async fn run(
                 FlinkRunConfiguration: run.FlinkRunConfiguration.clone(),
                 ApplicationRestoreConfiguration: run.ApplicationRestoreConfiguration.clone(),
             };
-            run.apply(&mut application.spec);
+            run.apply(service, &mut application.spec)?;
         }
         let now = i64::try_from(service.now().0).unwrap_or(i64::MAX);
         let now = Timestamp::from_millisecond(now).unwrap_or(Timestamp::MAX).to_string();

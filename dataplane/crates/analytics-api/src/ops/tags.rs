@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 
 use aws_protocol::shapes::shapes;
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::invalid_argument;
-use model::StreamName;
 
 use crate::texts::{TAG_KEY, TAG_VALUE};
 
 pub(crate) type Tags = BTreeMap<String, String>;
 
-/// The most tags of an application. A request can have more.
+/// The most tags of an application or a snapshot. A request can have more.
 const MAX: usize = 50;
 pub(super) const REQUEST_MAX: usize = 200;
 
@@ -32,13 +30,6 @@ pub(super) fn check_count(tags: &Tags) -> Result<(), ApiError> {
     if tags.len() <= MAX {
         return Ok(());
     }
-    let message = format!("An application can have at most {MAX} tags, not {}.", tags.len());
+    let message = format!("A resource can have at most {MAX} tags, not {}.", tags.len());
     Err(ApiError::new(ErrorCode::TooManyTagsException, message))
-}
-
-/// The name of the application with this ARN.
-pub(super) fn name_of(arn: Option<&String>) -> Result<StreamName, ApiError> {
-    let arn = arn.map(String::as_str).unwrap_or_default();
-    let name = arn.rsplit_once(":application/").and_then(|(_, name)| name.parse().ok());
-    name.ok_or_else(|| invalid_argument(format!("{arn} is not the ARN of an application.")))
 }

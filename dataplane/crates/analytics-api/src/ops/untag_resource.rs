@@ -1,16 +1,14 @@
 //! UntagResource.
 
-use std::sync::Arc;
-
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, shapes};
 use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
+use super::tagged::{Tagged, TaggedTarget};
 use super::{check_request, tags};
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call};
+use crate::target::Call;
 use crate::texts::{ARN, TAG_KEY};
 
 shapes! {
@@ -22,23 +20,24 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("update").on("tags");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Vec<String>), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, Vec<String>), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    let name = tags::name_of(request.ResourceARN.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request.TagKeys.unwrap_or_default()))
+    Ok((
+        TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?,
+        request.TagKeys.unwrap_or_default(),
+    ))
 }
 
 pub(crate) async fn run(
     service: &AnalyticsService,
-    application: Arc<Application>,
+    tagged: Tagged,
     removed: Vec<String>,
 ) -> Result<Body<Value>, ApiError> {
-    let change = |application: &mut Application| {
-        let count = application.spec.tags.len();
-        application.spec.tags.retain(|key, _| !removed.contains(key));
-        Ok(application.spec.tags.len() != count)
+    let change = |tags: &mut tags::Tags| {
+        tags.retain(|key, _| !removed.contains(key));
+        Ok(())
     };
-    service.change_state(&application.name, change).await?;
+    tagged.change_tags(service, change).await?;
     Ok(Body(json!({})))
 }

@@ -99,7 +99,7 @@ pub(crate) async fn run(
     application: Arc<Application>,
     (request, expected): (Request, ExpectedVersion),
 ) -> Result<Body<Output>, ApiError> {
-    let decide = |draft: &mut Draft<'_>| request.apply(draft);
+    let decide = |draft: &mut Draft<'_>| request.apply(service, draft);
     let stored = service.change(&application.name, &expected, decide).await?;
     let mut output = Output::of(service, &stored);
     // Clients would wait for an operation that never begins.
@@ -114,7 +114,7 @@ impl Request {
         sql.into_iter().chain(&self.ApplicationUpdate)
     }
 
-    fn apply(&self, draft: &mut Draft<'_>) -> Result<(), ApiError> {
+    fn apply(&self, service: &AnalyticsService, draft: &mut Draft<'_>) -> Result<(), ApiError> {
         draft.set_aws_only(SERVICE_ROLE, self.ServiceExecutionRoleUpdate.as_ref());
         for option in self.CloudWatchLoggingOptionUpdates.iter().flatten() {
             logging::update(draft, option)?;
@@ -122,7 +122,7 @@ impl Request {
         let configuration = self.ApplicationConfigurationUpdate.as_ref();
         let code = configuration.and_then(|it| it.ApplicationCodeConfigurationUpdate.as_ref());
         if draft.application.spec.runtime == Runtime::Flink {
-            return self.apply_to_flink(draft, code);
+            return self.apply_to_flink(service, draft, code);
         }
         if self.RuntimeEnvironmentUpdate.as_ref().is_some_and(|runtime| runtime != RUNTIME) {
             return Err(invalid_argument(
@@ -137,6 +137,7 @@ impl Request {
 
     fn apply_to_flink(
         &self,
+        service: &AnalyticsService,
         draft: &mut Draft<'_>,
         code: Option<&CodeConfiguration>,
     ) -> Result<(), ApiError> {
@@ -168,9 +169,9 @@ impl Request {
             }
         }
         if let Some(run) = &self.RunConfigurationUpdate {
-            run.apply(spec);
+            run.apply(service, spec)?;
         }
-        configuration.map_or(Ok(()), |it| it.flink().apply(spec))
+        configuration.map_or(Ok(()), |it| it.flink().apply(draft))
     }
 }
 

@@ -14,7 +14,7 @@ use e2e::destinations::{ACCESS_KEY, SECRET_KEY};
 use model::{Clock, SystemClock};
 use serde_json::Value;
 
-use super::{SETTINGS, field, patch, s3_script, site, upload, wait_for, wait_until};
+use super::{SETTINGS, bucket, field, output, patch, site, upload, wait_for, wait_until};
 use crate::deliveries::{Site, python};
 use crate::load::read_all;
 use crate::{config, installed};
@@ -73,9 +73,12 @@ fn configure_storage(site: &Site) {
 
 fn boto3(site: &Site, arguments: &[&str]) {
     let mut command = python(&site.fixture, "boto3_flink.py");
-    command.args(arguments).env("AWS_ENDPOINT_URL", &installed().endpoint);
-    let output = command.output().unwrap();
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    output(command.args(arguments).env("AWS_ENDPOINT_URL", &installed().endpoint));
+}
+
+fn enhanced_snapshots(site: &Site, step: &str) -> String {
+    let mut command = python(&site.fixture, "boto3_snapshots.py");
+    output(command.arg(step).env("AWS_ENDPOINT_URL", &installed().endpoint))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -91,6 +94,7 @@ async fn an_application_on_flink_counts_right_although_everything_is_killed() {
     kill_pods(&site).await;
     let before_snapshot = now();
     boto3(&site, &["snapshot", "old"]);
+    enhanced_snapshots(&site, "take");
     let after_snapshot = now();
 
     // A change continues from a snapshot, even if the JobManager is lost when it has just taken it.
@@ -119,17 +123,19 @@ async fn an_application_on_flink_counts_right_although_everything_is_killed() {
     let first_window = views.keys().map(|(_, window)| *window).min().unwrap();
     assert!(first_window + 3 < before_snapshot / WINDOW_MS, "no window ends before the snapshot");
     views.retain(|(_, window), _| after_snapshot / WINDOW_MS <= *window);
-    // The second one is a copy, as AWS exports it.
-    let restores = [["start", "old"], ["import", "s3://lake/exported"]];
-    for restore in &restores[..e2e::repetitions(1, 2) as usize] {
-        export_snapshot(&site, "old");
+    let [imported, exported] = ["arn", "export"].map(|step| enhanced_snapshots(&site, step));
+    for snapshot in &["old", &imported, &exported][..e2e::repetitions(1, 3) as usize] {
         let skipped = read_all(client, "counts").await.len();
-        boto3(&site, restore);
+        boto3(&site, &["start", snapshot]);
         let found = wait_for_counts(client, &views, skipped).await;
         assert!(found.keys().all(|(_, window)| first_window < *window), "it began without state");
         boto3(&site, &["force-stop"]);
     }
     boto3(&site, &["delete"]);
+    assert_ne!(bucket(&site, &["count", "snapshots/"]), "0");
+    enhanced_snapshots(&site, "delete");
+    assert_eq!(bucket(&site, &["count", "snapshots/"]), "0");
+    assert_ne!(bucket(&site, &["count", "exports/"]), "0");
 }
 
 async fn start(site: &Site) {
@@ -181,16 +187,6 @@ async fn kill_pods(site: &Site) {
             wait_until(site, CHECKPOINT, |found| found != checkpoint);
         }
     }
-}
-
-/// Copies the files of a snapshot to `s3://lake/exported`.
-fn export_snapshot(site: &Site, name: &str) {
-    let location =
-        field(site, &format!("{{.status.flink.snapshots[?(@.name=='{name}')].location}}"));
-    let script = "import boto3, sys; bucket = boto3.resource('s3').Bucket('lake'); prefix = sys.argv[1]\n\
-        for it in bucket.objects.filter(Prefix=prefix + '/'):\n \
-            bucket.copy({'Bucket': 'lake', 'Key': it.key}, 'exported' + it.key.removeprefix(prefix))";
-    s3_script(site, script, &[location.strip_prefix("s3a://lake/").unwrap()]);
 }
 
 /// The counts of each page and window. The same count can be there more than once.

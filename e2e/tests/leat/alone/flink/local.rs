@@ -1,11 +1,10 @@
 //! Apache Flink in one process, without the cluster.
 
 use std::process::Command;
-use std::time::Duration;
 
 use aws_sdk_kinesis::Client;
 use e2e::cluster::leat::AccessKey;
-use e2e::cluster::{flink, leat, wait};
+use e2e::cluster::{flink, leat};
 use e2e::destinations::python_bin;
 use e2e::{Leat, Start};
 
@@ -48,13 +47,9 @@ async fn statements_of_flink_sql_run_as_one_job() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let wanted = [("texts", "\"it's; 1\"\n\"it's; 2\"\n"), ("doubles", "2\n4\n")];
     for (name, wanted) in wanted {
-        wait("the results", Duration::from_secs(60), || {
-            let files = std::fs::read_dir(directory.path().join(name)).into_iter().flatten();
-            let texts = files.map(|file| std::fs::read_to_string(file?.path()));
-            let texts = texts.collect::<Result<Vec<String>, _>>().unwrap_or_default();
-            Ok((texts.concat() == wanted).then_some(()))
-        })
-        .unwrap();
+        let files = std::fs::read_dir(directory.path().join(name)).unwrap();
+        let texts = files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap());
+        assert_eq!(texts.collect::<String>(), wanted);
     }
     assert_eq!(read_all(&client, "numbers").await, [r#"{"n":1}"#, r#"{"n":2}"#]);
 }

@@ -6,7 +6,7 @@ use aws_sdk_kinesis::primitives::Blob;
 use e2e::cluster::flink;
 use serde_json::{Value, json};
 
-use super::{CHANGE_MAX, SETTINGS, field, patch, s3_script, site, upload, wait_for};
+use super::{CHANGE_MAX, SETTINGS, bucket, field, patch, site, upload, wait_for};
 use crate::deliveries::Site;
 use crate::load::read_all;
 
@@ -80,12 +80,7 @@ async fn an_sql_application_moves_to_flink_and_back() {
     let sets = || kubectl(&["get", "statefulsets", "-o", "name"]);
     assert!(!sets().contains("views-analytics"), "{}", sets());
     wait_for_result(&site, "in flink").await;
-    let script = "import boto3, gzip, time; objects = boto3.resource('s3').Bucket('lake').objects\n\
-        for _ in range(120):\n \
-            if any(b'in flink' in gzip.decompress(it.get()['Body'].read()) for it in objects.filter(Prefix='archive/')): exit()\n \
-            time.sleep(1)\n\
-        exit(1)";
-    s3_script(&site, script, &[]);
+    bucket(&site, &["wait", "archive/", "in flink"]);
 
     patch(&site, r#"{"spec": {"runtime": "SQL", "flink": null, "pods": null}}"#);
     kubectl(&["wait", "--for=delete", "statefulset/views-flink-taskmanager", "--timeout=120s"]);

@@ -27,7 +27,7 @@ struct World {
     phases: Vec<String>,
 }
 
-fn settings() -> Settings {
+pub(super) fn settings() -> Settings {
     Settings {
         image: "leat:test".into(),
         image_pull_policy: "IfNotPresent".into(),
@@ -171,6 +171,16 @@ fn the_code_of_an_sql_application_runs_when_its_pod_is_gone() {
     assert_eq!(world.settle(), "STARTING RUNNING");
     let settings = RunSettings::of_run(world.flink().run.as_ref().unwrap());
     assert_eq!((settings.flink.sql.as_deref(), settings.uses_own_connectors()), (Some("x"), true));
+}
+
+#[test]
+fn a_return_to_runtime_sql_cancels_the_operation_in_progress() {
+    let mut world = world();
+    world.step();
+    let mut flink = world.flink().clone();
+    assert_eq!(flink.operations[0].status, "IN_PROGRESS");
+    end_run(&mut flink, world.now);
+    assert_eq!((&flink.run, &*flink.operations[0].status), (&None, "CANCELLED"));
 }
 
 #[test]

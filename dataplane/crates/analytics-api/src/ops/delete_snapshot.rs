@@ -1,0 +1,52 @@
+//! DeleteSnapshot. The operator deletes the files in the background.
+
+use std::sync::Arc;
+
+use application_catalog::EnhancedSnapshot;
+use aws_protocol::{ApiError, Timestamp};
+use aws_service::{Body, Permission, invalid_argument};
+use catalog::{ChangeError, Stored};
+use resources::analytics_snapshot::SnapshotPhase;
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::enhanced_snapshot::description::created;
+use crate::enhanced_snapshot::operation::SnapshotOperation;
+use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
+use crate::enhanced_snapshot::{SNAPSHOT, catalog, check_phase};
+use crate::service::AnalyticsService;
+use crate::target::Call;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Request {
+    snapshot_name: Option<String>,
+    snapshot_creation_timestamp: Option<Timestamp>,
+}
+
+pub(crate) const PERMISSION: Permission = Permission::new("delete");
+
+pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, Timestamp), ApiError> {
+    let request: Request = call.decode()?;
+    let target = SnapshotTarget::new(call, snapshot_name(request.snapshot_name.as_ref())?)?;
+    let missing = || invalid_argument("SnapshotCreationTimestamp is required.");
+    Ok((target, request.snapshot_creation_timestamp.ok_or_else(missing)?))
+}
+
+pub(crate) async fn run(
+    service: &AnalyticsService,
+    snapshot: Arc<EnhancedSnapshot>,
+    expected: Timestamp,
+) -> Result<Body<Value>, ApiError> {
+    if expected != created(&snapshot) {
+        return Err(invalid_argument(format!(
+            "SnapshotCreationTimestamp is not that of snapshot {}; DescribeSnapshot returns it.",
+            snapshot.name
+        )));
+    }
+    check_phase(&snapshot, &[SnapshotPhase::Ready, SnapshotPhase::Failed])?;
+    let removed = catalog(service)?.remove(snapshot.name.clone(), snapshot.version()).await;
+    removed.map_err(|error: ChangeError| SNAPSHOT.not_changed(&error, service.identity()))?;
+    let deletion = SnapshotOperation::deletion(&snapshot, Timestamp(service.now()));
+    Ok(Body(deletion.response(service.identity(), &snapshot, "DELETING")))
+}

@@ -1,0 +1,167 @@
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use resources::analytics_app::S3Location;
+use serde_json::{Value, json};
+
+use super::*;
+use crate::flink::JobObserved;
+
+const NOW: UnixMillis = UnixMillis(1_700_000_000_000);
+
+struct World {
+    snapshot: AnalyticsSnapshot,
+    applications: Vec<AnalyticsApp>,
+    flink: FlinkObserved,
+    settings: Settings,
+}
+
+fn world(spec: &Value) -> World {
+    let metadata = |name: &str| json!({"name": name, "namespace": "shop", "uid": name});
+    let run = json!({
+        "number": 1, "applicationVersion": 7, "digest": "", "started": "",
+        "settings": {"flink": {}, "checkpointing": {"s3": {"bucket": "state"}}},
+    });
+    let app = json!({
+        "metadata": metadata("fraud"),
+        "spec": {"runtime": "Flink"},
+        "status": {"phase": "RUNNING", "flink": {"run": run}},
+    });
+    let location = S3Location { bucket: "state".into(), ..S3Location::default() };
+    let job = JobObserved {
+        state: "RUNNING".into(),
+        is_every_task_running: true,
+        ..JobObserved::default()
+    };
+    World {
+        snapshot: serde_json::from_value(json!({"metadata": metadata("old"), "spec": spec}))
+            .unwrap(),
+        applications: vec![serde_json::from_value(app).unwrap()],
+        flink: FlinkObserved { job: Some(job), ..FlinkObserved::default() },
+        settings: Settings {
+            flink_storage: Some(FlinkStorage { location, key: None }),
+            ..crate::flink::tests::settings()
+        },
+    }
+}
+
+fn of_application() -> World {
+    world(&json!({"application": "fraud"}))
+}
+
+fn imported() -> World {
+    world(&json!({"importFrom": {"bucket": "aws", "prefix": "exported"}}))
+}
+
+impl World {
+    fn step_after(&mut self, ended: Option<(StorageTask, Result<u64, String>)>) -> SnapshotStep {
+        let observed =
+            SnapshotObserved { applications: &self.applications, flink: self.flink.clone(), ended };
+        let (status, step) = decide_snapshot(&self.snapshot, &self.settings, &observed, NOW);
+        self.snapshot.status = Some(status);
+        step
+    }
+
+    fn step(&mut self) -> SnapshotStep {
+        self.step_after(None)
+    }
+
+    /// Lets the next task end with this result. Returns the task and the step after it.
+    fn end_task(&mut self, result: Result<u64, &str>) -> (StorageTask, SnapshotStep) {
+        let SnapshotStep::Run(task) = self.step() else { panic!("{:?}", self.status()) };
+        (task.clone(), self.step_after(Some((task, result.map_err(str::to_owned)))))
+    }
+
+    fn status(&self) -> AnalyticsSnapshotStatus {
+        self.snapshot.status.clone().unwrap()
+    }
+
+    fn run(&mut self) -> &mut FlinkRun {
+        let status = self.applications[0].status.as_mut().unwrap();
+        status.flink.as_mut().unwrap().run.as_mut().unwrap()
+    }
+
+    fn delete(&mut self) {
+        self.snapshot.metadata.deletion_timestamp = Some(Time(Default::default()));
+    }
+}
+
+#[test]
+fn a_savepoint_is_taken_into_the_directory_of_the_snapshot() {
+    let mut world = of_application();
+    let SnapshotStep::Send(JobRequest::TakeSnapshot { snapshot, directory }) = world.step() else {
+        panic!("{:?}", world.status());
+    };
+    let own = world.status().directory.unwrap();
+    assert!(own.prefix.starts_with("snapshots/shop/old-"), "{own}");
+    assert_eq!(directory, Some(format!("s3a://state/{}", own.prefix)));
+    // Flink takes 128 bits in hexadecimal digits.
+    assert_eq!((snapshot.trigger.len(), snapshot.stops_job), (32, false));
+    world.flink.snapshot = SnapshotProgress::Completed("s3a://other/savepoint-1".into());
+    world.step();
+    world.applications.clear();
+    assert_eq!(world.end_task(Err("no route")).1, SnapshotStep::Wait(LOOK_PAUSE));
+    assert_eq!(world.end_task(Ok(9)).0, StorageTask::Measure(own.join("savepoint-1")));
+    let status = world.status();
+    assert_eq!((status.phase, status.size_bytes), (SnapshotPhase::Ready, Some(9)));
+    assert_eq!((status.message, status.application.unwrap().version), (None, 7));
+    assert_eq!(world.step(), SnapshotStep::Idle);
+}
+
+#[test]
+fn a_snapshot_that_cannot_be_taken_fails_with_the_reason() {
+    type Change = fn(&mut World);
+    let cases: [(Change, &str); 7] = [
+        (|it| it.settings.flink_storage = None, "set flink.storage"),
+        (|it| it.applications.clear(), "there is no application fraud"),
+        (|it| it.applications[0].spec.runtime = Runtime::Sql, "does not run on Apache Flink"),
+        (|it| it.applications[0].spec.state = Some(AppState::Stopped), "fraud is stopped"),
+        (|it| it.run().settings["checkpointing"]["s3"]["endpoint"] = "http://a".into(), "server"),
+        (|it| it.flink.snapshot = SnapshotProgress::Failed("timed out".into()), "timed out"),
+        (|it| it.flink.job.as_mut().unwrap().state = "FINISHED".into(), "has ended"),
+    ];
+    for (change, want) in cases {
+        let mut world = of_application();
+        change(&mut world);
+        world.step();
+        let ready = &world.status().conditions[0];
+        assert_eq!((world.status().phase, &*ready.reason), (SnapshotPhase::Failed, "Failed"));
+        assert!(ready.message.contains(want), "{want}: {ready:?}");
+    }
+}
+
+#[test]
+fn a_snapshot_waits_for_a_job_that_restarts() {
+    let mut world = of_application();
+    world.flink.job = None;
+    assert_eq!(world.step(), SnapshotStep::Wait(STEP_PAUSE));
+    assert_eq!(world.status().phase, SnapshotPhase::Creating);
+}
+
+#[test]
+fn the_files_of_a_failed_import_are_deleted_with_it() {
+    let mut world = imported();
+    let (StorageTask::Copy { to, .. }, _) = world.end_task(Err("denied")) else { panic!() };
+    assert_eq!((world.status().phase, world.status().location), (SnapshotPhase::Failed, None));
+    world.delete();
+    assert_eq!(world.end_task(Ok(0)), (StorageTask::Delete(to), SnapshotStep::Release));
+}
+
+#[test]
+fn a_deletion_waits_for_exports_and_for_the_first_checkpoint_of_a_restored_job() {
+    let mut world = imported();
+    world.end_task(Ok(9));
+    let export = |name: &str| json!({"name": name, "to": {"bucket": "backup", "prefix": "all/"}});
+    world.snapshot.spec.exports =
+        serde_json::from_value(json!([export("a"), export("b")])).unwrap();
+    world.run().state = world.status().location;
+    world.delete();
+    let (StorageTask::Copy { from, to }, _) = world.end_task(Ok(9)) else { panic!() };
+    assert_eq!(Some(from), world.status().directory);
+    assert!(to.prefix.starts_with("all/old-") && to.prefix.ends_with("-a"), "{to}");
+    world.end_task(Err("denied"));
+    let errors: Vec<_> = world.status().exports.into_iter().map(|it| it.error).collect();
+    assert_eq!(errors, [None, Some("denied".to_owned())]);
+    assert_eq!(world.step(), SnapshotStep::Wait(LOOK_PAUSE));
+    world.run().checkpoint = Some("s3a://state/chk-1".into());
+    assert_eq!(world.end_task(Err("no route")).1, SnapshotStep::Wait(LOOK_PAUSE));
+    assert_eq!(world.end_task(Ok(0)).1, SnapshotStep::Release);
+}

@@ -1,0 +1,40 @@
+//! The rules for snapshots.
+
+use std::sync::LazyLock;
+
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
+use kube_core::CustomResourceExt;
+use resources::AnalyticsSnapshot;
+
+use super::{Refusals, SpecError, bounds};
+
+static SCHEMA: LazyLock<JSONSchemaProps> =
+    LazyLock::new(|| bounds::spec_schema(AnalyticsSnapshot::crd()));
+
+/// Validates a snapshot.
+///
+/// # Errors
+/// All errors in the spec.
+pub fn validate_analytics_snapshot(snapshot: &AnalyticsSnapshot) -> Result<(), Vec<SpecError>> {
+    let (mut refusals, spec) = (Refusals::default(), &snapshot.spec);
+    refusals.stream_name("metadata.name", snapshot.metadata.name.as_deref().unwrap_or_default());
+    refusals.refuse_if(
+        spec.application.is_some() == spec.import_from.is_some(),
+        "spec",
+        "set exactly one of application and importFrom",
+    );
+    bounds::check(&SCHEMA, spec, &mut refusals);
+    refusals.into_result()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_snapshot_needs_a_source() {
+        let snapshot = AnalyticsSnapshot::new("old", Default::default());
+        let errors = validate_analytics_snapshot(&snapshot).unwrap_err();
+        assert_eq!(errors[0].to_string(), "spec: set exactly one of application and importFrom");
+    }
+}
