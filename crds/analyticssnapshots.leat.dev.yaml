@@ -49,7 +49,9 @@ spec:
                 nullable: true
                 type: string
               exports:
-                description: Copies of the snapshot to make. Each is made once, and is not deleted with the snapshot.
+                description: |-
+                  Copies of the snapshot to make. Each is made once, or again if its `to` changes. They are not
+                  deleted with the snapshot.
                 items:
                   description: A copy of a snapshot.
                   properties:
@@ -61,8 +63,8 @@ spec:
                       type: string
                     to:
                       description: |-
-                        The directory in which the copy gets a directory of its own, on the server of the operator's
-                        bucket.
+                        The directory in which the copy gets a directory of its own, at the S3 endpoint of the
+                        operator.
                       properties:
                         bucket:
                           description: The bucket.
@@ -91,7 +93,7 @@ spec:
                 x-kubernetes-list-type: map
               importFrom:
                 description: |-
-                  The directory of a savepoint to copy, on the server of the operator's bucket. Cannot be
+                  The directory of a savepoint to copy, at the S3 endpoint of the operator. Cannot be
                   changed.
                 nullable: true
                 properties:

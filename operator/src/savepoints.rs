@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use anyhow::{Context, bail};
+use anyhow::bail;
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::AmazonS3Builder;
 use object_store::buffered::BufWriter;
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
-use operator_core::StorageTask;
 use operator_core::manifests::FlinkStorage;
+use operator_core::{StorageTask, TaskFailure};
 use resources::analytics_snapshot::BucketDirectory;
 use tokio::io::AsyncWriteExt;
 
@@ -17,29 +17,33 @@ use tokio::io::AsyncWriteExt;
 const METADATA: &str = "_metadata";
 /// S3 takes 10,000 parts, so a file can have 156 GiB. A copy holds two parts in memory.
 const PART_BYTES: usize = 16 << 20;
+const MESSAGE_CHARS_MAX: usize = 300;
 
 struct Directory {
     store: Arc<dyn ObjectStore>,
+    bucket: String,
     path: Path,
 }
 
 /// Returns the size of the files that were copied or measured.
-pub(crate) async fn run(task: &StorageTask, storage: &FlinkStorage) -> anyhow::Result<u64> {
+pub(crate) async fn run(task: &StorageTask, storage: &FlinkStorage) -> Result<u64, TaskFailure> {
     let open = |directory| Directory::open(directory, storage);
-    match task {
-        StorageTask::Copy { from, to } => {
-            let copied = async { open(from)?.copy_to(&open(to)?).await };
-            copied.await.with_context(|| format!("copy {from} to {to}"))
+    let done = async {
+        match task {
+            StorageTask::Copy { from, to } => open(from)?.copy_to(&open(to)?).await,
+            StorageTask::Measure(directory) => open(directory)?.size().await,
+            StorageTask::Delete(directory) => open(directory)?.delete().await.map(|()| 0),
         }
-        StorageTask::Measure(directory) => {
-            let size = async { open(directory)?.size().await };
-            size.await.with_context(|| format!("list {directory}"))
-        }
-        StorageTask::Delete(directory) => {
-            let deleted = async { open(directory)?.delete().await };
-            deleted.await.map(|()| 0).with_context(|| format!("delete {directory}"))
-        }
-    }
+    };
+    done.await.map_err(|error| failure(&error))
+}
+
+/// The client's errors repeat their causes, and only the last one tells what is wrong.
+fn failure(error: &anyhow::Error) -> TaskFailure {
+    let is_temporary = error.chain().find_map(|cause| cause.downcast_ref::<object_store::Error>());
+    let is_temporary = matches!(is_temporary, Some(object_store::Error::Generic { .. }));
+    let message = error.root_cause().to_string().chars().take(MESSAGE_CHARS_MAX).collect();
+    TaskFailure { message, is_temporary }
 }
 
 impl Directory {
@@ -57,32 +61,42 @@ impl Directory {
         if let Some((id, secret)) = key {
             builder = builder.with_access_key_id(id).with_secret_access_key(secret);
         }
-        Ok(Directory { store: Arc::new(builder.build()?), path: Path::parse(&directory.prefix)? })
+        let (bucket, path) = (directory.bucket.clone(), Path::parse(&directory.prefix)?);
+        Ok(Directory { store: Arc::new(builder.build()?), bucket, path })
+    }
+
+    async fn metadata(&self) -> anyhow::Result<ObjectMeta> {
+        match self.store.head(&self.path.clone().join(METADATA)).await {
+            Err(object_store::Error::NotFound { .. }) => bail!(
+                "there is no file {METADATA}: check the bucket, and that the prefix is the directory of a savepoint"
+            ),
+            found => Ok(found?),
+        }
     }
 
     async fn size(&self) -> anyhow::Result<u64> {
+        self.metadata().await?;
         let files = self.store.list(Some(&self.path));
         Ok(files.try_fold(0, async |bytes, file| Ok(bytes + file.size)).await?)
     }
 
     async fn delete(&self) -> anyhow::Result<()> {
         let files = self.store.list(Some(&self.path)).map_ok(|file| file.location).boxed();
-        Ok(self.store.delete_stream(files).try_for_each(async |_| Ok(())).await?)
+        match self.store.delete_stream(files).try_for_each(async |_| Ok(())).await {
+            // The client has no variant for this error of a listing.
+            Err(error) if error.to_string().contains("NoSuchBucket") => Ok(()),
+            deleted => Ok(deleted?),
+        }
     }
 
     /// The metadata comes last, so that nobody takes an incomplete copy for a savepoint.
     async fn copy_to(&self, target: &Directory) -> anyhow::Result<u64> {
-        let metadata = match self.store.head(&self.path.clone().join(METADATA)).await {
-            Err(object_store::Error::NotFound { .. }) => {
-                bail!("it has no file {METADATA}; name the directory of a savepoint")
-            }
-            found => found?,
-        };
+        let metadata = self.metadata().await?;
         let (mut files, mut bytes) = (self.store.list(Some(&self.path)), metadata.size);
         while let Some(file) = files.try_next().await? {
-            // A savepoint has no directories, and the target could be one.
-            let depth = file.location.prefix_match(&self.path).map(Iterator::count);
-            if depth == Some(1) && file.location != metadata.location {
+            let is_copy =
+                self.bucket == target.bucket && file.location.prefix_matches(&target.path);
+            if !is_copy && file.location != metadata.location {
                 self.copy_file(&file, target).await?;
                 bytes += file.size;
             }
@@ -92,8 +106,8 @@ impl Directory {
     }
 
     async fn copy_file(&self, file: &ObjectMeta, target: &Directory) -> anyhow::Result<()> {
-        let name = file.location.parts().next_back().context("a file has no name")?;
-        let path = target.path.clone().join(name);
+        let relative = file.location.prefix_match(&self.path).into_iter().flatten();
+        let path: Path = target.path.parts().chain(relative).collect();
         // An operator that was stopped may have copied it.
         if target.store.head(&path).await.is_ok_and(|copy| copy.size == file.size) {
             return Ok(());
@@ -112,20 +126,29 @@ impl Directory {
             let _ = writer.abort().await;
             return Err(error.into());
         }
-        Ok(writer.shutdown().await?)
+        // The writer wraps the error of the store, which tells whether another attempt can succeed.
+        writer.shutdown().await.map_err(|error| match error.downcast::<object_store::Error>() {
+            Ok(error) => error.into(),
+            Err(error) => error.into(),
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use object_store::memory::InMemory;
+    use resources::analytics_app::S3Location;
 
     use super::*;
 
     #[tokio::test]
     async fn a_savepoint_is_copied_measured_and_deleted_without_its_neighbours() {
         let store: Arc<dyn ObjectStore> = Arc::new(InMemory::new());
-        let directory = |path: &str| Directory { store: Arc::clone(&store), path: path.into() };
+        let directory = |path: &str| Directory {
+            store: Arc::clone(&store),
+            bucket: String::new(),
+            path: path.into(),
+        };
         let put = async |path: &str, bytes: usize| {
             store.put(&path.into(), vec![7; bytes].into()).await.unwrap();
         };
@@ -134,13 +157,30 @@ mod tests {
         put("a/copy-2/other", 100).await;
         // The remains of an interrupted copy.
         put("a/copy/large", 5).await;
-        let error = source.copy_to(&copy).await.unwrap_err();
-        assert!(error.to_string().contains("no file _metadata"), "{error}");
+        let refused = failure(&source.copy_to(&copy).await.unwrap_err());
+        assert!(
+            refused.message.contains("no file _metadata") && !refused.is_temporary,
+            "{refused:?}"
+        );
         put("a/_metadata", 2).await;
-        let bytes = PART_BYTES as u64 + 3;
+        let bytes = PART_BYTES as u64 + 103;
         assert_eq!(source.copy_to(&copy).await.unwrap(), bytes);
         assert_eq!(copy.size().await.unwrap(), bytes);
+        store.head(&"a/copy/copy-2/other".into()).await.unwrap();
         copy.delete().await.unwrap();
-        assert_eq!((copy.size().await.unwrap(), source.size().await.unwrap()), (0, bytes + 100));
+        assert_eq!(source.size().await.unwrap(), bytes);
+    }
+
+    #[tokio::test]
+    async fn a_refused_connection_is_a_temporary_failure() {
+        // Bound, but not listening.
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let endpoint = Some(format!("http://{}", socket.local_addr().unwrap()));
+        let location = S3Location { endpoint, ..S3Location::default() };
+        let storage = FlinkStorage { location, key: Some(("id".into(), "secret".into())) };
+        let task = StorageTask::Delete(BucketDirectory::of_url("s3://state/a").unwrap());
+        let failure = run(&task, &storage).await.unwrap_err();
+        assert!(failure.is_temporary && failure.message.contains("refused"), "{failure:?}");
     }
 }

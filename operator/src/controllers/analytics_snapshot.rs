@@ -12,8 +12,8 @@ use kube::runtime::controller::{Action, Config, Controller, Error};
 use kube::runtime::watcher;
 use model::{Clock, SystemClock};
 use operator_core::{
-    FlinkObserved, SnapshotObserved, SnapshotStep, StorageTask, decide_snapshot, snapshot_source,
-    snapshot_trigger,
+    EndedTask, FlinkObserved, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure,
+    decide_snapshot, snapshot_source, snapshot_trigger,
 };
 use resource_rules::names;
 use resources::analytics_snapshot::SnapshotPhase;
@@ -30,9 +30,10 @@ use crate::savepoints;
 
 const CONCURRENCY: u16 = 8;
 /// Limits the memory for copies.
-const TASKS_MAX: usize = 4;
+const COPIES_MAX: usize = 4;
 /// The interval between two looks at a task or a request.
 const LOOK_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
 const KIND: ReconciledKind = ReconciledKind::AnalyticsSnapshot;
 
 struct Context {
@@ -45,7 +46,7 @@ struct Context {
 /// It is cancelled on drop.
 struct RunningTask {
     task: StorageTask,
-    handle: JoinHandle<Result<u64, String>>,
+    handle: JoinHandle<Result<u64, TaskFailure>>,
 }
 
 impl Drop for RunningTask {
@@ -57,7 +58,7 @@ impl Drop for RunningTask {
 /// Reconciles until a watch ends.
 pub(crate) async fn run(parts: ControllerParts) {
     let api: Api<DeserializeGuard<AnalyticsSnapshot>> = Api::all(parts.client.clone());
-    let permits = Arc::new(Semaphore::new(TASKS_MAX));
+    let permits = Arc::new(Semaphore::new(COPIES_MAX));
     Controller::new(api, watcher::Config::default())
         .with_config(Config::default().concurrency(CONCURRENCY))
         .run(
@@ -120,7 +121,8 @@ impl Context {
             SnapshotStep::Idle => return Ok((Action::await_change(), outcome)),
             SnapshotStep::Wait(pause) => return Ok((Action::requeue(pause), outcome)),
             SnapshotStep::Release => return self.set_finalizer(&stored, false).await,
-            SnapshotStep::Run(task) => self.start(snapshot, task),
+            SnapshotStep::Run(task) => self.start(snapshot, task, Duration::ZERO),
+            SnapshotStep::Retry(task) => self.start(snapshot, task, RETRY_PAUSE),
             SnapshotStep::Send(request) => {
                 // The next reconcile sees whether Flink has received it.
                 if let Some(job) = job
@@ -169,37 +171,42 @@ impl Context {
     }
 
     /// Removes the task of a snapshot if it has ended, and returns it with its result.
-    fn take_ended(
-        &self,
-        snapshot: &AnalyticsSnapshot,
-    ) -> Option<(StorageTask, Result<u64, String>)> {
+    fn take_ended(&self, snapshot: &AnalyticsSnapshot) -> Option<EndedTask> {
         let (mut tasks, uid) = (self.tasks(), snapshot.uid()?);
         let result = (&mut tasks.get_mut(&uid)?.handle).now_or_never()?;
         let task = tasks.remove(&uid)?.task.clone();
-        Some((task, result.unwrap_or_else(|panic| Err(panic.to_string()))))
+        Some((
+            task,
+            result.unwrap_or_else(|panic| {
+                Err(TaskFailure { message: panic.to_string(), is_temporary: false })
+            }),
+        ))
     }
 
     /// Starts a task unless it runs, and cancels any other one of the snapshot.
-    fn start(&self, snapshot: &AnalyticsSnapshot, task: StorageTask) {
+    fn start(&self, snapshot: &AnalyticsSnapshot, task: StorageTask, pause: Duration) {
         let (mut tasks, uid) = (self.tasks(), snapshot.uid().unwrap_or_default());
         if tasks.get(&uid).is_some_and(|running| running.task == task) {
             return;
         }
+        let Some(storage) = self.parts.settings.flink_storage.clone() else { return };
         let (name, namespace) = (snapshot.name_any(), snapshot.namespace());
-        tracing::info!(name, namespace, ?task, "working on the files of a snapshot");
-        let (storage, permits) = (self.parts.settings.flink_storage.clone(), self.permits.clone());
-        let work = task.clone();
+        let (work, permits) = (task.clone(), Arc::clone(&self.permits));
         let handle = tokio::spawn(async move {
-            let storage = storage.ok_or("the operator has no bucket")?;
-            let _permit = permits.acquire().await;
-            savepoints::run(&work, &storage).await.map_err(|error| describe(&error))
+            tokio::time::sleep(pause).await;
+            let _permit = match work {
+                StorageTask::Copy { .. } => permits.acquire().await.ok(),
+                StorageTask::Measure(_) | StorageTask::Delete(_) => None,
+            };
+            let result = savepoints::run(&work, &storage).await;
+            match &result {
+                Ok(bytes) => tracing::info!(name, namespace, bytes, "finished {work}"),
+                Err(failure) => {
+                    tracing::warn!(name, namespace, "{work} failed: {}", failure.message)
+                }
+            }
+            result
         });
         tasks.insert(uid, RunningTask { task, handle });
     }
-}
-
-/// The errors of the S3 client repeat their causes, so only the first one is added.
-fn describe(error: &anyhow::Error) -> String {
-    let causes: Vec<String> = error.chain().take(2).map(ToString::to_string).collect();
-    causes.join(": ")
 }

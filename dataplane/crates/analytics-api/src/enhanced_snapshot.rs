@@ -22,8 +22,10 @@ use crate::texts::ARN;
 
 /// The name of a snapshot in error messages.
 pub(crate) const SNAPSHOT: ResourceKind = ResourceKind("Snapshot");
-pub(crate) static SNAPSHOT_NAME: TextRule = TextRule::like(1, 100, "[a-zA-Z0-9_.-]+");
-static PREFIX: TextRule = TextRule::any(1, 200);
+pub(crate) static SNAPSHOT_NAME: TextRule =
+    TextRule::tested(1, 100, "[a-zA-Z0-9_.-]+", |text| text.parse::<StreamName>().is_ok());
+/// AWS allows 200 characters, but the prefix of an export can be longer here.
+static PREFIX: TextRule = TextRule::any(1, 1024);
 pub(crate) const S3: OneOf = OneOf(&["S3"]);
 /// The member in which an application stores whether it uses enhanced snapshots.
 pub(crate) const MODE: &str = "SnapshotMode";

@@ -141,10 +141,10 @@ impl AnalyticsService {
         &self,
         name: &StreamName,
         change: impl Fn(&mut EnhancedSnapshot) -> Result<(), ApiError>,
-    ) -> Result<(), ApiError> {
+    ) -> Result<Arc<EnhancedSnapshot>, ApiError> {
         let catalog = enhanced_snapshot::catalog(self)?;
         let decide = |snapshot: &mut EnhancedSnapshot| change(snapshot).map(|()| true);
-        self.snapshot_changes.change(catalog, self.identity(), name, decide).await.map(drop)
+        self.snapshot_changes.change(catalog, self.identity(), name, decide).await
     }
 
     /// Changes what an application does, if its version is the expected one.

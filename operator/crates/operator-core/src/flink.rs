@@ -42,7 +42,8 @@ pub use autoscaling::{FlinkLoad, LoadHistory, autoscales, choose_parallelism};
 pub use lifecycle::{FlinkObserved, JobObserved, JobRequest, SnapshotProgress};
 pub use run::RunSettings;
 pub use snapshot::{
-    SnapshotObserved, SnapshotStep, StorageTask, decide_snapshot, snapshot_source, snapshot_trigger,
+    EndedTask, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure, decide_snapshot,
+    snapshot_source, snapshot_trigger,
 };
 
 use crate::application::{note_version, refused};

@@ -27,10 +27,11 @@ pub use delivery::{
 };
 pub use difference::first_difference;
 pub use flink::{
-    FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest, LoadHistory,
-    NamedStream, ProgramKey, RunSettings, SnapshotObserved, SnapshotProgress, SnapshotStep,
-    StorageTask, autoscales, choose_parallelism, decide_flink, decide_snapshot, flink_config_maps,
-    flink_job_id, flink_job_record, snapshot_source, snapshot_trigger,
+    EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest,
+    LoadHistory, NamedStream, ProgramKey, RunSettings, SnapshotObserved, SnapshotProgress,
+    SnapshotStep, StorageTask, TaskFailure, autoscales, choose_parallelism, decide_flink,
+    decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
+    snapshot_trigger,
 };
 pub use unreadable::unreadable;
 pub use video::{VideoDecision, VideoObserved, decide_video, video_members, video_status_patch};

@@ -64,12 +64,13 @@ pub struct AnalyticsSnapshotSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub application: Option<String>,
 
-    /// The directory of a savepoint to copy, on the server of the operator's bucket. Cannot be
+    /// The directory of a savepoint to copy, at the S3 endpoint of the operator. Cannot be
     /// changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import_from: Option<BucketDirectory>,
 
-    /// Copies of the snapshot to make. Each is made once, and is not deleted with the snapshot.
+    /// Copies of the snapshot to make. Each is made once, or again if its `to` changes. They are not
+    /// deleted with the snapshot.
     #[schemars(
         length(max = 50),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
@@ -109,8 +110,8 @@ pub struct SnapshotExport {
     #[schemars(length(min = 1, max = 64), extend("pattern" = "^[a-zA-Z0-9_-]+$"))]
     pub name: String,
 
-    /// The directory in which the copy gets a directory of its own, on the server of the operator's
-    /// bucket.
+    /// The directory in which the copy gets a directory of its own, at the S3 endpoint of the
+    /// operator.
     pub to: BucketDirectory,
 }
 
@@ -226,6 +227,7 @@ impl BucketDirectory {
     #[must_use]
     pub fn of_url(url: &str) -> Option<BucketDirectory> {
         let (bucket, prefix) = url.split_once("://")?.1.split_once('/')?;
+        let prefix = prefix.trim_end_matches('/');
         Some(BucketDirectory { bucket: bucket.to_owned(), prefix: prefix.to_owned() })
     }
 

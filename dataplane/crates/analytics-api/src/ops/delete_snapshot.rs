@@ -5,7 +5,7 @@ use std::sync::Arc;
 use application_catalog::EnhancedSnapshot;
 use aws_protocol::{ApiError, Timestamp};
 use aws_service::{Body, Permission, invalid_argument};
-use catalog::{ChangeError, Stored};
+use catalog::Stored;
 use resources::analytics_snapshot::SnapshotPhase;
 use serde::Deserialize;
 use serde_json::Value;
@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::enhanced_snapshot::description::created;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
 use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
-use crate::enhanced_snapshot::{SNAPSHOT, catalog, check_phase};
+use crate::enhanced_snapshot::{SNAPSHOT, catalog, check_phase, status};
 use crate::service::AnalyticsService;
 use crate::target::Call;
 
@@ -44,9 +44,24 @@ pub(crate) async fn run(
             snapshot.name
         )));
     }
-    check_phase(&snapshot, &[SnapshotPhase::Ready, SnapshotPhase::Failed])?;
-    let removed = catalog(service)?.remove(snapshot.name.clone(), snapshot.version()).await;
-    removed.map_err(|error: ChangeError| SNAPSHOT.not_changed(&error, service.identity()))?;
+    // The operator keeps a snapshot whose export has failed. A caller who asks after the failure does without it.
+    let mut failed = status(&snapshot).exports;
+    failed.retain(|export| export.error.is_some());
+    if failed.is_empty() {
+        check_phase(&snapshot, &[SnapshotPhase::Ready, SnapshotPhase::Failed])?;
+    }
+    let forget = |snapshot: &mut EnhancedSnapshot| {
+        if let Some(exports) = &mut snapshot.resource.spec.exports {
+            exports.retain(|export| failed.iter().all(|failed| failed.name != export.name));
+        }
+        Ok(())
+    };
+    let snapshot = service.change_snapshot(&snapshot.name, forget).await?;
+    match catalog(service)?.remove(snapshot.name.clone(), snapshot.version()).await {
+        // An earlier request has begun the deletion.
+        Err(_) if status(&snapshot).phase == SnapshotPhase::Deleting => {}
+        removed => removed.map_err(|error| SNAPSHOT.not_changed(&error, service.identity()))?,
+    }
     let deletion = SnapshotOperation::deletion(&snapshot, Timestamp(service.now()));
     Ok(Body(deletion.response(service.identity(), &snapshot, "DELETING")))
 }

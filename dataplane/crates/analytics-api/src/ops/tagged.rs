@@ -92,7 +92,7 @@ impl Tagged {
             }
             Tagged::Snapshot(snapshot) => {
                 let change = |it: &mut EnhancedSnapshot| change(&mut it.resource.spec.tags);
-                service.change_snapshot(&snapshot.name, change).await
+                service.change_snapshot(&snapshot.name, change).await.map(drop)
             }
         }
     }

@@ -10,23 +10,28 @@
 use std::time::Duration;
 
 use model::UnixMillis;
-use resource_rules::names;
+use resource_rules::{names, validate_analytics_snapshot};
 use resources::analytics_app::{AppState, FlinkRun, PendingSnapshot, Runtime};
 use resources::analytics_snapshot::{
-    BucketDirectory, ExportStatus, SnapshotApplication, SnapshotPhase,
+    BucketDirectory, ExportStatus, SnapshotApplication, SnapshotExport, SnapshotPhase,
 };
 use resources::conditions::{self, reasons, types};
 use resources::{AnalyticsApp, AnalyticsSnapshot, AnalyticsSnapshotStatus};
 
 use super::lifecycle::{FlinkObserved, JobRequest, SnapshotProgress};
 use super::run::RunSettings;
-use super::time::text;
+use super::time::{seconds_since, text};
 use super::{LOOK_PAUSE, STEP_PAUSE};
 use crate::decide::time as condition_time;
 use crate::manifests::{FlinkStorage, Settings};
 use crate::pod_owners::state;
 
 const NO_STORAGE: &str = "the operator has no bucket: set flink.storage in the values of the chart";
+const WRITING: &str = "Flink is writing the savepoint";
+/// How long a snapshot waits for a job that does not run.
+const JOB_WAIT_SECONDS_MAX: i64 = 600;
+/// How long a copy is tried again while the server does not work.
+const RETRY_SECONDS_MAX: i64 = 6 * 3600;
 
 /// Work on the files of a snapshot, which can take long.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +41,27 @@ pub enum StorageTask {
     Delete(BucketDirectory),
 }
 
+/// Why a task has failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TaskFailure {
+    pub message: String,
+    /// True if another attempt can succeed, as after a lost connection.
+    pub is_temporary: bool,
+}
+
+/// A task that has ended, with the size of its files.
+pub type EndedTask = (StorageTask, Result<u64, TaskFailure>);
+
+impl std::fmt::Display for StorageTask {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            StorageTask::Copy { from, to } => write!(f, "copying {from} to {to}"),
+            StorageTask::Measure(directory) => write!(f, "listing {directory}"),
+            StorageTask::Delete(directory) => write!(f, "deleting {directory}"),
+        }
+    }
+}
+
 /// What the next step of a snapshot depends on.
 #[derive(Clone, Debug, Default)]
 pub struct SnapshotObserved<'a> {
@@ -43,8 +69,7 @@ pub struct SnapshotObserved<'a> {
     pub applications: &'a [AnalyticsApp],
     /// The job of [`snapshot_source`], and the savepoint with the [`snapshot_trigger`].
     pub flink: FlinkObserved,
-    /// A task that has ended, with the size of the files or the reason of its failure.
-    pub ended: Option<(StorageTask, Result<u64, String>)>,
+    pub ended: Option<EndedTask>,
 }
 
 /// The next step of a snapshot.
@@ -54,6 +79,8 @@ pub enum SnapshotStep {
     Send(JobRequest),
     /// Starts a task, unless it runs.
     Run(StorageTask),
+    /// Starts a task that has failed again, after a pause.
+    Retry(StorageTask),
     /// Looks again after this time.
     Wait(Duration),
     /// Removes the finalizer.
@@ -95,7 +122,7 @@ pub fn snapshot_source<'a>(
     applications: &'a [AnalyticsApp],
 ) -> Option<&'a AnalyticsApp> {
     let status = snapshot.status.clone().unwrap_or_default();
-    let waits = status.phase == SnapshotPhase::Creating && status.location.is_none();
+    let waits = status.ended.is_none() && status.location.is_none();
     let name = snapshot.spec.application.as_deref().filter(|_| waits)?;
     applications.iter().find(|app| app.application_name() == name)
 }
@@ -124,8 +151,17 @@ impl Decider<'_> {
         }
         match (self.status.phase, storage) {
             (SnapshotPhase::Creating, None) => self.end(Err(NO_STORAGE.to_owned())),
-            (SnapshotPhase::Creating, Some(storage)) => self.create(storage),
-            (SnapshotPhase::Ready, _) => self.export().unwrap_or(SnapshotStep::Idle),
+            (SnapshotPhase::Creating, Some(storage)) => {
+                match validate_analytics_snapshot(self.snapshot) {
+                    Ok(()) => self.create(storage),
+                    Err(errors) => self.end(Err(errors[0].to_string())),
+                }
+            }
+            (SnapshotPhase::Ready, None) => {
+                self.status.message = Some(NO_STORAGE.to_owned());
+                SnapshotStep::Idle
+            }
+            (SnapshotPhase::Ready, Some(_)) => self.export().unwrap_or(SnapshotStep::Idle),
             (SnapshotPhase::Failed, _) => SnapshotStep::Idle,
             // Nobody can delete the files, and the namespace must not wait forever.
             (SnapshotPhase::Deleting, None) => SnapshotStep::Release,
@@ -133,10 +169,34 @@ impl Decider<'_> {
         }
     }
 
-    /// The result of this task, if it has ended.
-    fn result_of(&self, task: &StorageTask) -> Option<Result<u64, String>> {
-        let (ended, result) = self.observed.ended.as_ref()?;
-        (ended == task).then(|| result.clone())
+    /// The result of a task, or the step that leads to one. Temporary failures are no result until `RETRY_SECONDS_MAX` after `since`.
+    fn result_of(
+        &mut self,
+        task: StorageTask,
+        since: Option<&String>,
+    ) -> Result<Result<u64, String>, SnapshotStep> {
+        let doing = task.to_string();
+        let is_late = RETRY_SECONDS_MAX < seconds_since(since, self.now);
+        match self.observed.ended.as_ref().filter(|(ended, _)| *ended == task) {
+            Some((_, Err(failure))) if failure.is_temporary && !is_late => {
+                self.status.message = Some(format!("{doing}; retrying after: {}", failure.message));
+                Err(SnapshotStep::Retry(task))
+            }
+            Some((_, result)) => {
+                self.status.message = None;
+                Ok(result.clone().map_err(|failure| format!("{doing}: {}", failure.message)))
+            }
+            None => {
+                // The reason of a retry stays.
+                self.status.message.take_if(|message| !message.starts_with(&doing));
+                self.status.message.get_or_insert(doing);
+                Err(SnapshotStep::Run(task))
+            }
+        }
+    }
+
+    fn created(&self) -> Option<String> {
+        self.snapshot.metadata.creation_timestamp.as_ref().map(|time| time.0.to_string())
     }
 
     /// A name that no directory of another snapshot has.
@@ -152,22 +212,21 @@ impl Decider<'_> {
         let namespace = self.snapshot.metadata.namespace.as_deref().unwrap_or_default();
         let own = root.join("snapshots").join(namespace).join(&self.directory_name());
         let directory = self.status.directory.get_or_insert(own).clone();
-        if let Some(from) = self.snapshot.spec.import_from.clone() {
-            let task = StorageTask::Copy { from, to: directory.clone() };
-            let Some(result) = self.result_of(&task) else { return SnapshotStep::Run(task) };
-            self.status.location = result.is_ok().then(|| directory.to_string());
-            return self.end(result);
-        }
-        let Some(savepoint) = self.savepoint() else {
-            return self.take(storage, &directory).unwrap_or_else(|why| self.end(Err(why)));
+        let (task, since) = match (self.snapshot.spec.import_from.clone(), self.savepoint()) {
+            (Some(from), _) => (StorageTask::Copy { from, to: directory.clone() }, self.created()),
+            // A complete savepoint is not given up.
+            (None, Some(savepoint)) => (StorageTask::Measure(savepoint), None),
+            (None, None) => {
+                return self.take(storage, &directory).unwrap_or_else(|why| self.end(Err(why)));
+            }
         };
-        let task = StorageTask::Measure(savepoint);
-        match self.result_of(&task) {
-            None => SnapshotStep::Run(task),
-            Some(Ok(bytes)) => self.end(Ok(bytes)),
-            // The savepoint is complete, and must not be given up.
-            Some(Err(why)) => self.wait(why, LOOK_PAUSE),
-        }
+        let result = match self.result_of(task, since.as_ref()) {
+            Ok(result) => result,
+            Err(step) => return step,
+        };
+        let location = self.status.location.take().unwrap_or_else(|| directory.to_string());
+        self.status.location = result.is_ok().then_some(location);
+        self.end(result)
     }
 
     fn savepoint(&self) -> Option<BucketDirectory> {
@@ -190,17 +249,17 @@ impl Decider<'_> {
         let run = super::run(app);
         match (progress, run) {
             (SnapshotProgress::Failed(why), _) => Err(why.clone()),
-            (SnapshotProgress::InProgress, _) => Ok(self.wait("Flink writes it", STEP_PAUSE)),
+            (SnapshotProgress::InProgress, _) => Ok(self.wait(WRITING, STEP_PAUSE)),
             (SnapshotProgress::Completed(location), Some(run)) => {
                 // The program could name any directory, which exports would then copy.
                 let name = location.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
                 self.status.location = Some(directory.join(name).to_string());
                 self.status.application = Some(application(app, run));
-                Ok(self.wait("its size is being measured", Duration::ZERO))
+                Ok(SnapshotStep::Wait(Duration::ZERO))
             }
             _ if app.spec.state == Some(AppState::Stopped) => Err(format!("{name} is stopped")),
             (_, Some(run)) if !can_write_to(storage, run) => Err(format!(
-                "{name} has no bucket on the server of the operator's bucket: remove its \
+                "{name} has no bucket at the S3 endpoint of the operator: remove its \
                  checkpointing.s3, or set its snapshots.take"
             )),
             (_, Some(_)) if job.as_ref().is_some_and(|job| job.is_running()) => {
@@ -212,6 +271,9 @@ impl Decider<'_> {
             _ if job.as_ref().is_some_and(|job| job.has_ended()) && is_settled(app) => {
                 Err(format!("the job of {name} has ended"))
             }
+            _ if JOB_WAIT_SECONDS_MAX < seconds_since(self.created().as_ref(), self.now) => Err(
+                format!("the job of {name} does not run; see the conditions of the application"),
+            ),
             _ => Ok(self.wait(format!("waiting until {name} runs"), STEP_PAUSE)),
         }
     }
@@ -233,25 +295,27 @@ impl Decider<'_> {
     /// Makes the exports one after the other. `None` when all have ended.
     fn export(&mut self) -> Option<SnapshotStep> {
         let from = self.savepoint().filter(|_| self.status.size_bytes.is_some())?;
-        let wanted = self.snapshot.spec.exports.as_deref().unwrap_or_default();
-        self.status.exports.retain(|begun| wanted.iter().any(|it| it.name == begun.name));
-        for export in wanted {
-            if !self.status.exports.iter().any(|begun| begun.name == export.name) {
-                self.status.exports.push(ExportStatus {
-                    name: export.name.clone(),
-                    directory: export.to.join(&format!(
-                        "{}-{}",
-                        self.directory_name(),
-                        export.name
-                    )),
-                    started: text(self.now),
-                    ..ExportStatus::default()
-                });
-            }
-        }
-        let at = self.status.exports.iter().position(|export| export.ended.is_none())?;
-        let task = StorageTask::Copy { from, to: self.status.exports[at].directory.clone() };
-        let Some(result) = self.result_of(&task) else { return Some(SnapshotStep::Run(task)) };
+        let begin = |export: &SnapshotExport| {
+            let directory = export.to.join(&format!("{}-{}", self.directory_name(), export.name));
+            // After a change of its directory, an export begins again.
+            let begun = self.status.exports.iter().find(|begun| begun.directory == directory);
+            begun.cloned().unwrap_or_else(|| ExportStatus {
+                name: export.name.clone(),
+                directory,
+                started: text(self.now),
+                ..ExportStatus::default()
+            })
+        };
+        self.status.exports = self.snapshot.spec.exports.iter().flatten().map(begin).collect();
+        let Some(at) = self.status.exports.iter().position(|export| export.ended.is_none()) else {
+            self.status.message.take_if(|_| self.status.phase == SnapshotPhase::Ready);
+            return None;
+        };
+        let ExportStatus { directory: to, started, .. } = self.status.exports[at].clone();
+        let result = match self.result_of(StorageTask::Copy { from, to }, Some(&started)) {
+            Ok(result) => result,
+            Err(step) => return Some(step),
+        };
         let export = &mut self.status.exports[at];
         (export.ended, export.error) = (Some(text(self.now)), result.err());
         Some(SnapshotStep::Wait(Duration::ZERO))
@@ -259,23 +323,51 @@ impl Decider<'_> {
 
     fn delete(&mut self) -> SnapshotStep {
         let Some(directory) = self.status.directory.clone() else { return SnapshotStep::Release };
-        // Until its first checkpoint, a job starts from the savepoint again after each failure.
-        let needs_it = |run: &FlinkRun| {
-            run.checkpoint.is_none() && run.state.is_some() && run.state == self.status.location
-        };
-        let mut all = self.observed.applications.iter();
-        if let Some(user) = all.find(|app| super::run(app).is_some_and(needs_it)) {
-            let name = user.application_name();
-            let why = format!("{name} has started from it, and has no checkpoint yet");
+        if let Some(why) = self.reason_to_keep() {
             return self.wait(why, LOOK_PAUSE);
         }
         let task = StorageTask::Delete(directory);
-        match self.result_of(&task) {
-            None => SnapshotStep::Run(task),
-            Some(Ok(_)) => SnapshotStep::Release,
-            Some(Err(why)) => self.wait(why, LOOK_PAUSE),
+        match self.result_of(task.clone(), None) {
+            Ok(Ok(_)) => SnapshotStep::Release,
+            // Somebody can grant the missing permission.
+            Ok(Err(why)) => {
+                self.status.message = Some(why);
+                SnapshotStep::Retry(task)
+            }
+            Err(step) => step,
         }
     }
+
+    /// Why the files must not be deleted yet.
+    fn reason_to_keep(&self) -> Option<String> {
+        if self.observed.flink.snapshot == SnapshotProgress::InProgress {
+            return Some(WRITING.to_owned());
+        }
+        if let Some(failed) = self.status.exports.iter().find(|export| export.error.is_some()) {
+            return Some(format!(
+                "the export {} has failed: correct it, or remove it from spec.exports to delete the snapshot without it",
+                failed.name
+            ));
+        }
+        let savepoint = self.savepoint()?;
+        let user = self.observed.applications.iter().find(|app| starts_from(app, &savepoint))?;
+        Some(format!(
+            "{} starts from the snapshot: wait for its first checkpoint, or stop it",
+            user.application_name()
+        ))
+    }
+}
+
+/// True if an application is about to start from a savepoint, or would do so again after a failure.
+fn starts_from(app: &AnalyticsApp, savepoint: &BucketDirectory) -> bool {
+    let is_it = |url: Option<&String>| {
+        url.and_then(|url| BucketDirectory::of_url(url)).is_some_and(|it| it == *savepoint)
+    };
+    let (run, wanted) = (super::run(app), app.spec.snapshots.clone().and_then(|it| it.restore));
+    let is_next = app.spec.state != Some(AppState::Stopped)
+        && is_it(wanted.as_ref().and_then(|restore| restore.snapshot_name.as_ref()))
+        && run.is_none_or(|run| RunSettings::of_run(run).restore != wanted);
+    is_next || run.is_some_and(|run| run.checkpoint.is_none() && is_it(run.state.as_ref()))
 }
 
 /// True if no other run of an application is about to begin.

@@ -17,7 +17,11 @@ static SCHEMA: LazyLock<JSONSchemaProps> =
 /// All errors in the spec.
 pub fn validate_analytics_snapshot(snapshot: &AnalyticsSnapshot) -> Result<(), Vec<SpecError>> {
     let (mut refusals, spec) = (Refusals::default(), &snapshot.spec);
-    refusals.stream_name("metadata.name", snapshot.metadata.name.as_deref().unwrap_or_default());
+    refusals.refuse_if(
+        spec.snapshot_name.is_none() && 100 < snapshot.snapshot_name().len(),
+        "metadata.name",
+        "the AWS API allows at most 100 characters; shorten it, or set spec.snapshotName",
+    );
     refusals.refuse_if(
         spec.application.is_some() == spec.import_from.is_some(),
         "spec",

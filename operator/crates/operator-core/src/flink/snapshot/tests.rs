@@ -51,8 +51,20 @@ fn imported() -> World {
     world(&json!({"importFrom": {"bucket": "aws", "prefix": "exported"}}))
 }
 
+fn no_route() -> Result<u64, TaskFailure> {
+    Err(TaskFailure { message: "no route".to_owned(), is_temporary: true })
+}
+
+fn denied() -> Result<u64, TaskFailure> {
+    Err(TaskFailure { message: "denied".to_owned(), is_temporary: false })
+}
+
+fn long_ago() -> Option<Time> {
+    Some(Time(Default::default()))
+}
+
 impl World {
-    fn step_after(&mut self, ended: Option<(StorageTask, Result<u64, String>)>) -> SnapshotStep {
+    fn step_after(&mut self, ended: Option<EndedTask>) -> SnapshotStep {
         let observed =
             SnapshotObserved { applications: &self.applications, flink: self.flink.clone(), ended };
         let (status, step) = decide_snapshot(&self.snapshot, &self.settings, &observed, NOW);
@@ -65,9 +77,9 @@ impl World {
     }
 
     /// Lets the next task end with this result. Returns the task and the step after it.
-    fn end_task(&mut self, result: Result<u64, &str>) -> (StorageTask, SnapshotStep) {
+    fn end_task(&mut self, result: Result<u64, TaskFailure>) -> (StorageTask, SnapshotStep) {
         let SnapshotStep::Run(task) = self.step() else { panic!("{:?}", self.status()) };
-        (task.clone(), self.step_after(Some((task, result.map_err(str::to_owned)))))
+        (task.clone(), self.step_after(Some((task, result))))
     }
 
     fn status(&self) -> AnalyticsSnapshotStatus {
@@ -80,7 +92,7 @@ impl World {
     }
 
     fn delete(&mut self) {
-        self.snapshot.metadata.deletion_timestamp = Some(Time(Default::default()));
+        self.snapshot.metadata.deletion_timestamp = long_ago();
     }
 }
 
@@ -98,7 +110,7 @@ fn a_savepoint_is_taken_into_the_directory_of_the_snapshot() {
     world.flink.snapshot = SnapshotProgress::Completed("s3a://other/savepoint-1".into());
     world.step();
     world.applications.clear();
-    assert_eq!(world.end_task(Err("no route")).1, SnapshotStep::Wait(LOOK_PAUSE));
+    assert!(matches!(world.end_task(no_route()).1, SnapshotStep::Retry(_)));
     assert_eq!(world.end_task(Ok(9)).0, StorageTask::Measure(own.join("savepoint-1")));
     let status = world.status();
     assert_eq!((status.phase, status.size_bytes), (SnapshotPhase::Ready, Some(9)));
@@ -109,12 +121,13 @@ fn a_savepoint_is_taken_into_the_directory_of_the_snapshot() {
 #[test]
 fn a_snapshot_that_cannot_be_taken_fails_with_the_reason() {
     type Change = fn(&mut World);
-    let cases: [(Change, &str); 7] = [
+    let cases: [(Change, &str); 8] = [
         (|it| it.settings.flink_storage = None, "set flink.storage"),
+        (|it| it.snapshot.metadata.name = Some("n".repeat(101)), "at most 100"),
         (|it| it.applications.clear(), "there is no application fraud"),
         (|it| it.applications[0].spec.runtime = Runtime::Sql, "does not run on Apache Flink"),
         (|it| it.applications[0].spec.state = Some(AppState::Stopped), "fraud is stopped"),
-        (|it| it.run().settings["checkpointing"]["s3"]["endpoint"] = "http://a".into(), "server"),
+        (|it| it.run().settings["checkpointing"]["s3"]["endpoint"] = "http://a".into(), "S3"),
         (|it| it.flink.snapshot = SnapshotProgress::Failed("timed out".into()), "timed out"),
         (|it| it.flink.job.as_mut().unwrap().state = "FINISHED".into(), "has ended"),
     ];
@@ -134,34 +147,74 @@ fn a_snapshot_waits_for_a_job_that_restarts() {
     world.flink.job = None;
     assert_eq!(world.step(), SnapshotStep::Wait(STEP_PAUSE));
     assert_eq!(world.status().phase, SnapshotPhase::Creating);
+    world.snapshot.metadata.creation_timestamp = long_ago();
+    world.step();
+    assert_eq!(world.status().phase, SnapshotPhase::Failed);
+}
+
+#[test]
+fn an_import_is_tried_again_for_some_hours() {
+    let mut world = imported();
+    assert!(matches!(world.end_task(no_route()).1, SnapshotStep::Retry(_)));
+    world.step();
+    assert!(world.status().message.unwrap().ends_with("; retrying after: no route"));
+    world.snapshot.metadata.creation_timestamp = long_ago();
+    world.end_task(no_route());
+    assert_eq!(world.status().phase, SnapshotPhase::Failed);
+}
+
+#[test]
+fn a_deletion_waits_while_flink_writes() {
+    let mut world = of_application();
+    world.step();
+    world.flink.snapshot = SnapshotProgress::InProgress;
+    world.delete();
+    assert_eq!(world.step(), SnapshotStep::Wait(LOOK_PAUSE));
+    assert!(snapshot_source(&world.snapshot, &world.applications).is_some());
 }
 
 #[test]
 fn the_files_of_a_failed_import_are_deleted_with_it() {
     let mut world = imported();
-    let (StorageTask::Copy { to, .. }, _) = world.end_task(Err("denied")) else { panic!() };
+    let (StorageTask::Copy { to, .. }, _) = world.end_task(denied()) else { panic!() };
     assert_eq!((world.status().phase, world.status().location), (SnapshotPhase::Failed, None));
     world.delete();
     assert_eq!(world.end_task(Ok(0)), (StorageTask::Delete(to), SnapshotStep::Release));
 }
 
 #[test]
-fn a_deletion_waits_for_exports_and_for_the_first_checkpoint_of_a_restored_job() {
+fn a_deletion_waits_until_all_exports_have_succeeded() {
     let mut world = imported();
     world.end_task(Ok(9));
     let export = |name: &str| json!({"name": name, "to": {"bucket": "backup", "prefix": "all/"}});
     world.snapshot.spec.exports =
         serde_json::from_value(json!([export("a"), export("b")])).unwrap();
-    world.run().state = world.status().location;
     world.delete();
     let (StorageTask::Copy { from, to }, _) = world.end_task(Ok(9)) else { panic!() };
     assert_eq!(Some(from), world.status().directory);
     assert!(to.prefix.starts_with("all/old-") && to.prefix.ends_with("-a"), "{to}");
-    world.end_task(Err("denied"));
-    let errors: Vec<_> = world.status().exports.into_iter().map(|it| it.error).collect();
-    assert_eq!(errors, [None, Some("denied".to_owned())]);
+    world.end_task(denied());
+    assert_eq!(world.step(), SnapshotStep::Wait(LOOK_PAUSE));
+    assert!(world.status().message.unwrap().starts_with("the export b has failed"));
+    world.snapshot.spec.exports.as_mut().unwrap()[1].to.bucket = "other".into();
+    let (StorageTask::Copy { to, .. }, _) = world.end_task(Ok(9)) else { panic!() };
+    assert_eq!(to.bucket, "other");
+    assert_eq!(world.end_task(Ok(0)).1, SnapshotStep::Release);
+}
+
+#[test]
+fn a_deletion_waits_for_the_first_checkpoint_of_an_application_that_starts_from_it() {
+    let mut world = imported();
+    world.end_task(Ok(9));
+    let url = format!("{}/", world.status().location.unwrap().replace("s3:", "s3a:"));
+    let restore = json!({"type": "RESTORE_FROM_CUSTOM_SNAPSHOT", "snapshotName": url});
+    world.applications[0].spec.snapshots =
+        serde_json::from_value(json!({"restore": restore})).unwrap();
+    world.delete();
+    assert_eq!(world.step(), SnapshotStep::Wait(LOOK_PAUSE));
+    world.run().state = Some(url);
+    world.run().settings["restore"] = restore;
     assert_eq!(world.step(), SnapshotStep::Wait(LOOK_PAUSE));
     world.run().checkpoint = Some("s3a://state/chk-1".into());
-    assert_eq!(world.end_task(Err("no route")).1, SnapshotStep::Wait(LOOK_PAUSE));
     assert_eq!(world.end_task(Ok(0)).1, SnapshotStep::Release);
 }
