@@ -7,6 +7,7 @@ The streams `detections` and `alerts`, the bucket `lake` and the video stream `g
 
 import json
 import os
+import struct
 import subprocess
 import sys
 import time
@@ -71,8 +72,8 @@ def records(client: Any, stream: str) -> Iterator[dict[str, Any] | None]:
         yield None
 
 
-def main() -> None:
-    endpoint, port = os.environ["AWS_ENDPOINT_URL_KINESIS"], sys.argv[-1]
+def webhook(port: int) -> list[dict[str, Any]]:
+    """Starts a server. Returns the list to which it adds what it receives."""
     posted: list[dict[str, Any]] = []
 
     class Webhook(BaseHTTPRequestHandler):
@@ -84,11 +85,12 @@ def main() -> None:
         def log_message(self, *_: Any) -> None:
             pass
 
-    Thread(target=HTTPServer(("127.0.0.1", int(port)), Webhook).serve_forever, daemon=True).start()
-    scene = subprocess.run(["ffmpeg", "-v", "error", *SCENE], capture_output=True, check=True)
-    names = ["AWS_KINESISVIDEO_IMAGE_GENERATION", "AWS_KINESISVIDEO_NOTIFICATION"]
-    media = with_tags(scene.stdout, tags({**dict.fromkeys(names, ""), "door": "north"}))
-    start = time.time()
+    Thread(target=HTTPServer(("127.0.0.1", port), Webhook).serve_forever, daemon=True).start()
+    return posted
+
+
+def put_media(endpoint: str, media: bytes, start: float) -> int:
+    """Sends media to the video stream `gate`. Returns the number of fragments."""
     put = ["curl", "--silent", "--fail", "--data-binary", "@-", f"{endpoint}/putMedia"]
     put += ["--aws-sigv4", "aws:amz:us-east-1:kinesisvideo", "--user", "any:any"]
     for name, value in [
@@ -100,6 +102,41 @@ def main() -> None:
     acks = subprocess.run(put, input=media, capture_output=True, check=True, timeout=60).stdout
     fragments = acks.count(b"PERSISTED")
     assert fragments, acks
+    return fragments
+
+
+def change_images(endpoint: str, media: bytes, bucket: Any) -> None:
+    """The API changes the settings of the resource, and keeps its server and key."""
+    video = Server(endpoint).client("kinesisvideo")
+
+    def described() -> Any:
+        return video.describe_image_generation_configuration(StreamName="gate").get("ImageGenerationConfiguration")
+
+    assert described()["DestinationConfig"]["Uri"] == "s3://lake/images/", described()
+    wanted = {
+        "Status": "ENABLED", "ImageSelectorType": "SERVER_TIMESTAMP", "SamplingInterval": 5000, "Format": "PNG",
+        "HeightPixels": 90, "DestinationConfig": {"Uri": "s3://lake/small", "DestinationRegion": "us-east-1"},
+    }
+    video.update_image_generation_configuration(StreamName="gate", ImageGenerationConfiguration=wanted)
+    assert described() == wanted, described()
+    deadline = time.time() + 60
+    while not (found := bucket.list_objects_v2(Bucket="lake", Prefix="small").get("Contents")):
+        assert time.time() < deadline, "no image has the new settings"
+        put_media(endpoint, media, time.time())
+        time.sleep(2)
+    header = bucket.get_object(Bucket="lake", Key=found[0]["Key"])["Body"].read(24)
+    assert (header[1:4], struct.unpack(">II", header[16:])) == (b"PNG", (160, 90)), header
+    video.update_image_generation_configuration(StreamName="gate")
+    assert described() is None
+
+
+def main() -> None:
+    endpoint, posted = os.environ["AWS_ENDPOINT_URL_KINESIS"], webhook(int(sys.argv[-1]))
+    scene = subprocess.run(["ffmpeg", "-v", "error", *SCENE], capture_output=True, check=True)
+    names = ["AWS_KINESISVIDEO_IMAGE_GENERATION", "AWS_KINESISVIDEO_NOTIFICATION"]
+    media = with_tags(scene.stdout, tags({**dict.fromkeys(names, ""), "door": "north"}))
+    start = time.time()
+    fragments = put_media(endpoint, media, start)
 
     kinesis = Server(endpoint).client("kinesis")
     bucket = boto3.client("s3", **KEYS)
@@ -134,6 +171,7 @@ def main() -> None:
     image = bucket.get_object(Bucket="lake", Key=images[0]["Key"])
     assert image["Metadata"]["door"] == "north", image
     assert image["Body"].read(2) == b"\xff\xd8"
+    change_images(endpoint, media, bucket)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ mod create_signaling_channel;
 mod create_stream;
 mod delete_signaling_channel;
 mod delete_stream;
+mod describe_image_generation_configuration;
 mod describe_media_storage_configuration;
 mod describe_signaling_channel;
 mod describe_stream;
@@ -27,6 +28,7 @@ mod tag_stream;
 mod untag_resource;
 mod untag_stream;
 mod update_data_retention;
+mod update_image_generation_configuration;
 mod update_signaling_channel;
 mod update_stream;
 
@@ -70,6 +72,8 @@ operations! {
     CreateStream => create_stream at POST "/createStream",
     DeleteSignalingChannel => delete_signaling_channel at POST "/deleteSignalingChannel",
     DeleteStream => delete_stream at POST "/deleteStream",
+    DescribeImageGenerationConfiguration => describe_image_generation_configuration
+        at POST "/describeImageGenerationConfiguration",
     DescribeMediaStorageConfiguration => describe_media_storage_configuration
         at POST "/describeMediaStorageConfiguration",
     DescribeSignalingChannel => describe_signaling_channel at POST "/describeSignalingChannel",
@@ -93,6 +97,8 @@ operations! {
     UntagResource => untag_resource at POST "/UntagResource",
     UntagStream => untag_stream at POST "/untagStream",
     UpdateDataRetention => update_data_retention at POST "/updateDataRetention",
+    UpdateImageGenerationConfiguration => update_image_generation_configuration
+        at POST "/updateImageGenerationConfiguration",
     UpdateSignalingChannel => update_signaling_channel at POST "/updateSignalingChannel",
     UpdateStream => update_stream at POST "/updateStream",
 }

@@ -25,7 +25,7 @@ const IMAGES_MAX: usize = 25;
 /// Each can have 25 MB.
 const IMAGES_AT_ONCE_MAX: usize = 4;
 const RANGE_MS_MAX: u64 = 300_000;
-const INTERVAL_MS_DEFAULT: u64 = 3_000;
+pub(super) const INTERVAL_MS_DEFAULT: u64 = 3_000;
 const QUALITY_DEFAULT: u8 = 80;
 /// No fragment is longer.
 const FRAGMENT_MS_MAX: u64 = 20_000;
@@ -34,7 +34,7 @@ const LAST_SHOWN_MS: u64 = 1_000;
 /// More than the range and the fragment before it can have, at five fragments each second.
 const FRAGMENTS_MAX: usize = 2_000;
 
-const CLOCKS: &[&str] = &["PRODUCER_TIMESTAMP", "SERVER_TIMESTAMP"];
+pub(super) const CLOCKS: &[&str] = &["PRODUCER_TIMESTAMP", "SERVER_TIMESTAMP"];
 
 shapes! {
     Request {
@@ -106,14 +106,21 @@ fn format(request: &Request) -> Result<ImageFormat, ApiError> {
     if request.Format.as_deref() == Some("PNG") {
         return Ok(ImageFormat::Png);
     }
-    let mut quality = QUALITY_DEFAULT;
-    for (key, value) in request.FormatConfig.iter().flatten() {
+    Ok(ImageFormat::Jpeg(jpeg_quality(request.FormatConfig.as_ref())?.unwrap_or(QUALITY_DEFAULT)))
+}
+
+/// The quality in a `FormatConfig`.
+pub(super) fn jpeg_quality(
+    config: Option<&BTreeMap<String, String>>,
+) -> Result<Option<u8>, ApiError> {
+    let mut quality = None;
+    for (key, value) in config.into_iter().flatten() {
         let parsed = value.parse().ok().filter(|quality| (1..=100).contains(quality));
-        quality = parsed.filter(|_| key == "JPEGQuality").ok_or_else(|| {
+        quality = Some(parsed.filter(|_| key == "JPEGQuality").ok_or_else(|| {
             invalid_argument("FormatConfig can have JPEGQuality, with a value from 1 to 100.")
-        })?;
+        })?);
     }
-    Ok(ImageFormat::Jpeg(quality))
+    Ok(quality)
 }
 
 pub(crate) async fn run(
