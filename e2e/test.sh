@@ -77,7 +77,7 @@ fuzz() {
     if [ -n "${LEAT_TEST_LONG:-}" ]; then
         dataplane/fuzz/run.sh 20
     else
-        # Full optimisation and the sanitizer would take longer than the targets run. The fuzzed crates have no unsafe code.
+        # Full optimisation and the sanitizer would take longer than the targets run.
         CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_DEBUG=false dataplane/fuzz/run.sh 10 --sanitizer none
     fi
 }
@@ -88,9 +88,9 @@ step compiler "" e2e/packages.sh build-essential
 step packages compiler packages
 step python packages python
 step clients packages e2e/clients/build.sh
-step servers clients e2e/destinations/install.sh
+step servers "clients python" e2e/destinations/install.sh
 # Also uses Maven.
-step flink "servers python" e2e/flink/install.sh
+step flink servers e2e/flink/install.sh
 step build compiler build
 
 # niced NICENESS COMMAND...: runs a step with a lower priority.

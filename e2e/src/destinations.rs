@@ -340,6 +340,31 @@ service:
         Server::start(command, port, directory)
     }
 
+    /// Starts MLServer with a model `detector` from this file, which takes pictures of 512 × 512 pixels.
+    ///
+    /// # Errors
+    /// The server does not start.
+    pub fn mlserver(directory: &Path, model: &Path) -> anyhow::Result<Server> {
+        std::fs::create_dir_all(directory)?;
+        let settings = serde_json::json!({
+            "name": "detector",
+            "implementation": "mlserver_detector.Detector",
+            "parameters": {"uri": model},
+            "inputs": [{"name": "images", "datatype": "FP32", "shape": [1, 512, 512, 3]}],
+            "outputs": [{"name": "objects", "datatype": "FP32", "shape": [1, 100, 6]}],
+        });
+        std::fs::write(directory.join("model-settings.json"), settings.to_string())?;
+        let ports = free_ports::<3>()?;
+        let mut command = Command::new(servers().join("mlserver-1.7.1/bin/mlserver"));
+        command.args(["start", "."]).current_dir(directory);
+        for (name, port) in ["HTTP", "GRPC", "METRICS"].iter().zip(ports) {
+            command.env(format!("MLSERVER_{name}_PORT"), port.to_string());
+        }
+        command.envs([("MLSERVER_HOST", "127.0.0.1"), ("MLSERVER_PARALLEL_WORKERS", "0")]);
+        command.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/destinations"));
+        Server::start(command, ports[0], directory)
+    }
+
     fn start(command: Command, port: u16, directory: &Path) -> anyhow::Result<Server> {
         Server::start_at(command, ("127.0.0.1", port), directory)
     }
@@ -503,8 +528,9 @@ fn processes(id: u32) -> Vec<i32> {
     i32::try_from(id).into_iter().chain(children.flat_map(processes)).collect()
 }
 
-/// The directory in which `e2e/destinations/install.sh` installs servers.
-fn servers() -> PathBuf {
+/// The directory in which `e2e/destinations/install.sh` installs servers and footage.
+#[must_use]
+pub fn servers() -> PathBuf {
     let named = std::env::var_os("LEAT_E2E_SERVERS").map(PathBuf::from);
     named.unwrap_or_else(|| PathBuf::from("/var/tmp/leat-e2e-servers"))
 }

@@ -11,11 +11,13 @@ pub mod power_cut_fs;
 mod put_script;
 mod signaling;
 pub mod small_disk;
+mod video_producer;
 
 pub use leat::{Leat, Start, program};
 pub use ports::{free_port, free_ports};
 pub use put_script::PutScript;
 pub use signaling::SignalingPeer;
+pub use video_producer::VideoProducer;
 
 /// The number of repetitions of a fault: `long` of them in `e2e/test.sh --long`, `short` of them in an ordinary run.
 #[must_use]

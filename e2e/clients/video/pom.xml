@@ -25,6 +25,11 @@
       <version>1.2.5</version>
     </dependency>
     <dependency>
+      <groupId>com.amazonaws</groupId>
+      <artifactId>amazon-kinesis-video-streams-producer-sdk-java</artifactId>
+      <version>1.12.0</version>
+    </dependency>
+    <dependency>
       <!-- The SDK's other parts of Jackson need this version, and the parser library names an older one. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>

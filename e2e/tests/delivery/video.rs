@@ -1,21 +1,27 @@
 //! The analysis of video: detections, alerts and notifications in streams and at a webhook, images in a bucket.
 
+use std::path::Path;
+
+use e2e::destinations::{Server, servers};
+
 use crate::{CREDENTIALS, Site};
+
+const STREAMS: &str = "apiVersion: leat.dev/v1alpha1
+kind: Stream
+metadata: {name: detections}
+spec: {shardCount: 1}
+---
+apiVersion: leat.dev/v1alpha1
+kind: Stream
+metadata: {name: alerts}
+spec: {shardCount: 1}";
 
 #[test]
 fn a_moving_object_is_detected_and_reported() {
     let site = Site::new();
     let port = e2e::free_port().unwrap();
     let yaml = format!(
-        "apiVersion: leat.dev/v1alpha1
-kind: Stream
-metadata: {{name: detections}}
-spec: {{shardCount: 1}}
----
-apiVersion: leat.dev/v1alpha1
-kind: Stream
-metadata: {{name: alerts}}
-spec: {{shardCount: 1}}
+        "{STREAMS}
 ---
 apiVersion: leat.dev/v1alpha1
 kind: VideoStream
@@ -35,5 +41,43 @@ spec:
     );
     let leat = site.leat(&yaml);
     site.python(&leat, "video_analysis.py", &[&port.to_string()]);
+    leat.stop().unwrap();
+}
+
+#[test]
+fn a_model_finds_people_in_real_footage() {
+    let site = Site::new();
+    // CenterNet with MobileNetV3, trained on COCO, whose first class is a person.
+    let model = "../../shared/reference/start/mlserver-det/model.onnx";
+    let model = Path::new(env!("CARGO_MANIFEST_DIR")).join(model);
+    let server = Server::mlserver(&site.directory.path().join("mlserver"), &model).unwrap();
+    let (url, port) = (server.endpoint(), e2e::free_port().unwrap());
+    let yaml = format!(
+        "{STREAMS}
+---
+apiVersion: leat.dev/v1alpha1
+kind: VideoStream
+metadata: {{name: gate}}
+spec:
+  retentionHours: 1
+  detectors:
+    - name: people
+      stream: {{name: detections}}
+      openInference:
+        url: {url}
+        model: detector
+        timeoutMilliseconds: 60000
+        input: {{values: ZeroTo255, fit: Stretch}}
+        output: {{format: Rows}}
+        labels: [person]
+        classes: [person]
+        confidencePercentMin: 35
+  alerts:
+    - {{name: walkers, objectsMin: 2, secondsMin: 1, stream: {{name: alerts}}, webhook: {{url: 'http://127.0.0.1:{port}/'}}}}
+"
+    );
+    let leat = site.leat(&yaml);
+    let footage = servers().join("vtest.avi");
+    site.python(&leat, "video_people.py", &[footage.to_str().unwrap(), &port.to_string()]);
     leat.stop().unwrap();
 }

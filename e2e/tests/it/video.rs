@@ -54,6 +54,31 @@ fn java_clients_of_aws_send_and_read_media() {
     succeeds(&mut client);
 }
 
+/// The SDK's archive has its native library only for this processor.
+#[cfg(target_arch = "x86_64")]
+#[test]
+fn media_of_the_producer_sdk_plays_without_a_gap_after_kills() {
+    let directory = tempfile::tempdir().unwrap();
+    let listen = format!("127.0.0.1:{}", e2e::free_port().unwrap());
+    let start = Start::on(&directory.path().join("data")).with(&["--listen", &listen]);
+    let mut leat = Leat::start(&start).unwrap();
+    let producer =
+        e2e::VideoProducer::start(directory.path(), &leat.endpoint(), ("any", "any"), "");
+    let producer = producer.unwrap();
+    let mut random = StdRng::seed_from_u64(21);
+    for _ in 0..repetitions(2, 30) {
+        producer.wait_for_progress().unwrap();
+        std::thread::sleep(Duration::from_millis(random.random_range(0..1000)));
+        let restart = || {
+            leat.kill();
+            Leat::start(&start).unwrap()
+        };
+        leat = producer.paused(restart).unwrap();
+    }
+    producer.wait_for_progress().unwrap();
+    producer.check().unwrap();
+}
+
 #[test]
 fn manifests_create_and_change_video_streams() {
     let directory = tempfile::tempdir().unwrap();

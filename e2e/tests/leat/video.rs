@@ -60,6 +60,31 @@ fn acknowledged_media_is_played_after_its_pod_was_killed() {
     assert!(check.status.success(), "{}", String::from_utf8_lossy(&check.stderr));
 }
 
+/// The SDK's archive has its native library only for this processor.
+#[cfg(target_arch = "x86_64")]
+#[test]
+fn media_of_the_producer_sdk_plays_without_a_gap_after_deletions_of_its_pod() {
+    if !e2e::is_long_run() {
+        return;
+    }
+    let fixture = Fixture::new("producer");
+    let yaml = "apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {name: camera}\n\
+                spec: {retentionHours: 24, storage: {size: 1Gi}}\n";
+    fixture.namespace.apply(yaml).unwrap();
+    fixture.kubectl(&["wait", "--for=condition=Ready", "videostream/camera", "--timeout=300s"]);
+    let (directory, endpoint) = (tempfile::tempdir().unwrap(), &installed().endpoint);
+    // GetDataEndpoint returns the name of the Service, which only pods know.
+    let ip = endpoint.trim_start_matches("http://").trim_end_matches(":4567");
+    let (key, hosts) = ((&*fixture.key.id, &*fixture.key.secret), format!("{ip} leat.{NAMESPACE}"));
+    let producer = e2e::VideoProducer::start(directory.path(), endpoint, key, &hosts).unwrap();
+    for _ in 0..30 {
+        producer.wait_for_progress().unwrap();
+        fixture.delete_pod("camera-video-stream-0");
+    }
+    producer.wait_for_progress().unwrap();
+    producer.check().unwrap();
+}
+
 #[test]
 fn clients_of_a_signaling_channel_meet_through_any_gateway() {
     let fixture = Fixture::new("signaling");
