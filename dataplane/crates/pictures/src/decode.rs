@@ -114,6 +114,12 @@ impl<F: FnMut(Shown)> Selected<F> {
     }
 }
 
+/// Producers can send any bytes to a decoder. After a panic its state is unknown, so the rest of the fragment is left out.
+fn catch_panic<T>(decode: impl FnOnce() -> T) -> Result<T, DecodeError> {
+    let decoded = std::panic::catch_unwind(std::panic::AssertUnwindSafe(decode));
+    decoded.map_err(|_| DecodeError::Damaged("the decoder has failed".to_owned()))
+}
+
 fn decode_h264(
     track: &Track,
     frames: &[&Frame],
@@ -136,7 +142,7 @@ fn decode_h264(
         if !has_small_sequences(&joined) {
             return Err(DecodeError::TooLarge);
         }
-        let picture = match decoder.decode(&joined) {
+        let picture = match catch_panic(|| decoder.decode(&joined))? {
             Ok(picture) => picture.filter(|_| is_selected).map(|it| {
                 let (width, height) = (it.width, it.height);
                 Picture { width, height, y: it.y, u: it.u, v: it.v }
@@ -185,13 +191,13 @@ fn decode_h265(
             return Err(DecodeError::TooLarge);
         }
         for unit in units {
-            if let Err(error) = decoder.push_nal(unit, Some(frame.time_ms)) {
+            if let Err(error) = catch_panic(|| decoder.push_nal(unit, Some(frame.time_ms)))? {
                 selected.failure = Some(error.to_string());
             }
         }
         take_h265(&mut decoder, selected);
     }
-    decoder.flush();
+    catch_panic(|| decoder.flush())?;
     take_h265(&mut decoder, selected);
     Ok(())
 }

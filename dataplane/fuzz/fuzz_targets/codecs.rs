@@ -1,0 +1,50 @@
+//! Reads the headers of H.264, H.265 and AAC, and decodes damaged video: any bytes are refused or become pictures.
+
+#![no_main]
+
+use libfuzzer_sys::fuzz_target;
+use media::{Codec, Event, Fragment, Limits, Splitter, Track, TrackKind, mp4};
+
+const VIDEOS: [&[u8]; 2] = [
+    include_bytes!("../../crates/pictures/src/decode/data/h264.mkv"),
+    include_bytes!("../../crates/pictures/src/decode/data/h265.mkv"),
+];
+
+/// Replaces bytes at some positions. Random bytes alone would hardly get past the headers.
+fn damage(bytes: &mut [u8], changes: &[(u16, u8)]) {
+    for (at, byte) in changes {
+        bytes[usize::from(*at) % bytes.len()] = *byte;
+    }
+}
+
+fn fragment(file: &[u8]) -> Vec<u8> {
+    let mut splitter = Splitter::new(Limits::STANDARD);
+    splitter.push(file);
+    splitter.finish();
+    let parts = std::iter::from_fn(|| splitter.next_event()).filter_map(|event| match event {
+        Event::Part(part) => Some(part),
+        _ => None,
+    });
+    parts.flatten().collect()
+}
+
+fuzz_target!(
+    // Panics of the decoders are caught. Others still end the fuzzer.
+    init: drop(std::panic::take_hook()),
+    |input: (bool, Vec<(u16, u8)>, Vec<(u16, u8)>, &[u8])| {
+        let (is_h265, in_header, in_frames, header) = input;
+        let mut bytes = fragment(VIDEOS[usize::from(is_h265)]);
+        let mut parsed = Fragment::parse(&bytes).expect("the file is intact");
+        let video = Track { codec_private: header.to_vec(), ..parsed.tracks[0].clone() };
+        let audio = Track { kind: TrackKind::Audio, codec_id: "A_AAC".to_owned(), ..video.clone() };
+        damage(&mut parsed.tracks[0].codec_private, &in_header);
+        for track in [&video, &audio, &parsed.tracks[0]] {
+            let _ = Codec::of(track).map(|codec| mp4::initialization(track, &codec));
+        }
+        damage(&mut bytes[parsed.frames[0].bytes.start..], &in_frames);
+        let _ = pictures::decode(&parsed, &bytes, |_, _| true, |shown| {
+            let pictures::Picture { width, height, y, .. } = shown.picture;
+            assert_eq!(y.len(), width * height);
+        });
+    }
+);
