@@ -4,31 +4,9 @@
 //
 // The picture of the video has a grey level for each second, so that its pixels tell which second it shows.
 
-import { fileURLToPath } from "node:url";
-import { chromium } from "playwright-core";
+import { run } from "./browser.mjs";
 
 const [kind, url] = process.argv.slice(2);
-const libraries = { hls: "hls.js/dist/hls.min.js", dash: "dashjs/dist/modern/umd/dash.all.min.js" };
-const library = fileURLToPath(new URL(`node_modules/${libraries[kind]}`, import.meta.url));
-const browser = await chromium.launch({
-  executablePath: "/usr/bin/chromium",
-  args: [
-    "--autoplay-policy=no-user-gesture-required",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-gpu",
-    "--disable-quic",
-    "--disable-sync",
-    "--no-first-run",
-    "--no-sandbox",
-  ],
-});
-const page = await browser.newPage();
-const errors = [];
-page.on("pageerror", (error) => errors.push(String(error)));
-page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
-await page.setContent("<video width=320 height=180></video>");
-await page.addScriptTag({ path: library });
 
 const play = async ([kind, url]) => {
   const video = document.querySelector("video");
@@ -65,11 +43,4 @@ const play = async ([kind, url]) => {
   return { start, played, sought, audio: video.webkitAudioDecodedByteCount };
 };
 
-try {
-  const result = await page.evaluate(play, [kind, url]);
-  console.log(JSON.stringify(result));
-} catch (error) {
-  console.error(String(error), errors);
-  process.exitCode = 1;
-}
-await browser.close();
+await run(kind, play, [kind, url]);
