@@ -136,7 +136,7 @@ fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
          FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '1' HOUR))) WHERE n <= 3000",
         // Many rows are equal in this order.
         "SELECT k, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start, window_end ORDER BY g DESC) AS n \
-         FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '8' SECOND))) WHERE n <= 3",
+         FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '8' SECOND))) WHERE n <= 30",
         "SELECT a.k, b.x FROM s a LEFT JOIN s b ON a.k = b.k AND a.id < b.id AND a.ts BETWEEN b.ts - INTERVAL '2' SECOND AND b.ts",
         "SELECT * FROM s MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES B.x AS x PATTERN (A B) WITHIN INTERVAL '2' SECOND \
          DEFINE A AS g = 0, B AS g = 1)",
