@@ -33,9 +33,7 @@ pub struct AccessKey {
 /// A program or one of its libraries is missing.
 pub fn build_image(directory: &Path, target: &Path) -> anyhow::Result<()> {
     let programs = ["leat", "leat-bench", "leat-operator"].map(|name| directory.join(name));
-    let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../operator/flink/target");
-    let mut jars = vec![built.join("leat-flink.jar"), built.join("leat-flink-connectors.jar")];
-    jars.retain(|jar| jar.exists());
+    let jars = flink_libraries();
     let tag = format!("{REPOSITORY}:{}", digest(&[&programs[..], &jars].concat())?);
     let config = Config {
         env: vec!["PATH=/usr/local/bin".to_owned()],
@@ -54,6 +52,13 @@ pub fn build_image(directory: &Path, target: &Path) -> anyhow::Result<()> {
         entries.push(Entry::file(jar, &format!("/usr/local/share/leat/{name}"), 0o644));
     }
     image::build(target, &config, &entries)
+}
+
+/// Leat's libraries for Apache Flink, as far as they are built.
+fn flink_libraries() -> Vec<PathBuf> {
+    let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../operator/flink/target");
+    let jars = ["leat-flink.jar", "leat-flink-connectors.jar"].map(|name| built.join(name));
+    jars.into_iter().filter(|jar| jar.exists()).collect()
 }
 
 /// A hash of the contents of files, as 12 hex digits.
@@ -196,7 +201,8 @@ mod tests {
             std::fs::copy(std::env::current_exe().unwrap(), program).unwrap();
         }
         build_image(folder.path(), &target).unwrap();
-        let tag = format!("leat.dev/leat:{}", digest(&programs).unwrap());
+        let files = [&programs[..], &flink_libraries()].concat();
+        let tag = format!("leat.dev/leat:{}", digest(&files).unwrap());
         assert_eq!(image::tag_of(&target).unwrap(), tag);
 
         let mut layer = Vec::new();
