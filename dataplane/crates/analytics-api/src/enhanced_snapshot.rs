@@ -7,21 +7,18 @@ pub(crate) mod target;
 
 use std::sync::Arc;
 
-use application_catalog::{EnhancedSnapshot, SnapshotCatalog};
+use application_catalog::EnhancedSnapshot;
 use aws_protocol::shapes::{OneOf, TextRule, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Identity, ResourceKind, invalid_argument};
+use aws_service::{Identity, invalid_argument};
 use model::StreamName;
 use resources::analytics_snapshot::{BucketDirectory, SnapshotPhase};
 use resources::{AnalyticsSnapshot, AnalyticsSnapshotSpec, AnalyticsSnapshotStatus};
 
-use crate::errors::unsupported;
-use crate::flink::BUCKET;
+use crate::errors::{SNAPSHOT, unsupported};
 use crate::service::AnalyticsService;
-use crate::texts::ARN;
+use crate::texts::{ARN, BUCKET};
 
-/// The name of a snapshot in error messages.
-pub(crate) const SNAPSHOT: ResourceKind = ResourceKind("Snapshot");
 pub(crate) static SNAPSHOT_NAME: TextRule =
     TextRule::tested(1, 100, "[a-zA-Z0-9_.-]+", |text| text.parse::<StreamName>().is_ok());
 /// AWS allows 200 characters, but the prefix of an export can be longer here.
@@ -75,16 +72,8 @@ pub(crate) fn name_in(arn: &str) -> Option<StreamName> {
     arn.split_once(":kinesisanalytics:")?.1.split_once(":snapshot/")?.1.parse().ok()
 }
 
-pub(crate) fn catalog(service: &AnalyticsService) -> Result<&SnapshotCatalog, ApiError> {
-    service.options.enhanced_snapshots.as_deref().ok_or_else(|| {
-        unsupported(
-            "Enhanced snapshots are for Apache Flink, which Leat starts only on Kubernetes. Use CreateApplicationSnapshot.",
-        )
-    })
-}
-
 pub(crate) fn all(service: &AnalyticsService) -> Vec<Arc<EnhancedSnapshot>> {
-    catalog(service).map(|catalog| catalog.list(None, usize::MAX)).unwrap_or_default()
+    service.snapshot_catalog().map(|catalog| catalog.list(None, usize::MAX)).unwrap_or_default()
 }
 
 /// The status, also before the operator has seen the snapshot or its deletion.
@@ -118,7 +107,7 @@ pub(crate) async fn create(
         return Err(invalid_argument("SnapshotName must not begin with SYSTEMSNAPSHOT."));
     }
     let resource = AnalyticsSnapshot::new(name.as_str(), spec);
-    let created = catalog(service)?.create(EnhancedSnapshot { name, resource }).await;
+    let created = service.snapshot_catalog()?.create(EnhancedSnapshot { name, resource }).await;
     created.map_err(|error| SNAPSHOT.not_changed(&error, service.identity()))
 }
 
@@ -133,7 +122,7 @@ pub(crate) fn url_of(service: &AnalyticsService, given: &str) -> Result<String, 
             "SnapshotArn: {given} is neither a snapshot of this account nor {BUCKET}BUCKET/PREFIX."
         ))
     })?;
-    let found = catalog(service)?.get(&name);
+    let found = service.snapshot_catalog()?.get(&name);
     let found = found.ok_or_else(|| SNAPSHOT.not_found(&name, service.identity()))?;
     check_phase(&found, &[SnapshotPhase::Ready])?;
     Ok(status(&found).location.unwrap_or_default())

@@ -7,6 +7,7 @@ use resource_rules::SpecError;
 
 /// The name of an application in error messages.
 pub(crate) const APPLICATION: ResourceKind = ResourceKind("Application");
+pub(crate) const SNAPSHOT: ResourceKind = ResourceKind("Snapshot");
 
 /// An error message lists at most this many faults of a spec.
 const SPEC_ERRORS_MAX: usize = 10;

@@ -15,13 +15,12 @@ use serde_json::json;
 use crate::configuration::{Described, Draft};
 use crate::enhanced_snapshot::{MODE, arn_of, url_of};
 use crate::service::AnalyticsService;
-use crate::texts::{ARN, ID, KEY, SNAPSHOT};
+use crate::texts::{ARN, BUCKET, ID, KEY, SNAPSHOT};
 
 /// The start of the names of Flink's runtimes, as in `FLINK-1_20`.
 const RUNTIME: &str = "FLINK-";
 const DEFAULT: &str = "DEFAULT";
 /// The start of the ARN of a bucket.
-pub(crate) const BUCKET: &str = "arn:aws:s3:::";
 const TYPES: OneOf = OneOf(&["DEFAULT", "CUSTOM"]);
 
 shapes! {

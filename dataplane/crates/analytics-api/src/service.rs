@@ -14,8 +14,7 @@ use serde_json::json;
 
 use crate::configuration::Draft;
 use crate::discovery::Samples;
-use crate::enhanced_snapshot::{self, SNAPSHOT};
-use crate::errors::{APPLICATION, invalid_application, unsupported, version_mismatch};
+use crate::errors::{APPLICATION, SNAPSHOT, invalid_application, unsupported, version_mismatch};
 
 /// The protocol of Kinesis Data Analytics, version 2.
 pub static DECLARATION: Declaration =
@@ -137,12 +136,20 @@ impl AnalyticsService {
         self.changes.change(catalog, self.identity(), name, decide).await
     }
 
+    pub(crate) fn snapshot_catalog(&self) -> Result<&SnapshotCatalog, ApiError> {
+        self.options.enhanced_snapshots.as_deref().ok_or_else(|| {
+            unsupported(
+                "Enhanced snapshots are for Apache Flink, which Leat starts only on Kubernetes. Use CreateApplicationSnapshot.",
+            )
+        })
+    }
+
     pub(crate) async fn change_snapshot(
         &self,
         name: &StreamName,
         change: impl Fn(&mut EnhancedSnapshot) -> Result<(), ApiError>,
     ) -> Result<Arc<EnhancedSnapshot>, ApiError> {
-        let catalog = enhanced_snapshot::catalog(self)?;
+        let catalog = self.snapshot_catalog()?;
         let decide = |snapshot: &mut EnhancedSnapshot| change(snapshot).map(|()| true);
         self.snapshot_changes.change(catalog, self.identity(), name, decide).await
     }

@@ -22,3 +22,5 @@ pub(crate) static SQL_TYPE: TextRule = TextRule::any(1, 100);
 pub(crate) static OPERATION: TextRule = TextRule::any(1, 64);
 pub(crate) static KEY: TextRule = TextRule::any(1, 1024);
 pub(crate) static SNAPSHOT: TextRule = TextRule::like(1, 256, "[a-zA-Z0-9_.-]+");
+/// The start of the ARN of a bucket.
+pub(crate) const BUCKET: &str = "arn:aws:s3:::";

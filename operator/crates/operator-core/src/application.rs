@@ -13,7 +13,7 @@ use resource_rules::{
     validate_analytics_app,
 };
 use resources::AnalyticsApp;
-use resources::analytics_app::{AnalyticsAppStatus, AppState, Runtime};
+use resources::analytics_app::{AnalyticsAppStatus, AppState, FlinkStatus, Runtime};
 use resources::conditions::{self, ConditionState, reasons, types};
 use serde_json::{Value, json};
 
@@ -115,7 +115,7 @@ pub fn decide_application(
     note_version(app, &mut status, now);
     status.stateful_set = Some(set.name);
     if let Some(flink) = &mut status.flink {
-        crate::flink::end_run(flink, now);
+        end_flink_run(flink, now);
     }
     let ready = ready_pods(&observed.children);
     let is_running = 0 < ready && status.progress.as_ref().is_some_and(|it| it.is_running);
@@ -132,6 +132,14 @@ pub fn decide_application(
     let is_settled = changes.is_empty() && should_run == is_running;
     let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
     ApplicationDecision { changes, owners, status, next }
+}
+
+/// Ends the run of an application that has returned to runtime SQL. It takes no snapshot, because state does not move.
+pub(crate) fn end_flink_run(flink: &mut FlinkStatus, now: UnixMillis) {
+    (flink.run, flink.pending_snapshot, flink.job_state) = (None, None, None);
+    if let Some(current) = flink.operations.last_mut().filter(|it| it.ended.is_none()) {
+        (current.status, current.ended) = ("CANCELLED".to_owned(), Some(time(now).0.to_string()));
+    }
 }
 
 /// Stores the version of the application in the AWS API.

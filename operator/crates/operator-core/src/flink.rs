@@ -176,12 +176,6 @@ pub fn decide_flink(
     FlinkDecision { changes, removals, status, request: step.request, next }
 }
 
-/// Ends the run of an application that has returned to runtime SQL. It takes no snapshot, because state does not move.
-pub(crate) fn end_run(flink: &mut FlinkStatus, now: UnixMillis) {
-    (flink.run, flink.pending_snapshot, flink.job_state) = (None, None, None);
-    history::cancel_operation(flink, now);
-}
-
 fn refusal(app: &AnalyticsApp, settings: &Settings, namesake: Option<&str>) -> Option<String> {
     let checkpointing = RunSettings::of(app, settings).checkpointing;
     if checkpointing.enabled != Some(false) && checkpointing.s3.is_none() {

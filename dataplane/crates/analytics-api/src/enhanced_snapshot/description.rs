@@ -8,15 +8,19 @@ use resources::analytics_app::FlinkApp;
 use resources::analytics_snapshot::BucketDirectory;
 use serde_json::{Value, json};
 
-use super::operation::SnapshotOperation;
 use super::{arn, status};
-use crate::flink::{self, BUCKET};
+use crate::flink;
 use crate::ops::timestamp;
+use crate::texts::BUCKET;
 
 pub(crate) fn created(snapshot: &EnhancedSnapshot) -> Timestamp {
     let time = snapshot.resource.metadata.creation_timestamp.as_ref();
     let millis = time.and_then(|time| u64::try_from(time.0.as_millisecond()).ok());
     Timestamp(UnixMillis(millis.unwrap_or_default()))
+}
+
+pub(super) fn creating_operation(snapshot: &EnhancedSnapshot) -> &'static str {
+    if snapshot.resource.spec.import_from.is_some() { "ImportSnapshot" } else { "CreateSnapshot" }
 }
 
 /// `SnapshotInfo`.
@@ -27,7 +31,7 @@ pub(crate) fn summary(identity: &Identity, snapshot: &EnhancedSnapshot) -> Value
         "SnapshotStatus": status(snapshot).phase,
         "SnapshotCreationTimestamp": created(snapshot),
         "SnapshotInitiator": "USER",
-        "SnapshotInitiatorOperation": SnapshotOperation::creation(snapshot).name,
+        "SnapshotInitiatorOperation": creating_operation(snapshot),
         "SourceApplicationName": snapshot.resource.spec.application,
         "SnapshotFormat": "CANONICAL",
     }))

@@ -8,7 +8,7 @@ use resource_rules::names;
 use resources::analytics_snapshot::{ExportStatus, SnapshotExport};
 use serde_json::{Value, json};
 
-use super::description::{created, location, without_nulls};
+use super::description::{created, creating_operation, location, without_nulls};
 use super::{arn, status};
 use crate::ops::timestamp;
 
@@ -17,7 +17,7 @@ const ERROR_CHARS_MAX: usize = 512;
 
 pub(crate) struct SnapshotOperation {
     pub(crate) id: String,
-    pub(crate) name: &'static str,
+    name: &'static str,
     started: Timestamp,
     ended: Option<Timestamp>,
     error: Option<String>,
@@ -44,7 +44,7 @@ impl SnapshotOperation {
         let has_failed = status.ended.is_some() && status.size_bytes.is_none();
         SnapshotOperation {
             id: id(snapshot, "create"),
-            name: if source.is_some() { "ImportSnapshot" } else { "CreateSnapshot" },
+            name: creating_operation(snapshot),
             started: created(snapshot),
             ended: status.ended.as_deref().map(timestamp),
             error: status.message.filter(|_| has_failed),

@@ -7,7 +7,8 @@ use aws_protocol::ApiError;
 use aws_service::{AdditionalPermission, Identity, Permission, Target, invalid_argument};
 use model::StreamName;
 
-use super::{SNAPSHOT, arn, catalog};
+use super::arn;
+use crate::errors::SNAPSHOT;
 use crate::target::{self, Call};
 
 const RBAC_RESOURCE: &str = "analyticssnapshots";
@@ -26,7 +27,7 @@ pub(crate) struct SnapshotTarget {
 
 impl SnapshotTarget {
     pub(crate) fn new(call: &Call<'_>, name: StreamName) -> Result<SnapshotTarget, ApiError> {
-        Ok(SnapshotTarget { snapshot: catalog(call.service)?.get(&name), name })
+        Ok(SnapshotTarget { snapshot: call.service.snapshot_catalog()?.get(&name), name })
     }
 }
 

@@ -29,7 +29,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("create");
 pub(crate) fn check(call: &Call<'_>) -> Result<(NewSnapshot, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    enhanced_snapshot::catalog(call.service)?;
+    call.service.snapshot_catalog()?;
     let name = snapshot_name(request.SnapshotName.as_ref())?;
     let application = Some(parse_name(request.ApplicationName.as_ref())?);
     Ok((NewSnapshot { name, application }, request))

@@ -13,7 +13,8 @@ use serde_json::Value;
 use crate::enhanced_snapshot::description::created;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
 use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
-use crate::enhanced_snapshot::{SNAPSHOT, catalog, check_phase, status};
+use crate::enhanced_snapshot::{check_phase, status};
+use crate::errors::SNAPSHOT;
 use crate::service::AnalyticsService;
 use crate::target::Call;
 
@@ -57,7 +58,7 @@ pub(crate) async fn run(
         Ok(())
     };
     let snapshot = service.change_snapshot(&snapshot.name, forget).await?;
-    match catalog(service)?.remove(snapshot.name.clone(), snapshot.version()).await {
+    match service.snapshot_catalog()?.remove(snapshot.name.clone(), snapshot.version()).await {
         // An earlier request has begun the deletion.
         Err(_) if status(&snapshot).phase == SnapshotPhase::Deleting => {}
         removed => removed.map_err(|error| SNAPSHOT.not_changed(&error, service.identity()))?,

@@ -9,9 +9,9 @@ use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
 use super::check_request;
+use crate::enhanced_snapshot::SNAPSHOT_NAME;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
 use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
-use crate::enhanced_snapshot::{SNAPSHOT_NAME, catalog};
 use crate::service::AnalyticsService;
 use crate::target::Call;
 use crate::texts::OPERATION;
@@ -43,8 +43,8 @@ pub(crate) async fn run(
     };
     let mut details = describe(&snapshot);
     // Another gateway may just have begun it.
-    if details.is_none() && catalog(service)?.refresh().await.is_ok() {
-        details = catalog(service)?.get(&snapshot.name).and_then(|it| describe(&it));
+    if details.is_none() && service.snapshot_catalog()?.refresh().await.is_ok() {
+        details = service.snapshot_catalog()?.get(&snapshot.name).and_then(|it| describe(&it));
     }
     let details = details.ok_or_else(|| {
         let message = format!("Snapshot {} has no operation {id}.", snapshot.name);

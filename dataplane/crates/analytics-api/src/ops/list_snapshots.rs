@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use super::check_request;
 use super::pages::{filter, page};
-use crate::enhanced_snapshot::catalog;
 use crate::enhanced_snapshot::description::{created, summary};
 use crate::enhanced_snapshot::target::AllSnapshots;
 use crate::service::AnalyticsService;
@@ -41,7 +40,7 @@ pub(crate) async fn run(
     (): (),
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
-    let all = catalog(service)?.list(None, usize::MAX).into_iter().map(|snapshot| {
+    let all = service.snapshot_catalog()?.list(None, usize::MAX).into_iter().map(|snapshot| {
         let key = format!("{:020}-{}", created(&snapshot).0.0, snapshot.name);
         (key, summary(service.identity(), &snapshot))
     });

@@ -126,13 +126,6 @@ pub(super) fn note_operations(
     flink.operations.drain(..excess);
 }
 
-/// Cancels the operation that is in progress, if there is one.
-pub(super) fn cancel_operation(flink: &mut FlinkStatus, now: UnixMillis) {
-    if let Some(current) = flink.operations.last_mut().filter(|it| it.status == IN_PROGRESS) {
-        (current.status, current.ended) = ("CANCELLED".to_owned(), Some(text(now)));
-    }
-}
-
 /// The name of the operation during which an application has this phase.
 fn operation(phase: &str) -> Option<&'static str> {
     match phase {

@@ -179,7 +179,7 @@ fn a_return_to_runtime_sql_cancels_the_operation_in_progress() {
     world.step();
     let mut flink = world.flink().clone();
     assert_eq!(flink.operations[0].status, "IN_PROGRESS");
-    end_run(&mut flink, world.now);
+    crate::application::end_flink_run(&mut flink, world.now);
     assert_eq!((&flink.run, &*flink.operations[0].status), (&None, "CANCELLED"));
 }
 
