@@ -92,6 +92,17 @@ struct SeenValues {
     memory_bytes: usize,
 }
 
+impl State {
+    /// The state of `COUNT`.
+    pub(crate) fn with_count(count: u64) -> State {
+        State { count, ..State::default() }
+    }
+
+    pub(crate) fn count(&self) -> u64 {
+        self.count
+    }
+}
+
 impl StateValue for State {
     fn heap_bytes(&self) -> usize {
         self.value.as_ref().map_or(0, |value| value.len())
@@ -174,7 +185,7 @@ impl Aggregator {
             state.count += 1;
             return;
         }
-        let mut one = State { count: 1, ..State::default() };
+        let mut one = State::with_count(1);
         match values {
             Values::Encoded(..) if array.is_null(row) => {}
             Values::Encoded(_, encoded) => {

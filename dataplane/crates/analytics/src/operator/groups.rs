@@ -4,36 +4,52 @@ use std::sync::Arc;
 
 use arrow_array::Int64Array;
 use serde::{Deserialize, Serialize, Serializer};
-use smallvec::{SmallVec, smallvec};
 
 use super::Output;
 use super::keys::{EncodedKeys, Keys};
-use crate::aggregate::{AggregateCall, Aggregator, State, Values};
+use crate::aggregate::{Aggregate, AggregateCall, Aggregator, State, Values};
 use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows, Scalar, array};
 use crate::state::{Key, KeyedState, MergeOperator, StateResult, StateStorage, StateValue};
 
-/// The state of each function for the rows of a group. That of a single function needs no allocation.
+/// The state of each function for the rows of a group.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Vec<State>")]
-pub(super) struct Group(SmallVec<[State; 1]>);
+pub(super) enum Group {
+    /// For the most frequent query, which has only `COUNT(*)`. Many more of these fit into a processor's cache.
+    Count(u64),
+    States(Box<[State]>),
+}
+
+impl Group {
+    fn with_states<R>(&self, read: impl FnOnce(&[State]) -> R) -> R {
+        match self {
+            Group::Count(count) => read(&[State::with_count(*count)]),
+            Group::States(states) => read(states),
+        }
+    }
+}
 
 impl From<Vec<State>> for Group {
     fn from(states: Vec<State>) -> Group {
-        Group(states.into())
+        Group::States(states.into())
     }
 }
 
 impl Serialize for Group {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        self.0[..].serialize(to)
+        self.with_states(|states| states.serialize(to))
     }
 }
 
 impl StateValue for Group {
     fn heap_bytes(&self) -> usize {
-        let states = if self.0.spilled() { size_of_val(&self.0[..]) } else { 0 };
-        states + self.0.iter().map(State::heap_bytes).sum::<usize>()
+        match self {
+            Group::Count(_) => 0,
+            Group::States(states) => {
+                states.iter().map(|state| size_of::<State>() + state.heap_bytes()).sum()
+            }
+        }
     }
 }
 
@@ -73,13 +89,21 @@ impl Grouping {
 
     /// A group without rows.
     pub(super) fn group(&self) -> Group {
-        Group(smallvec![State::default(); self.aggregators.len()])
+        match &*self.aggregators {
+            [only] if only.call().function == Aggregate::CountAll => Group::Count(0),
+            all => Group::States(all.iter().map(|_| State::default()).collect()),
+        }
     }
 
     pub(super) fn add(&self, group: &mut Group, rows: &GroupRows, row: usize) {
-        let functions = self.aggregators.iter().zip(&rows.arguments);
-        for ((aggregator, values), state) in functions.zip(&mut group.0) {
-            aggregator.add(state, values, row);
+        match group {
+            Group::Count(count) => *count += 1,
+            Group::States(states) => {
+                let functions = self.aggregators.iter().zip(&rows.arguments);
+                for ((aggregator, values), state) in functions.zip(states) {
+                    aggregator.add(state, values, row);
+                }
+            }
         }
     }
 
@@ -130,8 +154,13 @@ impl Grouping {
 }
 
 fn merge(aggregators: &[Aggregator], group: &mut Group, later: &Group) {
-    let states = aggregators.iter().zip(&mut group.0).zip(&later.0);
-    states.for_each(|((aggregator, state), later)| aggregator.merge(state, later));
+    later.with_states(|later| match group {
+        Group::Count(count) => *count += later[0].count(),
+        Group::States(states) => {
+            let states = aggregators.iter().zip(states).zip(later);
+            states.for_each(|((aggregator, state), later)| aggregator.merge(state, later));
+        }
+    });
 }
 
 /// Collects rows with the keys of groups and the results of their functions.
@@ -149,7 +178,7 @@ impl<'a> GroupResults<'a> {
             grouping,
             times: Vec::new(),
             keys: Vec::new(),
-            columns: Vec::new(),
+            columns: vec![Vec::new(); grouping.aggregators.len()],
             bytes: 0,
         }
     }
@@ -162,17 +191,16 @@ impl<'a> GroupResults<'a> {
         time: i64,
         out: &mut dyn Output,
     ) -> bool {
-        self.columns.resize(group.0.len(), Vec::new());
-        for (at, (aggregator, state)) in self.grouping.aggregators.iter().zip(&group.0).enumerate()
-        {
-            match aggregator.result(state) {
-                Ok(result) => self.columns[at].push(result),
-                Err(fault) => {
-                    self.columns.iter_mut().for_each(|column| column.truncate(self.times.len()));
-                    out.fail(time, fault);
-                    return false;
-                }
-            }
+        let functions = self.grouping.aggregators.iter().zip(&mut self.columns);
+        let added = group.with_states(|states| {
+            functions.zip(states).try_for_each(|((aggregator, column), state)| {
+                aggregator.result(state).map(|result| column.push(result))
+            })
+        });
+        if let Err(fault) = added {
+            self.columns.iter_mut().for_each(|column| column.truncate(self.times.len()));
+            out.fail(time, fault);
+            return false;
         }
         self.times.push(time);
         self.keys.push(key.into());

@@ -41,6 +41,16 @@ impl<'de> Deserialize<'de> for Key {
     }
 }
 
+/// The first bytes of a key as a number. If those of two keys differ, they are in the order of the keys.
+pub(super) fn prefix(key: &[u8]) -> u128 {
+    let start = key.first_chunk().copied().unwrap_or_else(|| {
+        let mut start = [0; 16];
+        start[..key.len()].copy_from_slice(key);
+        start
+    });
+    u128::from_be_bytes(start)
+}
+
 /// Returns the positions of keys in the order of the keys.
 pub(super) fn sorted_positions<'a>(count: usize, key: impl Fn(usize) -> &'a [u8]) -> Vec<usize> {
     let first = if count == 0 { &[] } else { key(0) };
@@ -51,10 +61,7 @@ pub(super) fn sorted_positions<'a>(count: usize, key: impl Fn(usize) -> &'a [u8]
     let common = (0..count).fold(first.len(), common);
     // Most comparisons need only the first bytes that differ, and then read no key.
     let start = |at| {
-        let (rest, mut start) = (&key(at)[common..], [0; 16]);
-        let length = rest.len().min(start.len());
-        start[..length].copy_from_slice(&rest[..length]);
-        let start = u128::from_be_bytes(start);
+        let start = prefix(&key(at)[common..]);
         (((start >> 64) as u64, start as u64), at)
     };
     let mut starts: Vec<((u64, u64), usize)> = (0..count).map(start).collect();

@@ -26,6 +26,8 @@ const PARALLEL_ROWS_MIN: usize = 1_024;
 const PARALLEL_KEYS_MIN: usize = 100_000;
 /// With a merge operator, one of this many keys is loaded nevertheless, to estimate what a compaction would drop.
 const SAMPLED_KEYS: usize = 256;
+/// The number of sorted entries that are fetched in one loop, so that the processor waits for their cache misses together.
+const FETCHED_ENTRIES: usize = 32;
 
 pub(crate) struct KeyedState<V> {
     table: Box<Table<V>>,
@@ -179,7 +181,10 @@ fn for_each_combined<V: StateValue>(
         only_frozen.filter(|entry| table.find(hash(&entry.key), &entry.key).is_none());
     let entries: Vec<&Entry<V>> = table.entries().chain(only_frozen).collect();
     let order = sorted_positions(entries.len(), |at| &entries[at].key);
-    let sorted = order.into_iter().map(|at| (&*entries[at].key, entries[at]));
+    let sorted = order.chunks(FETCHED_ENTRIES).flat_map(|chunk| {
+        let fetched = chunk.iter().map(|at| (&*entries[*at].key, entries[*at]));
+        fetched.collect::<SmallVec<[_; FETCHED_ENTRIES]>>()
+    });
     merge(sorted, runs, |key, entry, stored| {
         let stored = stored.map(|found| found.map(LazyValue::Encoded));
         let older = frozen.zip(entry).and_then(|(frozen, entry)| {
@@ -195,6 +200,7 @@ fn in_memory<V: StateValue>(entry: &Entry<V>) -> EntryValue<LazyValue<'_, V>> {
 
 impl<V: StateValue> OlderValues<V> {
     /// The value for a change of a key that is not in the table.
+    #[inline]
     fn load(&self, hash: u64, key: &[u8]) -> StateResult<(Option<V>, OlderEntries)> {
         if self.operator.is_some() && !(hash >> 32).is_multiple_of(SAMPLED_KEYS as u64) {
             return Ok((None, OlderEntries::Unknown));

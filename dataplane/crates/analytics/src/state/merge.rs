@@ -2,11 +2,18 @@
 
 use std::sync::Arc;
 
+use super::key::prefix;
 use super::run::{Cursor, Run, StoredValue};
 use super::storage::StateResult;
 
-/// A cursor that is not at its end, and the number of runs that are newer than its own.
-type AgedCursor<'a> = (Box<Cursor<'a>>, usize);
+/// A cursor that is not at its end.
+struct RunCursor<'a> {
+    cursor: Box<Cursor<'a>>,
+    /// The [`prefix`] of its key, which decides most comparisons.
+    prefix: u128,
+    /// The number of newer runs.
+    age: usize,
+}
 
 /// Calls `each` for all keys in their order, with the entry in memory and the stored ones, newest first.
 /// `memory` is sorted, and the oldest of `runs` comes first.
@@ -18,33 +25,44 @@ pub(super) fn merge<'a, T>(
     // The cursor with the first key is the last one. Of equal keys, that is the one of the newest run.
     let mut cursors = Vec::new();
     for (age, run) in runs.iter().rev().enumerate() {
-        insert_sorted(&mut cursors, (Box::new(run.cursor()?), age));
+        insert_sorted(&mut cursors, Box::new(run.cursor()?), age);
     }
-    let (mut memory, mut equal) = (memory.peekable(), Vec::new());
+    let mut memory = memory.map(|(key, value)| ((prefix(key), key), value)).peekable();
+    let mut equal = Vec::new();
     while let Some(mut newest) = cursors.pop() {
-        let key = newest.0.key().expect("cursors at their end are dropped");
-        while let Some((key, value)) = memory.next_if(|(other, _)| *other < key) {
+        let key = newest.key();
+        while let Some(((_, key), value)) = memory.next_if(|(other, _)| *other < key) {
             each(key, Some(value), &mut std::iter::empty())?;
         }
-        while let Some(older) = cursors.pop_if(|(older, _)| older.key() == Some(key)) {
+        while let Some(older) = cursors.pop_if(|older| older.key() == key) {
             equal.push(older);
         }
         let in_memory = memory.next_if(|(other, _)| *other == key).map(|(_, value)| value);
-        each(key, in_memory, &mut [&newest].into_iter().chain(&equal).map(|(it, _)| it.value()))?;
-        newest.0.advance()?;
-        insert_sorted(&mut cursors, newest);
-        while let Some(mut older) = equal.pop() {
-            older.0.advance()?;
-            insert_sorted(&mut cursors, older);
+        let mut stored = std::iter::once(&newest).chain(&equal).map(|it| it.cursor.value());
+        each(key.1, in_memory, &mut stored)?;
+        loop {
+            newest.cursor.advance()?;
+            insert_sorted(&mut cursors, newest.cursor, newest.age);
+            let Some(older) = equal.pop() else { break };
+            newest = older;
         }
     }
-    memory.try_for_each(|(key, value)| each(key, Some(value), &mut std::iter::empty()))
+    memory.try_for_each(|((_, key), value)| each(key, Some(value), &mut std::iter::empty()))
+}
+
+impl RunCursor<'_> {
+    fn key(&self) -> (u128, &[u8]) {
+        (self.prefix, self.cursor.key().expect("cursors at their end are dropped"))
+    }
 }
 
 /// Drops a cursor that is at its end.
-fn insert_sorted<'a>(cursors: &mut Vec<AgedCursor<'a>>, new: AgedCursor<'a>) {
-    if let key @ Some(_) = new.0.key() {
-        let at = cursors.partition_point(|(other, age)| (key, new.1) < (other.key(), *age));
-        cursors.insert(at, new);
-    }
+fn insert_sorted<'a>(cursors: &mut Vec<RunCursor<'a>>, cursor: Box<Cursor<'a>>, age: usize) {
+    let Some(prefix) = cursor.key().map(prefix) else { return };
+    let new = RunCursor { cursor, prefix, age };
+    let at = cursors.partition_point(|other| match prefix == other.prefix {
+        true => (new.key(), age) < (other.key(), other.age),
+        false => prefix < other.prefix,
+    });
+    cursors.insert(at, new);
 }

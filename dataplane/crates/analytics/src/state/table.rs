@@ -115,8 +115,8 @@ impl<V: StateValue> Table<V> {
     }
 
     pub(super) fn memory_bytes(&self) -> usize {
-        // A hash table is about half full.
-        2 * self.len() * size_of::<Entry<V>>()
+        // A hash table that has just grown is less than half full, and its earlier memory is not free at once.
+        3 * self.len() * size_of::<Entry<V>>()
             + self.0.iter().map(|it| it.heap_bytes).sum::<usize>()
     }
 
