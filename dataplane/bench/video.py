@@ -10,7 +10,8 @@ durable before it acknowledges it. ffmpeg runs once for each camera, copies the 
 - Full speed: 40 cameras send as fast as they can; the sender shares the processors. The time ends with the last acknowledgement,
   or when ffmpeg has ended and its files are flushed. The median of three runs in turn counts.
 - Viewers: each reads the live playlist of one camera twice in a second, and each new fragment once.
-- Delay: from the time of a picture at the camera until hls.js shows it in Chromium, with its default settings.
+- Delay: from the time of a picture at the camera until hls.js shows it in Chromium, with its default settings, after five
+  seconds of playing. With parts, the video stream has `lowLatency: {}`. The median of three runs counts.
 """
 
 import http.client
@@ -26,6 +27,7 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -79,14 +81,14 @@ class Receiver:
 
 
 class Leat(Receiver):
-    def __init__(self, cameras: int, media: bytes) -> None:
+    def __init__(self, cameras: int, media: bytes, **spec: object) -> None:
         super().__init__()
+        manifest, resource = WORK / "cameras.yaml", {"apiVersion": "leat.dev/v1alpha1", "kind": "VideoStream", "spec": {"retentionHours": 1, **spec}}
+        manifest.write_text("\n---\n".join(json.dumps(resource | {"metadata": {"name": f"camera-{camera}"}}) for camera in range(cameras)))
         self.port = free_port()
-        command: list[str | Path] = [LEAT, "standalone", "--data-dir", WORK, "--listen", f"127.0.0.1:{self.port}"]
-        self.processes.append(subprocess.Popen(command, stderr=subprocess.DEVNULL))
+        command: list[str | Path] = [LEAT, "standalone", "--data-dir", WORK / "data", "--listen", f"127.0.0.1:{self.port}"]
+        self.processes.append(subprocess.Popen([*command, "-f", manifest], stderr=subprocess.DEVNULL))
         connect(self.port).close()
-        for camera in range(cameras):
-            self.call("createStream", {"StreamName": f"camera-{camera}", "DataRetentionInHours": 1})
         for camera in range(cameras):
             while self.call("describeStream", {"StreamName": f"camera-{camera}"})["StreamInfo"]["Status"] != "ACTIVE":
                 time.sleep(0.05)
@@ -113,6 +115,9 @@ class Leat(Receiver):
         for camera in self.cameras:
             acks = camera.makefile("rb").read()
             assert acks.count(b"PERSISTED") == SECONDS, acks
+
+
+WITH_PARTS = partial(Leat, lowLatency={})
 
 
 class Ffmpeg(Receiver):
@@ -193,18 +198,18 @@ def watch(leat: Leat, viewers: int) -> None:
     assert all(len(seen) >= SECONDS - 3 for seen in connections.values()), "the viewers are slower than the camera"
 
 
-def delay(leat: Leat) -> float:
+def play(leat: Leat) -> Any:
     time.sleep(WARM_SECONDS)
-    return float(subprocess.check_output(["node", "live_delay.mjs", leat.live_url()], cwd=ROOT / "e2e/clients/js"))
+    return json.loads(subprocess.check_output(["node", "live.mjs", leat.live_url()], cwd=ROOT / "e2e/clients/js"))
 
 
 def main() -> None:
     media = encode()
     print(f"a camera sends {len(media) * 8 / SECONDS / 1e6:.2f} Mbit/s")
     for cameras in (10, 100):
-        for kind in (Leat, Ffmpeg):
-            with running(kind, cameras, media) as receiver:
-                print(f"{kind.__name__}, {cameras} cameras in real time: {send_in_real_time(receiver, media):.1%} of a processor", flush=True)
+        for name, start in [("Leat", Leat), ("Leat with parts", WITH_PARTS), ("Ffmpeg", Ffmpeg)]:
+            with running(start, cameras, media) as receiver:
+                print(f"{name}, {cameras} cameras in real time: {send_in_real_time(receiver, media):.1%} of a processor", flush=True)
     speeds: dict[str, list[float]] = {}
     for kind in 3 * (Leat, Ffmpeg):
         with running(kind, 40, media) as receiver:
@@ -218,10 +223,15 @@ def main() -> None:
                 share = pool.submit(send_in_real_time, leat, media)
                 watching.result()
                 print(f"one camera with {viewers} viewers: {share.result():.1%} of a processor", flush=True)
-        with running(Leat, 1, media) as leat:
-            shown = pool.submit(delay, leat)
-            send_in_real_time(leat, media)
-            print(f"delay from the camera to the player: {shown.result():.1f} s")
+        for name, start in [("without parts", Leat), ("with parts", WITH_PARTS)]:
+            played = []
+            for _ in range(3):
+                with running(start, 1, media) as leat:
+                    playing = pool.submit(play, leat)
+                    send_in_real_time(leat, media)
+                    played.append(playing.result())
+            delays = [round(run["delay"], 2) for run in played]
+            print(f"delay {name}: {statistics.median(delays):.1f} s of {delays}; {sum(run['stalls'] for run in played)} stalls", flush=True)
 
 
 if __name__ == "__main__":

@@ -17,7 +17,6 @@ use prometheus_client::registry::Registry;
 use telemetry::Readiness;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, Semaphore};
-use video_api::SignalingRooms;
 
 use crate::accounts::Accounts;
 use crate::services;
@@ -27,6 +26,7 @@ pub(crate) use dashboard::Dashboards;
 use endpoint::Endpoint;
 use memory::RequestMemory;
 use response::{ReplyBody, plain, typed};
+pub(crate) use signaling::Channels;
 #[cfg(feature = "kubernetes")]
 pub(crate) use signaling::Gateways;
 use signaling::SignalingEndpoint;
@@ -64,10 +64,7 @@ pub(crate) struct ServerOptions {
     pub(crate) memory_bytes_max: usize,
     pub(crate) readiness: Readiness,
     pub(crate) registry: Arc<Registry>,
-    pub(crate) signaling_rooms: SignalingRooms,
-    /// The gateways that share the signaling channels. `None` for a single process.
-    #[cfg(feature = "kubernetes")]
-    pub(crate) gateways: Option<Arc<Gateways>>,
+    pub(crate) channels: Channels,
     /// `None` if there are no applications on Apache Flink.
     #[cfg(all(feature = "analytics", feature = "kubernetes"))]
     pub(crate) dashboards: Option<Dashboards>,

@@ -15,6 +15,7 @@ use own_streams::OwnStreams;
 
 #[cfg(feature = "analytics")]
 pub(crate) mod analytics;
+pub(crate) mod buckets;
 pub(crate) mod intake;
 pub(crate) mod own_streams;
 #[cfg(feature = "analytics")]

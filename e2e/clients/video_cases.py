@@ -3,7 +3,7 @@
     video_cases.py ENDPOINT CASES_DIRECTORY
 
 Each case has a stream of its own. Checked are the acknowledgements, ListFragments, and every frame in GetMedia,
-GetMediaForFragmentList, HLS, DASH and GetClip. ffmpeg reads the last three. Images are compared with what it decodes.
+GetMediaForFragmentList, HLS in both formats, DASH and GetClip. ffmpeg reads the last three. Images are compared with what it decodes.
 """
 
 import base64
@@ -94,9 +94,18 @@ def expected_frames(path: Path) -> Frames:
 
 def played_frames(url: str, tracks: int) -> Frames:
     """The hashes of the frames that ffmpeg reads, by track."""
-    frames: Frames = {}
     maps = [part for track in range(tracks) for part in ("-map", f"0:{track}")]
-    command = ["ffmpeg", "-v", "error", "-i", url, *maps, "-c", "copy", "-f", "framemd5", "-"]
+    return frame_hashes("-i", url, *maps, "-c", "copy")
+
+
+def decoded_frames(url: str, *options: str) -> Frames:
+    """The same with decoded pictures, because MPEG-TS adds headers to frames."""
+    return frame_hashes("-i", url, "-vsync", "passthrough", "-c:a", "copy", *options)
+
+
+def frame_hashes(*arguments: str) -> Frames:
+    frames: Frames = {}
+    command = ["ffmpeg", "-v", "error", *arguments, "-f", "framemd5", "-"]
     output = subprocess.run(command, capture_output=True, text=True, check=True, timeout=30)
     for line in output.stdout.splitlines():
         if not line.startswith("#"):
@@ -174,6 +183,11 @@ def check_playback(archive: Any, stream: str, listed: list[dict[str, Any]], want
     path = Path(f"{stream}.mp4")
     path.write_bytes(clip["Payload"].read())
     assert played_frames(str(path), len(want)) == want, f"{stream}: GetClip"
+    session = archive.get_hls_streaming_session_url(
+        StreamName=stream, PlaybackMode="ON_DEMAND", HLSFragmentSelector=selector, ContainerFormat="MPEG_TS"
+    )
+    transported = decoded_frames(session["HLSStreamingSessionURL"], "-bsf:a", "aac_adtstoasc")
+    assert transported == decoded_frames(str(path)), f"{stream}: MPEG-TS"
     if stream in PICTURED:
         check_images(archive, stream, listed[0], path)
 

@@ -3,6 +3,7 @@
     video_players.py ENDPOINT
 """
 
+import base64
 import json
 import subprocess
 import sys
@@ -10,16 +11,27 @@ import time
 from pathlib import Path
 
 from video_cases import Server
+from video_client import ffmpeg
 
 SECONDS = 12
-# Each second is 16 levels of grey lighter than the one before.
+# The test picture has its second in large digits, in this area.
+DIGITS = "crop=64:56:224:62,format=gray"
+PICTURES = ["-f", "lavfi", "-i", f"testsrc=size=320x180:rate=25:duration={SECONDS}"]
 MEDIA = [
-    *["-f", "lavfi", "-i", f"color=black:size=320x180:rate=25:duration={SECONDS}"],
+    *PICTURES,
     *["-f", "lavfi", "-i", f"sine=frequency=440:sample_rate=48000:duration={SECONDS}"],
-    *["-vf", "geq=lum='16+14*floor(T)':cb=128:cr=128", "-c:v", "libx264", "-pix_fmt", "yuv420p"],
+    *["-c:v", "libx264", "-pix_fmt", "yuv420p"],
     *["-g", "50", "-bf", "2", "-c:a", "aac", "-cluster_time_limit", "10000"],
     *["-cluster_size_limit", "40M", "-f", "matroska", "-"],
 ]
+
+
+def read_second(screenshot: str) -> int:
+    """The second whose digits are most like those in a screenshot."""
+    shown = ffmpeg("-i", "-", "-vf", DIGITS, "-f", "rawvideo", "-", data=base64.b64decode(screenshot))
+    digits = ffmpeg(*PICTURES, "-vf", f"framestep=25,{DIGITS}", "-f", "rawvideo", "-")
+    differences = [sum(abs(a - b) for a, b in zip(shown, digits[second * len(shown):])) for second in range(SECONDS)]
+    return differences.index(min(differences))
 
 
 def main() -> None:
@@ -53,11 +65,9 @@ def main() -> None:
         done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=90)
         assert done.returncode == 0, f"{kind}: {done.stdout}{done.stderr}"
         result = json.loads(done.stdout)
-        for grey, at in [result["played"], result["sought"]]:
-            # The browser stretches 16 to 235 into 0 to 255.
-            shown = grey * 219 / 255 / 14
-            second = int(at - result["start"])
-            assert abs(shown - second) < 1.2, f"{kind}: {result}"
+        for screenshot, at in [result.pop("played"), result.pop("sought")]:
+            shown = read_second(screenshot)
+            assert abs(shown + 0.5 - (at - result["start"])) < 0.7, f"{kind}: second {shown} is shown at {at}: {result}"
         assert result["audio"], f"{kind}: no sound: {result}"
         print(kind, result)
 

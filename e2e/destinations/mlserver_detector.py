@@ -1,5 +1,6 @@
 """The runtime with which MLServer runs a detector in the format ONNX."""
 
+import numpy
 import onnxruntime
 from mlserver import MLModel
 from mlserver.codecs import NumpyCodec
@@ -15,5 +16,6 @@ class Detector(MLModel):
 
     async def predict(self, payload: InferenceRequest) -> InferenceResponse:
         [expected], [given] = self.session.get_inputs(), payload.inputs
-        [rows] = self.session.run(None, {expected.name: NumpyCodec.decode_input(given)})
+        # The model takes one picture at a time.
+        rows = numpy.concatenate([self.session.run(None, {expected.name: picture[None]})[0] for picture in NumpyCodec.decode_input(given)])
         return InferenceResponse(model_name=self.name, id=payload.id, outputs=[NumpyCodec.encode_output("objects", rows)])

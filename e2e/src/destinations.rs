@@ -350,8 +350,8 @@ service:
             "name": "detector",
             "implementation": "mlserver_detector.Detector",
             "parameters": {"uri": model},
-            "inputs": [{"name": "images", "datatype": "FP32", "shape": [1, 512, 512, 3]}],
-            "outputs": [{"name": "objects", "datatype": "FP32", "shape": [1, 100, 6]}],
+            "inputs": [{"name": "images", "datatype": "FP32", "shape": [-1, 512, 512, 3]}],
+            "outputs": [{"name": "objects", "datatype": "FP32", "shape": [-1, 100, 6]}],
         });
         std::fs::write(directory.join("model-settings.json"), settings.to_string())?;
         let ports = free_ports::<3>()?;

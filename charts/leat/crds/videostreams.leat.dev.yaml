@@ -247,10 +247,40 @@ spec:
                 nullable: true
                 type: array
               detectors:
-                description: Detectors that analyse the pictures.
+                description: Detectors that analyse the pictures or the sound.
                 items:
-                  description: Analyses pictures and writes a record for each detection to a Stream.
+                  description: Analyses pictures or sound, and writes a record for each detection to a Stream.
                   properties:
+                    audio:
+                      description: Built-in detection of loud sound and of silence.
+                      nullable: true
+                      properties:
+                        loudDecibels:
+                          description: The level from which sound is loud. -20 when not set.
+                          format: int32
+                          maximum: 0.0
+                          minimum: -100.0
+                          nullable: true
+                          type: integer
+                        reportLevels:
+                          description: True to write a record for each measured level. false when not set.
+                          nullable: true
+                          type: boolean
+                        silenceDecibels:
+                          description: The level below which there is silence. -60 when not set.
+                          format: int32
+                          maximum: 0.0
+                          minimum: -100.0
+                          nullable: true
+                          type: integer
+                        silenceSeconds:
+                          description: The time after which silence is reported, in seconds. 5 when not set.
+                          format: uint32
+                          maximum: 86400.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                      type: object
                     cooldownSeconds:
                       description: |-
                         The pause after a detection, before the next one of the same class in the same zone, in
@@ -363,6 +393,13 @@ spec:
                       description: A model on a server with version 2 of the Open Inference Protocol.
                       nullable: true
                       properties:
+                        batchSize:
+                          description: The largest number of pictures in a request. They are all of one fragment. 1 when not set.
+                          format: uint32
+                          maximum: 16.0
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
                         classes:
                           description: The classes to report, by name. All classes when not set.
                           items:
@@ -609,7 +646,7 @@ spec:
                       nullable: true
                       type: string
                     sampling:
-                      description: The selection of pictures to analyse.
+                      description: The selection of pictures to analyse, or the time over which the level of sound is measured.
                       nullable: true
                       properties:
                         intervalMilliseconds:
@@ -691,8 +728,8 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: set exactly one of motion and openInference
-                    rule: '[has(self.motion), has(self.openInference)].exists_one(set, set)'
+                  - message: set exactly one of motion, openInference and audio
+                    rule: '[has(self.motion), has(self.openInference), has(self.audio)].exists_one(set, set)'
                   - message: 'recordFormat Rekognition is for openInference: motion has no confidence'
                     rule: '!has(self.recordFormat) || self.recordFormat != ''Rekognition'' || has(self.openInference)'
                 maxItems: 16
@@ -973,6 +1010,18 @@ spec:
                 required:
                 - rtsp
                 type: object
+              lowLatency:
+                description: Lets live HLS players read a fragment while it arrives. Off when not set.
+                nullable: true
+                properties:
+                  partMilliseconds:
+                    description: The duration of a part, in milliseconds. Players stay three parts behind. 300 when not set.
+                    format: uint32
+                    maximum: 2000.0
+                    minimum: 100.0
+                    nullable: true
+                    type: integer
+                type: object
               mediaType:
                 description: |-
                   The media type, as in video/h264,audio/aac. The AWS API returns it; Leat does not compare it
@@ -1000,6 +1049,10 @@ spec:
                     required:
                     - name
                     type: object
+                  taggedFragments:
+                    description: True to send notifications about tagged fragments. true when not set.
+                    nullable: true
+                    type: boolean
                   webhook:
                     description: A service. It gets a POST request for each notification.
                     nullable: true
@@ -1187,6 +1240,13 @@ spec:
                 minimum: 64.0
                 nullable: true
                 type: integer
+              sessionGeneration:
+                description: Any change of this number ends all HLS and DASH sessions. 0 when not set.
+                format: uint32
+                maximum: 1000000000.0
+                minimum: 0.0
+                nullable: true
+                type: integer
               storage:
                 description: The persistent volume of each pod. Cannot be changed.
                 nullable: true
@@ -1235,6 +1295,107 @@ spec:
                 minItems: 1
                 nullable: true
                 type: array
+              warmStorage:
+                description: Keeps a copy of each fragment in a bucket. retentionSizeMiB then limits only the disk.
+                nullable: true
+                properties:
+                  enabled:
+                    description: True to copy new fragments. With false, earlier copies are still read. true when not set.
+                    nullable: true
+                    type: boolean
+                  s3:
+                    description: The bucket for the fragments. On Kubernetes, it needs credentials.
+                    properties:
+                      bucket:
+                        description: The bucket.
+                        maxLength: 63
+                        minLength: 3
+                        type: string
+                      credentials:
+                        description: The access key for requests to the bucket. The pod's own identity when not set.
+                        nullable: true
+                        properties:
+                          accessKeyIdRef:
+                            description: The Secret entry with the access key id.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretAccessKeyRef:
+                            description: The Secret entry with the secret access key.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          sessionTokenRef:
+                            description: The Secret entry with the session token, for temporary keys.
+                            nullable: true
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - accessKeyIdRef
+                        - secretAccessKeyRef
+                        type: object
+                      endpoint:
+                        description: |-
+                          The URL of the server, for servers other than AWS, as in http://minio:9000. AWS's when not
+                          set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      prefix:
+                        description: The start of object keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      region:
+                        description: The region that requests are signed for. us-east-1 when not set.
+                        maxLength: 64
+                        minLength: 1
+                        nullable: true
+                        type: string
+                    required:
+                    - bucket
+                    type: object
+                required:
+                - s3
+                type: object
             type: object
             x-kubernetes-validations:
             - message: 'storage cannot be changed: create another VideoStream'

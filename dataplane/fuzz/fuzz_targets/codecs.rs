@@ -1,9 +1,9 @@
-//! Reads the headers of H.264, H.265 and AAC, and decodes damaged video: any bytes are refused or become pictures.
+//! Reads the headers of H.264, H.265 and AAC, and decodes damaged media: any bytes are refused or become pictures or sound.
 
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use media::{Codec, Event, Fragment, Limits, Splitter, Track, TrackKind, mp4};
+use media::{Codec, Event, Fragment, Limits, Splitter, Track, TrackKind, mp4, mpeg_ts};
 
 const VIDEOS: [&[u8]; 2] = [
     include_bytes!("../../crates/pictures/src/decode/data/h264.mkv"),
@@ -38,10 +38,14 @@ fuzz_target!(
         let video = Track { codec_private: header.to_vec(), ..parsed.tracks[0].clone() };
         let audio = Track { kind: TrackKind::Audio, codec_id: "A_AAC".to_owned(), ..video.clone() };
         damage(&mut parsed.tracks[0].codec_private, &in_header);
-        for track in [&video, &audio, &parsed.tracks[0]] {
-            let _ = Codec::of(track).map(|codec| mp4::initialization(track, &codec));
-        }
         damage(&mut bytes[parsed.frames[0].bytes.start..], &in_frames);
+        for track in [&video, &audio, &parsed.tracks[0]] {
+            let Ok(codec) = Codec::of(track) else { continue };
+            let _ = mp4::initialization(track, &codec);
+            assert_eq!(mpeg_ts::write(&[&(track.clone(), codec)], &parsed, &bytes, 0).len() % 188, 0);
+        }
+        let frames = parsed.frames[..2].to_vec();
+        let _ = sound::decode(&Fragment { tracks: vec![audio], frames, tags: Vec::new() }, &bytes, |_, _| {});
         let _ = pictures::decode(&parsed, &bytes, |_, _| true, |shown| {
             let pictures::Picture { width, height, y, .. } = shown.picture;
             assert_eq!(y.len(), width * height);

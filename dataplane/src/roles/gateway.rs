@@ -28,7 +28,7 @@ use crate::roles::route;
 use crate::roles::stream::read_keys;
 #[cfg(feature = "analytics")]
 use crate::server::Dashboards;
-use crate::server::{Gateways, Server, ServerOptions};
+use crate::server::{Channels, Gateways, Server, ServerOptions};
 use crate::services::Shared;
 use crate::tls::{EndpointTls, NodeTls};
 use accounts::{AccountsOptions, Namespaces};
@@ -76,12 +76,20 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     #[cfg(feature = "analytics")]
     let dashboards = Dashboards::new(Arc::clone(&keys), &args.video_endpoint);
     let rooms = SignalingRooms::default();
+    let gateways = match args.namespace.as_deref().zip(args.pod.as_deref()) {
+        Some(own) => {
+            let listen = args.listen.ip();
+            Some(Gateways::start(client.clone(), listen, own, node_tls, rooms.clone()).await?)
+        }
+        None => None,
+    };
+    let connector = Channels { rooms: rooms.clone(), gateways };
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
         streams: Arc::clone(&streams),
         deliveries,
         videos,
         channels: Arc::clone(&channels),
-        signaling_rooms: rooms.clone(),
+        connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
         #[cfg(feature = "analytics")]
@@ -101,15 +109,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         },
         client: client.clone(),
     }));
-    access_keys::start(client.clone(), Arc::clone(&accounts)).await?;
-    signaling::disconnect_deleted(channels, rooms.clone(), args.region.clone());
-    let gateways = match args.namespace.as_deref().zip(args.pod.as_deref()) {
-        Some(own) => {
-            let listen = args.listen.ip();
-            Some(Gateways::start(client, listen, own, node_tls, rooms.clone()).await?)
-        }
-        None => None,
-    };
+    access_keys::start(client, Arc::clone(&accounts)).await?;
+    signaling::disconnect_deleted(channels, rooms, args.region.clone());
     data_keys::start(streams, keys);
     let listener = TcpListener::bind(args.listen);
     let listener = listener.await.with_context(|| format!("listen on {}", args.listen))?;
@@ -121,8 +122,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         memory_bytes_max: args.memory_requests << 20,
         readiness: readiness.clone(),
         registry: Arc::new(registry),
-        signaling_rooms: rooms,
-        gateways,
+        channels: connector,
         #[cfg(feature = "analytics")]
         dashboards: Some(dashboards),
     });

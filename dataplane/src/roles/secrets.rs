@@ -1,16 +1,19 @@
 //! The Kubernetes Secrets that the resources of a namespace use. They are read again periodically.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{PoisonError, RwLock, RwLockWriteGuard};
+use std::sync::{Arc, PoisonError, RwLock, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
-use delivery::{MissingSecret, Secrets};
+use delivery::{MissingSecret, ObjectStores, Secrets, Stores};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client, ResourceExt};
 use resource_rules::names::FIELD_MANAGER;
+use resource_rules::secret_names;
 use resources::pods::SecretRef;
 use tokio::sync::Mutex;
+
+use crate::services::buckets::BucketReader;
 
 /// The interval between two reads of a Secret, and so the longest delay until a change takes effect.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
@@ -91,6 +94,22 @@ impl NamespaceSecrets {
     fn write(&self) -> RwLockWriteGuard<'_, HashMap<String, Result<Entries, String>>> {
         self.cache.write().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Reads the buckets of a namespace in a process that serves all namespaces. It keeps no Secrets, only clients.
+pub(super) fn buckets(client: Client, namespace: &str, region: &str) -> Arc<BucketReader> {
+    let (namespace, region) = (namespace.to_owned(), region.to_owned());
+    Arc::new(BucketReader::new(Box::new(move |location| {
+        let (secrets, region) = (NamespaceSecrets::new(client.clone(), &namespace), region.clone());
+        Box::pin(async move {
+            // The identity of this process is not for the buckets of users.
+            if location.credentials.is_none() {
+                return Err("the bucket has no credentials".to_owned());
+            }
+            secrets.refresh(&secret_names(&location)).await;
+            Ok(Arc::new(ObjectStores::new(Arc::new(secrets), &region)) as Arc<dyn Stores>)
+        })
+    })))
 }
 
 /// True for Secrets of Leat itself. They contain access keys and the cluster's keys, which must never be sent to a

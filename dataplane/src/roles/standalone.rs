@@ -31,7 +31,7 @@ use storage::crashsafe;
 use streams_api::{LoadCounters, Shards};
 use telemetry::Readiness;
 use tokio::net::TcpListener;
-use video_api::{SignalingOptions, SignalingRooms};
+use video_api::SignalingOptions;
 use video_catalog::{LocalChannelCatalog, LocalVideoCatalog};
 
 use crate::accounts::OneAccount;
@@ -43,7 +43,7 @@ use crate::roles::engine::{self, EngineSettings};
 #[cfg(feature = "analytics")]
 use crate::roles::groups::find_shard;
 use crate::roles::shard_manager::ShardManager;
-use crate::server::{Server, ServerOptions};
+use crate::server::{Channels, Server, ServerOptions};
 #[cfg(feature = "analytics")]
 use crate::services::AccountApplications;
 #[cfg(feature = "analytics")]
@@ -153,14 +153,15 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
     let identity = Identity { region: args.region.clone(), account: account.clone() };
-    let video = videos.service(identity, &shards, video_endpoint.clone());
-    let signaling_rooms = SignalingRooms::default();
+    let video =
+        videos.service(identity, &shards, Arc::clone(&context.stores), video_endpoint.clone());
+    let connector = Channels::default();
     let channels = LocalChannelCatalog::open(&args.data_dir.join("signaling-channels"))?;
     // Nothing else changes them before the server listens.
     let signaled = videos::apply_channels(&channels, wanted.channels).await?;
     let video = video.with_signaling(SignalingOptions {
         channels: Arc::new(channels),
-        rooms: signaling_rooms.clone(),
+        connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
     });
     let account = Account {
@@ -284,9 +285,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
         memory_bytes_max: args.memory_requests << 20,
         readiness: readiness.clone(),
         registry: Arc::new(registry),
-        signaling_rooms,
-        #[cfg(feature = "kubernetes")]
-        gateways: None,
+        channels: connector,
         #[cfg(all(feature = "analytics", feature = "kubernetes"))]
         dashboards: None,
     });

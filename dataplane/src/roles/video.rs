@@ -32,6 +32,7 @@ use crate::roles::route;
 use crate::roles::secrets::NamespaceSecrets;
 use crate::roles::status_reporter::StatusReporter;
 use crate::roles::video_tasks::VideoTasks;
+use crate::services::buckets::BucketReader;
 use crate::services::{DeliveryParts, Shared, video};
 use crate::tls::NodeTls;
 
@@ -76,7 +77,8 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let admin = admin.with_context(|| format!("listen on port {ADMIN_PORT}"))?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
-    let service = video::of_namespace(&shared, (&streams, &videos), &namespace, "", None);
+    let buckets = Arc::new(BucketReader::of_stores(Arc::clone(&environment.stores)));
+    let service = video::of_namespace(&shared, (&streams, &videos), &namespace, "", buckets, None);
     let context = video_analysis::Context {
         video: service,
         environment,

@@ -25,6 +25,8 @@ fn is_same(before: &VideoStreamSpec, now: &VideoStreamSpec) -> bool {
         && before.alerts == now.alerts
         && before.notifications == now.notifications
         && before.image_generation == now.image_generation
+        && before.warm_storage == now.warm_storage
+        && (now.warm_storage.is_none() || before.retention_hours == now.retention_hours)
 }
 
 impl VideoTasks {

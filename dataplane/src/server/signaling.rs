@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use auth::{Caller, RequestParts, SignedRequest, body_sha256};
-use aws_protocol::{ApiError, Encoding, ErrorCode};
+use aws_protocol::{ApiError, Encoding};
 use aws_service::invalid_argument;
 use futures_util::{SinkExt, StreamExt};
 use http::{HeaderMap, Method, Request, Response, StatusCode, header};
@@ -18,15 +18,18 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 use tokio_tungstenite::tungstenite::protocol::{Role as Side, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Error, Message};
-use video_api::{ChannelAccess, DECLARATION, Role, SignalingClient, SignalingRooms};
+use video_api::{ChannelAccess, DECLARATION, Role, SignalingClient};
 
 use super::endpoint::signed_headers;
 use super::response::{ReplyBody, error, plain};
 use super::{Connection, ServerOptions};
 use crate::accounts::Accounts;
+pub(crate) use channels::Channels;
+use channels::Connected;
 #[cfg(feature = "kubernetes")]
 pub(crate) use gateways::Gateways;
 
+mod channels;
 #[cfg(feature = "kubernetes")]
 mod gateways;
 
@@ -48,26 +51,15 @@ const GO_AWAY_BEFORE: Duration = Duration::from_secs(60);
 #[derive(Clone)]
 pub(super) struct SignalingEndpoint {
     accounts: Arc<dyn Accounts>,
-    rooms: SignalingRooms,
-    #[cfg(feature = "kubernetes")]
-    gateways: Option<Arc<Gateways>>,
+    channels: Channels,
     stopping: Arc<watch::Sender<bool>>,
-}
-
-/// A client, and where its channel is.
-enum Connected {
-    Here(SignalingClient),
-    #[cfg(feature = "kubernetes")]
-    Elsewhere(Box<dyn peer::Connection>),
 }
 
 impl SignalingEndpoint {
     pub(super) fn new(options: &ServerOptions) -> SignalingEndpoint {
         SignalingEndpoint {
             accounts: Arc::clone(&options.accounts),
-            rooms: options.signaling_rooms.clone(),
-            #[cfg(feature = "kubernetes")]
-            gateways: options.gateways.clone(),
+            channels: options.channels.clone(),
             stopping: Arc::new(watch::Sender::new(false)),
         }
     }
@@ -104,7 +96,7 @@ impl SignalingEndpoint {
         };
         let upgrade = hyper::upgrade::on(&mut request);
         let connected = match self.access(role, request, connection).await {
-            Ok(access) => self.connect(access).await,
+            Ok(access) => self.channels.connect(access).await,
             Err(refusal) => Err(refusal),
         };
         let connected = match connected {
@@ -140,20 +132,6 @@ impl SignalingEndpoint {
         let accept = header::HeaderValue::try_from(accept).expect("base64 is valid in headers");
         headers.insert(header::SEC_WEBSOCKET_ACCEPT, accept);
         response
-    }
-
-    /// Connects a client to its channel.
-    async fn connect(&self, access: ChannelAccess) -> Result<Connected, ApiError> {
-        #[cfg(feature = "kubernetes")]
-        if let Some(gateways) = &self.gateways
-            && let Some(connection) = gateways.connect(&access).await?
-        {
-            return Ok(Connected::Elsewhere(connection));
-        }
-        let client = self.rooms.connect(access, SystemClock.now());
-        client.map(Connected::Here).map_err(|error| {
-            ApiError::new(ErrorCode::ClientLimitExceededException, error.to_string())
-        })
     }
 
     /// Verifies the signature of the URL, and the permission of the caller.
@@ -271,6 +249,8 @@ async fn send(
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+
+    use video_api::SignalingRooms;
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_service::{Authorizer, Identity};
 use catalog_kube::{MediaStreams, Streams, VideoNamespace, VideoStreams};
 use resource_rules::names::account_id;
-use video_api::{VideoOptions, VideoService};
+use video_api::{Buckets, VideoOptions, VideoService};
 use video_catalog::SessionKey;
 
 use crate::roles::groups::find_shard;
@@ -17,6 +17,7 @@ pub(crate) fn of_namespace(
     (streams, videos): (&Arc<Streams>, &Arc<VideoStreams>),
     namespace: &str,
     url: &str,
+    buckets: Arc<dyn Buckets>,
     authorizer: Option<Arc<dyn Authorizer>>,
 ) -> VideoService {
     let (keys, session_keys) = (Arc::clone(&shared.keys), Arc::clone(&shared.keys));
@@ -26,6 +27,7 @@ pub(crate) fn of_namespace(
         catalog: Arc::new(VideoNamespace::new(Arc::clone(videos), namespace)),
         media: Arc::new(media),
         find_shard: find_shard(&shared.shards),
+        buckets,
         clock: Arc::clone(&shared.clock),
         identity: Identity { region: shared.region.clone(), account: account_id(namespace) },
         random: rand::random,

@@ -25,6 +25,7 @@ export async function run(kind, play, argument) {
   const errors = [];
   page.on("pageerror", (error) => errors.push(String(error)));
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+  await page.exposeFunction("screenshot", async () => (await page.locator("video").screenshot()).toString("base64"));
   await page.setContent("<video width=320 height=180></video>");
   await page.addScriptTag({ path: library });
   try {

@@ -2,7 +2,7 @@
 //
 //   player.mjs hls|dash URL
 //
-// The picture of the video has a grey level for each second, so that its pixels tell which second it shows.
+// Prints a screenshot and the time of the player, after playing and after seeking.
 
 import { run } from "./browser.mjs";
 
@@ -24,22 +24,16 @@ const play = async ([kind, url]) => {
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   };
-  const canvas = document.createElement("canvas");
-  const context = canvas.getContext("2d");
-  // The second that the picture shows, and the one that the player is at.
-  const seconds = () => {
-    context.drawImage(video, 0, 0, 8, 8);
-    return [context.getImageData(4, 4, 1, 1).data[0], video.currentTime];
-  };
+  const shown = async () => [await screenshot(), video.currentTime];
   await wait("no media", () => 3 < video.readyState);
   await video.play();
   const start = video.currentTime;
   await wait("playback does not advance", () => start + 1.5 < video.currentTime);
-  const played = seconds();
   video.pause();
+  const played = await shown();
   video.currentTime = start + 8.5;
   await wait("seeking does not end", () => !video.seeking && 2 < video.readyState);
-  const sought = seconds();
+  const sought = await shown();
   return { start, played, sought, audio: video.webkitAudioDecodedByteCount };
 };
 

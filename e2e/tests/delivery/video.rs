@@ -67,6 +67,7 @@ spec:
         url: {url}
         model: detector
         timeoutMilliseconds: 60000
+        batchSize: 3
         input: {{values: ZeroTo255, fit: Stretch}}
         output: {{format: Rows}}
         labels: [person]
@@ -79,5 +80,27 @@ spec:
     let leat = site.leat(&yaml);
     let footage = servers().join("vtest.avi");
     site.python(&leat, "video_people.py", &[footage.to_str().unwrap(), &port.to_string()]);
+    leat.stop().unwrap();
+}
+
+#[test]
+fn fragments_that_have_left_the_disk_are_read_from_warm_storage() {
+    let mut site = Site::new();
+    let leat = site.leat(&format!(
+        "apiVersion: leat.dev/v1alpha1
+kind: VideoStream
+metadata: {{name: archive}}
+spec:
+  retentionHours: 1
+  retentionSizeMiB: 64
+  warmStorage: {{s3: {{bucket: lake, endpoint: S3, prefix: video/, {CREDENTIALS}}}}}
+"
+    ));
+    site.s3.kill();
+    site.python(&leat, "video_warm_storage.py", &[&leat.endpoint(), "send"]);
+    leat.kill();
+    let leat = e2e::Leat::start(&site.start(&[])).unwrap();
+    site.s3.restart().unwrap();
+    site.python(&leat, "video_warm_storage.py", &[&leat.endpoint(), "read"]);
     leat.stop().unwrap();
 }

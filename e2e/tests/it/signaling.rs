@@ -46,6 +46,15 @@ fn call(leat: &Leat, path: &str, request: &Value) -> Value {
 }
 
 #[test]
+fn an_offer_without_a_connection_gets_the_answer_of_the_master() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    let created = call(&leat, "/createSignalingChannel", &json!({"ChannelName": "door"}));
+    let mut master = connect(&leat, created["ChannelARN"].as_str().unwrap(), "MASTER", None);
+    master.answer_offer_of(crate::video::script("signaling_offer.py", &leat).arg("door"));
+}
+
+#[test]
 fn viewers_and_masters_of_a_channel_reach_each_other() {
     let directory = tempfile::tempdir().unwrap();
     let start = Start::on(directory.path());

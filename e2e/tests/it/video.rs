@@ -42,6 +42,90 @@ fn browsers_show_the_right_pictures_with_sound() {
     succeeds(python("video_players.py").arg(leat.endpoint()));
 }
 
+/// Starts Leat with these resources.
+fn leat_with(directory: &Path, yaml: &str) -> Leat {
+    let manifest = directory.join("resources.yaml");
+    std::fs::write(&manifest, yaml).unwrap();
+    Leat::start(&Start::on(&directory.join("data")).with(&["-f", manifest.to_str().unwrap()]))
+        .unwrap()
+}
+
+fn video_stream(name: &str, spec: &str) -> String {
+    format!(
+        "---\napiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n"
+    )
+}
+
+/// A script with the endpoint as its argument, and with credentials in its environment.
+pub(crate) fn script(name: &str, leat: &Leat) -> Command {
+    let mut script = python(name);
+    script.envs([("AWS_ACCESS_KEY_ID", "any"), ("AWS_SECRET_ACCESS_KEY", "any")]);
+    script.env("AWS_DEFAULT_REGION", "us-east-1").arg(leat.endpoint());
+    script
+}
+
+#[test]
+fn players_read_parts_of_a_fragment_while_it_arrives() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat =
+        leat_with(directory.path(), &video_stream("live", "retentionHours: 1, lowLatency: {}"));
+    let browser = Path::new("/usr/bin/chromium").exists().then_some("browser");
+    succeeds(script("video_low_latency.py", &leat).args(browser));
+}
+
+#[test]
+fn loud_sound_and_silence_are_reported() {
+    let resources = ["aac", "pcm-mulaw"].map(|name| {
+        let spec = format!(
+            "retentionHours: 1, notifications: {{stream: {{name: {name}}}}}, \
+             detectors: [{{name: ear, audio: {{silenceSeconds: 2, reportLevels: true}}}}], \
+             alerts: [{{name: mute, classes: [silence], stream: {{name: {name}}}}}]"
+        );
+        let stream = video_stream(name, "shardCount: 1").replace("VideoStream", "Stream");
+        stream + &video_stream(name, &spec)
+    });
+    let directory = tempfile::tempdir().unwrap();
+    let leat = leat_with(directory.path(), &resources.concat());
+    succeeds(&mut script("video_audio.py", &leat));
+}
+
+#[test]
+fn all_operations_of_boto3_get_an_answer() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    succeeds(&mut script("video_operations.py", &leat));
+}
+
+#[test]
+fn a_new_generation_ends_the_sessions_of_a_video_stream() {
+    let directory = tempfile::tempdir().unwrap();
+    let start = |generation: u32| {
+        let spec = format!("retentionHours: 1, sessionGeneration: {generation}");
+        leat_with(directory.path(), &video_stream("gate", &spec))
+    };
+    let leat = start(0);
+    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/cases/kinesis-video");
+    let mut sender = python(cases.join("send_putmedia.py").to_str().unwrap());
+    sender.args(["--access-key", "any", "--secret-key", "any", "--stream", "gate"]);
+    succeeds(sender.args(["--endpoint", &leat.endpoint()]).arg(cases.join("h264-baseline.yaml")));
+    let session =
+        post(leat.address(), "/getHLSStreamingSessionURL", &json!({"StreamName": "gate"}));
+    let session: Value = serde_json::from_slice(&session).unwrap();
+    let (_, page) =
+        session["HLSStreamingSessionURL"].as_str().unwrap().split_once("/hls/").unwrap();
+    leat.stop().unwrap();
+    for (generation, want) in [(0, "#EXTM3U"), (1, "was revoked")] {
+        let leat = start(generation);
+        let mut socket = TcpStream::connect(leat.address()).unwrap();
+        write!(socket, "GET /hls/{page} HTTP/1.0\r\n\r\n").unwrap();
+        let response = std::io::read_to_string(socket).unwrap();
+        assert!(response.contains(want), "{response}");
+        let log = leat.log();
+        assert!(!log.contains(page.split_once('=').unwrap().1), "{log}");
+        leat.stop().unwrap();
+    }
+}
+
 #[test]
 fn java_clients_of_aws_send_and_read_media() {
     let directory = tempfile::tempdir().unwrap();

@@ -10,7 +10,7 @@ use e2e::cluster::{NAMESPACE, wait};
 use e2e::destinations::python_bin;
 use serde_json::json;
 
-use crate::deliveries::python;
+use crate::deliveries::{Site, python};
 use crate::{Fixture, READY_MAX, installed};
 
 #[test]
@@ -58,6 +58,32 @@ fn acknowledged_media_is_played_after_its_pod_was_killed() {
         .output()
         .unwrap();
     assert!(check.status.success(), "{}", String::from_utf8_lossy(&check.stderr));
+}
+
+#[test]
+fn gateways_play_parts_and_fragments_in_warm_storage() {
+    let site = Site::new("warm");
+    let (fixture, s3) = (&site.fixture, site.s3.endpoint());
+    let video = "apiVersion: leat.dev/v1alpha1\nkind: VideoStream";
+    let yaml = format!(
+        "{video}\nmetadata: {{name: live}}\n\
+         spec: {{retentionHours: 24, pool: all, storage: {{size: 1Gi}}, lowLatency: {{}}}}\n---\n\
+         {video}\nmetadata: {{name: archive}}\n\
+         spec: {{retentionHours: 24, pool: all, storage: {{size: 1Gi}}, retentionSizeMiB: 64, \
+         warmStorage: {{s3: {{bucket: lake, endpoint: '{s3}', credentials: \
+         {{accessKeyIdRef: {{name: s3, key: id}}, secretAccessKeyRef: {{name: s3, key: secret}}}}}}}}}}\n"
+    );
+    fixture.namespace.apply(&yaml).unwrap();
+    fixture.kubectl(&["wait", "--for=condition=Ready", "videostream", "--all", "--timeout=300s"]);
+    let warm = "video_warm_storage.py";
+    for (script, step) in
+        [(warm, Some("send")), (warm, Some("read")), ("video_low_latency.py", None)]
+    {
+        let mut client = python(fixture, script);
+        client.arg(&installed().endpoint).args(step);
+        let done = client.env("AWS_ENDPOINT_URL_S3", &s3).output().unwrap();
+        assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    }
 }
 
 /// The SDK's archive has its native library only for this processor.
@@ -117,6 +143,8 @@ fn clients_of_a_signaling_channel_meet_through_any_gateway() {
         });
         second.send(&answer);
         assert_eq!(viewer.receive().unwrap()["messageType"], "SDP_ANSWER");
+        let mut offer = python(&fixture, "signaling_offer.py");
+        second.answer_offer_of(offer.args([&format!("http://{}", gateways[0]), &channel]));
         fixture.kubectl(&["delete", "signalingchannel", &channel]);
         assert_eq!((viewer.receive(), second.receive()), (None, None));
     }

@@ -135,6 +135,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
     ("media", &[]),
     ("camera", &["media"]),
     ("pictures", &["media"]),
+    ("sound", &["media"]),
     ("vision", &["pictures", "resources"]),
     ("model", &[]),
     (
@@ -182,6 +183,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
             "pictures",
             "resource-rules",
             "resources",
+            "sound",
             "video-api",
             "video-catalog",
             "vision",
@@ -242,6 +244,7 @@ const PURE: &[&str] = &[
     "resources",
     "resource-rules",
     "operator-core",
+    "sound",
     "vision",
     "wire",
 ];

@@ -28,6 +28,7 @@ pub enum ErrorCode {
     MissingAuthenticationTokenException,
     MissingCodecPrivateDataException,
     NoDataRetentionException,
+    StreamEdgeConfigurationNotFoundException,
     ProvisionedThroughputExceededException,
     RequestEntityTooLarge,
     ResourceInUseException,
@@ -91,6 +92,9 @@ impl ErrorCode {
             E::MissingAuthenticationTokenException => ("MissingAuthenticationTokenException", BAD),
             E::MissingCodecPrivateDataException => ("MissingCodecPrivateDataException", BAD),
             E::NoDataRetentionException => ("NoDataRetentionException", BAD),
+            E::StreamEdgeConfigurationNotFoundException => {
+                ("StreamEdgeConfigurationNotFoundException", StatusCode::NOT_FOUND)
+            }
             E::ProvisionedThroughputExceededException => {
                 ("ProvisionedThroughputExceededException", BAD)
             }

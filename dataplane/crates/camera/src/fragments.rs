@@ -158,7 +158,7 @@ mod tests {
                     let width = fragment.tracks[0].width;
                     got.push(format!("{start}: {pictures}+{sounds} of {width}"));
                 }
-                Event::Ended(_) => {}
+                Event::PartialSegment(..) | Event::Ended(_) => {}
                 Event::Refused(refusal) => panic!("{refusal:?}"),
             }
         }

@@ -33,6 +33,8 @@ pub enum Event {
     Started { timecode: u64 },
     /// The next bytes of the fragment.
     Part(Vec<u8>),
+    /// The next bytes of the fragment, which end a partial segment of low-latency HLS, and the fragment until there.
+    PartialSegment(Vec<u8>, FragmentSummary),
     /// The fragment is complete.
     Ended(FragmentSummary),
     /// The media is invalid. The current fragment must not be stored, and no event follows.

@@ -4,12 +4,14 @@
 //!  bytes of a producer, in any pieces ─► Splitter ─► fragments, each a complete document of its own
 //!  a stored fragment                  ─► Fragment ─► tracks and frames
 //!                                                    ─► mp4: fragments for HLS, and whole files
+//!                                                    ─► mpeg_ts: fragments for older HLS players
 //!                                     ─► document: the fragment with the tags of GetMedia
 //! ```
 //!
 //! The crate uses no sockets, files or clocks. A [`Splitter`] needs a constant amount of memory, whatever sizes the
 //! producer announces.
 
+pub mod annex_b;
 mod codec;
 pub mod document;
 mod ebml;
@@ -17,6 +19,7 @@ mod event;
 mod fragment;
 mod ids;
 pub mod mp4;
+pub mod mpeg_ts;
 pub mod recording;
 mod splitter;
 mod tags;

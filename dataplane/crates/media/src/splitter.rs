@@ -16,7 +16,7 @@ mod open;
 use std::collections::VecDeque;
 
 use crate::ebml::{Elements, Head, NotEbml, read_head, read_number, unsigned};
-use crate::event::{Event, Limits, MediaError, Refusal, TAGS_MAX, TRACKS_MAX};
+use crate::event::{Event, FragmentSummary, Limits, MediaError, Refusal, TAGS_MAX, TRACKS_MAX};
 use crate::time::{SCALE_DEFAULT, to_ms};
 use crate::tracks::Track;
 use crate::{ids, tags, tracks};
@@ -61,6 +61,7 @@ pub struct Splitter {
     tag_count: usize,
     events: VecDeque<Event>,
     is_over: bool,
+    partial_segment_ms: Option<u32>,
 }
 
 type SplitResult<T = ()> = Result<T, MediaError>;
@@ -85,7 +86,13 @@ impl Splitter {
             tag_count: 0,
             events: VecDeque::new(),
             is_over: false,
+            partial_segment_ms: None,
         }
+    }
+
+    /// Divides fragments into partial segments of at most this duration from now on, or no longer.
+    pub fn set_partial_segment_ms(&mut self, duration_ms: Option<u32>) {
+        self.partial_segment_ms = duration_ms;
     }
 
     /// Reads the next bytes of the producer. Take all events before the next call: the splitter stores them.
@@ -340,7 +347,7 @@ impl Splitter {
             ids::TIMECODE => self.set_timecode(value)?,
             // Its blocks are read like those of the Cluster.
             ids::BLOCK_GROUP if head.size.is_some() => {}
-            ids::SIMPLE_BLOCK | ids::BLOCK => self.count_frame(value)?,
+            ids::SIMPLE_BLOCK | ids::BLOCK => self.count_frame(head.id, value)?,
             ids::VOID | ids::CRC32 => {}
             id if ids::OTHERS_IN_CLUSTER.contains(&id) => {}
             _ => return Err(self.invalid("a Cluster has an element that is unknown")),
@@ -378,7 +385,7 @@ impl Splitter {
         Ok(())
     }
 
-    fn count_frame(&mut self, value: &[u8]) -> SplitResult {
+    fn count_frame(&mut self, id: u32, value: &[u8]) -> SplitResult {
         let number = read_number(value).map_err(self.not_ebml())?;
         let Some((Some(track), length)) = number else {
             return Err(self.invalid("a block is too short"));
@@ -394,6 +401,15 @@ impl Splitter {
         let Some(fragment) = &mut self.fragment else { return Ok(()) };
         if fragment.timecode.is_none() {
             return Err(no_timecode);
+        }
+        // The head of a BlockGroup is in the fragment already.
+        if let Some(duration_ms) = self.partial_segment_ms.filter(|_| id == ids::SIMPLE_BLOCK)
+            && let Some(length_ms) = fragment.end_partial_segment(track, after, duration_ms)
+            && let Ok(summary) = fragment.summarize(tracks::hash(&self.tracks))
+        {
+            let bytes = std::mem::take(&mut fragment.part);
+            let summary = FragmentSummary { length_ms, ..summary };
+            self.events.push_back(Event::PartialSegment(bytes, summary));
         }
         fragment.count_frame(track, after)
     }

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use media::annex_b::{CodecHeader, join};
 use media::{Codec, CodecError, Fragment, Frame, Track};
 
-use crate::annex_b::{CodecHeader, join};
 use crate::header::{PIXELS_MAX, is_small_h264, is_small_h265};
 use crate::picture::Picture;
 

@@ -7,7 +7,6 @@
 //! The crate uses no sockets, files or clocks. Before a decoder receives a header, its sizes are checked, because producers
 //! can announce any.
 
-mod annex_b;
 mod bits;
 mod decode;
 mod encode;

@@ -36,15 +36,24 @@ impl<S: Storage> Writer<S> {
     }
 
     /// Removes the oldest segments until the log has at most `bytes_max`, or only the active segment is left.
-    /// Returns the offset of the oldest remaining record.
+    /// Records from `hold` on are not removed. Returns the offset of the oldest remaining record.
     ///
     /// # Errors
     /// As [`trim_before`](Self::trim_before).
     ///
     /// # Cancel safety
     /// As [`trim_before`](Self::trim_before).
-    pub async fn trim_to_size(&mut self, bytes_max: u64) -> Result<Offset, TrimError> {
-        while bytes_max < self.state().size_bytes() && self.remove_oldest().await? {}
+    pub async fn trim_to_size(
+        &mut self,
+        bytes_max: u64,
+        hold: Option<Offset>,
+    ) -> Result<Offset, TrimError> {
+        let is_surplus = |writer: &Self| {
+            let state = writer.state();
+            let oldest = state.segments.front().expect("a log has at least one segment");
+            bytes_max < state.size_bytes() && hold.is_none_or(|hold| oldest.end.offset <= hold)
+        };
+        while is_surplus(self) && self.remove_oldest().await? {}
         Ok(self.state().start_offset())
     }
 

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use crate::error::{AppendError, OpenError, Unavailable, chain};
 use crate::handle::{ShardOptions, Write};
 use crate::leases::Leases;
-use crate::machine::StateMachine;
+use crate::machine::{RETENTION_HOLD, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
 use crate::reads::SharedShard;
 use crate::throttle::Throttle;
@@ -360,7 +360,7 @@ impl<S: Storage> Actor<S> {
         let mut trimmed = writer.trim_before(self.state.horizon()).await;
         let bytes_max = self.state.options.borrow().retention.bytes_max;
         if let (Ok(_), Some(bytes_max)) = (&trimmed, bytes_max) {
-            trimmed = writer.trim_to_size(bytes_max).await;
+            trimmed = writer.trim_to_size(bytes_max, self.machine.checkpoint(RETENTION_HOLD)).await;
         }
         if let Err(error) = trimmed {
             self.state.metrics.expired_segments_errors.inc();

@@ -43,6 +43,6 @@ pub use handle::{
     Throughput,
 };
 pub use leases::{Claim, Lease};
-pub use machine::{CONSUMERS_MAX, StateMachine};
+pub use machine::{CONSUMERS_MAX, RETENTION_HOLD, StateMachine};
 pub use metrics::Metrics;
 pub use wire::LEASE;

@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of checkpoints of one shard. It bounds the size of the image. A delivery stream has three
 /// checkpoints.
 pub const CONSUMERS_MAX: usize = 1_024;
+/// The checkpoint from which on records are not deleted because of the size of the log, only because of their age. Users
+/// cannot give this name to a consumer.
+pub const RETENTION_HOLD: &str = "@hold";
 /// The maximum length of a consumer's name, as in AWS.
 pub(crate) const CONSUMER_NAME_BYTES_MAX: usize = 128;
 

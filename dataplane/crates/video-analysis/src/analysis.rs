@@ -15,11 +15,15 @@ use crate::images::{self, Images};
 use crate::receivers::Receivers;
 use crate::status::{Status, StatusReport};
 use crate::tagged::{self, Tagged};
+use crate::warm_storage::WarmStorage;
 
 /// The consumer for notifications and images.
 const TAGGED: &str = "tagged-fragments";
 /// The consumer for all detectors of motion. They need the same pictures.
 const MOTION: &str = "motion";
+/// The consumer for all detectors of sound.
+const AUDIO: &str = "audio";
+const WARM_STORAGE: &str = "warm-storage";
 
 /// True if fragments of the video stream must be analysed.
 #[must_use]
@@ -30,14 +34,19 @@ pub fn is_analysed(spec: &VideoStreamSpec) -> bool {
 /// The parts of an analysis, each with its consumer and its detectors. Each model server has a part of its own.
 fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
     let detectors = spec.detectors.as_deref().unwrap_or_default();
-    let (motion, models): (Vec<_>, Vec<_>) = detectors.iter().partition(|it| it.motion.is_some());
-    let mut parts = Vec::new();
-    if !motion.is_empty() {
-        parts.push((MOTION.to_owned(), motion));
+    let select = |is_of_kind: fn(&&Detector) -> bool| {
+        detectors.iter().filter(is_of_kind).collect::<Vec<_>>()
+    };
+    let mut parts = vec![
+        (MOTION.to_owned(), select(|it| it.motion.is_some())),
+        (AUDIO.to_owned(), select(|it| it.audio.is_some())),
+    ];
+    parts.retain(|(_, detectors)| !detectors.is_empty());
+    let models = select(|it| it.open_inference.is_some()).into_iter();
+    parts.extend(models.map(|model| (format!("{MODEL_PREFIX}{}", model.name), vec![model])));
+    if spec.warm_storage.is_some() {
+        parts.push((WARM_STORAGE.to_owned(), Vec::new()));
     }
-    parts.extend(
-        models.into_iter().map(|model| (format!("{MODEL_PREFIX}{}", model.name), vec![model])),
-    );
     if tagged::is_wanted(spec) {
         parts.push((TAGGED.to_owned(), Vec::new()));
     }
@@ -48,7 +57,7 @@ fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
 /// if they are wanted again. Returns false if the storage did not respond.
 pub async fn forget_removed(context: &Context, stream: &VideoStream) -> bool {
     let kept = parts(&stream.spec);
-    for part in [MOTION, TAGGED] {
+    for part in [MOTION, AUDIO, TAGGED, WARM_STORAGE] {
         let is_kept = kept.iter().any(|(name, _)| name == part);
         if !is_kept && context.video.forget_consumer(stream, part).await.is_err() {
             return false;
@@ -91,6 +100,12 @@ impl Analysis {
                 let images = tagged::image_generation(spec);
                 let bucket = images.map(|it| images::open(environment, it));
                 Work::Tagged(Arc::new(Mutex::new(tagged(context, stream, &arn))), bucket)
+            } else if let Some(warm) = spec.warm_storage.as_ref().filter(|_| part == WARM_STORAGE) {
+                let storage = WarmStorage::new(context, stream, &warm.s3);
+                analysis
+                    .tasks
+                    .spawn(storage.clone().expire(Arc::clone(context), Arc::clone(stream)));
+                Work::Copy(storage)
             } else {
                 match Detectors::new(&shared, &part, &detectors) {
                     Ok(detectors) => Work::Detectors(Arc::new(Mutex::new(detectors))),
@@ -138,7 +153,7 @@ impl Analysis {
 
 fn tagged(context: &Context, stream: &VideoStream, arn: &str) -> Tagged {
     let (environment, spec) = (&context.environment, &stream.spec);
-    let notifications = spec.notifications.as_ref();
+    let notifications = tagged::notifications(spec);
     let images = tagged::image_generation(spec);
     let account = &context.video.identity().account;
     Tagged {

@@ -1,4 +1,4 @@
-//! Runs detectors on the pictures of fragments.
+//! Runs detectors on the pictures or the sound of fragments.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -8,40 +8,51 @@ use std::time::Duration;
 
 use delivery::Environment;
 use media::Fragment;
-use pictures::{DecodeError, Picture, decode};
+use pictures::{DecodeError, Picture, Shown, decode};
 use resources::video_stream::{Detector, VideoStreamSpec};
+use sound::LevelMeter;
 use tokio::runtime::Handle;
 use video_api::StoredFragment;
-use vision::{Alerts, DetectedObject, Detection, DueAlert, InvalidDetector, Method, Source};
+use vision::{Alerts, DetectedObject, Detection, DueAlert, Event, InvalidDetector, Method, Source};
 
 use crate::model_server::{FindError, ModelServer};
 use crate::receivers::{Message, Receivers};
-use crate::sampling::Sampler;
+use crate::sampling::{Sampler, interval_ms};
 use crate::status::StatusReport;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// After this many attempts, a picture is left out if the model server is there and does not analyse it.
 const REFUSALS_MAX: u32 = 10;
+/// Limits the memory of a batch: four pictures of 4K reach it.
+const BATCH_PIXELS_MAX: usize = 30_000_000;
 
 /// The detectors that read fragments together.
 pub(crate) struct Detectors {
-    name: String,
-    arn: String,
+    reporter: Reporter,
     part: String,
     samplers: Vec<Sampler>,
     detectors: Vec<RunningDetector>,
-    /// All detectors of the video stream share the alerts.
-    alerts: Arc<Mutex<Alerts>>,
-    alert_receivers: Vec<Receivers>,
     status: Arc<StatusReport>,
     /// Why the last fragment was not analysed, so that each reason is logged once.
     skipped: Option<String>,
+}
+
+/// Turns what detectors see into records and alerts.
+struct Reporter {
+    name: String,
+    arn: String,
+    /// All detectors of the video stream share the alerts.
+    alerts: Arc<Mutex<Alerts>>,
+    alert_receivers: Vec<Receivers>,
 }
 
 struct RunningDetector {
     settings: Detector,
     detection: Detection,
     server: Option<ModelServer>,
+    /// The pictures that wait for the model server, with their times in the fragment.
+    batch: Vec<(i64, Picture)>,
+    meter: LevelMeter,
     receivers: Receivers,
 }
 
@@ -82,19 +93,29 @@ impl Detectors {
             let stream = settings.stream.as_ref().or_else(default);
             let webhook = notifications.and_then(|it| it.webhook.as_ref());
             let receivers = Receivers::new(environment, stream, webhook);
-            Ok(RunningDetector { settings: (*settings).clone(), detection, server, receivers })
+            let meter = LevelMeter::new(interval_ms(settings.sampling.as_ref()));
+            Ok(RunningDetector {
+                settings: (*settings).clone(),
+                detection,
+                server,
+                batch: Vec::new(),
+                meter,
+                receivers,
+            })
         };
         let alerts = spec.alerts.iter().flatten();
         Ok(Detectors {
-            name: shared.name.to_owned(),
-            arn: shared.arn.to_owned(),
             part: part.to_owned(),
             samplers: settings.iter().map(|it| Sampler::new(it.sampling.as_ref())).collect(),
             detectors: settings.iter().map(run).collect::<Result<_, _>>()?,
-            alerts: Arc::clone(shared.alerts),
-            alert_receivers: alerts
-                .map(|it| Receivers::new(environment, it.stream.as_ref(), it.webhook.as_ref()))
-                .collect(),
+            reporter: Reporter {
+                name: shared.name.to_owned(),
+                arn: shared.arn.to_owned(),
+                alerts: Arc::clone(shared.alerts),
+                alert_receivers: alerts
+                    .map(|it| Receivers::new(environment, it.stream.as_ref(), it.webhook.as_ref()))
+                    .collect(),
+            },
             status: Arc::clone(shared.status),
             skipped: None,
         })
@@ -107,13 +128,28 @@ impl Detectors {
         runtime: &Handle,
         is_stopped: &AtomicBool,
     ) -> Found {
-        let parsed = match Fragment::parse(&fragment.bytes) {
-            Ok(parsed) => parsed,
-            Err(error) => {
-                self.note_skipped(fragment, Some(error.to_string()));
-                return Found::default();
-            }
-        };
+        let mut found = Found::default();
+        let is_audio = self.detectors.iter().any(|it| it.settings.audio.is_some());
+        let analysed = Fragment::parse(&fragment.bytes)
+            .map_err(|error| error.to_string())
+            .and_then(|parsed| match is_audio {
+                true => self.analyse_sound(fragment, &parsed, &mut found),
+                false => {
+                    self.analyse_pictures(fragment, &parsed, (runtime, is_stopped), &mut found)
+                }
+            });
+        self.note_skipped(fragment, analysed.err());
+        found
+    }
+
+    /// The error is a message for people.
+    fn analyse_pictures(
+        &mut self,
+        fragment: &StoredFragment,
+        parsed: &Fragment,
+        (runtime, is_stopped): (&Handle, &AtomicBool),
+        found: &mut Found,
+    ) -> Result<(), String> {
         let start_ms = i64::try_from(fragment.producer_ms).unwrap_or(i64::MAX);
         let selected: RefCell<HashMap<i64, Vec<usize>>> = RefCell::default();
         let samplers = &mut self.samplers;
@@ -126,41 +162,59 @@ impl Detectors {
             selected.borrow_mut().insert(offset_ms, by);
             is_selected
         };
-        let mut found = Found::default();
-        let decoded = decode(&parsed, &fragment.bytes, select, |shown| {
-            let by = selected.borrow_mut().remove(&shown.time_ms).unwrap_or_default();
-            for at in by {
-                let source = Source {
-                    video_stream: &self.name,
-                    arn: &self.arn,
-                    fragment_number: &fragment.number,
-                    producer_ms: start_ms,
-                    server_ms: i64::try_from(fragment.server_ms).unwrap_or(i64::MAX),
-                    offset_ms: shown.time_ms,
-                };
+        let (reporter, part) = (&self.reporter, &self.part);
+        let wait = Waiting { runtime, is_stopped, status: &self.status };
+        let mut follow = |detector: &mut RunningDetector, offset_ms: i64, objects| {
+            let events = detector.detection.follow(start_ms.saturating_add(offset_ms), objects);
+            reporter.report(&reporter.source(fragment, offset_ms), detector, &events, found);
+        };
+        let decoded = decode(parsed, &fragment.bytes, select, |shown| {
+            for at in selected.borrow_mut().remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
-                let wait = Waiting { runtime, is_stopped, status: &self.status };
-                let time_ms = start_ms.saturating_add(shown.time_ms);
-                let objects = detector.find(time_ms, &shown.picture, &self.name, &self.part, &wait);
-                let Some(objects) = objects else { return };
-                for event in detector.detection.follow(time_ms, objects) {
-                    let record = detector.detection.record(&source, &event);
-                    let receivers = detector.receivers.clone();
-                    found.messages.extend(record.map(|record| Message { receivers, record }));
-                }
-                let mut alerts = self.alerts.lock().unwrap_or_else(PoisonError::into_inner);
-                let name = &detector.settings.name;
-                for alert in alerts.check(&source, name, detector.detection.objects()) {
-                    let receivers = self.alert_receivers.get(alert.index).cloned();
-                    let receivers = receivers.unwrap_or_default();
-                    found.messages.push(Message { receivers, record: alert.record.clone() });
-                    found.alerts.push(alert);
+                if let Method::Motion(motion) = &mut detector.detection.method {
+                    let objects =
+                        motion.find(start_ms.saturating_add(shown.time_ms), &shown.picture);
+                    follow(detector, shown.time_ms, objects);
+                } else if detector.add_to_batch(&shown) {
+                    for (offset_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait)
+                    {
+                        follow(detector, offset_ms, objects);
+                    }
                 }
             }
         });
-        let failure = decoded.err().filter(|error| *error != DecodeError::NoVideo);
-        self.note_skipped(fragment, failure.map(|error| error.to_string()));
-        found
+        for detector in self.detectors.iter_mut().filter(|it| !it.batch.is_empty()) {
+            for (offset_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {
+                follow(detector, offset_ms, objects);
+            }
+        }
+        match decoded {
+            Ok(()) | Err(DecodeError::NoVideo) => Ok(()),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
+    fn analyse_sound(
+        &mut self,
+        fragment: &StoredFragment,
+        parsed: &Fragment,
+        found: &mut Found,
+    ) -> Result<(), String> {
+        let decoded = sound::decode(parsed, &fragment.bytes, |offset_ms, power| {
+            let source = self.reporter.source(fragment, offset_ms);
+            let time_ms = source.producer_ms.saturating_add(offset_ms);
+            for detector in &mut self.detectors {
+                let Some(level) = detector.meter.add(time_ms, power) else { continue };
+                let Method::Audio(audio) = &mut detector.detection.method else { continue };
+                let events = audio.follow(time_ms, level.duration_ms, level.decibels);
+                if audio.reports_levels() {
+                    let record = detector.detection.level_record(&source, level.decibels);
+                    found.messages.push(Message { receivers: detector.receivers.clone(), record });
+                }
+                self.reporter.report(&source, detector, &events, found);
+            }
+        });
+        decoded.map_err(|error| error.to_string())
     }
 
     fn note_skipped(&mut self, fragment: &StoredFragment, why: Option<String>) {
@@ -168,12 +222,43 @@ impl Detectors {
             && self.skipped.as_ref() != Some(why)
         {
             tracing::warn!(
-                video_stream = self.name,
+                video_stream = self.reporter.name,
                 fragment = fragment.number,
                 "a fragment cannot be analysed: {why}"
             );
         }
         self.skipped = why;
+    }
+}
+
+impl Reporter {
+    fn source<'a>(&'a self, fragment: &'a StoredFragment, offset_ms: i64) -> Source<'a> {
+        Source {
+            video_stream: &self.name,
+            arn: &self.arn,
+            fragment_number: &fragment.number,
+            producer_ms: i64::try_from(fragment.producer_ms).unwrap_or(i64::MAX),
+            server_ms: i64::try_from(fragment.server_ms).unwrap_or(i64::MAX),
+            offset_ms,
+        }
+    }
+
+    fn report(
+        &self,
+        source: &Source,
+        detector: &RunningDetector,
+        events: &[Event],
+        found: &mut Found,
+    ) {
+        for record in events.iter().filter_map(|event| detector.detection.record(source, event)) {
+            found.messages.push(Message { receivers: detector.receivers.clone(), record });
+        }
+        let mut alerts = self.alerts.lock().unwrap_or_else(PoisonError::into_inner);
+        for alert in alerts.check(source, &detector.settings.name, detector.detection.objects()) {
+            let receivers = self.alert_receivers.get(alert.index).cloned().unwrap_or_default();
+            found.messages.push(Message { receivers, record: alert.record.clone() });
+            found.alerts.push(alert);
+        }
     }
 }
 
@@ -185,25 +270,29 @@ struct Waiting<'a> {
 }
 
 impl RunningDetector {
-    /// Returns `None` when the analysis is stopped.
-    fn find(
+    /// Returns true if the batch is full.
+    fn add_to_batch(&mut self, shown: &Shown) -> bool {
+        self.batch.push((shown.time_ms, shown.picture.clone()));
+        let pixels: usize = self.batch.iter().map(|(_, it)| it.width * it.height).sum();
+        BATCH_PIXELS_MAX <= pixels
+            || self.server.as_ref().is_none_or(|it| it.batch_size() <= self.batch.len())
+    }
+
+    /// Returns the time and the objects of each picture. There are none if the analysis is stopped.
+    fn analyse_batch(
         &mut self,
-        time_ms: i64,
-        picture: &Picture,
         video_stream: &str,
         part: &str,
         waiting: &Waiting<'_>,
-    ) -> Option<Vec<DetectedObject>> {
-        if let Method::Motion(motion) = &mut self.detection.method {
-            return Some(motion.find(time_ms, picture));
-        }
-        let server = self.server.as_mut()?;
+    ) -> Vec<(i64, Vec<DetectedObject>)> {
+        let (times, pictures): (Vec<_>, Vec<_>) = self.batch.drain(..).unzip();
+        let Some(server) = &mut self.server else { return Vec::new() };
         let mut refusals = 0;
         while !waiting.is_stopped.load(Ordering::Relaxed) {
-            match waiting.runtime.block_on(server.find(picture)) {
+            match waiting.runtime.block_on(server.find(&pictures)) {
                 Ok(objects) => {
                     waiting.status.clear_error();
-                    return Some(objects);
+                    return times.into_iter().zip(objects).collect();
                 }
                 Err(FindError::Refused(why)) if REFUSALS_MAX <= refusals => {
                     tracing::warn!(
@@ -211,7 +300,7 @@ impl RunningDetector {
                         part,
                         "a picture is left out, because the model server does not analyse it: {why}"
                     );
-                    return None;
+                    break;
                 }
                 Err(error) => {
                     refusals += u32::from(matches!(error, FindError::Refused(_)));
@@ -221,6 +310,6 @@ impl RunningDetector {
                 }
             }
         }
-        None
+        Vec::new()
     }
 }

@@ -17,6 +17,7 @@ use crate::detectors::Detectors;
 use crate::receivers::Sender;
 use crate::status::StatusReport;
 use crate::tagged::Tagged;
+use crate::warm_storage::WarmStorage;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// How long a part waits for a fragment before it reports that it is not behind.
@@ -32,6 +33,7 @@ pub(crate) enum Work {
     Detectors(Arc<Mutex<Detectors>>),
     /// With the bucket for images, if the video stream has one.
     Tagged(Arc<Mutex<Tagged>>, Option<Arc<dyn Store>>),
+    Copy(WarmStorage),
 }
 
 /// A part of the analysis of a video stream, with a position of its own.
@@ -60,7 +62,10 @@ impl Part {
 
     async fn follow(&self) -> Result<Infallible, FragmentReaderError> {
         let Context { video, holder, .. } = &*self.context;
-        let mut reader = video.read_fragments(&self.stream, &self.name, *holder).await?;
+        let mut reader = match self.work {
+            Work::Copy(_) => video.read_warm_fragments(&self.stream, &self.name, *holder).await?,
+            _ => video.read_fragments(&self.stream, &self.name, *holder).await?,
+        };
         loop {
             let Some(fragment) = reader.next(WAIT).await? else {
                 self.status.update(|status| status.behind_ms = 0);
@@ -134,6 +139,13 @@ impl Part {
                     }
                 }
                 sender.send(notifications).await;
+            }
+            Work::Copy(storage) => {
+                while let Err(why) = storage.copy(fragment).await {
+                    let error = format!("waiting for the bucket of warm storage: {why}");
+                    self.status.set_error(self.stream.name.as_str(), &self.name, error);
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                }
             }
         }
     }

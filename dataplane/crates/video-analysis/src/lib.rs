@@ -3,7 +3,8 @@
 //! ```text
 //!  stored fragments ─► follow ─► detectors ─► records ─► Streams, webhooks
 //!                        │          └─► alerts ─► Streams, webhooks, people
-//!                        └─► tagged ─► notifications, images in a bucket
+//!                        ├─► tagged ─► notifications, images in a bucket
+//!                        └─► warm storage ─► copies in a bucket
 //! ```
 //!
 //! Each part of an analysis reads fragments at its own pace, so that a model server that does not respond delays no other
@@ -20,6 +21,7 @@ mod receivers;
 mod sampling;
 mod status;
 mod tagged;
+mod warm_storage;
 
 pub use analysis::{Analysis, forget_removed, is_analysed};
 pub use context::{Announce, Context};

@@ -42,17 +42,21 @@ impl ModelServer {
         ModelServer { service, endpoint, model: None }
     }
 
-    /// Finds the objects in a picture.
+    pub(crate) fn batch_size(&self) -> usize {
+        self.endpoint.batch_size()
+    }
+
+    /// Finds the objects in each picture.
     pub(crate) async fn find(
         &mut self,
-        picture: &Picture,
-    ) -> Result<Vec<DetectedObject>, FindError> {
+        pictures: &[Picture],
+    ) -> Result<Vec<Vec<DetectedObject>>, FindError> {
         match self.model.take() {
             // The server may be gone since the last picture.
-            Some(model) => self.ask(model, picture).await.map_err(FindError::Unreachable),
+            Some(model) => self.ask(model, pictures).await.map_err(FindError::Unreachable),
             None => {
                 let model = self.connect().await.map_err(FindError::Unreachable)?;
-                self.ask(model, picture).await.map_err(FindError::Refused)
+                self.ask(model, pictures).await.map_err(FindError::Refused)
             }
         }
     }
@@ -60,16 +64,16 @@ impl ModelServer {
     async fn ask(
         &mut self,
         model: Model,
-        picture: &Picture,
-    ) -> Result<Vec<DetectedObject>, String> {
-        let InferRequest { path, json_length, body, placement } = model.request(picture);
+        pictures: &[Picture],
+    ) -> Result<Vec<Vec<DetectedObject>>, String> {
+        let InferRequest { path, json_length, body, placements } = model.request(pictures);
         let content = if json_length.is_some() { "octet-stream" } else { "json" };
         let mut headers = vec![("content-type", format!("application/{content}"))];
         headers.extend(json_length.map(|length| (JSON_LENGTH, length.to_string())));
         let reply = self.service.post(&path, &headers, body.into(), RESPONSE_BYTES_MAX).await;
         let reply = reply.map_err(|failure| failure.to_string())?;
         let length = reply.headers.get(JSON_LENGTH).and_then(|it| it.to_str().ok()?.parse().ok());
-        let objects = model.read(&placement, length, &reply.body);
+        let objects = model.read(&placements, length, &reply.body);
         let objects = objects.map_err(|error| error.to_string())?;
         self.model = Some(model);
         Ok(objects)

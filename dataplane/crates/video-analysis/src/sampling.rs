@@ -12,11 +12,15 @@ pub(crate) struct Sampler {
     next_ms: i64,
 }
 
+/// The time between two pictures, or two levels of sound.
+pub(crate) fn interval_ms(sampling: Option<&Sampling>) -> u32 {
+    sampling.and_then(|sampling| sampling.interval_milliseconds).unwrap_or(INTERVAL_MS)
+}
+
 impl Sampler {
     pub(crate) fn new(sampling: Option<&Sampling>) -> Sampler {
-        let interval = sampling.and_then(|sampling| sampling.interval_milliseconds);
         let key_frames_only = sampling.and_then(|it| it.key_frames_only).unwrap_or(false);
-        Sampler { key_frames_only, ..Sampler::each(interval.unwrap_or(INTERVAL_MS)) }
+        Sampler { key_frames_only, ..Sampler::each(interval_ms(sampling)) }
     }
 
     /// Selects a picture each `interval_ms`.

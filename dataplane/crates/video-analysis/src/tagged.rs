@@ -1,6 +1,6 @@
 //! The work that producers request with tags: notifications, and images in a bucket.
 
-use resources::video_stream::{ImageGeneration, VideoStreamSpec};
+use resources::video_stream::{ImageGeneration, Notifications, VideoStreamSpec};
 use serde_json::{Map, Value, json};
 use video_api::StoredFragment;
 
@@ -34,9 +34,14 @@ pub(crate) fn image_generation(spec: &VideoStreamSpec) -> Option<&ImageGeneratio
     spec.image_generation.as_ref().filter(|images| images.enabled != Some(false))
 }
 
+/// The receivers of notifications about tagged fragments, if they are not switched off.
+pub(crate) fn notifications(spec: &VideoStreamSpec) -> Option<&Notifications> {
+    spec.notifications.as_ref().filter(|it| it.tagged_fragments != Some(false))
+}
+
 /// True if a video stream does something with tagged fragments.
 pub(crate) fn is_wanted(spec: &VideoStreamSpec) -> bool {
-    spec.notifications.is_some() || image_generation(spec).is_some()
+    notifications(spec).is_some() || image_generation(spec).is_some()
 }
 
 impl Tagged {

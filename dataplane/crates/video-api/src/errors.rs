@@ -3,13 +3,12 @@
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::ResourceKind;
 use media::{CodecError, FrameError};
-use shard::ReadError;
 
 /// The name of a video stream in error messages.
 pub(crate) const VIDEO_STREAM: ResourceKind = ResourceKind("Video stream");
 
 /// The media of a stream cannot be read at the moment.
-pub(crate) fn read_error(error: &ReadError) -> ApiError {
+pub(crate) fn read_error(error: &impl std::error::Error) -> ApiError {
     tracing::warn!(%error, "reading fragments of a video stream failed");
     ApiError::new(
         ErrorCode::ServiceUnavailable,

@@ -8,15 +8,18 @@
 //!
 //! Each video stream has a hidden stream with two shards. The media shard has the bytes of fragments in records of a limited
 //! size. The index shard has one small record for each complete fragment. It is written after the media is durable, so a
-//! fragment exists completely or not at all, also after a crash.
+//! fragment exists completely or not at all, also after a crash. For low-latency HLS, each write to the media shard also has the
+//! entry so far. With warm storage, the index outlives the media, which is then read from a bucket.
 //!
 //! The crate uses no sockets: the server passes the pieces of a request body to [`PutMedia`], and URLs to
 //! [`VideoService::play`].
 
 mod ack;
+mod bucket;
 mod entry;
 mod errors;
 mod fragment_number;
+mod hold;
 mod images;
 mod ops;
 mod playback;
@@ -31,12 +34,14 @@ mod stream_state;
 mod target;
 mod texts;
 
+pub use bucket::{Buckets, ObjectKeys};
 pub use ops::{DECLARATION, OPERATIONS};
 pub use playback::{PlayError, Played, session_account};
 pub use put_media::{Progress, PutMedia, StorageError};
 pub use reader::{FragmentReader, FragmentReaderError, StoredFragment};
 pub use service::{FindShard, VideoOptions, VideoService};
 pub use signaling::{
-    ChannelAccess, Role, RoomError, SignalingClient, SignalingOptions, SignalingRooms, TurnServer,
-    channel_arn,
+    ChannelAccess, ChannelConnector, ReceivedTexts, Role, RoomError, SignalingClient,
+    SignalingOptions, SignalingRooms, TurnServer, channel_arn,
 };
+pub use store::MediaReadError;

@@ -6,9 +6,13 @@ mod create_stream;
 mod delete_signaling_channel;
 mod delete_stream;
 mod describe_image_generation_configuration;
+mod describe_mapped_resource_configuration;
 mod describe_media_storage_configuration;
+mod describe_notification_configuration;
 mod describe_signaling_channel;
 mod describe_stream;
+mod describe_stream_storage_configuration;
+mod edge;
 mod get_clip;
 mod get_dash_streaming_session_url;
 mod get_data_endpoint;
@@ -18,19 +22,24 @@ mod get_images;
 mod get_media;
 mod get_media_for_fragment_list;
 mod get_signaling_channel_endpoint;
+mod join_storage_session;
 mod list_fragments;
 mod list_signaling_channels;
 mod list_streams;
 mod list_tags_for_resource;
 mod list_tags_for_stream;
+mod send_alexa_offer_to_master;
 mod tag_resource;
 mod tag_stream;
 mod untag_resource;
 mod untag_stream;
 mod update_data_retention;
 mod update_image_generation_configuration;
+mod update_media_storage_configuration;
+mod update_notification_configuration;
 mod update_signaling_channel;
 mod update_stream;
+mod update_stream_storage_configuration;
 
 mod channels;
 mod selector;
@@ -49,6 +58,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use video_catalog::VideoStream;
 
+use self::edge::{
+    list_edge_agent_configurations, missing_edge_configuration, start_edge_configuration_update,
+};
 use crate::service::VideoService;
 use crate::target::{Call, StreamReference, VideoTarget, arn};
 
@@ -70,14 +82,22 @@ operations! {
     VideoService signed "kinesisvideo"
     CreateSignalingChannel => create_signaling_channel at POST "/createSignalingChannel",
     CreateStream => create_stream at POST "/createStream",
+    DeleteEdgeConfiguration => missing_edge_configuration at POST "/deleteEdgeConfiguration",
     DeleteSignalingChannel => delete_signaling_channel at POST "/deleteSignalingChannel",
     DeleteStream => delete_stream at POST "/deleteStream",
+    DescribeEdgeConfiguration => missing_edge_configuration at POST "/describeEdgeConfiguration",
     DescribeImageGenerationConfiguration => describe_image_generation_configuration
         at POST "/describeImageGenerationConfiguration",
+    DescribeMappedResourceConfiguration => describe_mapped_resource_configuration
+        at POST "/describeMappedResourceConfiguration",
     DescribeMediaStorageConfiguration => describe_media_storage_configuration
         at POST "/describeMediaStorageConfiguration",
+    DescribeNotificationConfiguration => describe_notification_configuration
+        at POST "/describeNotificationConfiguration",
     DescribeSignalingChannel => describe_signaling_channel at POST "/describeSignalingChannel",
     DescribeStream => describe_stream at POST "/describeStream",
+    DescribeStreamStorageConfiguration => describe_stream_storage_configuration
+        at POST "/describeStreamStorageConfiguration",
     GetClip => get_clip at POST "/getClip",
     GetDASHStreamingSessionURL => get_dash_streaming_session_url at POST "/getDASHStreamingSessionURL",
     GetDataEndpoint => get_data_endpoint at POST "/getDataEndpoint",
@@ -87,11 +107,16 @@ operations! {
     GetMedia => get_media at POST "/getMedia",
     GetMediaForFragmentList => get_media_for_fragment_list at POST "/getMediaForFragmentList",
     GetSignalingChannelEndpoint => get_signaling_channel_endpoint at POST "/getSignalingChannelEndpoint",
+    JoinStorageSession => join_storage_session at POST "/joinStorageSession",
+    JoinStorageSessionAsViewer => join_storage_session at POST "/joinStorageSessionAsViewer",
+    ListEdgeAgentConfigurations => list_edge_agent_configurations at POST "/listEdgeAgentConfigurations",
     ListFragments => list_fragments at POST "/listFragments",
     ListSignalingChannels => list_signaling_channels at POST "/listSignalingChannels",
     ListStreams => list_streams at POST "/listStreams",
     ListTagsForResource => list_tags_for_resource at POST "/ListTagsForResource",
     ListTagsForStream => list_tags_for_stream at POST "/listTagsForStream",
+    SendAlexaOfferToMaster => send_alexa_offer_to_master at POST "/v1/send-alexa-offer-to-master",
+    StartEdgeConfigurationUpdate => start_edge_configuration_update at POST "/startEdgeConfigurationUpdate",
     TagResource => tag_resource at POST "/TagResource",
     TagStream => tag_stream at POST "/tagStream",
     UntagResource => untag_resource at POST "/UntagResource",
@@ -99,8 +124,14 @@ operations! {
     UpdateDataRetention => update_data_retention at POST "/updateDataRetention",
     UpdateImageGenerationConfiguration => update_image_generation_configuration
         at POST "/updateImageGenerationConfiguration",
+    UpdateMediaStorageConfiguration => update_media_storage_configuration
+        at POST "/updateMediaStorageConfiguration",
+    UpdateNotificationConfiguration => update_notification_configuration
+        at POST "/updateNotificationConfiguration",
     UpdateSignalingChannel => update_signaling_channel at POST "/updateSignalingChannel",
     UpdateStream => update_stream at POST "/updateStream",
+    UpdateStreamStorageConfiguration => update_stream_storage_configuration
+        at POST "/updateStreamStorageConfiguration",
 }
 
 impl Service for VideoService {

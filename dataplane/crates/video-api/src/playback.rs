@@ -1,5 +1,6 @@
 //! Playback with HLS and DASH. Players get everything from URLs with a session token, without signatures.
 
+mod low_latency;
 mod manifest;
 mod playlist;
 mod renditions;
@@ -11,7 +12,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http::StatusCode;
-use media::{Codec, Fragment, Track, mp4, read_tracks};
+use media::{Codec, Fragment, Track, mp4, mpeg_ts, read_tracks};
 use model::Offset;
 use shard::ReadError;
 use tokio::sync::OwnedSemaphorePermit;
@@ -21,7 +22,8 @@ use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{codec_error, frame_error, read_error};
 use crate::fragment_number::FragmentNumber;
 use crate::service::VideoService;
-use crate::store::{FragmentRange, FragmentStore, Indexed};
+use crate::store::{FragmentRange, FragmentStore, Indexed, MediaReadError};
+use playlist::PlaylistEnd;
 
 pub(crate) use playlist::seconds_rounded;
 pub(crate) use renditions::Renditions;
@@ -31,6 +33,7 @@ pub(crate) use session::{DiscontinuityMode, PlaybackMode, Session};
 const PLAYLIST: &str = "application/vnd.apple.mpegurl";
 const MANIFEST: &str = "application/dash+xml";
 const MP4: &str = "video/mp4";
+const TRANSPORT_STREAM: &str = "video/MP2T";
 /// A longer time without fragments ends the part of a stream that a live session shows.
 const PAUSE_MS_MIN: u64 = 30_000;
 /// A replay begins with fragments of this many target durations, because players start three before the end.
@@ -73,6 +76,12 @@ impl From<ReadError> for PlayError {
     }
 }
 
+impl From<MediaReadError> for PlayError {
+    fn from(error: MediaReadError) -> PlayError {
+        read_error(&error).into()
+    }
+}
+
 /// The parameters of a URL.
 #[derive(Default)]
 struct Parameters {
@@ -80,6 +89,11 @@ struct Parameters {
     track: u64,
     fragment: String,
     sequence: u64,
+    /// The position of a partial segment in its fragment.
+    part: Option<usize>,
+    /// The player waits for a playlist with this sequence number, and with this partial segment of it.
+    awaited_sequence: Option<u64>,
+    awaited_part: Option<usize>,
 }
 
 impl Parameters {
@@ -92,6 +106,9 @@ impl Parameters {
                 "TrackNumber" => parameters.track = value.parse().unwrap_or(0),
                 "FragmentNumber" => parameters.fragment = value.into_owned(),
                 "SequenceNumber" => parameters.sequence = value.parse().unwrap_or(0),
+                "Part" => parameters.part = Some(value.parse().unwrap_or(usize::MAX)),
+                "_HLS_msn" => parameters.awaited_sequence = value.parse().ok(),
+                "_HLS_part" => parameters.awaited_part = value.parse().ok(),
                 _ => {}
             }
         }
@@ -123,7 +140,11 @@ impl VideoService {
             "getHLSMediaPlaylist.m3u8" => player.media_playlist().await,
             "getDASHManifest.mpd" => player.manifest().await,
             "getMP4InitFragment.mp4" => player.initialization().await,
-            "getMP4MediaFragment.mp4" => player.media().await,
+            "getMP4MediaFragment.mp4" => match player.parameters.part {
+                Some(part) => player.partial_segment(part).await,
+                None => player.media().await,
+            },
+            "getTSFragment.ts" => player.transport_stream().await,
             _ => Err(PlayError::not_found("There is no such page.")),
         }
     }
@@ -137,7 +158,11 @@ impl Player {
         let renditions = Renditions::of(&tracks)?;
         let entry = &newest.entry;
         let bits_per_second = entry.bytes * 8000 / entry.length_ms.max(1);
-        Ok(text(renditions.playlist(&self.parameters.token, bits_per_second)))
+        Ok(text(renditions.playlist(
+            &self.parameters.token,
+            bits_per_second,
+            self.session.is_transport_stream,
+        )))
     }
 
     async fn manifest(&self) -> Result<Played, PlayError> {
@@ -150,15 +175,23 @@ impl Player {
     }
 
     async fn media_playlist(&self) -> Result<Played, PlayError> {
+        // With a mark before each fragment, players stall at each one.
+        let can_have_parts = self.session.can_have_parts()
+            && self.session.discontinuities != DiscontinuityMode::Always;
+        if let Some(part_ms) = self.stream.partial_segment_ms().filter(|_| can_have_parts) {
+            let (entries, open) = self.awaited_entries().await?;
+            return Ok(self.playlist(&entries, PlaylistEnd::LowLatency(part_ms, open.as_ref())));
+        }
         let (entries, is_complete) = self.entries().await?;
-        let token = &self.parameters.token;
-        Ok(text(playlist::write(
-            &self.session,
-            token,
-            self.parameters.track,
+        Ok(self.playlist(
             &entries,
-            is_complete,
-        )))
+            if is_complete { PlaylistEnd::Complete } else { PlaylistEnd::Open },
+        ))
+    }
+
+    fn playlist(&self, entries: &[Indexed], end: PlaylistEnd<'_>) -> Played {
+        let Parameters { token, track, .. } = &self.parameters;
+        text(playlist::write(&self.session, token, *track, entries, end))
     }
 
     /// The fragments of the playlist, and whether no others follow.
@@ -265,6 +298,18 @@ impl Player {
         let sequence = u32::try_from(offset.0 % u64::from(u32::MAX)).unwrap_or(0) + 1;
         let body = mp4::media(sequence, start_ms, &samples, &bytes).into();
         Ok(Played { content_type: MP4, body, memory: Some(memory) })
+    }
+
+    async fn transport_stream(&self) -> Result<Played, PlayError> {
+        let Indexed { entry, .. } = self.requested_fragment().await?;
+        let memory = self.service.reserve(entry.bytes).await;
+        let bytes = self.store.read_fragment(&entry).await?;
+        let bytes = bytes.ok_or_else(|| PlayError::not_found(EXPIRED))?;
+        let fragment = Fragment::parse(&bytes).map_err(frame_error)?;
+        let Renditions { video, audio } = Renditions::of(&fragment.tracks)?;
+        let tracks: Vec<_> = video.iter().chain(&audio).collect();
+        let body = mpeg_ts::write(&tracks, &fragment, &bytes, entry.producer_ms).into();
+        Ok(Played { content_type: TRANSPORT_STREAM, body, memory: Some(memory) })
     }
 
     /// HLS names fragments by their numbers, and DASH by their offsets in the index.

@@ -11,11 +11,13 @@ use aws_service::{Permission, authorize, invalid_argument};
 use bytes::Bytes;
 use http::HeaderMap;
 use media::{Event, Limits, Refusal, Splitter};
+use shard::AppendError;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use video_catalog::VideoStream;
 
 use crate::ack::{self, AckStage};
 use crate::entry::OpenEntry;
+use crate::hold::release_holds;
 use crate::service::VideoService;
 use crate::store::FragmentStore;
 use crate::stream_state::{CompleteError, StreamState};
@@ -37,6 +39,8 @@ pub struct PutMedia {
     base_ms: u64,
     /// The fragment that the producer is sending, with its timecode.
     current: Option<(OpenEntry, u64)>,
+    /// False if it is known that warm storage does not keep the shards above their size.
+    may_be_held: bool,
     acks: Option<mpsc::Sender<Bytes>>,
     _permit: OwnedSemaphorePermit,
 }
@@ -109,14 +113,18 @@ impl VideoService {
         })?;
         let state = self.states.get(stream.uid);
         tokio::time::sleep(state.pause(self.now())).await;
+        let mut splitter = Splitter::new(Limits { part_bytes: PART_BYTES, ..Limits::STANDARD });
+        splitter.set_partial_segment_ms(stream.partial_segment_ms());
+        let store = self.store(&stream)?;
         Ok(PutMedia {
-            store: self.store(&stream)?,
+            store,
             state,
             service: self.clone(),
             stream,
-            splitter: Splitter::new(Limits { part_bytes: PART_BYTES, ..Limits::STANDARD }),
+            splitter,
             base_ms,
             current: None,
+            may_be_held: true,
             acks,
             _permit: permit,
         })
@@ -159,19 +167,23 @@ impl PutMedia {
         while let Some(event) = self.splitter.next_event() {
             match event {
                 Event::Started { timecode } => {
+                    self.update_settings()
+                        .await
+                        .map_err(|error| StorageError(error.to_string()))?;
                     let now = self.service.now();
                     let random = (self.service.options.random)();
                     let number = self.state.next_number(now, random, self.stream.uid);
                     let producer_ms = self.base_ms.saturating_add(timecode);
-                    self.current = Some((OpenEntry::new(number, now, producer_ms), timecode));
+                    let entry = OpenEntry::new(number, now, producer_ms, self.stream.is_warm());
+                    self.current = Some((entry, timecode));
                     self.acknowledge(ack::of_step(AckStage::Buffering, timecode, number)).await;
                 }
-                Event::Part(part) => {
-                    let at = self.store.append_media(&part).await;
-                    let at = at.map_err(|error| StorageError(error.to_string()))?;
+                Event::Part(part) => self.store_part(&part).await?,
+                Event::PartialSegment(part, summary) => {
                     if let Some((entry, _)) = &mut self.current {
-                        entry.add(at);
+                        entry.end_partial_segment(summary);
                     }
+                    self.store_part(&part).await?;
                 }
                 Event::Ended(summary) => {
                     let Some((entry, timecode)) = self.current.take() else { continue };
@@ -192,6 +204,31 @@ impl PutMedia {
             }
         }
         Ok(Progress::Continues)
+    }
+
+    async fn store_part(&mut self, part: &[u8]) -> Result<(), StorageError> {
+        let Some((entry, _)) = &mut self.current else { return Ok(()) };
+        let at = self.store.append_media(part, entry.playable().as_ref()).await;
+        entry.add(at.map_err(|error| StorageError(error.to_string()))?, part);
+        Ok(())
+    }
+
+    /// A connection can last for months, while the resource changes.
+    async fn update_settings(&mut self) -> Result<(), AppendError> {
+        let current = self.service.options.catalog.get(&self.stream.name);
+        if let Some(current) = current.filter(|current| current.uid == self.stream.uid) {
+            self.stream = current;
+        }
+        self.splitter.set_partial_segment_ms(self.stream.partial_segment_ms());
+        let spec = &self.stream.spec;
+        if spec.warm_storage.is_some() {
+            self.may_be_held = true;
+        } else if spec.retention_size_mib.is_some() && self.may_be_held {
+            // The pod that copied fragments can be gone together with the setting.
+            release_holds(&self.store).await?;
+            self.may_be_held = false;
+        }
+        Ok(())
     }
 
     async fn acknowledge(&self, ack: Bytes) {

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use aws_protocol::ApiError;
 use consumer::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
-use model::Offset;
-use shard::ReadError;
+use model::{Offset, UnixMillis};
 use video_catalog::VideoStream;
 
 use crate::entry::FragmentEntry;
+use crate::hold::Hold;
 use crate::service::VideoService;
-use crate::store::FragmentStore;
+use crate::store::{ARRIVAL_MAX, FragmentStore, MediaReadError};
 
 /// An entry has less than a kilobyte.
 const ENTRY_BYTES_MAX: usize = 64 << 10;
@@ -39,7 +39,7 @@ pub enum FragmentReaderError {
     #[error(transparent)]
     Reader(#[from] ReaderError),
     #[error(transparent)]
-    Read(#[from] ReadError),
+    Read(#[from] MediaReadError),
 }
 
 /// Reads fragments in the order in which they were completed. Only one process reads for a consumer at a time.
@@ -47,6 +47,8 @@ pub enum FragmentReaderError {
 pub struct FragmentReader {
     store: FragmentStore,
     entries: ShardReader,
+    /// Only for the consumer that copies fragments to warm storage.
+    hold: Option<Hold>,
 }
 
 impl VideoService {
@@ -61,15 +63,59 @@ impl VideoService {
         consumer: &str,
         holder: u64,
     ) -> Result<FragmentReader, FragmentReaderError> {
+        let start = Start::At(self.now().saturating_sub(NEW_CONSUMER_READS));
+        self.open_reader(stream, consumer, holder, start).await
+    }
+
+    /// Opens a reader for the fragments that must be copied to warm storage. They stay on disk until it has finished them.
+    ///
+    /// # Errors
+    /// See [`FragmentReaderError`]. The call can be repeated.
+    pub async fn read_warm_fragments(
+        &self,
+        stream: &VideoStream,
+        consumer: &str,
+        holder: u64,
+    ) -> Result<FragmentReader, FragmentReaderError> {
+        let mut reader = self.open_reader(stream, consumer, holder, Start::Oldest).await?;
+        reader.hold = Some(Hold::open(&reader.store, holder).await?);
+        // The bucket is not asked for what it has not received yet.
+        reader.store.bucket = None;
+        Ok(reader)
+    }
+
+    /// The time before which all fragments have expired.
+    ///
+    /// # Errors
+    /// The storage does not respond. The call can be repeated.
+    pub async fn expired_before(
+        &self,
+        stream: &VideoStream,
+    ) -> Result<UnixMillis, FragmentReaderError> {
+        let store = self.store(stream).map_err(FragmentReaderError::NotReady)?;
+        let oldest = store.entry_from(Offset(0)).await.map_err(MediaReadError::from)?;
+        // The index can keep entries for longer than the retention period, and can have been lost.
+        let retained =
+            self.now().saturating_sub(Duration::from_hours(stream.retention_hours().into()));
+        let oldest = oldest.map_or(retained, |it| retained.min(UnixMillis(it.entry.server_ms)));
+        Ok(oldest.saturating_sub(ARRIVAL_MAX))
+    }
+
+    async fn open_reader(
+        &self,
+        stream: &VideoStream,
+        consumer: &str,
+        holder: u64,
+        start: Start,
+    ) -> Result<FragmentReader, FragmentReaderError> {
         let store = self.store(stream).map_err(FragmentReaderError::NotReady)?;
         let names = ConsumerNames::of(consumer);
-        let start = Start::At(self.now().saturating_sub(NEW_CONSUMER_READS));
         let options = ReaderOptions { names, holder, start, version: 0 };
         let mut entries = ShardReader::open(store.index.clone(), options, Duration::ZERO).await?;
         // From here on, the consumer has a position.
         let next = entries.next();
         entries.finish_window(next).await?;
-        Ok(FragmentReader { store, entries })
+        Ok(FragmentReader { store, entries, hold: None })
     }
 
     /// Deletes the position of a consumer that is no longer wanted.
@@ -100,7 +146,8 @@ impl FragmentReader {
         wait: Duration,
     ) -> Result<Option<StoredFragment>, FragmentReaderError> {
         loop {
-            let reply = self.entries.read(ENTRY_BYTES_MAX, 1, wait).await?;
+            let reply =
+                self.entries.read(ENTRY_BYTES_MAX, 1, wait).await.map_err(MediaReadError::from)?;
             let Some((record, _)) = reply.records().next() else { return Ok(None) };
             let Ok(entry) = serde_json::from_slice::<FragmentEntry>(record.data) else {
                 tracing::error!(
@@ -110,7 +157,21 @@ impl FragmentReader {
                 continue;
             };
             let next = record.offset.advance(1);
-            let Some(bytes) = self.store.read_fragment(&entry).await? else { continue };
+            if let Some(hold) = &mut self.hold
+                && entry.warm_checksum.is_none()
+            {
+                if self.entries.backlog() == 0 {
+                    hold.advance(&self.store, record.offset).await?;
+                    self.entries.finish_window(next).await?;
+                }
+                continue;
+            }
+            let Some(bytes) = self.store.read_fragment(&entry).await? else {
+                if self.hold.is_some() {
+                    tracing::error!(fragment = %entry.number, "a fragment expired before it was copied to warm storage");
+                }
+                continue;
+            };
             return Ok(Some(StoredFragment {
                 number: entry.number.to_string(),
                 server_ms: entry.server_ms,
@@ -127,7 +188,11 @@ impl FragmentReader {
     /// # Errors
     /// Another process reads for the consumer, or the storage does not respond. Open another reader then.
     pub async fn finish(&mut self, fragment: &StoredFragment) -> Result<(), FragmentReaderError> {
-        Ok(self.entries.finish_window(fragment.next).await?)
+        self.entries.finish_window(fragment.next).await?;
+        if let Some(hold) = &mut self.hold {
+            hold.advance(&self.store, Offset(fragment.next.0.saturating_sub(1))).await?;
+        }
+        Ok(())
     }
 
     /// The number of complete fragments that are not read yet.

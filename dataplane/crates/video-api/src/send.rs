@@ -9,10 +9,12 @@ use media::document::{self, FragmentIdentity};
 use tokio::sync::mpsc;
 
 use crate::entry::FragmentEntry;
+use crate::service::VideoService;
 use crate::store::FragmentStore;
 
-/// The pieces that wait for the client. Each has at most half a MiB.
+/// The pieces that wait for the client.
 const PIECES_MAX: usize = 2;
+const PIECE_BYTES_MAX: usize = 512 << 10;
 const CONTENT_TYPE: &str = "video/webm";
 
 /// The receiving end of a response. Sending fails when the client has gone.
@@ -50,19 +52,17 @@ pub(crate) fn documents() -> (Pieces, MediaReply) {
 
 /// Sends a fragment. The producer's bytes are unchanged.
 pub(crate) async fn send_fragment(
+    service: &VideoService,
     store: &FragmentStore,
     entry: &FragmentEntry,
     position: Option<Position>,
     pieces: &Pieces,
 ) -> Result<(), SendError> {
-    let send = async |piece: Bytes| pieces.send(piece).await.map_err(|_| SendError::ClientGone);
     let number = entry.number.to_string();
-    for (at, offset) in entry.offsets().enumerate() {
-        let part = store.read_media(offset).await;
-        let Some(mut part) = part.ok().flatten() else { return Err(SendError::Unreadable) };
-        if at == 0 {
-            let header = part.split_to(entry.header_bytes.min(part.len()));
-            send(header).await?;
+    let send = async |piece: Bytes| pieces.send(piece).await.map_err(|_| SendError::ClientGone);
+    let send_media = async |start: usize, mut media: Bytes| {
+        if start == 0 {
+            send(media.split_to(entry.header_bytes.min(media.len()))).await?;
             let identity = FragmentIdentity {
                 number: &number,
                 server_ms: entry.server_ms,
@@ -70,10 +70,32 @@ pub(crate) async fn send_fragment(
             };
             send(document::identity(identity).into()).await?;
         }
-        send(part).await?;
+        send(media).await
+    };
+    let mut sent = 0;
+    for offset in entry.offsets() {
+        let Some(part) = store.read_media(offset).await.map_err(unreadable)? else { break };
+        let start = sent;
+        sent += part.len();
+        send_media(start, part).await?;
+    }
+    if (sent as u64) < entry.bytes {
+        let _memory = service.reserve(entry.bytes).await;
+        let copy = store.read_copy(entry, entry.bytes).await.map_err(unreadable)?;
+        let copy = copy.ok_or(SendError::Unreadable)?;
+        // Pieces that wait for the client must not keep the whole fragment in memory.
+        for piece in copy[sent..].chunks(PIECE_BYTES_MAX) {
+            send_media(sent, Bytes::copy_from_slice(piece)).await?;
+            sent += piece.len();
+        }
     }
     if let Some(position) = position {
         send(document::position(position.millis_behind_now, &number).into()).await?;
     }
     Ok(())
+}
+
+fn unreadable(error: impl std::error::Error) -> SendError {
+    tracing::warn!(%error, "a response with media ended early: a fragment cannot be read");
+    SendError::Unreadable
 }

@@ -11,6 +11,7 @@ use shard::ShardHandle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use video_catalog::{SessionKey, VideoCatalog, VideoStream};
 
+use crate::bucket::{Buckets, WarmBucket};
 use crate::errors::{VIDEO_STREAM, not_ready};
 use crate::signaling::SignalingOptions;
 use crate::signaling::state::Signaling;
@@ -37,6 +38,8 @@ pub struct VideoOptions {
     /// The hidden streams that store fragments, by [`VideoStream::media_stream`]. Another task creates and removes them.
     pub media: Arc<dyn Entries<Stream>>,
     pub find_shard: FindShard,
+    /// For warm storage.
+    pub buckets: Arc<dyn Buckets>,
     pub clock: Arc<dyn Clock>,
     /// The owner of the video streams.
     pub identity: Identity,
@@ -132,7 +135,8 @@ impl VideoService {
         let hidden = hidden.filter(|it| matches!(it.phase, Phase::Active | Phase::Updating));
         let hidden = hidden.ok_or_else(not_ready)?;
         let handle = |shard| (self.options.find_shard)(hidden.uid, shard).ok_or_else(not_ready);
-        Ok(FragmentStore { media: handle(MEDIA_SHARD)?, index: handle(INDEX_SHARD)? })
+        let bucket = WarmBucket::of(stream, &self.options.buckets);
+        Ok(FragmentStore { media: handle(MEDIA_SHARD)?, index: handle(INDEX_SHARD)?, bucket })
     }
 
     /// Waits until a video stream accepts media, but at most ten seconds.

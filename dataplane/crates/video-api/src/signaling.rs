@@ -12,14 +12,18 @@
 
 mod access;
 mod client;
+mod connector;
 mod message;
+mod permit;
 mod room;
 pub(crate) mod state;
 pub(crate) mod target;
 pub(crate) mod turn;
 
-pub use access::{ChannelAccess, Role};
+pub use access::Role;
 pub use client::SignalingClient;
+pub use connector::{ChannelConnector, ReceivedTexts};
+pub use permit::ChannelAccess;
 pub use room::{RoomError, SignalingRooms};
 pub use state::SignalingOptions;
 pub use target::arn as channel_arn;

@@ -1,25 +1,30 @@
-//! The fragments of a video stream, in its two shards.
+//! The fragments of a video stream, in its two shards and in its bucket.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use bytes::Bytes;
 use model::{Offset, ShardId, UnixMillis};
-use shard::{AppendError, ReadError, ReadRequest, ShardHandle};
+use shard::{AppendError, ReadError, ReadReply, ReadRequest, ShardHandle};
 use shard_log::RecordBuffer;
 
+use crate::bucket::WarmBucket;
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::fragment_number::FragmentNumber;
 
 pub(crate) const MEDIA_SHARD: ShardId = ShardId(0);
 pub(crate) const INDEX_SHARD: ShardId = ShardId(1);
 
+/// The partition key of a record in the media shard that has the entry of an incomplete fragment. The record before it is the
+/// newest one of this fragment, and is missing in the entry.
+const OPEN_ENTRY: &str = "open";
+
 /// The entries of the index that are in memory at once.
 const ENTRIES_READ_MAX: usize = 1_000;
 const INDEX_BYTES_READ_MAX: usize = 1 << 20;
 /// A fragment is complete at most this long after it began. Its duration is limited to 20 seconds, but a slow connection can
 /// need longer.
-const ARRIVAL_MAX: Duration = Duration::from_secs(3600);
+pub(crate) const ARRIVAL_MAX: Duration = Duration::from_secs(3600);
 /// The clock of a producer can be ahead by this much.
 const PRODUCER_AHEAD_MAX: Duration = Duration::from_secs(24 * 3600);
 /// The number of a fragment can be ahead of the clock by this much, because numbers are unique.
@@ -30,6 +35,16 @@ const NUMBER_AHEAD_MAX: Duration = Duration::from_secs(10);
 pub(crate) struct FragmentStore {
     pub(crate) media: ShardHandle,
     pub(crate) index: ShardHandle,
+    pub(crate) bucket: Option<WarmBucket>,
+}
+
+/// Media cannot be read at the moment.
+#[derive(Debug, thiserror::Error)]
+pub enum MediaReadError {
+    #[error(transparent)]
+    Shard(#[from] ReadError),
+    #[error("warm storage: {0}")]
+    Bucket(String),
 }
 
 /// An entry with its position in the index.
@@ -54,15 +69,40 @@ impl FragmentRange {
 }
 
 impl FragmentStore {
-    /// Stores a part of a fragment durably.
-    pub(crate) async fn append_media(&self, part: &[u8]) -> Result<Offset, AppendError> {
-        append(&self.media, part).await
+    /// Stores a part of a fragment durably. With `open`, live players find the fragment before it is complete.
+    pub(crate) async fn append_media(
+        &self,
+        part: &[u8],
+        open: Option<&FragmentEntry>,
+    ) -> Result<Offset, AppendError> {
+        match open {
+            None => append(&self.media, &[("", part)]).await,
+            Some(open) => append(&self.media, &[("", part), (OPEN_ENTRY, &encode(open))]).await,
+        }
+    }
+
+    /// The fragment that received the newest media, if it has partial segments. It can be complete by now.
+    pub(crate) async fn open_entry(&self) -> Result<Option<FragmentEntry>, ReadError> {
+        let mut end = self.media.progress().commit_end.0;
+        let record = loop {
+            let reply = self.read_record(Offset(end.saturating_sub(1))).await?;
+            // The progress of a shard on another node arrives a little later.
+            if reply.progress.commit_end.0 <= end {
+                break reply.owned_records().next();
+            }
+            end = reply.progress.commit_end.0;
+        };
+        let record = record.filter(|record| record.partition_key == OPEN_ENTRY);
+        Ok(record.and_then(|record| {
+            let mut entry: FragmentEntry = serde_json::from_slice(&record.data).ok()?;
+            entry.records.push((record.offset.0.checked_sub(1)?, 1));
+            Some(entry)
+        }))
     }
 
     /// Stores an entry durably. From then on, the fragment exists.
     pub(crate) async fn append_entry(&self, entry: &FragmentEntry) -> Result<Offset, AppendError> {
-        let encoded = serde_json::to_vec(entry).expect("an entry has a JSON form");
-        append(&self.index, &encoded).await
+        append(&self.index, &[("", &encode(entry))]).await
     }
 
     /// The offset after the last entry.
@@ -72,6 +112,11 @@ impl FragmentStore {
 
     /// Reads a record of the media shard. Returns `None` if it has expired.
     pub(crate) async fn read_media(&self, at: Offset) -> Result<Option<Bytes>, ReadError> {
+        let record = self.read_record(at).await?.owned_records().next();
+        Ok(record.filter(|record| record.offset == at).map(|record| record.data))
+    }
+
+    async fn read_record(&self, at: Offset) -> Result<ReadReply, ReadError> {
         let request = ReadRequest {
             from: at,
             bytes_max: 1,
@@ -79,32 +124,45 @@ impl FragmentStore {
             wait: Duration::ZERO,
             charged: false,
         };
-        let reply = self.media.read(request).await?;
-        let record = reply.owned_records().next();
-        Ok(record.filter(|record| record.offset == at).map(|record| record.data))
+        self.media.read(request).await
     }
 
     /// Reads all bytes of a fragment. Returns `None` if a part has expired.
     pub(crate) async fn read_fragment(
         &self,
         entry: &FragmentEntry,
-    ) -> Result<Option<Vec<u8>>, ReadError> {
+    ) -> Result<Option<Vec<u8>>, MediaReadError> {
         let mut whole = Vec::with_capacity(usize::try_from(entry.bytes).unwrap_or(0));
         for at in entry.offsets() {
-            let Some(part) = self.read_media(at).await? else { return Ok(None) };
+            let Some(part) = self.read_media(at).await? else {
+                drop(whole);
+                return Ok(self.read_copy(entry, entry.bytes).await?.map(Vec::from));
+            };
             whole.extend_from_slice(&part);
         }
         Ok(Some(whole))
+    }
+
+    /// Reads the first bytes of a fragment from warm storage. Returns `None` if it is not there.
+    pub(crate) async fn read_copy(
+        &self,
+        entry: &FragmentEntry,
+        length: u64,
+    ) -> Result<Option<Bytes>, MediaReadError> {
+        let Some(bucket) = &self.bucket else { return Ok(None) };
+        bucket.read(entry, length).await.map_err(MediaReadError::Bucket)
     }
 
     /// Reads the header of a fragment, which has its tracks.
     pub(crate) async fn read_header(
         &self,
         entry: &FragmentEntry,
-    ) -> Result<Option<Bytes>, ReadError> {
+    ) -> Result<Option<Bytes>, MediaReadError> {
         let Some(first) = entry.offsets().next() else { return Ok(None) };
-        let part = self.read_media(first).await?;
-        Ok(part.map(|part| part.slice(..entry.header_bytes.min(part.len()))))
+        match self.read_media(first).await? {
+            Some(part) => Ok(Some(part.slice(..entry.header_bytes.min(part.len())))),
+            None => self.read_copy(entry, entry.header_bytes as u64).await,
+        }
     }
 
     /// Visits the entries from an offset on, until `visit` breaks or there are no more. Entries whose media has expired are
@@ -135,7 +193,8 @@ impl FragmentStore {
                         continue;
                     }
                 };
-                if entry.offsets().next().is_none_or(|first| first < oldest_media) {
+                let has_copy = self.bucket.is_some() && entry.warm_checksum.is_some();
+                if !has_copy && entry.offsets().next().is_none_or(|first| first < oldest_media) {
                     continue;
                 }
                 let indexed = Indexed { offset: record.offset, entry };
@@ -231,8 +290,14 @@ impl FragmentStore {
     }
 }
 
-async fn append(shard: &ShardHandle, data: &[u8]) -> Result<Offset, AppendError> {
-    let mut record = RecordBuffer::with_capacity(RecordBuffer::encoded_bytes("", data.len()));
-    record.push("", data);
-    Ok(shard.append(record).await?.first)
+fn encode(entry: &FragmentEntry) -> Vec<u8> {
+    serde_json::to_vec(entry).expect("an entry has a JSON form")
+}
+
+/// Appends records, each with its partition key.
+async fn append(shard: &ShardHandle, records: &[(&str, &[u8])]) -> Result<Offset, AppendError> {
+    let sizes = records.iter().map(|(key, data)| RecordBuffer::encoded_bytes(key, data.len()));
+    let mut buffer = RecordBuffer::with_capacity(sizes.sum());
+    records.iter().for_each(|(key, data)| buffer.push(key, data));
+    Ok(shard.append(buffer).await?.first)
 }

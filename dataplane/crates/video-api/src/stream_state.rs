@@ -13,8 +13,6 @@ use crate::entry::FragmentEntry;
 use crate::fragment_number::FragmentNumber;
 use crate::store::{FragmentStore, Indexed};
 
-/// A longer time between two fragments is a gap.
-const GAP_MS_MIN: u64 = 50;
 /// Producers connect again at once when their connection is closed. After a failure, they have to wait this long.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
@@ -89,17 +87,8 @@ impl StreamState {
             None => store.newest().await?,
         };
         let offset = before.as_ref().map_or_else(|| store.end(), |before| before.offset.advance(1));
-        match before.as_ref().map(|before| &before.entry) {
-            Some(before) if before.tracks_hash == entry.tracks_hash => {
-                let end = before.producer_ms + before.length_ms;
-                let is_gap = GAP_MS_MIN < end.abs_diff(entry.producer_ms);
-                entry.initialization = before.initialization;
-                entry.breaks = before.breaks + u64::from(is_gap);
-            }
-            before => {
-                entry.initialization = offset.0;
-                entry.breaks = before.map_or(0, |before| before.breaks + 1);
-            }
+        if !before.is_some_and(|before| entry.follow(&before.entry)) {
+            entry.initialization = offset.0;
         }
         // After a failure, the last entry is read again: it is unknown whether this one was stored.
         let offset = store.append_entry(&entry).await?;

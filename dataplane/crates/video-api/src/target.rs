@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aws_protocol::ApiError;
-use aws_service::{Identity, Target, invalid_argument};
+use aws_service::{AdditionalPermission, Identity, Permission, Target, invalid_argument};
 use model::StreamName;
 use video_catalog::VideoStream;
 
@@ -86,6 +86,8 @@ impl Target for AllVideoStreams {
 pub(crate) struct VideoTarget {
     reference: StreamReference,
     stream: Option<Arc<VideoStream>>,
+    /// A Stream to which the video stream will write, which the caller must be allowed to do.
+    pub(crate) written_stream: Option<StreamName>,
 }
 
 impl VideoTarget {
@@ -94,7 +96,7 @@ impl VideoTarget {
         let is_same = |stream: &Arc<VideoStream>| {
             reference.created_ms.is_none_or(|created| created == stream.created.0)
         };
-        VideoTarget { stream: stream.filter(is_same), reference }
+        VideoTarget { stream: stream.filter(is_same), reference, written_stream: None }
     }
 }
 
@@ -114,6 +116,17 @@ impl Target for VideoTarget {
 
     fn name(&self) -> Option<&StreamName> {
         Some(&self.reference.name)
+    }
+
+    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
+        let permission = |name: &StreamName| AdditionalPermission {
+            action: "kinesis:PutRecords",
+            permission: Permission::new("create").on("records"),
+            arn: identity.arn("kinesis", format_args!("stream/{name}")),
+            rbac_resource: "streams",
+            name: name.clone(),
+        };
+        self.written_stream.iter().map(permission).collect()
     }
 
     fn found(self, identity: &Identity) -> Result<Arc<VideoStream>, ApiError> {

@@ -47,6 +47,18 @@ impl VideoStream {
         self.spec.retention_hours.unwrap_or(0)
     }
 
+    /// True if new fragments are copied to warm storage.
+    #[must_use]
+    pub fn is_warm(&self) -> bool {
+        self.spec.warm_storage.as_ref().is_some_and(|warm| warm.enabled != Some(false))
+    }
+
+    /// The duration of the parts of low-latency HLS. `None` without them.
+    #[must_use]
+    pub fn partial_segment_ms(&self) -> Option<u32> {
+        self.spec.low_latency.as_ref().map(|it| it.part_milliseconds.unwrap_or(300))
+    }
+
     /// The name of the stream that stores the fragments. It is derived from the uid, because a deleted video stream can still
     /// exist there when one with the same name is created.
     #[must_use]

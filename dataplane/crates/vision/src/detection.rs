@@ -2,12 +2,13 @@
 
 use resources::video_stream::{Detector, RecordFormat};
 
+use crate::audio::Audio;
 use crate::event::{Event, Events};
 use crate::geometry::Polygon;
 use crate::inference::Endpoint;
 use crate::motion::Motion;
 use crate::object::{DetectedObject, TrackedObject};
-use crate::record::{Source, event_record, rekognition_record};
+use crate::record::{Source, event_record, level_record, rekognition_record};
 use crate::track::Tracker;
 
 /// A detector of a video stream, with what it knows from earlier pictures.
@@ -34,12 +35,14 @@ pub enum Method {
     /// Connect to the model, and call [`Model::request`](crate::Model::request) and [`Model::read`](crate::Model::read) for
     /// each picture.
     Model(Box<Endpoint>),
+    /// Call [`Audio::follow`] for each level of the sound.
+    Audio(Box<Audio>),
 }
 
 /// The detector cannot run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidDetector {
-    #[error("motion and openInference are not set; set one")]
+    #[error("motion, openInference and audio are not set; set one")]
     NoMethod,
     #[error(
         "openInference.url: gRPC is not supported; use the server's HTTP port, as in http://triton:8000"
@@ -56,13 +59,17 @@ impl Detection {
             zones.iter().partition(|zone| zone.exclude == Some(true));
         let excluded: Vec<Polygon> = excluded.into_iter().map(Polygon::from).collect();
         let lines = detector.lines.as_deref().unwrap_or_default();
+        let cooldown_seconds = detector.cooldown_seconds.unwrap_or(0);
         let (method, excluded) = match (&detector.motion, &detector.open_inference) {
             (Some(motion), _) => (Method::Motion(Motion::new(motion, excluded)), Vec::new()),
             (None, Some(model)) if model.url.starts_with("grpc") => {
                 return Err(InvalidDetector::Grpc);
             }
             (None, Some(model)) => (Method::Model(Box::new(Endpoint::new(model))), excluded),
-            (None, None) => return Err(InvalidDetector::NoMethod),
+            (None, None) => {
+                let audio = detector.audio.as_ref().ok_or(InvalidDetector::NoMethod)?;
+                (Method::Audio(Box::new(Audio::new(audio, cooldown_seconds))), Vec::new())
+            }
         };
         Ok(Detection {
             tracker: Tracker::new(matches!(method, Method::Motion(_))),
@@ -70,11 +77,7 @@ impl Detection {
             name: detector.name.clone(),
             format: detector.record_format.unwrap_or(RecordFormat::Leat),
             excluded,
-            events: Events::new(
-                included.into_iter(),
-                lines,
-                detector.cooldown_seconds.unwrap_or(0),
-            ),
+            events: Events::new(included.into_iter(), lines, cooldown_seconds),
             objects: Vec::new(),
             time_ms: None,
             now_ms: 0,
@@ -98,7 +101,16 @@ impl Detection {
     /// The objects that are there, also outside the zones of the detector.
     #[must_use]
     pub fn objects(&self) -> &[TrackedObject] {
-        &self.objects
+        match &self.method {
+            Method::Audio(audio) => audio.objects(),
+            _ => &self.objects,
+        }
+    }
+
+    /// Writes the record of a level of sound as JSON.
+    #[must_use]
+    pub fn level_record(&self, source: &Source, decibels: f64) -> Vec<u8> {
+        level_record(source, &self.name, decibels)
     }
 
     /// Writes the record of an event as JSON, in the format that the detector sets. `None` when the format has no such event.

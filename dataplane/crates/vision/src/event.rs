@@ -226,6 +226,7 @@ impl Events {
             id: track.id,
             class: track.object.class.clone(),
             confidence_percent: track.object.confidence_percent,
+            decibels: None,
             bounds: track.object.bounds,
             speed: track.speed(),
             seen_ms: track.seen_ms,

@@ -52,6 +52,12 @@ impl Endpoint {
         Endpoint { settings: settings.clone() }
     }
 
+    /// The largest number of pictures in a request.
+    #[must_use]
+    pub fn batch_size(&self) -> usize {
+        self.settings.batch_size.unwrap_or(1) as usize
+    }
+
     /// The path of the model's metadata.
     #[must_use]
     pub fn model_path(&self) -> String {
@@ -75,7 +81,12 @@ impl Endpoint {
         let settings = &self.settings;
         Ok(Model {
             path: format!("{}/infer", self.model_path()),
-            input: Input::new(settings.input.as_ref(), &model.inputs, is_binary)?,
+            input: Input::new(
+                settings.input.as_ref(),
+                self.batch_size(),
+                &model.inputs,
+                is_binary,
+            )?,
             output: Output::new(settings, &model.outputs)?,
             is_binary,
         })
@@ -92,22 +103,24 @@ pub struct Model {
     is_binary: bool,
 }
 
-/// A request to analyse a picture.
+/// A request to analyse pictures.
 #[derive(Clone, Debug)]
 pub struct InferRequest {
     pub path: String,
     /// The value of the header `Inference-Header-Content-Length`. Without one, the header must not be sent.
     pub json_length: Option<usize>,
     pub body: Vec<u8>,
-    /// Where the picture is in the tensor. [`Model::read`] needs it.
-    pub placement: Placement,
+    /// Where each picture is in its part of the tensor. [`Model::read`] needs it.
+    pub placements: Vec<Placement>,
 }
 
 impl Model {
-    /// Writes the request to analyse a picture.
+    /// Writes the request to analyse pictures.
     #[must_use]
-    pub fn request(&self, picture: &Picture) -> InferRequest {
-        let (placement, pixels) = self.input.place(picture);
+    pub fn request(&self, pictures: &[Picture]) -> InferRequest {
+        let (placements, pixels): (Vec<_>, Vec<_>) =
+            pictures.iter().map(|it| self.input.place(it)).unzip();
+        let pixels = pixels.concat();
         let output = |name: &String| match self.is_binary {
             true => json!({"name": name, "parameters": {"binary_data": true}}),
             false => json!({"name": name}),
@@ -118,33 +131,37 @@ impl Model {
             true => String::new(),
             false => format!(",\"outputs\":{}", Value::from(outputs)),
         };
-        let (input, tensor) = if self.is_binary {
+        let (data, tensor) = if self.is_binary {
             let tensor = self.input.to_bytes(&pixels);
-            (
-                self.input
-                    .describe(&format!("\"parameters\":{{\"binary_data_size\":{}}}", tensor.len())),
-                tensor,
-            )
+            (format!("\"parameters\":{{\"binary_data_size\":{}}}", tensor.len()), tensor)
         } else {
-            (self.input.describe(&format!("\"data\":{}", self.input.to_json(&pixels))), Vec::new())
+            (format!("\"data\":{}", self.input.to_json(&pixels)), Vec::new())
         };
+        let input = self.input.describe(pictures.len(), &data);
         let mut body = format!("{{\"inputs\":[{input}]{outputs}}}").into_bytes();
         let json_length = self.is_binary.then_some(body.len());
         body.extend(tensor);
-        InferRequest { path: self.path.clone(), json_length, body, placement }
+        InferRequest { path: self.path.clone(), json_length, body, placements }
     }
 
-    /// Reads the objects in a response. `json_length` is its header `Inference-Header-Content-Length`.
+    /// Reads the objects of each picture in a response. `json_length` is its header `Inference-Header-Content-Length`.
     ///
     /// # Errors
     /// The server reports an error, or the response does not have the format in the settings.
     pub fn read(
         &self,
-        placement: &Placement,
+        placements: &[Placement],
         json_length: Option<usize>,
         body: &[u8],
-    ) -> Result<Vec<DetectedObject>, InferenceError> {
+    ) -> Result<Vec<Vec<DetectedObject>>, InferenceError> {
         let tensors = read_tensors(json_length, body)?;
-        self.output.objects(placement, &tensors)
+        if let [placement] = placements {
+            return Ok(vec![self.output.objects(placement, &tensors)?]);
+        }
+        let objects = |(at, placement)| {
+            let own = tensors.iter().map(|tensor| tensor.of_picture(at, placements.len()));
+            self.output.objects(placement, &own.collect::<Result<Vec<_>, _>>()?)
+        };
+        placements.iter().enumerate().map(objects).collect()
     }
 }

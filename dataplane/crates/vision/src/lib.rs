@@ -5,11 +5,13 @@
 //!         └─► Model::request                ▲                └─► objects that are there
 //!               ─► inference server         │                       └─► Alerts::check ─► alerts
 //!               ─► Model::read ─────────────┘
+//!  level of sound ─► Audio::follow ─► events, and objects that are there
 //! ```
 //!
 //! The crate uses no sockets, files, clocks or random numbers: the caller sends requests, and passes the time of each picture.
 
 mod alert;
+mod audio;
 mod detection;
 mod event;
 mod geometry;
@@ -23,6 +25,7 @@ mod track;
 mod tests;
 
 pub use alert::{Alerts, DueAlert};
+pub use audio::Audio;
 pub use detection::{Detection, InvalidDetector, Method};
 pub use event::{Crossing, Event, EventType};
 pub use geometry::BoundingBox;

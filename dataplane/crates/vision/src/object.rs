@@ -21,6 +21,8 @@ pub struct TrackedObject {
     pub id: u64,
     pub class: String,
     pub confidence_percent: Option<f64>,
+    /// The last level of loud sound or silence, which have no place in the picture.
+    pub decibels: Option<f64>,
     pub bounds: BoundingBox,
     pub speed: Speed,
     /// The time from the first to the last picture with the object.

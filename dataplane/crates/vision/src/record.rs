@@ -55,13 +55,22 @@ pub(crate) struct ObjectRecord<'a> {
     class: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     confidence_percent: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decibels: Option<f64>,
+    /// `None` for sound.
+    #[serde(flatten)]
+    place: Option<PlaceRecord<'a>>,
+    seconds_seen: f64,
+}
+
+#[derive(Serialize)]
+struct PlaceRecord<'a> {
     r#box: BoxRecord,
     /// `None` when the object does not move.
     #[serde(skip_serializing_if = "Option::is_none")]
     direction: Option<&'static str>,
     speed: SpeedRecord,
     zones: Vec<&'a str>,
-    seconds_seen: f64,
 }
 
 #[derive(Serialize)]
@@ -87,18 +96,21 @@ impl<'a> From<&'a TrackedObject> for ObjectRecord<'a> {
             track_id: object.id,
             class: &object.class,
             confidence_percent: object.confidence_percent.map(rounded),
-            r#box: BoxRecord {
-                left_percent: rounded(bounds.left),
-                top_percent: rounded(bounds.top),
-                width_percent: rounded(bounds.width),
-                height_percent: rounded(bounds.height),
-            },
-            direction: object.speed.direction(),
-            speed: SpeedRecord {
-                x_percent_per_second: rounded(object.speed.x),
-                y_percent_per_second: rounded(object.speed.y),
-            },
-            zones: object.zones.iter().map(|stay| stay.name.as_str()).collect(),
+            decibels: object.decibels.map(rounded),
+            place: object.decibels.is_none().then(|| PlaceRecord {
+                r#box: BoxRecord {
+                    left_percent: rounded(bounds.left),
+                    top_percent: rounded(bounds.top),
+                    width_percent: rounded(bounds.width),
+                    height_percent: rounded(bounds.height),
+                },
+                direction: object.speed.direction(),
+                speed: SpeedRecord {
+                    x_percent_per_second: rounded(object.speed.x),
+                    y_percent_per_second: rounded(object.speed.y),
+                },
+                zones: object.zones.iter().map(|stay| stay.name.as_str()).collect(),
+            }),
             seconds_seen: object.seen_ms as f64 / 1000.0,
         }
     }
@@ -159,6 +171,14 @@ pub(crate) fn event_record(source: &Source, detector: &str, event: &Event) -> Ve
         object: ObjectRecord::from(&event.object),
     };
     serde_json::to_vec(&record).expect("texts and numbers have a JSON form")
+}
+
+/// The record of a measured level of sound.
+pub(crate) fn level_record(source: &Source, detector: &str, decibels: f64) -> Vec<u8> {
+    let mut record = json!(SourceRecord::new(source, detector));
+    record["event"] = json!("Level");
+    record["decibels"] = json!(rounded(decibels));
+    record.to_string().into_bytes()
 }
 
 /// The format of Amazon Rekognition's face search. It only says that an object was found.

@@ -13,12 +13,13 @@ use catalog_kube::{
     SourceStreams, Streams, VideoStreams,
 };
 use resource_rules::names::account_id;
-use video_api::{SignalingOptions, SignalingRooms, TurnServer, VideoService};
+use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoService};
 
 use super::access_reviews::{AccessReviews, FindResource};
 use crate::accounts::Accounts;
 #[cfg(feature = "analytics")]
 use crate::roles::groups::find_shard;
+use crate::roles::secrets;
 #[cfg(feature = "analytics")]
 use crate::services::AccountApplications;
 #[cfg(feature = "analytics")]
@@ -34,7 +35,7 @@ pub(super) struct AccountsOptions {
     /// The URL that GetDataEndpoint returns.
     pub(super) video_endpoint: String,
     pub(super) channels: Arc<SignalingChannels>,
-    pub(super) signaling_rooms: SignalingRooms,
+    pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     #[cfg(feature = "analytics")]
     pub(super) applications: Arc<catalog_kube::Applications>,
@@ -122,6 +123,7 @@ impl Namespaces {
                 (&self.options.streams, &self.options.videos),
                 namespace,
                 &self.options.video_endpoint,
+                secrets::buckets(client.clone(), namespace, &shared.region),
                 Some(Arc::clone(&authorizer)),
             )
             .with_signaling(SignalingOptions {
@@ -129,7 +131,7 @@ impl Namespaces {
                     Arc::clone(&self.options.channels),
                     namespace,
                 )),
-                rooms: self.options.signaling_rooms.clone(),
+                connector: Arc::clone(&self.options.connector),
                 turn: self.options.turn.clone(),
             }),
             authorizer: Some(authorizer),

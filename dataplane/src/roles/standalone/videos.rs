@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use aws_service::Identity;
 use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream, StreamUid};
+use delivery::Stores;
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, StreamName, SystemClock};
 use resource_rules::{SpecError, unsupported_video_fields, validate_video_stream};
@@ -21,6 +22,7 @@ use video_catalog::{
 use super::deliveries::master_key;
 use crate::args::StandaloneArgs;
 use crate::roles::groups::find_shard;
+use crate::services::buckets::BucketReader;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// One shard for the media of fragments, and one for their index.
@@ -61,6 +63,7 @@ impl Videos {
         &self,
         identity: Identity,
         shards: &Shards,
+        stores: Arc<dyn Stores>,
         endpoint: DataEndpoint,
     ) -> VideoService {
         let keys = Arc::clone(&self.keys);
@@ -68,6 +71,7 @@ impl Videos {
             catalog: Arc::clone(&self.catalog) as Arc<video_catalog::VideoCatalog>,
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
             find_shard: find_shard(shards),
+            buckets: Arc::new(BucketReader::of_stores(stores)),
             clock: Arc::new(SystemClock),
             identity,
             random: rand::random,
@@ -249,6 +253,7 @@ fn missing_feature(spec: &VideoStreamSpec) -> impl Iterator<Item = SpecError> {
         ("spec.ingest", spec.ingest.is_some()),
         ("spec.detectors", spec.detectors.is_some()),
         ("spec.notifications", spec.notifications.is_some()),
+        ("spec.warmStorage", spec.warm_storage.is_some()),
         ("spec.imageGeneration", spec.image_generation.is_some()),
     ];
     fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| SpecError {

@@ -11,6 +11,7 @@
 //! disconnected. They connect again, which all clients do after a lost connection.
 
 use std::collections::{BTreeMap, HashMap};
+use std::future::ready;
 use std::io;
 use std::net::IpAddr;
 use std::pin::pin;
@@ -20,7 +21,7 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use aws_protocol::{ApiError, ErrorCode};
 use catalog_kube::WatchPause;
-use futures_util::StreamExt;
+use futures_util::{SinkExt, StreamExt};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::runtime::WatchStreamExt;
 use kube::runtime::watcher::{self, Event};
@@ -33,7 +34,10 @@ use rustls::pki_types::ServerName;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
-use video_api::{ChannelAccess, SignalingRooms};
+use tokio_tungstenite::WebSocketStream;
+use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::protocol::Role;
+use video_api::{ChannelAccess, ReceivedTexts, SignalingRooms};
 
 use super::serve;
 use crate::tls::{NodeTls, is_named};
@@ -42,6 +46,7 @@ use crate::tls::{NodeTls, is_named};
 const SERVICE: &str = "kubernetes.io/service-name=leat";
 /// The time to connect to another gateway, and to exchange the first lines.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
+const UNREACHABLE: &str = "The channel cannot be reached at the moment; try again.";
 /// The largest first line.
 const LINE_BYTES_MAX: u64 = 4 << 10;
 
@@ -124,8 +129,7 @@ impl Gateways {
             }
             Err(error) => {
                 tracing::warn!(%address, "connecting a signaling client to the gateway of its channel failed: {error:#}");
-                let message = "The channel cannot be reached at the moment; try again.";
-                Err(ApiError::new(ErrorCode::ServiceUnavailable, message))
+                Err(ApiError::new(ErrorCode::ServiceUnavailable, UNREACHABLE))
             }
         }
     }
@@ -184,6 +188,22 @@ impl Gateways {
         // When this gateway stops, the other one closes the connection of the client.
         Ok(serve(connection, client, std::future::pending()).await?)
     }
+}
+
+/// Sends a text as a WebSocket client of another gateway.
+pub(super) async fn send(
+    connection: Box<dyn Connection>,
+    text: String,
+) -> Result<ReceivedTexts, ApiError> {
+    let mut socket = WebSocketStream::from_raw_socket(connection, Role::Client, None).await;
+    let sent = socket.send(Message::text(text)).await;
+    sent.map_err(|_| ApiError::new(ErrorCode::ServiceUnavailable, UNREACHABLE))?;
+    let messages = socket.take_while(|message| ready(message.is_ok()));
+    let texts = messages.filter_map(|message| match message {
+        Ok(Message::Text(text)) => ready(Some(text.to_string())),
+        _ => ready(None),
+    });
+    Ok(texts.boxed())
 }
 
 fn ready_pods(slice: &EndpointSlice) -> Vec<(String, IpAddr)> {

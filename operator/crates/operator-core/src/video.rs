@@ -1,7 +1,7 @@
 //! Decides how to bring a VideoStream to its desired state, and what its status reports: a pure function of the observed state.
 //!
-//! A Stream with two shards stores the fragments, and the gateways serve them. A camera, detectors, notifications and images
-//! need a pod in role `video`, which reads these settings from the resource itself.
+//! A Stream with two shards stores the fragments, and the gateways serve them. A camera, detectors, notifications, images and
+//! warm storage need a pod in role `video`, which reads these settings from the resource itself.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -74,6 +74,7 @@ fn needs_pod(spec: &VideoStreamSpec) -> bool {
     spec.ingest.is_some()
         || spec.detectors.is_some()
         || spec.notifications.is_some()
+        || spec.warm_storage.is_some()
         || images.is_some_and(|images| images.enabled != Some(false))
 }
 
@@ -155,6 +156,12 @@ fn refusal(stream: &VideoStream, media: Option<&Stream>) -> Option<String> {
     }
     if stream.spec.retention_hours.is_some_and(|hours| RETENTION_MAX < hours) {
         return Some(format!("spec.retentionHours: set at most {RETENTION_MAX}"));
+    }
+    // Gateways read the bucket, and must not do so with their own identity.
+    if stream.spec.warm_storage.as_ref().is_some_and(|warm| warm.s3.credentials.is_none()) {
+        return Some(
+            "spec.warmStorage.s3.credentials: set an access key for the bucket".to_owned(),
+        );
     }
     let owners = media?.metadata.owner_references.iter().flatten();
     let is_ours = owners.into_iter().any(|owner| Some(&owner.uid) == stream.metadata.uid.as_ref());

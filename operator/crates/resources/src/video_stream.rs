@@ -79,6 +79,19 @@ pub struct VideoStreamSpec {
     #[serde(rename = "retentionSizeMiB", skip_serializing_if = "Option::is_none")]
     pub retention_size_mib: Option<u64>,
 
+    /// Keeps a copy of each fragment in a bucket. retentionSizeMiB then limits only the disk.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warm_storage: Option<WarmStorage>,
+
+    /// Lets live HLS players read a fragment while it arrives. Off when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub low_latency: Option<LowLatency>,
+
+    /// Any change of this number ends all HLS and DASH sessions. 0 when not set.
+    #[schemars(range(min = 0, max = 1000000000))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub session_generation: Option<u32>,
+
     /// The media type, as in video/h264,audio/aac. The AWS API returns it; Leat does not compare it
     /// with the media.
     #[schemars(
@@ -97,7 +110,7 @@ pub struct VideoStreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ingest: Option<Ingest>,
 
-    /// Detectors that analyse the pictures.
+    /// Detectors that analyse the pictures or the sound.
     #[schemars(length(max = 16))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detectors: Option<Vec<Detector>>,
@@ -136,6 +149,28 @@ pub struct VideoStreamSpec {
     /// The persistent volume of each pod. Cannot be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub storage: Option<VolumeSettings>,
+}
+
+/// A bucket that keeps fragments until their retention period ends.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct WarmStorage {
+    /// True to copy new fragments. With false, earlier copies are still read. true when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub enabled: Option<bool>,
+
+    /// The bucket for the fragments. On Kubernetes, it needs credentials.
+    pub s3: S3Location,
+}
+
+/// Low-latency HLS: fragments are divided into parts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct LowLatency {
+    /// The duration of a part, in milliseconds. Players stay three parts behind. 300 when not set.
+    #[schemars(range(min = 100, max = 2000))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub part_milliseconds: Option<u32>,
 }
 
 /// A track of the media.

@@ -1,7 +1,7 @@
 //! The fragment that a producer is sending.
 
 use crate::event::{FRAMES_MAX, FragmentSummary, MediaError};
-use crate::tracks::Track;
+use crate::tracks::{Track, TrackKind};
 
 #[derive(Debug)]
 pub(super) struct OpenFragment {
@@ -15,6 +15,10 @@ pub(super) struct OpenFragment {
     pub(super) own_tags: Vec<u8>,
     header_bytes: usize,
     frames: Vec<TrackFrames>,
+    /// The position of the track by which partial segments end: the video, if there is one.
+    main_track: usize,
+    /// When the current partial segment begins, in milliseconds after the timecode.
+    partial_segment_start: u64,
 }
 
 /// The frames of a track. Times are in milliseconds after the timecode.
@@ -22,6 +26,7 @@ pub(super) struct OpenFragment {
 struct TrackFrames {
     track: u64,
     count: usize,
+    is_in_partial_segment: bool,
     first: i64,
     last: i64,
 }
@@ -31,6 +36,7 @@ impl OpenFragment {
         let frames = |track: &Track| TrackFrames {
             track: track.number,
             count: 0,
+            is_in_partial_segment: false,
             first: i64::MAX,
             last: i64::MIN,
         };
@@ -41,7 +47,32 @@ impl OpenFragment {
             own_tags,
             header_bytes: header.len(),
             frames: tracks.iter().map(frames).collect(),
+            main_track: tracks.iter().position(|it| it.kind == TrackKind::Video).unwrap_or(0),
+            partial_segment_start: 0,
         }
+    }
+
+    /// Ends the partial segment before this frame if it would be longer than `duration_ms` with it. Returns its end.
+    pub(super) fn end_partial_segment(
+        &mut self,
+        track: u64,
+        time: i64,
+        duration_ms: u32,
+    ) -> Option<u64> {
+        let main = &self.frames[self.main_track];
+        // A B-frame is shown before frames that are there already, so it stays with them.
+        let can_end = main.track == track
+            && main.last < time
+            && self.frames.iter().all(|frames| frames.is_in_partial_segment);
+        let time = u64::try_from(time).ok().filter(|_| can_end)?;
+        let frame_ms = main.end().saturating_add_signed(main.last.saturating_neg());
+        let end = if main.count == 1 { time } else { main.end().min(time) };
+        if time + frame_ms <= self.partial_segment_start + u64::from(duration_ms) {
+            return None;
+        }
+        self.partial_segment_start = end;
+        self.frames.iter_mut().for_each(|frames| frames.is_in_partial_segment = false);
+        Some(end)
     }
 
     pub(super) fn count_frame(&mut self, track: u64, time: i64) -> Result<(), MediaError> {
@@ -53,6 +84,7 @@ impl OpenFragment {
             return Err(MediaError::FragmentTooLarge);
         }
         frames.count += 1;
+        frames.is_in_partial_segment = true;
         frames.first = frames.first.min(time);
         frames.last = frames.last.max(time);
         Ok(())

@@ -43,7 +43,7 @@ fn split(media: &[u8], piece: usize) -> (Vec<String>, Vec<Vec<u8>>) {
         while let Some(event) = splitter.next_event() {
             match event {
                 Event::Started { timecode } => lines.push(format!("started {timecode}")),
-                Event::Part(part) => current.extend(part),
+                Event::Part(part) | Event::PartialSegment(part, _) => current.extend(part),
                 Event::Ended(summary) => {
                     assert_eq!(summary.bytes, current.len() as u64);
                     lines.push(format!("ended {} +{}", summary.timecode, summary.length_ms));
@@ -121,4 +121,31 @@ proptest! {
             let _ = Fragment::parse(&fragment);
         }
     }
+}
+
+/// The end and the frames of each partial segment of 200 ms. A frame is its track and its time.
+fn partial_segments(tracks: &[u8], frames: &[(u8, i16)]) -> Vec<(u64, usize)> {
+    let frames: Vec<_> = frames.iter().map(|(track, time)| (*track, *time, &b"x"[..])).collect();
+    let mut splitter = Splitter::new(Limits::STANDARD);
+    splitter.set_partial_segment_ms(Some(200));
+    splitter.push(&[header(tracks), cluster(5_000, &frames)].concat());
+    let segment = |event| match event {
+        Event::PartialSegment(bytes, summary) => {
+            Some((summary.length_ms, Fragment::parse(&bytes).unwrap().frames.len()))
+        }
+        _ => None,
+    };
+    std::iter::from_fn(|| splitter.next_event()).filter_map(segment).collect()
+}
+
+#[test]
+fn partial_segments_have_all_tracks_and_keep_reordered_frames_together() {
+    let video = |times: &[i16]| times.iter().map(|time| (1, *time)).collect::<Vec<_>>();
+    let in_order: Vec<i16> = (0..12).map(|frame| 40 * frame).collect();
+    assert_eq!(partial_segments(&[1], &video(&in_order)), [(200, 5), (400, 5)]);
+    let reordered = video(&[0, 120, 40, 80, 240, 160, 200, 360, 280, 320]);
+    assert_eq!(partial_segments(&[1], &reordered), [(160, 4), (280, 3)]);
+    assert_eq!(partial_segments(&[1], &video(&[0, 500, 1000])), [(500, 1), (1000, 1)]);
+    let late_sound = [(1, 0), (1, 100), (1, 200), (2, 0), (1, 300), (1, 400), (1, 500)];
+    assert_eq!(partial_segments(&[1, 2], &late_sound), [(300, 4)]);
 }

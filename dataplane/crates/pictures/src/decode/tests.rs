@@ -16,7 +16,7 @@ fn fragment(file: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     while let Some(event) = splitter.next_event() {
         match event {
-            Event::Part(part) => bytes.extend(part),
+            Event::Part(part) | Event::PartialSegment(part, _) => bytes.extend(part),
             Event::Refused(refusal) => panic!("{refusal:?}"),
             Event::Started { .. } | Event::Ended(_) => {}
         }

@@ -376,6 +376,27 @@ fn a_log_above_its_maximum_size_is_trimmed_under_load() {
 }
 
 #[test]
+fn held_records_stay_in_a_log_above_its_maximum_size() {
+    test(async {
+        let fixture = Fixture::new();
+        let retention = Retention { age: HOUR, bytes_max: Some(200_000) };
+        let handle = fixture.open_with("a", ShardOptions { retention, ..options() }).await;
+        let lease = crate::Lease { consumer: crate::RETENTION_HOLD.to_owned(), holder: 1 };
+        handle.claim(&lease, Duration::ZERO).await.unwrap();
+        handle.set_checkpoint(&lease, &lease.consumer, Offset(20)).await.unwrap();
+        for _ in 0..60 {
+            handle.append(big()).await.unwrap();
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        let start = handle.start_offset().await.unwrap();
+        assert!((15..=20).contains(&start.0), "{start:?}");
+        handle.forget_consumer(&lease.consumer).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        assert!(Offset(45) < handle.start_offset().await.unwrap());
+    });
+}
+
+#[test]
 fn aws_limits_throttle_bytes_and_records_and_reads() {
     test(async {
         let fixture = Fixture::new();

@@ -40,6 +40,6 @@ pub(crate) async fn run(
     let removed = signaling.options.channels.remove(channel.name.clone(), channel.version).await;
     removed.map_err(|error| SIGNALING_CHANNEL.not_changed(&error, service.identity()))?;
     let deleted = arn(service.identity(), &channel);
-    signaling.options.rooms.retain(|channel| channel != deleted);
+    signaling.options.connector.rooms().retain(|channel| channel != deleted);
     Ok(Body(json!({})))
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, Within, shapes};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 use video_catalog::VideoStream;
 
@@ -36,11 +36,6 @@ pub(crate) const PERMISSION: Permission = Permission::new("get").on("media");
 pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    if request.ContainerFormat.as_deref() == Some("MPEG_TS") {
-        return Err(invalid_argument(
-            "ContainerFormat MPEG_TS is not supported; use FRAGMENTED_MP4.",
-        ));
-    }
     let target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
     Ok((target, request))
 }
@@ -58,8 +53,12 @@ pub(crate) async fn run(
     };
     let (session, tracks) = start(service, &stream, wanted).await?;
     Renditions::of(&tracks)?;
+    let is_transport_stream = request.ContainerFormat.as_deref() == Some("MPEG_TS");
+    let session = Session { is_transport_stream, ..session };
+    let has_parts = session.can_have_parts() && stream.partial_segment_ms().is_some();
     let session = Session {
         discontinuities: match (request.DiscontinuityMode.as_deref(), session.clock) {
+            (None, _) if has_parts => DiscontinuityMode::OnDiscontinuity,
             (Some("ALWAYS"), _) | (None, SelectorClock::Server) => DiscontinuityMode::Always,
             (Some("ON_DISCONTINUITY"), _) => DiscontinuityMode::OnDiscontinuity,
             _ => DiscontinuityMode::Never,

@@ -52,13 +52,15 @@ pub(crate) async fn run(
     let numbers = numbers.collect::<Result<Vec<_>, _>>()?;
     let store = service.store(&stream)?;
     let (pieces, reply) = documents();
-    let stopped = service.stopped();
+    let (service, stopped) = (service.clone(), service.stopped());
     tokio::spawn(async move {
         let sending = async {
             for number in numbers {
                 let found = store.find(number).await;
                 let sent = match found.ok().flatten() {
-                    Some(found) => send_fragment(&store, &found.entry, None, &pieces).await,
+                    Some(found) => {
+                        send_fragment(&service, &store, &found.entry, None, &pieces).await
+                    }
                     None => {
                         let (code, id) = NOT_FOUND;
                         let missing = document::error(&number.to_string(), code, id);

@@ -75,6 +75,8 @@ pub(super) async fn start(
         has_numbers: false,
         count_max: count.unwrap_or(count_default),
         target_seconds: seconds_rounded(first.entry.length_ms).max(1),
+        is_transport_stream: false,
+        generation: stream.spec.session_generation.unwrap_or(0),
     };
     Ok((session, tracks))
 }

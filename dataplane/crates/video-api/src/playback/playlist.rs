@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::session::{DiscontinuityMode, PlaybackMode, Session};
+use crate::entry::FragmentEntry;
 use crate::store::Indexed;
 
 /// The duration of a fragment in whole seconds, as the target duration counts it.
@@ -10,13 +11,25 @@ pub(crate) fn seconds_rounded(length_ms: u64) -> u64 {
     (length_ms + 500) / 1000
 }
 
-/// Writes the playlist. `is_complete` is true if no fragments follow.
+/// The newest fragments whose partial segments are listed. Players need only those that they are reading.
+const DIVIDED_FRAGMENTS: usize = 3;
+
+/// What follows the fragments of a playlist.
+#[derive(Clone, Copy)]
+pub(super) enum PlaylistEnd<'a> {
+    Complete,
+    Open,
+    /// With the duration of partial segments, and the fragment that is arriving.
+    LowLatency(u32, Option<&'a Indexed>),
+}
+
+/// Writes the playlist.
 pub(super) fn write(
     session: &Session,
     token: &str,
     track: u64,
     entries: &[Indexed],
-    is_complete: bool,
+    end: PlaylistEnd<'_>,
 ) -> String {
     let longest = entries.iter().map(|it| seconds_rounded(it.entry.length_ms)).max().unwrap_or(1);
     let target = longest.max(session.target_seconds).max(1);
@@ -40,8 +53,19 @@ pub(super) fn write(
         out,
         "#EXT-X-TARGETDURATION:{target}\n#EXT-X-MEDIA-SEQUENCE:{sequence}\n#EXT-X-DISCONTINUITY-SEQUENCE:{marks_before}\n#EXT-X-INDEPENDENT-SEGMENTS\n"
     );
+    let (mut first_divided, mut arriving) = (usize::MAX, None);
+    if let PlaylistEnd::LowLatency(part_ms, open) = end {
+        (first_divided, arriving) = (entries.len().saturating_sub(DIVIDED_FRAGMENTS), open);
+        let durations = entries.iter().chain(open).flat_map(|it| part_durations(&it.entry));
+        let part_ms = durations.fold(part_ms.into(), u64::max);
+        let (target, hold_back) = (seconds(part_ms), seconds(3 * part_ms));
+        let _ = write!(
+            out,
+            "#EXT-X-SERVER-CONTROL:CAN-BLOCK-RELOAD=YES,PART-HOLD-BACK={hold_back}\n#EXT-X-PART-INF:PART-TARGET={target}\n"
+        );
+    }
     let mut before: Option<&Indexed> = None;
-    for indexed in entries {
+    for (at, indexed) in entries.iter().chain(arriving).enumerate() {
         let entry = &indexed.entry;
         let has_mark = match session.discontinuities {
             DiscontinuityMode::Always => true,
@@ -54,7 +78,8 @@ pub(super) fn write(
             out.push_str("#EXT-X-DISCONTINUITY\n");
         }
         let initialization = entry.initialization;
-        if before.is_none_or(|before| before.entry.initialization != initialization) {
+        let is_new = before.is_none_or(|before| before.entry.initialization != initialization);
+        if is_new && !session.is_transport_stream {
             let _ = writeln!(
                 out,
                 "#EXT-X-MAP:URI=\"getMP4InitFragment.mp4?SessionToken={token}&TrackNumber={track}&SequenceNumber={initialization}\""
@@ -65,18 +90,35 @@ pub(super) fn write(
             let time = jiff::Timestamp::from_millisecond(millis).unwrap_or(jiff::Timestamp::MAX);
             let _ = writeln!(out, "#EXT-X-PROGRAM-DATE-TIME:{time:.3}");
         }
-        let (seconds, millis) = (entry.length_ms / 1000, entry.length_ms % 1000);
-        let _ = writeln!(
-            out,
-            "#EXTINF:{seconds}.{millis:03},\ngetMP4MediaFragment.mp4?FragmentNumber={}&SessionToken={token}&TrackNumber={track}",
-            entry.number
-        );
+        let query = format!("FragmentNumber={}&SessionToken={token}", entry.number);
+        let url = match session.is_transport_stream {
+            true => format!("getTSFragment.ts?{query}"),
+            false => format!("getMP4MediaFragment.mp4?{query}&TrackNumber={track}"),
+        };
+        for (part, duration_ms) in part_durations(entry).enumerate().filter(|_| first_divided <= at)
+        {
+            let (duration, key) =
+                (seconds(duration_ms), if part == 0 { ",INDEPENDENT=YES" } else { "" });
+            let _ = writeln!(out, "#EXT-X-PART:DURATION={duration},URI=\"{url}&Part={part}\"{key}");
+        }
+        if at < entries.len() {
+            let _ = writeln!(out, "#EXTINF:{},\n{url}", seconds(entry.length_ms));
+        }
         before = Some(indexed);
     }
-    if is_complete {
+    if matches!(end, PlaylistEnd::Complete) {
         out.push_str("#EXT-X-ENDLIST\n");
     }
     out
+}
+
+fn part_durations(entry: &FragmentEntry) -> impl Iterator<Item = u64> {
+    let ends = entry.partial_segments.iter().map(|segment| segment.end_ms);
+    ends.scan(0, |start, end| Some(end.saturating_sub(std::mem::replace(start, end))))
+}
+
+fn seconds(millis: u64) -> String {
+    format!("{}.{:03}", millis / 1000, millis % 1000)
 }
 
 #[cfg(test)]
@@ -87,7 +129,7 @@ mod tests {
     use model::Offset;
 
     use super::*;
-    use crate::entry::{FragmentEntry, SelectorClock};
+    use crate::entry::SelectorClock;
     use crate::fragment_number::FragmentNumber;
 
     /// Fragments of a second. After the third one, the codec changes; after the fifth one, there is a gap.
@@ -105,6 +147,8 @@ mod tests {
                 initialization: if at < 3 { 0 } else { 3 },
                 tracks_hash: 0,
                 breaks: u64::from(3 <= at) + u64::from(5 <= at),
+                partial_segments: Vec::new(),
+                warm_checksum: None,
             };
             Indexed { offset: Offset(at), entry }
         };
@@ -128,6 +172,8 @@ mod tests {
             has_numbers: false,
             count_max: 3,
             target_seconds: 1,
+            is_transport_stream: false,
+            generation: 0,
         }
     }
 
@@ -156,7 +202,7 @@ mod tests {
         for mode in [DiscontinuityMode::Always, DiscontinuityMode::OnDiscontinuity] {
             let mut known = BTreeMap::new();
             for window in entries.windows(3) {
-                let playlist = write(&session(mode), "t", 1, window, false);
+                let playlist = write(&session(mode), "t", 1, window, PlaylistEnd::Open);
                 for (segment, number) in numbers(&playlist) {
                     let first = *known.entry(segment.clone()).or_insert(number);
                     assert_eq!(first, number, "{mode:?}: {segment}");
@@ -168,7 +214,8 @@ mod tests {
 
     #[test]
     fn a_change_of_the_codec_has_a_new_initialization() {
-        let playlist = write(&session(DiscontinuityMode::Never), "t", 1, &entries(), true);
+        let playlist =
+            write(&session(DiscontinuityMode::Never), "t", 1, &entries(), PlaylistEnd::Complete);
         let maps: Vec<&str> = playlist.lines().filter(|line| line.contains("EXT-X-MAP")).collect();
         assert_eq!(maps.len(), 2, "{playlist}");
         assert!(maps[1].contains("SequenceNumber=3"), "{playlist}");

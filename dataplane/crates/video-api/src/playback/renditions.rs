@@ -41,8 +41,13 @@ impl Renditions {
         Ok(renditions)
     }
 
-    /// The master playlist.
-    pub(crate) fn playlist(&self, token: &str, bits_per_second: u64) -> String {
+    /// The master playlist. The segments of a transport stream have all tracks.
+    pub(crate) fn playlist(
+        &self,
+        token: &str,
+        bits_per_second: u64,
+        is_transport_stream: bool,
+    ) -> String {
         let mut out = "#EXTM3U\n#EXT-X-VERSION:7\n#EXT-X-INDEPENDENT-SEGMENTS\n".to_owned();
         let url = |track: &Track| {
             format!("getHLSMediaPlaylist.m3u8?SessionToken={token}&TrackNumber={}", track.number)
@@ -51,7 +56,7 @@ impl Renditions {
         let codecs: Vec<&str> = tracks.map(|(_, codec)| codec.name()).collect();
         let mut attributes =
             format!("CODECS=\"{}\",BANDWIDTH={}", codecs.join(","), bits_per_second.max(1));
-        let sound = self.audio.as_ref().filter(|_| self.video.is_some());
+        let sound = self.audio.as_ref().filter(|_| self.video.is_some() && !is_transport_stream);
         if sound.is_some() {
             attributes.push_str(",AUDIO=\"audio\"");
         }

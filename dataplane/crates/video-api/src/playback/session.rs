@@ -36,6 +36,12 @@ pub(crate) struct Session {
     pub(crate) count_max: usize,
     /// The duration of the longest fragment at the start.
     pub(crate) target_seconds: u64,
+    /// True for MPEG-TS instead of fragmented MP4.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_transport_stream: bool,
+    /// `sessionGeneration` of the video stream at the start.
+    #[serde(default)]
+    pub(crate) generation: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +61,11 @@ pub(crate) enum DiscontinuityMode {
 }
 
 impl Session {
+    /// True if the mode and the format allow low-latency HLS.
+    pub(crate) fn can_have_parts(&self) -> bool {
+        self.mode == PlaybackMode::Live && !self.is_transport_stream
+    }
+
     /// The token of the session.
     pub(crate) fn token(&self, key: SessionKey) -> String {
         SessionToken::sign(self, &bytes(key))
@@ -83,6 +94,9 @@ impl VideoService {
             return Err(invalid());
         }
         let session = token.settings;
+        if session.generation != stream.spec.session_generation.unwrap_or(0) {
+            return Err(forbidden("The streaming session was revoked. Ask for a new URL."));
+        }
         if session.expires_ms < self.now().0 {
             return Err(forbidden(
                 "Streaming session token is expired. Call GetHLSStreamingSessionURL again; its parameter Expires sets the time.",

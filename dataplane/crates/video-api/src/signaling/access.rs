@@ -3,8 +3,8 @@
 use auth::Caller;
 use aws_protocol::ApiError;
 use aws_service::{Permission, authorize, invalid_argument};
-use serde::{Deserialize, Serialize};
 
+use super::permit::ChannelAccess;
 use super::room::Member;
 use super::target::{ChannelTarget, arn};
 use crate::service::VideoService;
@@ -29,24 +29,6 @@ impl Role {
             Role::Master => "/signaling/master",
             Role::Viewer => "/signaling/viewer",
         }
-    }
-}
-
-/// The permission of a client to connect to a channel.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChannelAccess {
-    /// The ARN of the channel.
-    pub(super) channel: String,
-    pub(super) member: Member,
-    /// How long the client's messages wait for an absent master.
-    pub(super) message_ttl_seconds: u64,
-}
-
-impl ChannelAccess {
-    /// The ARN of the channel.
-    #[must_use]
-    pub fn channel(&self) -> &str {
-        &self.channel
     }
 }
 
@@ -82,11 +64,7 @@ impl VideoService {
             target = ChannelTarget::of_arn(signaling, &named)?;
         }
         let channel = authorize(self, caller, action, permission, target).await?;
-        Ok(ChannelAccess {
-            channel: arn(self.identity(), &channel),
-            member,
-            message_ttl_seconds: channel.message_ttl.as_secs(),
-        })
+        Ok(ChannelAccess::new(arn(self.identity(), &channel), &channel, member))
     }
 }
 

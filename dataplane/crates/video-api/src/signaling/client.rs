@@ -6,8 +6,8 @@ use aws_protocol::{ApiError, ErrorCode};
 use aws_service::invalid_argument;
 use model::UnixMillis;
 
-use super::access::ChannelAccess;
 use super::message::{ClientMessage, failure, go_away};
+use super::permit::ChannelAccess;
 use super::room::{Member, RoomError, Seat, SignalingRooms};
 
 /// The connection of a client. Dropping it removes the client from the channel.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_service::{Changes, ResourceKind};
 use video_catalog::ChannelCatalog;
 
-use super::room::SignalingRooms;
+use super::connector::ChannelConnector;
 use super::turn::TurnServer;
 
 /// The name of a signaling channel in error messages.
@@ -14,7 +14,7 @@ pub(crate) const SIGNALING_CHANNEL: ResourceKind = ResourceKind("Signaling chann
 /// The parts of signaling.
 pub struct SignalingOptions {
     pub channels: Arc<ChannelCatalog>,
-    pub rooms: SignalingRooms,
+    pub connector: Arc<dyn ChannelConnector>,
     /// `None` if clients reach each other without one.
     pub turn: Option<Arc<TurnServer>>,
 }

@@ -58,6 +58,7 @@ impl Input {
     /// Combines the settings with the metadata of the model.
     pub(super) fn new(
         settings: Option<&ModelInput>,
+        batch_size: usize,
         inputs: &[TensorMetadata],
         is_binary: bool,
     ) -> Result<Input, InferenceError> {
@@ -86,9 +87,20 @@ impl Input {
         }
         let width = size("openInference.input.widthPixels", settings.width_pixels, width)?;
         let height = size("openInference.input.heightPixels", settings.height_pixels, height)?;
-        if PIXELS_MAX < width.saturating_mul(height) {
+        let pixels = width.saturating_mul(height);
+        if PIXELS_MAX < pixels {
             let what = format!("{width} × {height} pixels; use a model with at most {PIXELS_MAX}");
             return error("openInference.input", what);
+        }
+        if PIXELS_MAX < pixels * batch_size {
+            let what = format!("{batch_size}; set at most {} for this model", PIXELS_MAX / pixels);
+            return error("openInference.batchSize", what);
+        }
+        if 1 < batch_size && !matches!(shape[..], [] | [..0, _, _, _]) {
+            let what = format!(
+                "the shape {shape:?} does not begin with -1, for any number of pictures; remove it"
+            );
+            return error("openInference.batchSize", what);
         }
         let data_type = data_type(settings.data_type, &metadata.datatype)?;
         if data_type == TensorType::Fp16 && !is_binary {
@@ -164,7 +176,7 @@ impl Input {
     /// The channel of each element, in the order of the tensor.
     fn channel(&self, at: usize) -> usize {
         match self.layout {
-            TensorLayout::Nchw => at / (self.width * self.height),
+            TensorLayout::Nchw => at / (self.width * self.height) % CHANNELS,
             TensorLayout::Nhwc => at % CHANNELS,
         }
     }
@@ -196,13 +208,13 @@ impl Input {
     }
 
     /// Writes the JSON object of the tensor. `data` is the field that has or announces its elements.
-    pub(super) fn describe(&self, data: &str) -> String {
+    pub(super) fn describe(&self, pictures: usize, data: &str) -> String {
         let (name, width, height) = (Value::from(self.name.as_str()), self.width, self.height);
         let shape = match self.layout {
             TensorLayout::Nchw => format!("{CHANNELS},{height},{width}"),
             TensorLayout::Nhwc => format!("{height},{width},{CHANNELS}"),
         };
-        let batch = if self.has_batch { "1," } else { "" };
+        let batch = if self.has_batch { format!("{pictures},") } else { String::new() };
         let data_type = type_name(self.data_type);
         format!(
             "{{\"name\":{name},\"shape\":[{batch}{shape}],\"datatype\":\"{data_type}\",{data}}}"

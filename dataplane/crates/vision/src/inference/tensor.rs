@@ -15,6 +15,23 @@ pub(super) struct Tensor {
     pub(super) values: Vec<f32>,
 }
 
+impl Tensor {
+    /// The part for one picture of a batch.
+    pub(super) fn of_picture(&self, at: usize, pictures: usize) -> Result<Tensor, InferenceError> {
+        let Some((_, rest)) = self.shape.split_first().filter(|(first, _)| **first == pictures)
+        else {
+            let Tensor { name, shape, .. } = self;
+            let what = format!(
+                "output {name:?} has the shape {shape:?} for {pictures} pictures; remove it"
+            );
+            return Err(InferenceError::settings("openInference.batchSize", what));
+        };
+        let length = self.values.len() / pictures;
+        let values = self.values[at * length..][..length].to_vec();
+        Ok(Tensor { name: self.name.clone(), shape: [&[1], rest].concat(), values })
+    }
+}
+
 #[derive(Deserialize)]
 struct Response {
     outputs: Vec<Output>,

@@ -46,7 +46,7 @@ fn names_are_encoded_in_paths() {
 #[test]
 fn a_json_request_has_the_picture_between_bars() {
     let model = connect(json!({}), "", &metadata("FP32", &[-1, 3, 4, 4], &["out"])).unwrap();
-    let request = model.request(&picture());
+    let request = model.request(&[picture()]);
     assert_eq!((request.path.as_str(), request.json_length), ("v2/models/yolo/infer", None));
     let body: Value = serde_json::from_slice(&request.body).unwrap();
     let bar = vec![json!(0.4471); 4];
@@ -66,7 +66,7 @@ fn a_json_request_has_the_picture_between_bars() {
 fn a_binary_request_has_the_tensor_after_the_json() {
     let check = |settings: Value, datatype: &str, shape: &[i64], want: &[u8]| {
         let model = connect(settings, TRITON, &metadata(datatype, shape, &["out"])).unwrap();
-        let request = model.request(&picture());
+        let request = model.request(&[picture()]);
         let (json, tensor) = request.body.split_at(request.json_length.unwrap());
         let json: Value = serde_json::from_slice(json).unwrap();
         assert_eq!(json["inputs"][0]["parameters"]["binary_data_size"], tensor.len());
@@ -136,8 +136,10 @@ fn settings_must_fit_the_model() {
 /// Reads a response to a picture of 4 × 2 pixels in a tensor of 100 × 100. The picture is between 25 and 75 of the height.
 fn read(settings: Value, outputs: Value) -> Result<Vec<DetectedObject>, InferenceError> {
     let model = connect(settings, "", &metadata("FP32", &[1, 3, 100, 100], &[]))?;
-    let placement = model.request(&picture()).placement;
-    model.read(&placement, None, json!({"outputs": outputs}).to_string().as_bytes())
+    let placements = model.request(&[picture()]).placements;
+    model
+        .read(&placements, None, json!({"outputs": outputs}).to_string().as_bytes())
+        .map(|found| found.concat())
 }
 
 fn output(name: &str, shape: &[usize], data: Value) -> Value {
@@ -244,7 +246,7 @@ fn a_classification_is_about_the_whole_picture() {
 fn a_binary_response_is_read_in_the_order_of_its_outputs() {
     let settings = json!({"output": {"format": "BoxesScoresClasses", "boxesName": "b", "scoresName": "s", "classesName": "c"}});
     let model = connect(settings, TRITON, &metadata("FP32", &[1, 3, 100, 100], &[])).unwrap();
-    let placement = model.request(&picture()).placement;
+    let placements = model.request(&[picture()]).placements;
     let output = |name: &str, datatype: &str, shape: &[usize], size: usize| json!({"name": name, "datatype": datatype, "shape": shape, "parameters": {"binary_data_size": size}});
     let header = json!({"outputs": [
         output("c", "INT64", &[1, 1], 8),
@@ -256,14 +258,14 @@ fn a_binary_response_is_read_in_the_order_of_its_outputs() {
     body.extend(3_i64.to_le_bytes());
     body.extend(half::f16::from_f32(0.75).to_le_bytes());
     body.extend([0.0_f32, 0.25, 0.5, 0.5].into_iter().flat_map(f32::to_le_bytes));
-    let objects = model.read(&placement, Some(header.len()), &body).unwrap();
+    let objects = model.read(&placements, Some(header.len()), &body).unwrap().concat();
     assert_eq!((objects.len(), objects[0].class.as_str()), (1, "3"));
-    let cut = model.read(&placement, Some(header.len()), &body[..body.len() - 1]).unwrap_err();
+    let cut = model.read(&placements, Some(header.len()), &body[..body.len() - 1]).unwrap_err();
     assert_eq!(
         cut.to_string(),
         "the response of the inference server cannot be read: output \"b\" is incomplete"
     );
-    assert!(model.read(&placement, Some(body.len() + 1), &body).is_err());
+    assert!(model.read(&placements, Some(body.len() + 1), &body).is_err());
 }
 
 #[test]
@@ -280,4 +282,25 @@ fn damaged_responses_are_errors() {
     );
     assert_eq!(error(json!([])), format!("{prefix}it has no output"));
     assert!(error(json!([output("o", &[1], json!(["cat"]))])).starts_with(prefix));
+}
+
+#[test]
+fn each_picture_of_a_batch_has_its_own_objects() {
+    let settings =
+        json!({"batchSize": 4, "input": {"fit": "Stretch"}, "output": {"format": "Rows"}});
+    let connect = |shape: &[i64]| connect(settings.clone(), "", &metadata("FP32", shape, &["out"]));
+    assert!(connect(&[1, 3, 2, 4]).unwrap_err().to_string().contains("batchSize"));
+    let model = connect(&[-1, 3, 2, 4]).unwrap();
+    let request = model.request(&[picture(), Picture { y: vec![235; 8], ..picture() }]);
+    let input = &serde_json::from_slice::<Value>(&request.body).unwrap()["inputs"][0];
+    assert_eq!(input["shape"], json!([2, 3, 2, 4]));
+    assert_eq!(input["data"], json!([[0, 0, 1, 1].repeat(6), vec![1; 24]].concat()));
+    let read = |shape: [usize; 3]| {
+        let rows = json!([[0, 0, 2, 2, 0.9, 5], [2, 0, 4, 2, 0.9, 7]]);
+        let output = json!({"name": "out", "datatype": "FP32", "shape": shape, "data": rows});
+        model.read(&request.placements, None, json!({"outputs": [output]}).to_string().as_bytes())
+    };
+    let found = read([2, 1, 6]).unwrap();
+    assert_eq!(found.iter().map(|objects| &objects[0].class).collect::<Vec<_>>(), ["5", "7"]);
+    assert!(read([1, 2, 6]).unwrap_err().to_string().contains("for 2 pictures"));
 }

@@ -137,6 +137,7 @@ fn a_record_can_have_the_format_of_rekognition() {
 fn person(id: u64, seconds_in_yard: i64, x_speed: f64) -> TrackedObject {
     let stay = Stay { name: "yard".to_owned(), duration_ms: 1000 * seconds_in_yard };
     TrackedObject {
+        decibels: None,
         id,
         class: "person".to_owned(),
         confidence_percent: Some(80.0),

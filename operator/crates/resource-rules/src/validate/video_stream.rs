@@ -6,7 +6,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSche
 use kube_core::CustomResourceExt;
 use resources::VideoStream;
 use resources::video_stream::{
-    Detector, ImageFormat, ImageGeneration, Ingest, Line, ModelInput, ModelOutput,
+    AudioDetector, Detector, ImageFormat, ImageGeneration, Ingest, Line, ModelInput, ModelOutput,
     ModelOutputFormat, MotionDetector, Notifications, OpenInferenceDetector, RecordFormat,
     Sampling, TensorType, Track, TrackType, Zone,
 };
@@ -34,6 +34,21 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
         spec.retention_size_mib.is_some() && spec.retention_hours.unwrap_or(0) == 0,
         "spec.retentionSizeMiB",
         "has no effect without retention; set spec.retentionHours too",
+    );
+    refusals.refuse_if(
+        spec.warm_storage.is_some() && spec.retention_size_mib.is_none(),
+        "spec.warmStorage",
+        "is never read while the disk keeps all fragments; set spec.retentionSizeMiB too",
+    );
+    refusals.refuse_if(
+        spec.warm_storage.is_some() && spec.encryption.is_some(),
+        "spec.warmStorage",
+        "the key of spec.encryption does not encrypt objects in a bucket; remove one of them",
+    );
+    refusals.refuse_if(
+        spec.low_latency.is_some() && spec.ingest.is_some(),
+        "spec.lowLatency",
+        "is for producers, because the fragments of spec.ingest arrive as a whole; remove it",
     );
     check_tracks(spec.tracks.as_deref().unwrap_or_default(), &mut refusals);
     spec.ingest.iter().for_each(|ingest| check_ingest(ingest, &mut refusals));
@@ -97,6 +112,7 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
     let parts = [
         ("motion", detector.motion.is_some()),
         ("openInference", detector.open_inference.is_some()),
+        ("audio", detector.audio.is_some()),
     ];
     refusals.exactly_one(path, &parts);
     let stream = format!("{path}.stream");
@@ -109,6 +125,7 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
         ),
     }
     detector.motion.iter().for_each(|motion| check_motion(path, motion, refusals));
+    detector.audio.iter().for_each(|audio| check_audio(path, detector, audio, refusals));
     detector.open_inference.iter().for_each(|model| check_model(path, model, refusals));
     detector.sampling.iter().for_each(|sampling| check_sampling(path, sampling, refusals));
     check_zones(path, detector.zones.as_deref().unwrap_or_default(), refusals);
@@ -125,6 +142,23 @@ fn check_motion(path: &str, motion: &MotionDetector, refusals: &mut Refusals) {
     if max < min {
         let what = format!("{min}; set at most areaPercentMax, which is {max}");
         refusals.refuse(format!("{path}.motion.areaPercentMin"), what);
+    }
+}
+
+fn check_audio(path: &str, detector: &Detector, audio: &AudioDetector, refusals: &mut Refusals) {
+    let (silence, loud) = audio.decibels();
+    if loud < silence {
+        let what = format!("{silence}; set at most loudDecibels, which is {loud}");
+        refusals.refuse(format!("{path}.audio.silenceDecibels"), what);
+    }
+    let key_frames = detector.sampling.as_ref().and_then(|it| it.key_frames_only);
+    for (field, is_set) in [
+        ("zones", detector.zones.is_some()),
+        ("lines", detector.lines.is_some()),
+        ("sampling.keyFramesOnly", key_frames.is_some()),
+        ("recordFormat", detector.record_format == Some(RecordFormat::Rekognition)),
+    ] {
+        refusals.refuse_if(is_set, &format!("{path}.{field}"), "is for pictures; remove it");
     }
 }
 

@@ -1,17 +1,17 @@
-//! Detectors that analyse the pictures of a video stream.
+//! Detectors that analyse the pictures or the sound of a video stream.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::pods::{ClientTls, SecretRef, StreamRef};
 
-/// Analyses pictures and writes a record for each detection to a Stream.
+/// Analyses pictures or sound, and writes a record for each detection to a Stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
-        "rule": "[has(self.motion), has(self.openInference)].exists_one(set, set)",
-        "message": "set exactly one of motion and openInference"
+        "rule": "[has(self.motion), has(self.openInference), has(self.audio)].exists_one(set, set)",
+        "message": "set exactly one of motion, openInference and audio"
     },
     {
         "rule": "!has(self.recordFormat) || self.recordFormat != 'Rekognition' || \
@@ -32,7 +32,11 @@ pub struct Detector {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_inference: Option<OpenInferenceDetector>,
 
-    /// The selection of pictures to analyse.
+    /// Built-in detection of loud sound and of silence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audio: Option<AudioDetector>,
+
+    /// The selection of pictures to analyse, or the time over which the level of sound is measured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sampling: Option<Sampling>,
 
@@ -70,6 +74,38 @@ pub enum RecordFormat {
     Leat,
     /// The format of Amazon Rekognition's face search.
     Rekognition,
+}
+
+/// Finds loud sound and silence. Levels are in decibels relative to full scale, from -100 to 0.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct AudioDetector {
+    /// The level from which sound is loud. -20 when not set.
+    #[schemars(range(min = -100, max = 0))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loud_decibels: Option<i32>,
+
+    /// The level below which there is silence. -60 when not set.
+    #[schemars(range(min = -100, max = 0))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silence_decibels: Option<i32>,
+
+    /// The time after which silence is reported, in seconds. 5 when not set.
+    #[schemars(range(min = 0, max = 86400))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silence_seconds: Option<u32>,
+
+    /// True to write a record for each measured level. false when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub report_levels: Option<bool>,
+}
+
+impl AudioDetector {
+    /// The levels of silence and of loud sound.
+    #[must_use]
+    pub fn decibels(&self) -> (i32, i32) {
+        (self.silence_decibels.unwrap_or(-60), self.loud_decibels.unwrap_or(-20))
+    }
 }
 
 /// Finds pictures that differ from the previous ones.
@@ -128,6 +164,11 @@ pub struct OpenInferenceDetector {
     #[schemars(range(min = 10, max = 60000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_milliseconds: Option<u32>,
+
+    /// The largest number of pictures in a request. They are all of one fragment. 1 when not set.
+    #[schemars(range(min = 1, max = 16))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub batch_size: Option<u32>,
 
     /// The format in which the model receives a picture. The format in the model's metadata when
     /// not set.

@@ -20,6 +20,10 @@ pub struct Notifications {
     /// A service. It gets a POST request for each notification.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub webhook: Option<Webhook>,
+
+    /// True to send notifications about tagged fragments. true when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tagged_fragments: Option<bool>,
 }
 
 /// A service that receives notifications.

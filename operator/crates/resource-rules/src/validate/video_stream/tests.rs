@@ -30,6 +30,21 @@ fn no_setting_is_required() {
 }
 
 #[test]
+fn settings_that_exclude_each_other_are_refused() {
+    check(
+        "warmStorage: {s3: {bucket: lake}}, encryption: {keyId: k}, lowLatency: {}, ingest: {rtsp: {url: 'rtsp://a'}}",
+        "spec.warmStorage: is never read while the disk keeps all fragments; set spec.retentionSizeMiB too | \
+         spec.warmStorage: the key of spec.encryption does not encrypt objects in a bucket; remove one of them | \
+         spec.lowLatency: is for producers, because the fragments of spec.ingest arrive as a whole; remove it",
+    );
+    check_detector(
+        "audio: {loudDecibels: -70}, sampling: {keyFramesOnly: true}",
+        "spec.detectors[0].audio.silenceDecibels: -60; set at most loudDecibels, which is -70 | \
+         spec.detectors[0].sampling.keyFramesOnly: is for pictures; remove it",
+    );
+}
+
+#[test]
 fn values_must_be_within_their_bounds() {
     check(
         "retentionHours: 87601, mediaType: video, \
@@ -106,7 +121,7 @@ fn a_detector_has_exactly_one_kind() {
     check_detector(model, "valid");
     check_detector(
         &format!("motion: {{}}, {model}"),
-        "spec.detectors[0]: motion, openInference are set; set one of motion or openInference",
+        "spec.detectors[0]: motion, openInference are set; set one of motion, openInference or audio",
     );
     check_detector(
         "motion: {areaPercentMin: 95}",

@@ -1,33 +1,34 @@
 //! Rewrites frames as decoders read them: Matroska has the length of each NAL unit before it, decoders need start codes.
 
-use media::Track;
+use crate::tracks::Track;
 
 const START: [u8; 4] = [0, 0, 0, 1];
 
 /// The header of a track, for its decoder.
-pub(crate) struct CodecHeader {
+pub struct CodecHeader {
     /// The number of bytes before each NAL unit of a frame.
     length_bytes: usize,
-    pub(crate) units: Vec<Vec<u8>>,
+    pub units: Vec<Vec<u8>>,
 }
 
 impl CodecHeader {
     /// Reads an AVCDecoderConfigurationRecord. Without one, the frames must have the parameter sets.
-    pub(crate) fn of_h264(track: &Track) -> CodecHeader {
+    #[must_use]
+    pub fn of_h264(track: &Track) -> CodecHeader {
         let record = &track.codec_private;
         let mut header = CodecHeader { length_bytes: 4, units: Vec::new() };
         let (Some(length), Some(sequences)) = (record.get(4), record.get(5)) else { return header };
         header.length_bytes = usize::from(length & 3) + 1;
-        let mut rest = header.take(&record[6..], usize::from(sequences & 0x1F));
+        let rest = header.take(&record[6..], usize::from(sequences & 0x1F));
         if let Some((pictures, sets)) = rest.split_first() {
-            rest = header.take(sets, usize::from(*pictures));
+            header.take(sets, usize::from(*pictures));
         }
-        let _ = rest;
         header
     }
 
     /// Reads an HEVCDecoderConfigurationRecord.
-    pub(crate) fn of_h265(track: &Track) -> CodecHeader {
+    #[must_use]
+    pub fn of_h265(track: &Track) -> CodecHeader {
         let record = &track.codec_private;
         let mut header = CodecHeader { length_bytes: 4, units: Vec::new() };
         let (Some(length), Some(arrays)) = (record.get(21), record.get(22)) else { return header };
@@ -55,7 +56,7 @@ impl CodecHeader {
     }
 
     /// The NAL units of a frame.
-    pub(crate) fn units_of<'a>(&self, frame: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+    pub fn units_of<'a>(&self, frame: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
         let length_bytes = self.length_bytes;
         let mut rest = frame;
         std::iter::from_fn(move || {
@@ -69,6 +70,6 @@ impl CodecHeader {
 }
 
 /// Joins NAL units with start codes.
-pub(crate) fn join<'a>(units: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
+pub fn join<'a>(units: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
     units.flat_map(|unit| START.iter().chain(unit)).copied().collect()
 }

@@ -1,0 +1,96 @@
+//! Low-latency HLS: playlists that wait for the next partial segment, and the media of partial segments.
+
+use std::time::Duration;
+
+use media::{Fragment, mp4};
+use tokio::time::Instant;
+
+use super::{DiscontinuityMode, EXPIRED, MP4, PlayError, Played, Player};
+use crate::entry::{FragmentEntry, PartialSegment};
+use crate::errors::frame_error;
+use crate::store::Indexed;
+
+/// HLS lets a request for a playlist wait for this many target durations.
+const WAITED_TARGETS: u64 = 3;
+
+impl Player {
+    /// The complete fragments of a live playlist and the one that is arriving, once they have what the player waits for.
+    pub(super) async fn awaited_entries(
+        &self,
+    ) -> Result<(Vec<Indexed>, Option<Indexed>), PlayError> {
+        let deadline =
+            Instant::now() + Duration::from_secs(WAITED_TARGETS * self.session.target_seconds);
+        loop {
+            let (media_end, index_end) = (self.store.media.progress().commit_end, self.store.end());
+            // In this order, no fragment between them can be missing.
+            let open = self.store.open_entry().await?;
+            let (mut entries, _) = self.entries().await?;
+            let open = open.zip(entries.last()).and_then(|(mut entry, newest)| {
+                let follows = newest.entry.number < entry.number && entry.follow(&newest.entry);
+                follows.then(|| Indexed { offset: newest.offset.advance(1), entry })
+            });
+            // hls.js stops if a playlist ends without the mark that the next fragment turns out to have.
+            let may_be_marked = self.session.discontinuities == DiscontinuityMode::OnDiscontinuity;
+            let can_stay_open = may_be_marked && 1 < entries.len();
+            let open = open.or_else(|| {
+                entries.pop_if(|it| can_stay_open && !it.entry.partial_segments.is_empty())
+            });
+            let wait = deadline.saturating_duration_since(Instant::now());
+            if wait.is_zero() || self.has_awaited(entries.last(), open.as_ref()) {
+                return Ok((entries, open));
+            }
+            tokio::select! {
+                () = self.store.media.wait_beyond(media_end, wait) => {}
+                () = self.store.index.wait_beyond(index_end, wait) => {}
+                () = self.service.stopped() => return Ok((entries, open)),
+            }
+            // A deleted video stream has nothing to wait for.
+            if self.store.media.progress().commit_end == media_end && self.store.end() == index_end
+            {
+                return Ok((entries, open));
+            }
+        }
+    }
+
+    fn has_awaited(&self, newest: Option<&Indexed>, open: Option<&Indexed>) -> bool {
+        let Some(awaited) = self.parameters.awaited_sequence else { return true };
+        let sequence = |indexed: &Indexed| indexed.offset.0 + 1;
+        let has_part = |(open, part): (&Indexed, usize)| {
+            sequence(open) == awaited && part < open.entry.partial_segments.len()
+        };
+        newest.is_some_and(|newest| awaited <= sequence(newest))
+            || open.zip(self.parameters.awaited_part).is_some_and(has_part)
+    }
+
+    pub(super) async fn partial_segment(&self, part: usize) -> Result<Played, PlayError> {
+        let is_requested = |open: &FragmentEntry| {
+            open.number.to_string() == self.parameters.fragment
+                && part < open.partial_segments.len()
+        };
+        let entry = match self.store.open_entry().await?.filter(is_requested) {
+            Some(open) => open,
+            None => self.requested_fragment().await?.entry,
+        };
+        let missing = || PlayError::not_found(EXPIRED);
+        let end = *entry.partial_segments.get(part).ok_or_else(missing)?;
+        let start =
+            part.checked_sub(1).map_or(PartialSegment::default(), |at| entry.partial_segments[at]);
+        let memory = self.service.reserve(entry.bytes).await;
+        // The first partial segment has the header itself.
+        let mut bytes = match part {
+            0 => Vec::new(),
+            _ => self.store.read_header(&entry).await?.ok_or_else(missing)?.to_vec(),
+        };
+        for at in entry.offsets().take(end.records).skip(start.records) {
+            bytes.extend_from_slice(&self.store.read_media(at).await?.ok_or_else(missing)?);
+        }
+        let fragment = Fragment::parse(&bytes).map_err(frame_error)?;
+        let (track, codec) = self.track(&fragment.tracks)?;
+        let frames: Vec<_> = fragment.frames_of(track.number).collect();
+        let next_ms = i64::try_from(end.end_ms).ok().filter(|_| codec.is_video());
+        let (start_ms, samples) = mp4::samples(&frames, next_ms);
+        let start_ms = entry.producer_ms.saturating_add_signed(start_ms);
+        let body = mp4::media(part as u32 + 1, start_ms, &samples, &bytes).into();
+        Ok(Played { content_type: MP4, body, memory: Some(memory) })
+    }
+}
