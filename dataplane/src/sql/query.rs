@@ -38,30 +38,33 @@ struct Source {
 pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
     telemetry::start_logging(LogFormat::Text);
     let client = Client::new(&with_endpoint(&args.client), true)?;
+    let explained = args.query.trim_start().split_once(char::is_whitespace);
+    let explained = explained.filter(|(word, _)| word.eq_ignore_ascii_case("EXPLAIN"));
+    let query = explained.map_or(&*args.query, |(_, query)| query);
     let mut sources = Vec::new();
     let mut relations = Vec::new();
-    for stream in streams_of(&client, &args.query).await? {
+    for stream in streams_of(&client, query).await? {
         // Before the columns are found, so that the first records of an empty stream are shown too.
         let iterators = iterators(&client, &stream, args.from_oldest).await?;
-        let (schema, relation) = schema(&client, &stream, &args.query).await?;
+        let (schema, relation) = schema(&client, &stream, query).await?;
         relations.push(relation);
         sources.push(Source { stream, schema, iterators, waiting: Vec::new() });
     }
     if sources.is_empty() {
-        bail!("the query names no existing stream: {}", args.query);
+        bail!("the query names no existing stream; `aws kinesis list-streams` shows them");
     }
     let now = i64::try_from(SystemClock.now().0)?;
-    let planned = plan_query(&args.query, relations, now);
+    let planned = plan_query(query, relations, now);
     let planned = planned.map_err(|error| {
         let mut names =
             sources.iter().map(|source| (&source.stream, format!("\"{}\"", source.stream)));
         let unquoted =
-            names.find(|(name, quoted)| name.contains(['-', '.']) && !args.query.contains(quoted));
+            names.find(|(name, quoted)| name.contains(['-', '.']) && !query.contains(quoted));
         let hint = unquoted
             .map(|(_, quoted)| format!("\nWrite the name of the stream in quotes: {quoted}"));
-        anyhow::anyhow!(error.explain(&args.query) + &hint.unwrap_or_default())
+        anyhow::anyhow!(error.explain(query) + &hint.unwrap_or_default())
     })?;
-    if args.explain {
+    if args.explain || explained.is_some() {
         print(planned.to_string().trim_end());
         return Ok(());
     }

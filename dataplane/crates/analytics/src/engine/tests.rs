@@ -137,6 +137,9 @@ fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
         // Many rows are equal in this order.
         "SELECT k, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start, window_end ORDER BY g DESC) AS n \
          FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '8' SECOND))) WHERE n <= 30",
+        // Only rows beyond the limit would cause an error.
+        "SELECT k, y FROM (SELECT k, x + 1 / g AS y, ROW_NUMBER() OVER (PARTITION BY window_start, window_end ORDER BY g DESC, x) AS n \
+         FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(ts), INTERVAL '1' HOUR))) WHERE n <= 3000",
         "SELECT a.k, b.x FROM s a LEFT JOIN s b ON a.k = b.k AND a.id < b.id AND a.ts BETWEEN b.ts - INTERVAL '2' SECOND AND b.ts",
         "SELECT * FROM s MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES B.x AS x PATTERN (A B) WITHIN INTERVAL '2' SECOND \
          DEFINE A AS g = 0, B AS g = 1)",

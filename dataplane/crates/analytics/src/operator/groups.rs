@@ -12,11 +12,11 @@ use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows, Scalar, array};
 use crate::state::{Key, KeyedState, MergeOperator, StateResult, StateStorage, StateValue};
 
-/// The state of each function for the rows of a group.
+/// The state of each function for the rows of a group. It is stored as a list of states.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Vec<State>")]
 pub(super) enum Group {
-    /// For the most frequent query, which has only `COUNT(*)`. Many more of these fit into a processor's cache.
+    /// The state of a query whose only function is `COUNT(*)`. It needs no allocation.
     Count(u64),
     States(Box<[State]>),
 }
@@ -227,5 +227,19 @@ impl<'a> GroupResults<'a> {
 
     pub(super) fn finish(mut self, out: &mut dyn Output) -> StateResult {
         if self.is_empty() { Ok(()) } else { out.push(self.take()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_count_keeps_the_stored_form_of_all_groups() {
+        let stored = [&[1, 3][..], &[0; 20]].concat();
+        assert_eq!(postcard::to_allocvec(&Group::Count(3)).unwrap(), stored);
+        let mut group = Group::Count(4);
+        merge(&[], &mut group, &postcard::from_bytes(&stored).unwrap());
+        assert!(matches!(group, Group::Count(7)));
     }
 }

@@ -19,7 +19,7 @@ use crate::state::{RowQueue, StateResult, StateStorage};
 pub(crate) struct Numbering {
     pub(crate) partition: Vec<Expression>,
     pub(crate) order: Vec<(Expression, SortOptions)>,
-    /// Rows with larger numbers are dropped later, so they can be missing or have wrong numbers above this.
+    /// Rows with larger numbers are left out.
     pub(crate) number_max: Option<usize>,
 }
 
@@ -69,8 +69,16 @@ impl SameTimeFunction for Numbering {
                     number += 1;
                     number
                 });
-                rows.columns.push(Arc::new(Int64Array::from_iter_values(numbers)));
-                out.push(rows)?;
+                let numbers = Int64Array::from_iter_values(numbers);
+                // Which of the others have come this far depends on the batches.
+                let is_kept =
+                    |number: i64| self.number_max.is_none_or(|max| number as usize <= max);
+                let kept = numbers.values().iter().zip(0_u32..).filter(|(it, _)| is_kept(**it));
+                let kept = UInt32Array::from_iter_values(kept.map(|(_, position)| position));
+                rows.columns.push(Arc::new(numbers));
+                if !kept.is_empty() {
+                    out.push(if kept.len() < rows.len() { rows.take(&kept) } else { rows })?;
+                }
             }
             Ok(())
         })

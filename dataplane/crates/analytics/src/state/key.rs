@@ -41,7 +41,7 @@ impl<'de> Deserialize<'de> for Key {
     }
 }
 
-/// The first bytes of a key as a number. If those of two keys differ, they are in the order of the keys.
+/// The first bytes of a key as a number. Different prefixes sort in the same order as their keys.
 pub(super) fn prefix(key: &[u8]) -> u128 {
     let start = key.first_chunk().copied().unwrap_or_else(|| {
         let mut start = [0; 16];

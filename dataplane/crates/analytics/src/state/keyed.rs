@@ -25,7 +25,7 @@ use super::table::{
 const PARALLEL_ROWS_MIN: usize = 1_024;
 const PARALLEL_KEYS_MIN: usize = 100_000;
 /// With a merge operator, one of this many keys is loaded nevertheless, to estimate what a compaction would drop.
-const SAMPLED_KEYS: usize = 256;
+const SAMPLED_KEYS: usize = 1_024;
 /// The number of sorted entries that are fetched in one loop, so that the processor waits for their cache misses together.
 const FETCHED_ENTRIES: usize = 32;
 
@@ -440,7 +440,7 @@ mod tests {
         let operator: MergeOperator<u64> = Arc::new(|sum, later| *sum += later);
         let mut state =
             KeyedState::with_operator(StateStorage::in_memory().appender(), Some(operator));
-        let keys: Vec<[u8; 2]> = (0..20_000_u16).map(u16::to_be_bytes).collect();
+        let keys: Vec<[u8; 2]> = (0..65_000_u16).map(u16::to_be_bytes).collect();
         for _ in 0..12 {
             state
                 .update_all(0..keys.len(), |row| &keys[row], |_, sum| *sum.get_or_insert(0) += 1)

@@ -115,7 +115,7 @@ impl<V: StateValue> Table<V> {
     }
 
     pub(super) fn memory_bytes(&self) -> usize {
-        // A hash table that has just grown is less than half full, and its earlier memory is not free at once.
+        // A hash table that has just grown is less than half full, and the allocator does not release the old one at once.
         3 * self.len() * size_of::<Entry<V>>()
             + self.0.iter().map(|it| it.heap_bytes).sum::<usize>()
     }
