@@ -1241,7 +1241,7 @@ spec:
                 nullable: true
                 type: integer
               sessionGeneration:
-                description: Any change of this number ends all HLS and DASH sessions. 0 when not set.
+                description: Increase this number to end all HLS and DASH sessions, and never decrease it. 0 when not set.
                 format: uint32
                 maximum: 1000000000.0
                 minimum: 0.0

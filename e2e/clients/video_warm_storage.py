@@ -8,6 +8,7 @@ The video stream has 64 MiB, and the bucket `lake`, whose server can be down dur
 import re
 import sys
 import urllib.error
+from collections.abc import Iterator
 from typing import Any
 
 import boto3
@@ -79,6 +80,18 @@ def main(endpoint: str, step: str) -> None:
     read_all()
     assert played_frames(session, 1) == {1: want[1][:10]}
 
+    # A fragment that a later one overtakes is copied too.
+    second = ffmpeg(*MEDIA[:4], "-t", "1", *MEDIA[4:])
+
+    def overtaken() -> Iterator[bytes]:
+        yield second[:-100]
+        assert put_media(endpoint, STREAM, [second], START + 200) == 1
+        yield second[-100:]
+
+    assert put_media(endpoint, STREAM, overtaken(), START + 100) == 1
+    wait("two more copies", lambda: len(keys()) == SECONDS + 2)
+    want[1] += 2 * frames_of(second)[1]
+
     # A change of the settings starts a search for expired copies. Earlier copies are still read.
     folder, name = first.rsplit("/", 1)
     expired, foreign = f"{folder}/91000000000000{name[14:]}", f"{folder}/0-notes.txt"
@@ -86,7 +99,13 @@ def main(endpoint: str, step: str) -> None:
         s3.put_object(Bucket="lake", Key=key, Body=b"old")
     set_tier(client("kinesisvideo", endpoint), "HOT")
     wait("the deletion of an expired copy", lambda: expired not in keys())
-    assert len(keys()) == SECONDS + 1
+    assert len(keys()) == SECONDS + 3
+    read_all()
+
+    # Only the fragment of a missing copy is left out.
+    s3.delete_object(Bucket="lake", Key=first)
+    assert status(session, page) == 404
+    del want[1][:5]
     read_all()
 
 

@@ -4,9 +4,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use delivery::Stores;
+use delivery::{Stores, object_path};
 use futures_util::future::BoxFuture;
-use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::S3Location;
@@ -68,7 +67,7 @@ impl Buckets for BucketReader {
         length: u64,
     ) -> BoxFuture<'a, Result<Option<Bytes>, String>> {
         let read = async move {
-            match self.client(bucket).await?.get_range(&Path::from(key), 0..length).await {
+            match self.client(bucket).await?.get_range(&object_path(key), 0..length).await {
                 Ok(bytes) => Ok(Some(bytes)),
                 Err(object_store::Error::NotFound { .. }) => Ok(None),
                 Err(error) => Err(error.to_string()),

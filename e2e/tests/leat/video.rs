@@ -67,9 +67,9 @@ fn gateways_play_parts_and_fragments_in_warm_storage() {
     let video = "apiVersion: leat.dev/v1alpha1\nkind: VideoStream";
     let yaml = format!(
         "{video}\nmetadata: {{name: live}}\n\
-         spec: {{retentionHours: 24, pool: all, storage: {{size: 1Gi}}, lowLatency: {{}}}}\n---\n\
+         spec: {{retentionHours: 24, pool: all, lowLatency: {{}}}}\n---\n\
          {video}\nmetadata: {{name: archive}}\n\
-         spec: {{retentionHours: 24, pool: all, storage: {{size: 1Gi}}, retentionSizeMiB: 64, \
+         spec: {{retentionHours: 24, pool: all, retentionSizeMiB: 64, \
          warmStorage: {{s3: {{bucket: lake, endpoint: '{s3}', credentials: \
          {{accessKeyIdRef: {{name: s3, key: id}}, secretAccessKeyRef: {{name: s3, key: secret}}}}}}}}}}\n"
     );

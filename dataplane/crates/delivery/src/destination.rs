@@ -25,8 +25,8 @@ use delivery_core::objects::{ErrorOutputType, RefusedRecord};
 use delivery_core::processing::TableMetadata;
 use model::{DeliveryRecord, Offset, Origin};
 
-pub(crate) use store::{MARK, path, put_options};
-pub use store::{ObjectMetadata, Opening, Putting, Store, StoreError};
+pub(crate) use store::{MARK, put_options};
+pub use store::{ObjectMetadata, Opening, Putting, Store, StoreError, path};
 
 use crate::text::shorten;
 

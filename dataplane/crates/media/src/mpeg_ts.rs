@@ -48,7 +48,8 @@ pub fn write(
         let Some(stream) = streams.iter_mut().find(|it| it.track == frame.track) else { continue };
         let in_order = stream.times.next().unwrap_or(frame.time_ms);
         let decoded = ticks(frame.time_ms.min(in_order.saturating_sub(DECODING_AHEAD_MS)));
-        let payload = stream.format.payload(&bytes[frame.bytes.clone()], frame.is_key);
+        // Parameter sets before each key frame could make the output thousands of times larger.
+        let payload = stream.format.payload(&bytes[frame.bytes.clone()], stream.packets.count == 0);
         let packet = stream.format.packet(&payload, ticks(frame.time_ms), decoded);
         let clock = (stream.packets.pid == FIRST_PID).then_some(decoded);
         stream.packets.write(&mut out, &packet, frame.is_key, clock);
@@ -92,14 +93,14 @@ impl Format {
     }
 
     /// A frame with the headers that a transport stream has nowhere else.
-    fn payload(&self, frame: &[u8], is_key: bool) -> Vec<u8> {
+    fn payload(&self, frame: &[u8], is_first: bool) -> Vec<u8> {
         // Each picture begins with an access unit delimiter. The mask selects the type of a unit.
         let (header, delimiter, mask): (_, &[u8], u8) = match self {
             Format::H264(header) => (header, &[0x09, 0xF0], 0x1F),
             Format::H265(header) => (header, &[0x46, 0x01, 0x50], 0x7E),
             Format::Aac(config) => return [&adts_header(*config, frame.len())[..], frame].concat(),
         };
-        let parameter_sets = header.units.iter().map(Vec::as_slice).filter(|_| is_key);
+        let parameter_sets = header.units.iter().map(Vec::as_slice).filter(|_| is_first);
         let is_kept = |unit: &&[u8]| unit.first().is_some_and(|first| first & mask != delimiter[0]);
         join(
             [delimiter]
@@ -217,6 +218,16 @@ mod tests {
     #[test]
     fn the_checksum_is_that_of_the_standard() {
         assert_eq!(crc(b"123456789"), 0x0376_E6E7);
+    }
+
+    #[test]
+    fn large_parameter_sets_are_written_once() {
+        let codec_private = [&[1, 0x42, 0, 12, 0xFF, 0xE1, 0x40, 0][..], &[0x67; 0x4000]].concat();
+        let track = (Track { codec_private, ..Track::default() }, Codec::H264(String::new()));
+        let frame = |time_ms| crate::Frame { track: 0, time_ms, is_key: true, bytes: 0..5 };
+        let fragment = Fragment { frames: (0..100).map(frame).collect(), ..Fragment::default() };
+        let length = write(&[&track], &fragment, &[0, 0, 0, 1, 0x65], 0).len();
+        assert!((35_000..37_000).contains(&length), "{length}");
     }
 
     #[test]

@@ -4,9 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use delivery::{ObjectMetadata, Store};
+use delivery::{ObjectMetadata, Store, object_path};
 use futures_util::{StreamExt, TryStreamExt};
-use object_store::path::Path;
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::S3Location;
 use video_api::{ObjectKeys, StoredFragment};
@@ -36,10 +35,9 @@ impl WarmStorage {
 
     /// Tries once to copy a fragment. The error is a message for people.
     pub(crate) async fn copy(&self, fragment: &StoredFragment) -> Result<(), String> {
-        // As readers and the search for expired copies write it.
-        let key = Path::from(self.keys.of_fragment(&fragment.number));
+        let key = self.keys.of_fragment(&fragment.number);
         let put = self.bucket.put(
-            key.as_ref(),
+            &key,
             Bytes::copy_from_slice(&fragment.bytes),
             ObjectMetadata::default(),
         );
@@ -64,7 +62,7 @@ impl WarmStorage {
     async fn delete_before(&self, time_ms: u64) -> Result<(), String> {
         let objects = self.bucket.objects().await.map_err(|error| error.to_string())?;
         let fragments =
-            objects.list(Some(&Path::from(&*self.keys.prefix))).try_filter_map(|object| async {
+            objects.list(Some(&object_path(&self.keys.prefix))).try_filter_map(|object| async {
                 let arrival_ms = object.location.filename().and_then(ObjectKeys::arrival_ms);
                 Ok(arrival_ms.map(|arrival_ms| (arrival_ms, object.location)))
             });

@@ -84,6 +84,10 @@ impl WarmBucket {
             Some(media) if length == entry.bytes && crc32fast::hash(&media) != checksum => {
                 Err(format!("the object {key} is damaged"))
             }
+            None => {
+                tracing::error!(key, "a fragment is missing in warm storage, and is left out");
+                Ok(None)
+            }
             media => Ok(media),
         }
     }

@@ -9,7 +9,7 @@ use shard::{AppendError, RETENTION_HOLD, ShardHandle};
 
 use crate::store::FragmentStore;
 
-/// Among this many entries is the one whose media begins first, although several connections can store at a time.
+/// Entries that several connections complete at the same moment can be in another order than their media.
 const OVERLAPPING_MAX: usize = 32;
 
 /// Holds the whole index, and the media of the entries from an offset on.
@@ -21,14 +21,8 @@ pub(crate) struct Hold {
 
 impl Hold {
     pub(crate) async fn open(store: &FragmentStore, holder: u64) -> Result<Hold, ReaderError> {
-        let open = async |shard: &ShardHandle| {
-            let names = ConsumerNames::of(RETENTION_HOLD);
-            let options = ReaderOptions { names, holder, start: Start::Oldest, version: 0 };
-            let mut reader = ShardReader::open(shard.clone(), options, Duration::ZERO).await?;
-            reader.finish_window(reader.next()).await.map(|()| reader)
-        };
-        open(&store.index).await?;
-        Ok(Hold { media: open(&store.media).await? })
+        open_hold(&store.index, holder).await?;
+        Ok(Hold { media: open_hold(&store.media, holder).await? })
     }
 
     /// Releases the media of the entries before this one.
@@ -52,6 +46,28 @@ impl Hold {
             None => Ok(()),
         }
     }
+}
+
+/// A new hold begins at the oldest record.
+async fn open_hold(shard: &ShardHandle, holder: u64) -> Result<ShardReader, ReaderError> {
+    let names = ConsumerNames::of(RETENTION_HOLD);
+    let options = ReaderOptions { names, holder, start: Start::Oldest, version: 0 };
+    let mut reader = ShardReader::open(shard.clone(), options, Duration::ZERO).await?;
+    reader.finish_window(reader.next()).await.map(|()| reader)
+}
+
+/// Creates missing holds, because the process that copies fragments can start much later than their producer.
+pub(crate) async fn create_holds(store: &FragmentStore, holder: u64) -> Result<(), ReaderError> {
+    for shard in [&store.media, &store.index] {
+        if shard.checkpoint(RETENTION_HOLD).await?.is_none() {
+            match open_hold(shard, holder).await {
+                // That process has the lease, and sets the hold itself.
+                Ok(_) | Err(ReaderError::Held) => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+    Ok(())
 }
 
 pub(crate) async fn release_holds(store: &FragmentStore) -> Result<(), AppendError> {

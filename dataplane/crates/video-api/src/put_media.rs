@@ -9,18 +9,18 @@ use auth::Caller;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Permission, authorize, invalid_argument};
 use bytes::Bytes;
+use consumer::ReaderError;
 use http::HeaderMap;
 use media::{Event, Limits, Refusal, Splitter};
-use shard::AppendError;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use video_catalog::VideoStream;
 
 use crate::ack::{self, AckStage};
-use crate::entry::OpenEntry;
-use crate::hold::release_holds;
+use crate::entry::{FragmentEntry, OpenEntry};
+use crate::hold::{create_holds, release_holds};
 use crate::service::VideoService;
 use crate::store::FragmentStore;
-use crate::stream_state::{CompleteError, StreamState};
+use crate::stream_state::StreamState;
 use crate::target::{StreamReference, VideoTarget};
 
 const ACTION: &str = "kinesisvideo:PutMedia";
@@ -167,9 +167,7 @@ impl PutMedia {
         while let Some(event) = self.splitter.next_event() {
             match event {
                 Event::Started { timecode } => {
-                    self.update_settings()
-                        .await
-                        .map_err(|error| StorageError(error.to_string()))?;
+                    self.update_settings().await.map_err(storage_error)?;
                     let now = self.service.now();
                     let random = (self.service.options.random)();
                     let number = self.state.next_number(now, random, self.stream.uid);
@@ -188,9 +186,12 @@ impl PutMedia {
                 Event::Ended(summary) => {
                     let Some((entry, timecode)) = self.current.take() else { continue };
                     let number = entry.number;
-                    let entry = entry.complete(&summary);
+                    let mut entry = entry.complete(&summary);
+                    if entry.warm_checksum.is_some() {
+                        self.move_if_overtaken(&mut entry).await?;
+                    }
                     let stored = self.state.complete(&self.store, entry).await;
-                    stored.map_err(|error: CompleteError| StorageError(error.to_string()))?;
+                    stored.map_err(storage_error)?;
                     for step in [AckStage::Received, AckStage::Persisted] {
                         self.acknowledge(ack::of_step(step, timecode, number)).await;
                     }
@@ -209,12 +210,30 @@ impl PutMedia {
     async fn store_part(&mut self, part: &[u8]) -> Result<(), StorageError> {
         let Some((entry, _)) = &mut self.current else { return Ok(()) };
         let at = self.store.append_media(part, entry.playable().as_ref()).await;
-        entry.add(at.map_err(|error| StorageError(error.to_string()))?, part);
+        entry.add(at.map_err(storage_error)?, part);
+        Ok(())
+    }
+
+    /// Writes the media again if a fragment that began later is complete. The hold of warm storage may have passed it then.
+    async fn move_if_overtaken(&self, entry: &mut FragmentEntry) -> Result<(), StorageError> {
+        let newest = self.store.newest().await.map_err(storage_error)?;
+        if newest.is_some_and(|newest| entry.offsets().next() < newest.entry.offsets().next()) {
+            let mut records = Vec::new();
+            for at in entry.offsets() {
+                let part = self.store.read_media(at).await.map_err(storage_error)?;
+                let part = part.ok_or_else(|| storage_error("its start has left the disk"))?;
+                records.push((
+                    self.store.append_media(&part, None).await.map_err(storage_error)?.0,
+                    1,
+                ));
+            }
+            entry.records = records;
+        }
         Ok(())
     }
 
     /// A connection can last for months, while the resource changes.
-    async fn update_settings(&mut self) -> Result<(), AppendError> {
+    async fn update_settings(&mut self) -> Result<(), ReaderError> {
         let current = self.service.options.catalog.get(&self.stream.name);
         if let Some(current) = current.filter(|current| current.uid == self.stream.uid) {
             self.stream = current;
@@ -223,6 +242,7 @@ impl PutMedia {
         let spec = &self.stream.spec;
         if spec.warm_storage.is_some() {
             self.may_be_held = true;
+            create_holds(&self.store, (self.service.options.random)()).await?;
         } else if spec.retention_size_mib.is_some() && self.may_be_held {
             // The pod that copied fragments can be gone together with the setting.
             release_holds(&self.store).await?;
@@ -237,6 +257,10 @@ impl PutMedia {
             let _ = acks.send(ack).await;
         }
     }
+}
+
+fn storage_error(why: impl std::fmt::Display) -> StorageError {
+    StorageError(why.to_string())
 }
 
 /// Parses the time in a header: seconds since 1970 with a fraction, or ISO 8601. Returns milliseconds.

@@ -12,7 +12,7 @@ use crate::hold::Hold;
 use crate::service::VideoService;
 use crate::store::{ARRIVAL_MAX, FragmentStore, MediaReadError};
 
-/// An entry has less than a kilobyte.
+/// An entry has a few kilobytes at most.
 const ENTRY_BYTES_MAX: usize = 64 << 10;
 /// A consumer starts a little later than the producer, when both begin with the video stream.
 const NEW_CONSUMER_READS: Duration = Duration::from_secs(60);

@@ -1,12 +1,14 @@
 //! Sends stored fragments as the documents of GetMedia.
 
 use std::pin::Pin;
+use std::time::Duration;
 
 use aws_service::MediaReply;
 use bytes::Bytes;
 use futures_util::stream;
 use media::document::{self, FragmentIdentity};
 use tokio::sync::mpsc;
+use tokio::time::timeout;
 
 use crate::entry::FragmentEntry;
 use crate::service::VideoService;
@@ -15,6 +17,8 @@ use crate::store::FragmentStore;
 /// The pieces that wait for the client.
 const PIECES_MAX: usize = 2;
 const PIECE_BYTES_MAX: usize = 512 << 10;
+/// A response ends if the client takes no piece of a fragment from warm storage for this long, which frees its memory.
+const PIECE_WAIT_MAX: Duration = Duration::from_secs(60);
 const CONTENT_TYPE: &str = "video/webm";
 
 /// The receiving end of a response. Sending fails when the client has gone.
@@ -24,6 +28,8 @@ pub(crate) type Pieces = mpsc::Sender<Bytes>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SendError {
     ClientGone,
+    /// Its media does not exist any more. Nothing was sent.
+    Missing,
     /// A part of the fragment has expired or cannot be read.
     Unreadable,
 }
@@ -80,12 +86,14 @@ pub(crate) async fn send_fragment(
         send_media(start, part).await?;
     }
     if (sent as u64) < entry.bytes {
-        let _memory = service.reserve(entry.bytes).await;
+        let _memory = service.reserve_copy(entry.bytes).await;
         let copy = store.read_copy(entry, entry.bytes).await.map_err(unreadable)?;
-        let copy = copy.ok_or(SendError::Unreadable)?;
+        let copy =
+            copy.ok_or(if sent == 0 { SendError::Missing } else { SendError::Unreadable })?;
         // Pieces that wait for the client must not keep the whole fragment in memory.
         for piece in copy[sent..].chunks(PIECE_BYTES_MAX) {
-            send_media(sent, Bytes::copy_from_slice(piece)).await?;
+            let sending = send_media(sent, Bytes::copy_from_slice(piece));
+            timeout(PIECE_WAIT_MAX, sending).await.unwrap_or(Err(SendError::ClientGone))?;
             sent += piece.len();
         }
     }

@@ -22,6 +22,8 @@ use crate::stream_state::StreamStates;
 const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The memory for fragments that are converted for players, in KiB. It has room for the largest one and its copy.
 const PLAYBACK_KIB: usize = 256 << 10;
+/// The memory for fragments from warm storage that wait for a consumer, in KiB. Slow consumers must not stop players.
+const COPIES_KIB: usize = 256 << 10;
 /// The fragments that are decoded at a time for images.
 #[cfg(feature = "images")]
 const DECODING_MAX: usize = 2;
@@ -61,6 +63,7 @@ pub struct VideoService {
     pub(crate) states: Arc<StreamStates>,
     changes: Arc<Changes>,
     playback_memory: Arc<Semaphore>,
+    copies_memory: Arc<Semaphore>,
     #[cfg(feature = "images")]
     decoding: Arc<Semaphore>,
     pub(crate) producers: Arc<Semaphore>,
@@ -76,6 +79,7 @@ impl VideoService {
             states: Arc::default(),
             changes: Arc::new(Changes::new(VIDEO_STREAM)),
             playback_memory: Arc::new(Semaphore::new(PLAYBACK_KIB)),
+            copies_memory: Arc::new(Semaphore::new(COPIES_KIB)),
             #[cfg(feature = "images")]
             decoding: Arc::new(Semaphore::new(DECODING_MAX)),
             producers: Arc::new(Semaphore::new(PRODUCERS_MAX)),
@@ -158,6 +162,13 @@ impl VideoService {
         let kib = usize::try_from(fragment_bytes / 512 + 1).unwrap_or(PLAYBACK_KIB);
         let kib = u32::try_from(kib.min(PLAYBACK_KIB)).unwrap_or(u32::MAX);
         let reserved = Arc::clone(&self.playback_memory).acquire_many_owned(kib).await;
+        reserved.expect("the budget is never closed")
+    }
+
+    /// Waits for the memory of a fragment from warm storage that is sent to a consumer.
+    pub(crate) async fn reserve_copy(&self, fragment_bytes: u64) -> OwnedSemaphorePermit {
+        let kib = (fragment_bytes / 1024 + 1).min(COPIES_KIB as u64) as u32;
+        let reserved = Arc::clone(&self.copies_memory).acquire_many_owned(kib).await;
         reserved.expect("the budget is never closed")
     }
 

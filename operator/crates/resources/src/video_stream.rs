@@ -87,7 +87,7 @@ pub struct VideoStreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub low_latency: Option<LowLatency>,
 
-    /// Any change of this number ends all HLS and DASH sessions. 0 when not set.
+    /// Increase this number to end all HLS and DASH sessions, and never decrease it. 0 when not set.
     #[schemars(range(min = 0, max = 1000000000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub session_generation: Option<u32>,

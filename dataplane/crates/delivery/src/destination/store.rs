@@ -90,7 +90,8 @@ pub(crate) fn put_options(mark: Option<&str>) -> PutOptions {
 
 /// The path of an object. S3 allows `//` and a leading `/` in keys, but paths do not, so empty parts are
 /// removed.
-pub(crate) fn path(key: &str) -> Path {
+#[must_use]
+pub fn path(key: &str) -> Path {
     let parts: Vec<&str> = key.split('/').filter(|part| !part.is_empty()).collect();
     let key = parts.join("/");
     Path::parse(&key).unwrap_or_else(|_| Path::from(key))

@@ -119,7 +119,7 @@ async fn send_from(
         let behind = service.now().0.saturating_sub(next.entry.server_ms);
         let position = Position { millis_behind_now: if is_newest { 0 } else { behind } };
         match send_fragment(service, store, &next.entry, Some(position), pieces).await {
-            Ok(()) => {}
+            Ok(()) | Err(SendError::Missing) => {}
             Err(SendError::ClientGone) => return,
             // It expired while it was read. What was sent of it is incomplete, so the response ends.
             Err(SendError::Unreadable) => return,

@@ -57,16 +57,18 @@ pub(crate) async fn run(
         let sending = async {
             for number in numbers {
                 let found = store.find(number).await;
-                let sent = match found.ok().flatten() {
-                    Some(found) => {
+                let mut sent = match found {
+                    Ok(Some(found)) => {
                         send_fragment(&service, &store, &found.entry, None, &pieces).await
                     }
-                    None => {
-                        let (code, id) = NOT_FOUND;
-                        let missing = document::error(&number.to_string(), code, id);
-                        pieces.send(missing.into()).await.map_err(|_| SendError::ClientGone)
-                    }
+                    Ok(None) => Err(SendError::Missing),
+                    Err(_) => Err(SendError::Unreadable),
                 };
+                if sent == Err(SendError::Missing) {
+                    let (code, id) = NOT_FOUND;
+                    let missing = document::error(&number.to_string(), code, id);
+                    sent = pieces.send(missing.into()).await.map_err(|_| SendError::ClientGone);
+                }
                 if sent.is_err() {
                     return;
                 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use aws_protocol::shapes::{Nested, OneOf, TextRule, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission, invalid_argument};
+use http::Uri;
 use model::StreamName;
 use resources::pods::StreamRef;
 use resources::video_stream::{Notifications, VideoStreamSpec, Webhook};
@@ -62,7 +63,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Option<Wanted>), Ap
             target.written_stream = Some(name.clone());
             Receiver::Stream(name)
         }
-        None if uri.starts_with("http://") || uri.starts_with("https://") => Receiver::Webhook(uri),
+        None if is_url(&uri) => Receiver::Webhook(uri),
         None => {
             return Err(invalid_argument(format!(
                 "Uri must be the ARN of a stream, as in {streams}NAME, or the URL of a webhook. Leat has no SNS."
@@ -87,65 +88,84 @@ pub(crate) async fn run(
         if wanted.is_some() && stream.retention_hours() == 0 {
             return Err(no_retention());
         }
-        stream.spec.notifications = changed(&stream.spec, wanted.as_ref());
+        stream.spec.notifications = changed(&stream.spec, wanted.as_ref())?;
         Ok(true)
     };
     service.change(&stream.name, update).await?;
     Ok(Body(json!({})))
 }
 
-/// Receivers that also get the records of detectors are not removed.
-fn changed(spec: &VideoStreamSpec, wanted: Option<&Wanted>) -> Option<Notifications> {
-    let before = spec.notifications.clone().unwrap_or_default();
-    let kept = spec.notifications.clone().filter(|_| spec.detectors.is_some());
-    let Some(Wanted { receiver, is_enabled }) = wanted else {
-        return kept.map(|kept| Notifications { tagged_fragments: Some(false), ..kept });
-    };
-    let mut now = Notifications { tagged_fragments: Some(*is_enabled), ..kept.unwrap_or_default() };
-    match receiver {
-        Receiver::Stream(name) => now.stream = Some(StreamRef { name: name.to_string() }),
+fn is_url(text: &str) -> bool {
+    let is_http = |uri: &Uri| matches!(uri.scheme_str(), Some("http" | "https"));
+    text.parse::<Uri>()
+        .is_ok_and(|uri| is_http(&uri) && uri.host().is_some_and(|host| !host.is_empty()))
+}
+
+/// The receivers also get the records of detectors. With detectors, only the status can therefore change.
+fn changed(
+    spec: &VideoStreamSpec,
+    wanted: Option<&Wanted>,
+) -> Result<Option<Notifications>, ApiError> {
+    let Notifications { stream, webhook, .. } = spec.notifications.clone().unwrap_or_default();
+    let tagged_fragments = Some(wanted.is_some_and(|wanted| wanted.is_enabled));
+    let is_same = wanted.is_none_or(|wanted| match &wanted.receiver {
+        Receiver::Stream(name) => stream.as_ref().is_some_and(|it| it.name == name.as_str()),
         Receiver::Webhook(url) => {
-            // The token of one service must not reach another one.
-            let same = before.webhook.filter(|webhook| webhook.url == *url);
-            now.webhook = same.or_else(|| Some(Webhook { url: url.clone(), ..Webhook::default() }));
+            stream.is_none() && webhook.as_ref().is_some_and(|it| it.url == *url)
         }
-    }
-    Some(now)
+    });
+    let (stream, webhook) = match (wanted.map(|wanted| &wanted.receiver), &spec.detectors) {
+        (None, None) => return Ok(None),
+        _ if is_same => (stream, webhook),
+        (Some(Receiver::Stream(name)), None) => (Some(StreamRef { name: name.to_string() }), None),
+        // The token of one service must not reach another one.
+        (Some(Receiver::Webhook(url)), None) => {
+            (None, Some(Webhook { url: url.clone(), ..Webhook::default() }))
+        }
+        (_, Some(_)) => {
+            return Err(invalid_argument(
+                "The records of detectors would go to this Uri too. Change spec.notifications of the VideoStream instead.",
+            ));
+        }
+    };
+    let has_receiver = stream.is_some() || webhook.is_some();
+    Ok(has_receiver.then_some(Notifications { stream, webhook, tagged_fragments }))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn check(spec: &Value, url: Option<&str>, want: &Value) {
+    fn change(spec: &Value, url: Option<&str>) -> Option<Value> {
         let wanted =
             url.map(|url| Wanted { receiver: Receiver::Webhook(url.to_owned()), is_enabled: true });
-        let spec = serde_json::from_value(spec.clone()).unwrap();
-        assert_eq!(json!(changed(&spec, wanted.as_ref())), *want);
+        changed(&serde_json::from_value(spec.clone()).unwrap(), wanted.as_ref())
+            .ok()
+            .map(|it| json!(it))
     }
 
     #[test]
     fn a_token_stays_with_its_webhook() {
         let webhook = json!({"url": "http://a", "tokenRef": {"name": "a", "key": "token"}});
         let spec = json!({"notifications": {"webhook": webhook}});
-        check(&spec, Some("http://a"), &json!({"webhook": webhook, "taggedFragments": true}));
-        check(
-            &spec,
-            Some("http://b"),
-            &json!({"webhook": {"url": "http://b"}, "taggedFragments": true}),
-        );
-        check(&spec, None, &Value::Null);
+        assert_eq!(change(&spec, Some("http://a")).unwrap()["webhook"], webhook);
+        assert_eq!(change(&spec, Some("http://b")).unwrap()["webhook"], json!({"url": "http://b"}));
+        assert_eq!(change(&spec, None), Some(Value::Null));
     }
 
     #[test]
-    fn detectors_keep_their_stream() {
+    fn detectors_keep_their_receivers() {
         let stream = json!({"name": "seen"});
         let spec = json!({"notifications": {"stream": stream}, "detectors": [{"name": "a", "motion": {}}]});
-        check(&spec, None, &json!({"stream": stream, "taggedFragments": false}));
-        check(
-            &spec,
-            Some("http://b"),
-            &json!({"stream": stream, "webhook": {"url": "http://b"}, "taggedFragments": true}),
+        assert_eq!(change(&spec, None), Some(json!({"stream": stream, "taggedFragments": false})));
+        assert_eq!(change(&spec, Some("http://b")), None);
+    }
+
+    #[test]
+    fn a_webhook_has_a_host() {
+        assert_eq!(
+            ["https://a/b", "http://", "ftp://a", "http://a b"].map(is_url),
+            [true, false, false, false]
         );
     }
 }

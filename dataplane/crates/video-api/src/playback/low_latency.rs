@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use http::StatusCode;
 use media::{Fragment, mp4};
 use tokio::time::Instant;
 
@@ -12,6 +13,8 @@ use crate::store::Indexed;
 
 /// HLS lets a request for a playlist wait for this many target durations.
 const WAITED_TARGETS: u64 = 3;
+/// The number of fragments that a player can wait for, beyond the one that is arriving.
+const SEQUENCES_AHEAD_MAX: u64 = 2;
 
 impl Player {
     /// The complete fragments of a live playlist and the one that is arriving, once they have what the player waits for.
@@ -31,10 +34,21 @@ impl Player {
             });
             // hls.js stops if a playlist ends without the mark that the next fragment turns out to have.
             let may_be_marked = self.session.discontinuities == DiscontinuityMode::OnDiscontinuity;
-            let can_stay_open = may_be_marked && 1 < entries.len();
+            // Players without parts must get the last fragment of a producer nevertheless.
+            let is_awaited = self.parameters.awaited_sequence.is_some()
+                || entries.last().is_some_and(|it| self.is_recent(it));
+            let can_stay_open = may_be_marked && is_awaited && 1 < entries.len();
             let open = open.or_else(|| {
                 entries.pop_if(|it| can_stay_open && !it.entry.partial_segments.is_empty())
             });
+            let next = entries.last().map_or(0, |newest| newest.offset.0) + 2;
+            if self
+                .parameters
+                .awaited_sequence
+                .is_some_and(|awaited| next + SEQUENCES_AHEAD_MAX < awaited)
+            {
+                return Err(PlayError::new(StatusCode::BAD_REQUEST, "_HLS_msn is too far ahead."));
+            }
             let wait = deadline.saturating_duration_since(Instant::now());
             if wait.is_zero() || self.has_awaited(entries.last(), open.as_ref()) {
                 return Ok((entries, open));
@@ -50,6 +64,12 @@ impl Player {
                 return Ok((entries, open));
             }
         }
+    }
+
+    /// True if the first part of the next fragment is not overdue.
+    fn is_recent(&self, Indexed { entry, .. }: &Indexed) -> bool {
+        self.service.now().0
+            < entry.server_ms + entry.length_ms + 1000 * self.session.target_seconds
     }
 
     fn has_awaited(&self, newest: Option<&Indexed>, open: Option<&Indexed>) -> bool {

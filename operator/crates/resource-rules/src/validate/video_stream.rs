@@ -50,6 +50,11 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
         "spec.lowLatency",
         "is for producers, because the fragments of spec.ingest arrive as a whole; remove it",
     );
+    refusals.refuse_if(
+        spec.pool.is_some() && spec.storage.as_ref().is_some_and(|it| *it != Default::default()),
+        "spec.storage",
+        "the volumes belong to the pool; remove it, or remove pool",
+    );
     check_tracks(spec.tracks.as_deref().unwrap_or_default(), &mut refusals);
     spec.ingest.iter().for_each(|ingest| check_ingest(ingest, &mut refusals));
     spec.notifications.iter().for_each(|it| check_notifications(it, &mut refusals));

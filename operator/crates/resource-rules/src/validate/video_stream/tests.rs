@@ -37,6 +37,10 @@ fn settings_that_exclude_each_other_are_refused() {
          spec.warmStorage: the key of spec.encryption does not encrypt objects in a bucket; remove one of them | \
          spec.lowLatency: is for producers, because the fragments of spec.ingest arrive as a whole; remove it",
     );
+    check(
+        "pool: all, storage: {size: 1Gi}",
+        "spec.storage: the volumes belong to the pool; remove it, or remove pool",
+    );
     check_detector(
         "audio: {loudDecibels: -70}, sampling: {keyFramesOnly: true}",
         "spec.detectors[0].audio.silenceDecibels: -60; set at most loudDecibels, which is -70 | \
