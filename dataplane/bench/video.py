@@ -27,7 +27,6 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -117,7 +116,8 @@ class Leat(Receiver):
             assert acks.count(b"PERSISTED") == SECONDS, acks
 
 
-WITH_PARTS = partial(Leat, lowLatency={})
+def leat_with_parts(cameras: int, media: bytes) -> Leat:
+    return Leat(cameras, media, lowLatency={})
 
 
 class Ffmpeg(Receiver):
@@ -206,8 +206,9 @@ def play(leat: Leat) -> Any:
 def main() -> None:
     media = encode()
     print(f"a camera sends {len(media) * 8 / SECONDS / 1e6:.2f} Mbit/s")
+    receivers: dict[str, Callable[[int, bytes], Receiver]] = {"Leat": Leat, "Leat with parts": leat_with_parts, "Ffmpeg": Ffmpeg}
     for cameras in (10, 100):
-        for name, start in [("Leat", Leat), ("Leat with parts", WITH_PARTS), ("Ffmpeg", Ffmpeg)]:
+        for name, start in receivers.items():
             with running(start, cameras, media) as receiver:
                 print(f"{name}, {cameras} cameras in real time: {send_in_real_time(receiver, media):.1%} of a processor", flush=True)
     speeds: dict[str, list[float]] = {}
@@ -223,15 +224,15 @@ def main() -> None:
                 share = pool.submit(send_in_real_time, leat, media)
                 watching.result()
                 print(f"one camera with {viewers} viewers: {share.result():.1%} of a processor", flush=True)
-        for name, start in [("without parts", Leat), ("with parts", WITH_PARTS)]:
+        for name in ("Leat", "Leat with parts"):
             played = []
             for _ in range(3):
-                with running(start, 1, media) as leat:
+                with running(receivers[name], 1, media) as leat:
                     playing = pool.submit(play, leat)
                     send_in_real_time(leat, media)
                     played.append(playing.result())
             delays = [round(run["delay"], 2) for run in played]
-            print(f"delay {name}: {statistics.median(delays):.1f} s of {delays}; {sum(run['stalls'] for run in played)} stalls", flush=True)
+            print(f"{name}, delay: {statistics.median(delays):.1f} s of {delays}; {sum(run['stalls'] for run in played)} stalls", flush=True)
 
 
 if __name__ == "__main__":

@@ -71,7 +71,7 @@ def main(endpoint: str, step: str) -> None:
     selector = {"FragmentSelectorType": "PRODUCER_TIMESTAMP", "TimestampRange": {"StartTimestamp": START, "EndTimestamp": START + 1.5}}
     session = hls_url(endpoint, STREAM, PlaybackMode="ON_DEMAND", HLSFragmentSelector=selector)
     playlist = get(session, f"getHLSMediaPlaylist.m3u8?{session.split('?')[1]}&TrackNumber=1").decode()
-    page, first = re.findall("^getMP4MediaFragment.*", playlist, re.M)[0], keys()[0]
+    page, first = re.findall("^getMP4MediaFragment.*", playlist, re.MULTILINE)[0], keys()[0]
     intact = s3.get_object(Bucket="lake", Key=first)["Body"].read()
     # Players notice a damaged copy as soon as the fragment has left the disk.
     s3.put_object(Bucket="lake", Key=first, Body=intact[:-100] + bytes(100))
