@@ -19,7 +19,7 @@ from botocore.exceptions import ClientError
 from video_cases import frames_of, played_frames
 from video_client import MATROSKA, ffmpeg, get, hls_url, put_media, wait
 
-SECONDS, PIECES_PER_SECOND, FRAGMENTS_READ = 60, 25, 2
+SECONDS, PIECES_PER_SECOND, FRAGMENTS_READ = 120, 25, 2
 MEDIA = [
     *["-f", "lavfi", "-i", f"testsrc=size=160x90:rate=25:duration={SECONDS}", "-f", "lavfi", "-i", f"sine=duration={SECONDS}"],
     *["-c:v", "libx264", "-preset", "veryfast", "-pix_fmt", "yuv420p", "-g", "50", "-bf", "2", "-c:a", "aac", *MATROSKA],
