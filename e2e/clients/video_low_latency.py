@@ -44,6 +44,7 @@ def follow_parts(session: str, track: int) -> list[str]:
         return playlist, int(re.findall(r"MEDIA-SEQUENCE:(\d+)", playlist)[0]) + len(parts) - 1, parts
 
     playlist, first, _ = segments("")
+    assert "#EXT-X-PROGRAM-DATE-TIME" in playlist, playlist
     media, early = get(session, re.findall('MAP:URI="(.*?)"', playlist)[0]), 0
     for sequence in range(first + 1, first + 1 + FRAGMENTS_READ):
         part = 0

@@ -63,7 +63,8 @@ pub(crate) async fn run(
             (Some("ON_DISCONTINUITY"), _) => DiscontinuityMode::OnDiscontinuity,
             _ => DiscontinuityMode::Never,
         },
-        has_times: request.DisplayFragmentTimestamp.as_deref() == Some("ALWAYS"),
+        // Without times, hls.js can misplace the sound for good if a playlist moves on while it starts.
+        has_times: request.DisplayFragmentTimestamp.map_or(has_parts, |shown| shown == "ALWAYS"),
         ..session
     };
     let url = format!(
