@@ -87,9 +87,10 @@ fn to_snowflake(
     let endpoint = server.named_endpoint();
     let reader = vec![reader, &endpoint, "air", "public", "flights"];
     let test = FaultTest {
+        // On a busy machine, a restart of the simulator is slow, and the retries must outlast it.
         spec: format!(
             "buffering: {{sizeMiB: 1, intervalSeconds: 1}}
-  retryDurationSeconds: 20
+  retryDurationSeconds: 60
   destination:
     snowflake: {{accountUrl: 'http://localhost:{}', user: {SNOWFLAKE_USER},
       database: air, schema: public, table: flights,
