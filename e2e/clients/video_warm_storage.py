@@ -7,6 +7,7 @@ The video stream has 64 MiB, and the bucket `lake`, whose server can be down dur
 
 import re
 import sys
+import time
 import urllib.error
 from collections.abc import Iterator
 from typing import Any
@@ -21,6 +22,7 @@ from video_client import MATROSKA, client, ffmpeg, get, hls_url, put_media, wait
 STREAM, START = "archive", 1_700_000_000
 # The encoder fills each second up to 5 MB.
 SECONDS = 36
+PAUSED_CONSUMERS = 30
 MEDIA = [
     *["-f", "lavfi", "-i", f"testsrc=size=160x90:rate=5:duration={SECONDS}", "-c:v", "libx264", "-pix_fmt", "yuv420p", "-g", "5"],
     *["-b:v", "40M", "-minrate", "40M", "-maxrate", "40M", "-bufsize", "10M", "-nal-hrd", "cbr", *MATROSKA],
@@ -79,6 +81,17 @@ def main(endpoint: str, step: str) -> None:
     s3.put_object(Bucket="lake", Key=first, Body=intact)
     read_all()
     assert played_frames(session, 1) == {1: want[1][:10]}
+
+    # Consumers that pause within a fragment would hold all memory of players, if they shared it.
+    oldest = [fragment["FragmentNumber"] for fragment in archive.list_fragments(StreamName=STREAM)["Fragments"][:4]]
+    paused = [archive.get_media_for_fragment_list(StreamName=STREAM, Fragments=oldest)["Payload"] for _ in range(PAUSED_CONSUMERS)]
+    starts = [consumer.read(1000) for consumer in paused]
+    # Until the buffers of the connections are full, the server goes on sending.
+    time.sleep(3)
+    assert status(session, page) == 200
+    assert frames_of(starts[0] + paused[0].read()) == {1: want[1][:20]}
+    for consumer in paused:
+        consumer.close()
 
     # A fragment that a later one overtakes is copied too.
     second = ffmpeg(*MEDIA[:4], "-t", "1", *MEDIA[4:])
