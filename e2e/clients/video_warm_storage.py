@@ -60,9 +60,12 @@ def main(endpoint: str, step: str) -> None:
     def keys() -> list[str]:
         return [found["Key"] for found in s3.list_objects_v2(Bucket="lake").get("Contents", [])]
 
+    def open_media(count: int | None = None) -> Any:
+        numbers = [fragment["FragmentNumber"] for fragment in archive.list_fragments(StreamName=STREAM)["Fragments"][:count]]
+        return archive.get_media_for_fragment_list(StreamName=STREAM, Fragments=numbers)["Payload"]
+
     def read_all() -> None:
-        numbers = [fragment["FragmentNumber"] for fragment in archive.list_fragments(StreamName=STREAM)["Fragments"]]
-        assert frames_of(archive.get_media_for_fragment_list(StreamName=STREAM, Fragments=numbers)["Payload"].read()) == want
+        assert frames_of(open_media().read()) == want
 
     if step == "send":
         assert put_media(endpoint, STREAM, [media], START) == SECONDS
@@ -82,9 +85,8 @@ def main(endpoint: str, step: str) -> None:
     read_all()
     assert played_frames(session, 1) == {1: want[1][:10]}
 
-    # Consumers that pause within a fragment would hold all memory of players, if they shared it.
-    oldest = [fragment["FragmentNumber"] for fragment in archive.list_fragments(StreamName=STREAM)["Fragments"][:4]]
-    paused = [archive.get_media_for_fragment_list(StreamName=STREAM, Fragments=oldest)["Payload"] for _ in range(PAUSED_CONSUMERS)]
+    # Consumers that pause within a fragment must not block players.
+    paused = [open_media(4) for _ in range(PAUSED_CONSUMERS)]
     starts = [consumer.read(1000) for consumer in paused]
     # Until the buffers of the connections are full, the server goes on sending.
     time.sleep(3)

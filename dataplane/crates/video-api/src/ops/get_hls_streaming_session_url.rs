@@ -63,7 +63,7 @@ pub(crate) async fn run(
             (Some("ON_DISCONTINUITY"), _) => DiscontinuityMode::OnDiscontinuity,
             _ => DiscontinuityMode::Never,
         },
-        // Without times, hls.js can misplace the sound for good if a playlist moves on while it starts.
+        // hls.js needs timestamps to align audio with video if a playlist changes during its start.
         has_times: request.DisplayFragmentTimestamp.map_or(has_parts, |shown| shown == "ALWAYS"),
         ..session
     };
