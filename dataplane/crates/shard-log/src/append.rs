@@ -19,6 +19,7 @@ use crate::format::{
 use crate::prepare::{PendingRemoval, Preparer, is_small};
 use crate::segment::{End, Segment};
 use crate::state::{Shared, State};
+use crate::witness::Witness;
 
 /// The zeros that are written at once when small batches follow large ones.
 const ZEROS_AHEAD_BYTES: u64 = 1 << 20;
@@ -46,6 +47,8 @@ pub struct Writer<S: Storage> {
     pub(crate) unclean_bytes: u64,
     /// The position in the active segment from which on small writes would be slow, because its extents are unwritten.
     pub(crate) written_until: u64,
+    /// The content of the witness file, if it is valid.
+    pub(crate) witness: Option<Witness>,
     /// The operation that failed or is in progress. If its future is dropped, the result is unknown.
     pub(crate) fenced: Option<&'static str>,
 }
@@ -194,7 +197,7 @@ impl<S: Storage> Writer<S> {
 
     /// Writes a durable mark, which proves that all batches before it were acknowledged. If one of them is
     /// damaged later, recovery reports the damage instead of removing the batch as a torn tail. Used for logs
-    /// that are idle or closed. Does nothing when the last batch is a mark.
+    /// that are idle or closed. Adds no second mark after a mark. Also updates the witness.
     ///
     /// # Errors
     /// As [`append`](Self::append).
@@ -202,12 +205,13 @@ impl<S: Storage> Writer<S> {
     /// # Cancel safety
     /// Dropping the future fences the log.
     pub async fn mark_durable(&mut self) -> Result<(), LogAppendError> {
-        if self.is_marked() {
-            return self.check_fence();
+        self.check_fence()?;
+        if !self.is_marked() {
+            let mark = (self.non_entry(BatchKind::DurableMark), Payload::concat(&[]));
+            self.write_durable(&mut vec![mark]).await?;
+            self.marked = true;
         }
-        let mark = (self.non_entry(BatchKind::DurableMark), Payload::concat(&[]));
-        self.write_durable(&mut vec![mark]).await?;
-        self.marked = true;
+        self.update_witness().await;
         Ok(())
     }
 
@@ -259,10 +263,11 @@ impl<S: Storage> Writer<S> {
     /// # Errors
     /// As [`append`](Self::append). The files are closed nevertheless.
     pub async fn close(mut self) -> Result<(), LogAppendError> {
-        let marked = match self.check_fence() {
-            Ok(()) => self.mark_durable().await,
-            fenced => fenced,
-        };
+        let marked = self.mark_durable().await;
+        // A full disk can refuse the mark, and still accept the witness.
+        if marked.is_err() && self.fenced.is_none() {
+            self.update_witness().await;
+        }
         self.abandon().await;
         marked
     }
@@ -272,6 +277,27 @@ impl<S: Storage> Writer<S> {
     pub async fn abandon(mut self) {
         // If a segment was being prepared, recovery removes it.
         self.preparer.wait_until_idle().await;
+    }
+
+    /// Writes the witness if the log has changed. A failure does not stop the log, because an older witness only
+    /// detects less, and trimming must work on a full disk.
+    pub(crate) async fn update_witness(&mut self) {
+        let witness = {
+            let state = self.state();
+            let first = state.segments.front().expect("a log has at least one segment");
+            Witness::new(self.shared.log_id, first, state.active(), &state.durable)
+        };
+        if self.witness == Some(witness) {
+            return;
+        }
+        match witness.write(&self.shared.storage, &self.shared.directory).await {
+            Ok(()) => self.witness = Some(witness),
+            Err(error) => tracing::warn!(
+                directory = %self.shared.directory.display(),
+                %error,
+                "updating the witness of a shard's log failed, retrying with the next segment or durable mark"
+            ),
+        }
     }
 
     pub(crate) fn state(&self) -> RefMut<'_, State<S::File>> {

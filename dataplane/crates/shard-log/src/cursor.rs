@@ -87,15 +87,21 @@ impl<F: LogFile> Cursor<F> {
 
     /// Returns the batch at the cursor without moving on.
     pub(crate) async fn peek(&mut self) -> Result<Batch, CursorError> {
-        let first = Batch::decode(self.load(1).await?);
+        let first = Batch::decode(self.load(1).await.map_err(CursorError::Io)?);
         match first {
             // Decoding has already checked that `needed` does not exceed the limit for a batch.
             Err(DecodeError::Incomplete { needed, .. }) if self.has_bytes(needed) => {
                 // Whole blocks, because the next batch can begin in any of them if this one is damaged.
-                Batch::decode(self.load(padded(needed)).await?).map_err(CursorError::Bad)
+                let blocks = self.load(padded(needed)).await.map_err(CursorError::Io)?;
+                Batch::decode(blocks).map_err(CursorError::Bad)
             }
             decoded => decoded.map_err(CursorError::Bad),
         }
+    }
+
+    /// Returns the bytes at the cursor: at least a block, except at the end of the file.
+    pub(crate) async fn peek_bytes(&mut self) -> io::Result<&Bytes> {
+        self.load(1).await
     }
 
     /// Moves forward by `bytes`, a multiple of the block size.
@@ -115,7 +121,7 @@ impl<F: LogFile> Cursor<F> {
     }
 
     /// Returns at least `bytes` from the position on, or fewer at the end of the file.
-    async fn load(&mut self, bytes: usize) -> Result<&Bytes, CursorError> {
+    async fn load(&mut self, bytes: usize) -> io::Result<&Bytes> {
         let mut loaded: usize = self.chunks.iter().map(Bytes::len).sum();
         if loaded < bytes && (self.reads.is_empty() || self.chunk_bytes < bytes) {
             // A large batch is read again as a whole, because a copy would need twice its memory.
@@ -123,10 +129,7 @@ impl<F: LogFile> Cursor<F> {
             loaded = 0;
         }
         while loaded < bytes {
-            let chunk = self.next_chunk(bytes - loaded).await.map_err(|error| {
-                self.restart();
-                CursorError::Io(error)
-            })?;
+            let chunk = self.next_chunk(bytes - loaded).await.inspect_err(|_| self.restart())?;
             if chunk.is_empty() {
                 break;
             }

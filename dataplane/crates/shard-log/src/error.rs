@@ -23,6 +23,20 @@ pub enum OpenError {
     /// Acknowledged data is damaged. Opening the log again does not help.
     #[error(transparent)]
     Corrupt(#[from] Corruption),
+    /// The newest segment ends before the point that the witness has recorded.
+    #[error(
+        "{}: the newest segment {what}: the log ends at offset {found_end}, and had reached at least offset \
+         {witnessed_end}; restore this file, or delete {} to continue with the remaining records",
+        path.display(),
+        witness.display()
+    )]
+    EndLost {
+        path: PathBuf,
+        what: String,
+        found_end: Offset,
+        witnessed_end: Offset,
+        witness: PathBuf,
+    },
     /// An I/O error. Recovery may be incomplete, and continues when the log is opened again.
     #[error("{action} in {}", directory.display())]
     Io { action: &'static str, directory: PathBuf, source: io::Error },

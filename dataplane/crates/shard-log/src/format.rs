@@ -244,6 +244,19 @@ fn decode_header(bytes: &[u8]) -> Result<BatchHeader, DecodeError> {
     fields.header().ok_or(DecodeError::Implausible)
 }
 
+/// True when `bytes` begin with neither zeros nor a header of this format. An interrupted write cannot cause that at
+/// the start of a segment, because a header lies within one sector.
+pub(crate) fn is_unknown_head(bytes: &[u8]) -> bool {
+    bytes.iter().take(HEADER_BYTES).any(|byte| *byte != 0) && decode_header(bytes).is_err()
+}
+
+/// True when `bytes` begin with a header that names this segment, but that this format does not define. Old content
+/// of a recycled file names other segments.
+pub(crate) fn is_unknown_batch(bytes: &[u8], log_id: LogId, segment: u64) -> bool {
+    let names = [log_id.0, segment].map(u64::to_le_bytes);
+    bytes.get(24..40) == Some(names.as_flattened()) && decode_header(bytes).is_err()
+}
+
 /// The payload of a segment's first batch.
 ///
 /// The head repeats data that would otherwise be lost when earlier segments are trimmed. It also contains the

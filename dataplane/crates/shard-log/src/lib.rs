@@ -11,7 +11,7 @@
 //!   specified in [`format`].
 //! - An append only *writes* a batch, and a sync makes it *durable*. The caller decides when it is *committed*.
 //! - Opening the log always runs recovery ([`open`]). A table in `recover/classify.rs` defines which data it may
-//!   remove, and when it must refuse the log.
+//!   remove, and when it must refuse the log. A *witness* file reveals the loss of the oldest or newest records.
 //! - One [`Writer`] and any number of [`Reader`]s share the log on one thread. A reader at the end of the log
 //!   gets the written bytes from memory.
 //! - After a failed write or sync the writer is *fenced*: the end of the log is unknown until the log has
@@ -37,6 +37,7 @@ mod segment;
 mod state;
 mod tail;
 mod trim;
+mod witness;
 
 pub use append::{AppendedEntry, Entry, EntryKind, Writer};
 pub use batch::{Batch, Record, Records};
@@ -47,6 +48,7 @@ pub use record_buffer::RecordBuffer;
 pub use recover::{Command, Cut, OpenMode, Opened, Recovered, open};
 pub use scan::{READ_AHEAD_BYTES_MAX, ReadAhead};
 pub use trim::TruncateError;
+pub use witness::LostRecords;
 
 /// The segment sizes and the memory budget of a log.
 #[derive(Clone, Debug)]

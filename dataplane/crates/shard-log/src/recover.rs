@@ -6,7 +6,8 @@
 //! Sealed segments are not scanned, because the next segment's head contains their index, and readers detect
 //! damage. The active segment is scanned up to the first position `p` that has no valid next batch. All data
 //! from `p` on is removed as a torn tail, unless a later batch proves that the log was durable beyond `p`. In
-//! this case acknowledged data is missing, and the log is refused.
+//! this case acknowledged data is missing, and the log is refused. The same applies if the log ends before its
+//! witness, or if a header has an unknown format. Recovery changes no file of a log that it refuses.
 //!
 //! The writer clears the first block of the torn tail before it writes. Otherwise a later write to the same position
 //! that is torn too, and has similar content (such as a client's retry), could complete the old batch. Recovery
@@ -31,7 +32,7 @@ use crate::cursor::{Cursor, CursorError};
 use crate::error::{Corruption, OpenError};
 use crate::format::{
     BatchHeader, BatchKind, DecodeError, IMAGE_BYTES_MAX, LogId, PreviousSegment, SegmentHead,
-    encode_batch,
+    encode_batch, is_unknown_batch, is_unknown_head,
 };
 use crate::index::SparseIndex;
 use crate::prepare::{NewSegment, PendingRemoval, Preparer};
@@ -39,6 +40,7 @@ use crate::read::Reader;
 use crate::segment::{self, End, Segment};
 use crate::state::{Shared, State};
 use crate::tail::Tail;
+use crate::witness::{LostRecords, Witness};
 use classify::{Classification, FoundSegment, Head, classify};
 
 mod classify;
@@ -49,6 +51,8 @@ const SCAN_CHUNK_BYTES: usize = 1 << 20;
 const HEAD_CHUNK_BYTES: usize = 16 << 10;
 /// The largest distance from the start of a segment with a damaged head to its first batch.
 const HEAD_BYTES_MAX: u64 = 2 * IMAGE_BYTES_MAX as u64;
+const UNKNOWN_FORMAT: &str =
+    "unknown format: a later version of Leat wrote the data and must read it, or it is damaged";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenMode {
@@ -76,6 +80,8 @@ pub struct Recovered {
     pub last_index: u64,
     /// The torn tail that was removed, if there was one.
     pub cut: Option<Cut>,
+    /// Reported once, because the witness then describes the remaining log.
+    pub lost: Option<LostRecords>,
 }
 
 /// A command of the state machine.
@@ -115,12 +121,21 @@ pub async fn open<S: Storage>(
     }
     let found = recovery.read_heads().await?;
     let classification = classify(&found).map_err(|damage| damage.at(directory))?;
-    recovery.remove_leftovers(&found, &classification).await?;
-    match (classification.chain.is_empty(), mode) {
-        (false, _) => recovery.open_chain(found, classification.chain).await,
-        (true, OpenMode::Create(log_id)) => recovery.create(log_id).await,
-        (true, OpenMode::Existing) => Err(OpenError::Missing { directory: directory.to_owned() }),
+    let witness = Witness::read(&recovery.storage, directory).await;
+    let witness = witness.map_err(recovery.io("reading the witness failed"))?;
+    if !classification.chain.is_empty() {
+        return recovery.open_chain(found, classification, witness).await;
     }
+    if let Some(witness) = witness {
+        witness.check_end(None, directory)?;
+    }
+    let OpenMode::Create(log_id) = mode else {
+        return Err(OpenError::Missing { directory: directory.to_owned() });
+    };
+    if !classification.removed.is_empty() {
+        recovery.remove_leftovers(&classification.removed).await?;
+    }
+    recovery.create(log_id).await
 }
 
 struct Recovery<S> {
@@ -133,6 +148,11 @@ impl<S: Storage> Recovery<S> {
     fn io(&self, action: &'static str) -> impl FnOnce(io::Error) -> OpenError + use<S> {
         let directory = self.directory.clone();
         move |source| OpenError::Io { action, directory, source }
+    }
+
+    fn corrupt(&self, segment: u64, position: u64, what: &str) -> OpenError {
+        let path = segment::path(&self.directory, segment);
+        Corruption { path, position, what: what.to_owned() }.into()
     }
 
     async fn read_heads(&self) -> Result<Vec<FoundSegment<S::File>>, OpenError> {
@@ -165,6 +185,10 @@ impl<S: Storage> Recovery<S> {
         let file = Rc::new(file);
         let size_bytes = file.size_bytes();
         let mut cursor = Cursor::new(Rc::clone(&file), 0, size_bytes, HEAD_CHUNK_BYTES);
+        let first = cursor.peek_bytes().await;
+        if is_unknown_head(first.map_err(self.io("reading a segment's head failed"))?) {
+            return Err(self.corrupt(number, 0, UNKNOWN_FORMAT));
+        }
         let head = match cursor.next().await {
             Ok(Some(batch)) => decode_head(number, &batch),
             Ok(None) | Err(CursorError::Bad(_)) => None,
@@ -197,27 +221,15 @@ impl<S: Storage> Recovery<S> {
         Ok(false)
     }
 
-    async fn remove_leftovers(
-        &self,
-        found: &[FoundSegment<S::File>],
-        classification: &Classification,
-    ) -> Result<(), OpenError> {
-        for segment in
-            found.iter().filter(|segment| classification.removed.contains(&segment.number))
-        {
-            let path = segment::path(&self.directory, segment.number);
-            self.storage
-                .remove(&path)
-                .await
-                .map_err(self.io("removing an unused segment failed"))?;
+    /// Also makes earlier removals durable. The process may have been killed after it removed an incomplete segment.
+    /// If that came back after a power cut, it would end the log before batches that are written from now on.
+    async fn remove_leftovers(&self, numbers: &[u64]) -> Result<(), OpenError> {
+        for number in numbers {
+            let removed = self.storage.remove(&segment::path(&self.directory, *number)).await;
+            removed.map_err(self.io("removing an unused segment failed"))?;
         }
-        if !classification.removed.is_empty() {
-            self.storage
-                .sync_dir(&self.directory)
-                .await
-                .map_err(self.io("syncing the directory failed"))?;
-        }
-        Ok(())
+        let synced = self.storage.sync_dir(&self.directory).await;
+        synced.map_err(self.io("syncing the directory failed"))
     }
 
     async fn create(self, log_id: LogId) -> Result<Opened<S>, OpenError> {
@@ -232,13 +244,16 @@ impl<S: Storage> Recovery<S> {
         let (written, _) = prepared.file.write_durable_at(vec![buffer], 0).await;
         written.map_err(self.io("writing the first segment failed"))?;
         let segment = Segment::new(prepared.file, prepared.size_bytes, &header);
-        Ok(self.assemble(log_id, VecDeque::from([segment]), head, Scan::default()))
+        let mut opened = self.assemble(log_id, VecDeque::from([segment]), head, Scan::default());
+        opened.writer.update_witness().await;
+        Ok(opened)
     }
 
     async fn open_chain(
         self,
         found: Vec<FoundSegment<S::File>>,
-        chain: Vec<u64>,
+        Classification { chain, removed }: Classification,
+        witness: Option<Witness>,
     ) -> Result<Opened<S>, OpenError> {
         let members = found.into_iter().filter(|segment| chain.contains(&segment.number));
         let (mut segments, head) = link(members);
@@ -252,13 +267,26 @@ impl<S: Storage> Recovery<S> {
         for header in &scan.headers {
             active.push(header);
         }
+        let active = segments.back().expect("the chain is not empty");
+        let recovered = Witness::new(log_id, &segments[0], active, &active.end);
+        if let Some(witness) = &witness {
+            witness.check_end(Some(&recovered), &self.directory)?;
+        }
+        if !active.size_bytes.is_multiple_of(BLOCK_BYTES as u64) {
+            return Err(self.corrupt(active.number, active.size_bytes, "the file was shortened"));
+        }
         let file = active.file.as_ref().expect("just opened");
         file.sync().await.map_err(self.io("sync failed"))?;
-        // The process may have been killed after it removed an incomplete segment. If that came back after a power cut, it
-        // would end the log before batches that are written from now on.
-        let synced = self.storage.sync_dir(&self.directory).await;
-        synced.map_err(self.io("syncing the directory failed"))?;
-        Ok(self.assemble(log_id, segments, head.1, scan))
+        self.remove_leftovers(&removed).await?;
+        let lost = witness.and_then(|witness| witness.lost_before(&recovered, &self.directory));
+        let mut opened = self.assemble(log_id, segments, head.1, scan);
+        opened.recovered.lost = lost;
+        opened.writer.witness = witness;
+        // An earlier end can wait for the next durable mark, which saves a write for each shard at the start.
+        if witness.is_none_or(|witness| !witness.has_same_segments(&recovered)) {
+            opened.writer.update_witness().await;
+        }
+        Ok(opened)
     }
 
     /// Reads the active segment to its end. Returns an error if acknowledged data follows.
@@ -286,6 +314,10 @@ impl<S: Storage> Recovery<S> {
             }
         };
         let position = cursor.position();
+        let bytes = cursor.peek_bytes().await.map_err(self.io("scanning a segment failed"))?;
+        if is_unknown_batch(bytes, log_id, active.number) {
+            return Err(self.corrupt(active.number, position, UNKNOWN_FORMAT));
+        }
         if stop != DecodeError::NotABatch {
             scan.cut = Some(Cut { segment: active.number, position });
         }
@@ -297,10 +329,9 @@ impl<S: Storage> Recovery<S> {
         let Some(evidence) = self.find(&mut cursor, active.size_bytes, durable_at).await? else {
             return Ok(scan);
         };
-        let path = segment::path(&self.directory, active.number);
         let what =
             format!("{stop}; the batch at byte {evidence} proves that the data here was durable");
-        Err(Corruption { path, position, what }.into())
+        Err(self.corrupt(active.number, position, &what))
     }
 
     /// Returns the position of the first batch for which `matches` returns true, beginning at the cursor.
@@ -375,6 +406,7 @@ impl<S: Storage> Recovery<S> {
             last_term: end.term,
             last_index: end.index,
             cut: scan.cut,
+            lost: None,
         };
         let tail = Tail::new(self.options.tail_bytes_max);
         let state = RefCell::new(State { segments, tail, durable: end });
@@ -395,6 +427,7 @@ impl<S: Storage> Recovery<S> {
             unclean_bytes: if recovered.cut.is_some() { BLOCK_BYTES as u64 } else { 0 },
             // The extents are unknown after a start. At worst, small writes are slow until the next segment.
             written_until: u64::MAX,
+            witness: None,
             fenced: None,
         };
         Opened { writer, reader: Reader { shared, resume: Rc::default() }, recovered }

@@ -28,7 +28,9 @@ impl<S: Storage> Writer<S> {
             };
             (previous, active.end)
         };
-        self.start_segment(previous, end, bytes).await
+        self.start_segment(previous, end, bytes).await?;
+        self.update_witness().await;
+        Ok(())
     }
 
     /// Starts the segment after `previous`, and makes its head durable.

@@ -85,7 +85,9 @@ impl<S: Storage> Writer<S> {
             PreviousSegment { number, end_position, index: sparse.entries().to_vec() }
         };
         self.start_segment(previous, end, 0).await?;
-        self.remove_suffix(number, end_position, end).await.map_err(TruncateError::Remove)
+        let removed = self.remove_suffix(number, end_position, end).await;
+        self.update_witness().await;
+        removed.map_err(TruncateError::Remove)
     }
 
     /// Removes the oldest segment, unless it is the only one or has commands that are not in the active head's
@@ -101,6 +103,8 @@ impl<S: Storage> Writer<S> {
             state.segments.pop_front().expect("just seen")
         };
         self.pending_removal.set(Some(removed.number));
+        // Recovery reports segments that disappear while the witness still names them.
+        self.update_witness().await;
         let is_read = removed.file.is_some_and(|file| 1 < Rc::strong_count(&file));
         let is_large_enough = self.next_size_bytes() <= removed.size_bytes;
         if is_large_enough && !is_read && self.preparer.is_idle() {
@@ -108,6 +112,8 @@ impl<S: Storage> Writer<S> {
             self.preparer.recycle(removed.number, next, &self.pending_removal);
         } else {
             self.finish_removal().await?;
+            // On a full disk, the first attempt may have lacked the space that is free now.
+            self.update_witness().await;
         }
         Ok(true)
     }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use encryption::Sealer;
 use model::Offset;
-use shard_log::{OpenMode, Opened, Reader, Writer};
+use shard_log::{LostRecords, OpenMode, Opened, Reader, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -219,6 +219,17 @@ impl<S: Storage> Actor<S> {
                 segment = cut.segment,
                 position = cut.position,
                 "removed an incomplete write from the end of a shard's log, it was never acknowledged"
+            );
+        }
+        if let Some(LostRecords { path, offsets }) = &recovered.lost {
+            let count = offsets.end.0 - offsets.start.0;
+            self.state.metrics.lost_records.inc_by(count);
+            tracing::warn!(
+                "{}: the oldest segment is missing, so a shard continues without the {count} records at offsets \
+                 {} to {}; to get them back, restore the missing segments and restart Leat",
+                path.display(),
+                offsets.start,
+                offsets.end.0 - 1
             );
         }
         if let Some(durable_index) = durable_index {

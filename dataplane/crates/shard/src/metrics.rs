@@ -19,6 +19,7 @@ pub struct Metrics {
     pub(crate) commit_seconds: Histogram,
     pub(crate) commit_bytes: Histogram,
     pub(crate) tail_cuts: Counter,
+    pub(crate) lost_records: Counter,
     pub(crate) reads: Counter,
     pub(crate) read_errors: Counter,
     pub(crate) expired_segments_errors: Counter,
@@ -51,6 +52,7 @@ impl Metrics {
             commit_seconds: Histogram::new(exponential_buckets(0.000_05, 2.0, 16)),
             commit_bytes: Histogram::new(exponential_buckets(1024.0, 4.0, 8)),
             tail_cuts: Counter::default(),
+            lost_records: Counter::default(),
             reads: Counter::default(),
             read_errors: Counter::default(),
             expired_segments_errors: Counter::default(),
@@ -92,6 +94,11 @@ impl Metrics {
             "torn_tails_cut",
             "Torn tails, never acknowledged, cut at open",
             metrics.tail_cuts.clone(),
+        );
+        registry.register(
+            "lost_records",
+            "Records whose segments were missing at the start of a log",
+            metrics.lost_records.clone(),
         );
         registry.register("read_errors", "Reads of a log that failed", metrics.read_errors.clone());
         registry.register(

@@ -160,6 +160,26 @@ impl Sim {
         inode.visible[position] ^= 1;
     }
 
+    /// Returns the content of all files in a directory, as a backup would see it.
+    #[must_use]
+    pub fn files(&self, directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+        let disk = self.disk.borrow();
+        let names = disk.directories.get(directory).into_iter().flat_map(|it| &it.visible);
+        names.map(|(name, at)| (directory.join(name), disk.inodes[*at].visible.clone())).collect()
+    }
+
+    /// Puts a new file with this content at `path`, durably.
+    ///
+    /// # Panics
+    /// The directory does not exist.
+    pub fn replace(&self, path: &Path, content: &[u8]) {
+        let mut disk = self.disk.borrow_mut();
+        let inode = disk.add_inode(content.to_vec());
+        let (directory, name) = disk.directory_of(path).expect("a test uses its own directory");
+        directory.visible.insert(name.clone(), inode);
+        directory.durable.insert(name, inode);
+    }
+
     /// Removes a file, durably.
     pub fn lose(&self, path: &Path) {
         let mut disk = self.disk.borrow_mut();
@@ -206,14 +226,7 @@ impl Storage for SimStorage {
             return Err(io::ErrorKind::StorageFull.into());
         }
         let length = usize::try_from(size_bytes).expect("a test's file fits memory");
-        let zeros = vec![0; length];
-        let inode = disk.inodes.len();
-        disk.inodes.push(Inode {
-            durable: zeros.clone(),
-            visible: zeros,
-            pending: vec![],
-            names: 1,
-        });
+        let inode = disk.add_inode(vec![0; length]);
         let (directory, name) = disk.directory_of(path)?;
         directory.change(NameChange::Set(name, inode));
         Ok(self.file(&disk, inode))
@@ -390,6 +403,12 @@ async fn operation(disk: &Rc<RefCell<Disk>>, life: u64) -> io::Result<RefMut<'_,
 }
 
 impl Disk {
+    fn add_inode(&mut self, content: Vec<u8>) -> usize {
+        let durable = content.clone();
+        self.inodes.push(Inode { durable, visible: content, pending: vec![], names: 1 });
+        self.inodes.len() - 1
+    }
+
     fn has_space(&self, bytes: u64) -> bool {
         let used: u64 = self.inodes.iter().filter(|i| 0 < i.names).map(Inode::bytes).sum();
         used.saturating_add(bytes) <= self.space_bytes

@@ -25,7 +25,7 @@ async fn reopen_error(sim: &Sim) -> Option<String> {
 async fn segments(sim: &Sim) -> Vec<u64> {
     use storage::Storage;
     let entries = sim.storage().list(&crate::run::directory()).await.unwrap();
-    entries.iter().map(|entry| entry.name[..20].parse().unwrap()).collect()
+    entries.iter().filter_map(|entry| entry.name.strip_suffix(".segment")?.parse().ok()).collect()
 }
 
 #[test]

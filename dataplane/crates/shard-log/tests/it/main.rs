@@ -5,6 +5,7 @@
 
 mod damage;
 mod full_disk;
+mod lost_files;
 mod model_test;
 mod read_ahead;
 mod run;

@@ -5,7 +5,7 @@ use storage::sim::Faults;
 
 use crate::run::{LogOperation, Run, on_log_thread};
 
-fn steps() -> impl Strategy<Value = Vec<LogOperation>> {
+pub(crate) fn steps() -> impl Strategy<Value = Vec<LogOperation>> {
     let sizes = prop_oneof![4 => 0..200_usize, 2 => 3_000..6_000_usize, 1 => 20_000..40_000_usize];
     let durable_sizes = prop_oneof![12 => 0..9_000_usize, 1 => 66_000..70_000_usize];
     let step = prop_oneof![

@@ -231,6 +231,7 @@ impl Run {
             Err(error) => panic!("{error}"),
         };
         let recovered = &opened.recovered;
+        assert_eq!(recovered.lost, None, "trimming is no loss");
         let model = &mut self.model;
         assert!(
             model.durable_index <= recovered.last_index,
