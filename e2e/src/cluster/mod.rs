@@ -19,6 +19,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, bail, ensure};
+use rustix::process::Signal;
 
 use self::command::{output_of, with_input};
 use self::local::Local;
@@ -250,7 +251,16 @@ impl Cluster {
     /// The pod has no processes.
     pub fn kill_pod(&self, namespace: &str, pod: &str) -> anyhow::Result<()> {
         self.faults()?;
-        Local::kill_pod(namespace, pod)
+        Local::signal_pod(namespace, pod, Signal::KILL)
+    }
+
+    /// Stops or continues the processes of a Leat pod. The kernel keeps their connections open.
+    ///
+    /// # Errors
+    /// The pod has no processes.
+    pub fn set_frozen(&self, namespace: &str, pod: &str, is_frozen: bool) -> anyhow::Result<()> {
+        self.faults()?;
+        Local::signal_pod(namespace, pod, if is_frozen { Signal::STOP } else { Signal::CONT })
     }
 
     /// Disconnects a node from the network. Its pods keep running.

@@ -4,11 +4,13 @@ use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 use std::time::Duration;
 
+use aws_sdk_kinesis::Client;
+use aws_sdk_kinesis::config::retry::RetryConfig;
 use aws_sdk_kinesis::primitives::Blob;
 use e2e::cluster::{leat, wait};
 
 use crate::load::{Load, read_all};
-use crate::{Fixture, READY_MAX, installed};
+use crate::{Fixture, READY_MAX, config, installed};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn operator_killed_mid_reshard_resumes() {
@@ -178,6 +180,30 @@ async fn io_uring_refused_falls_back() {
         Ok((reason == "IoUringRefused").then_some(()))
     })
     .unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_write_to_a_frozen_pod_fails_in_time_with_an_unknown_outcome() {
+    /// The deadline of calls between pods, and time for a busy machine.
+    const REPLY_MAX: Duration = Duration::from_secs(20);
+    let fixture = Fixture::with_clicks("frozen", 1, "{shardCount: 1}").await;
+    let config = config(&fixture.key, &installed().endpoint).retry_config(RetryConfig::disabled());
+    let client = Client::from_conf(config.build());
+    let put =
+        || client.put_record().stream_name("clicks").partition_key("k").data(Blob::new("x")).send();
+    let set_frozen = |is_frozen| {
+        let namespace = fixture.namespace.name();
+        installed().cluster.set_frozen(namespace, "clicks-stream-0", is_frozen).unwrap();
+    };
+    // The client keeps its connection, so its gateway is connected to the pod from here on.
+    put().await.unwrap();
+    set_frozen(true);
+    let reply = tokio::time::timeout(REPLY_MAX, put()).await;
+    set_frozen(false);
+    let error = reply.expect("a reply in time").unwrap_err().into_service_error();
+    let message = error.meta().message().unwrap_or_default();
+    assert!(message.contains("The write may have been stored"), "{error:?}");
+    fixture.wait_for_put("clicks").await;
 }
 
 mod smoke {

@@ -1,8 +1,8 @@
 //! The client of the protocol: many calls in flight over one connection, which is reopened on demand.
 //!
-//! A call that was sent before the connection was lost fails, because the node may have carried it out.
-//! A call that was not sent waits for the next connection, at most [`CONNECT_WAIT_MAX`]. A read does not wait if the
-//! last attempt to connect failed: it reserves memory for its reply, which other reads need.
+//! Each call ends by its deadline, and its error tells whether the node may have carried it out. A call that was sent
+//! is never sent again. A call that was not sent waits for the next connection. A read does not wait if the last
+//! attempt to connect failed: it reserves memory for its reply, which other reads need.
 
 use std::collections::{HashMap, VecDeque};
 use std::io;
@@ -19,8 +19,11 @@ use wire::{Call, Progress, Reply, ShardRef};
 use crate::connection::{Connect, Connection, READ_BYTES, invalid_data, next_frame};
 
 const CALLS_MAX: usize = 256;
-/// How long a call waits for a connection.
-const CONNECT_WAIT_MAX: Duration = Duration::from_secs(10);
+/// The time limit of a call, from its start to the reply. TCP's timeouts are not enough, because the kernel of a frozen
+/// process still acknowledges data and keepalive probes.
+pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
+const SILENCE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The first pause between attempts to connect. Each further pause is twice as long, up to [`RETRY_PAUSE_MAX`].
 const RETRY_PAUSE_MIN: Duration = Duration::from_millis(50);
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(1);
@@ -33,6 +36,9 @@ pub enum PeerError {
     /// The connection was lost. The node may have carried out the call.
     #[error("the connection to {0} was lost")]
     Lost(Arc<str>),
+    /// The call was sent, and its deadline has passed. The node may still carry it out.
+    #[error("{0} did not reply in time")]
+    TimedOut(Arc<str>),
 }
 
 /// The client of one node. Clones share one connection, which closes when the last clone is dropped.
@@ -40,7 +46,7 @@ pub enum PeerError {
 pub struct Peer {
     name: Arc<str>,
     calls: mpsc::Sender<QueuedCall>,
-    /// True when the last attempt to connect failed.
+    /// True when the last attempt to connect failed, or the node has stopped replying.
     is_down: Arc<AtomicBool>,
 }
 
@@ -49,6 +55,14 @@ struct QueuedCall {
     call: Call,
     reply_to: ReplyTo,
     deadline: Instant,
+    /// Set by the first to take the call: the queue to send it, or the caller to withdraw it.
+    is_taken: Arc<AtomicBool>,
+}
+
+impl QueuedCall {
+    fn new(call: Call, reply_to: ReplyTo, deadline: Instant) -> QueuedCall {
+        QueuedCall { call, reply_to, deadline, is_taken: Arc::default() }
+    }
 }
 
 /// The receiver of a call's replies.
@@ -86,7 +100,7 @@ impl Peer {
         Peer { name, calls, is_down }
     }
 
-    /// Sends a call and waits for the reply.
+    /// Sends a call and waits for the reply, at most for [`CALL_TIMEOUT`].
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -94,18 +108,36 @@ impl Peer {
     /// # Cancel safety
     /// If the future is dropped, the node may still carry out the call.
     pub async fn call(&self, call: Call) -> Result<Reply, PeerError> {
-        let (reply_to, reply) = oneshot::channel();
-        if matches!(call, Call::Read(_)) && self.is_down.load(Ordering::Relaxed) {
-            // The call makes the queue try to connect; its reply is not awaited.
-            let reply_to = ReplyTo::Once(reply_to);
-            let _ = self.calls.try_send(QueuedCall { call, reply_to, deadline: Instant::now() });
-            return Err(self.unreachable());
-        }
-        self.send(call, ReplyTo::Once(reply_to)).await?;
-        reply.await.unwrap_or_else(|_| Err(self.unreachable()))
+        self.call_until(call, Instant::now() + CALL_TIMEOUT).await
     }
 
-    fn unreachable(&self) -> PeerError {
+    /// Like [`call`](Self::call), for a call that has already used a part of its time.
+    ///
+    /// # Errors
+    /// See [`PeerError`].
+    pub async fn call_until(&self, call: Call, deadline: Instant) -> Result<Reply, PeerError> {
+        let (reply_to, reply) = oneshot::channel();
+        let fails_at_once = matches!(call, Call::Read(_)) && self.is_down.load(Ordering::Relaxed);
+        let queued = QueuedCall::new(call, ReplyTo::Once(reply_to), deadline);
+        if fails_at_once {
+            // The call makes the queue try to connect; its reply is not awaited.
+            let _ = self.calls.try_send(QueuedCall { deadline: Instant::now(), ..queued });
+            return Err(self.unreachable());
+        }
+        let is_taken = Arc::clone(&queued.is_taken);
+        self.enqueue(queued).await?;
+        match tokio::time::timeout_at(deadline, reply).await {
+            Ok(Ok(result)) => result,
+            _ if is_taken.swap(true, Ordering::Relaxed) => {
+                Err(PeerError::TimedOut(Arc::clone(&self.name)))
+            }
+            _ => Err(self.unreachable()),
+        }
+    }
+
+    /// The error for a call that was not sent.
+    #[must_use]
+    pub fn unreachable(&self) -> PeerError {
         PeerError::Unreachable(Arc::clone(&self.name))
     }
 
@@ -115,14 +147,14 @@ impl Peer {
     /// `Unreachable`.
     pub async fn follow(&self, shard: ShardRef) -> Result<watch::Receiver<Progress>, PeerError> {
         let (sender, progress) = watch::channel(Progress::default());
-        self.send(Call::Follow(shard), ReplyTo::Follow(sender)).await?;
+        let deadline = Instant::now() + CALL_TIMEOUT;
+        self.enqueue(QueuedCall::new(Call::Follow(shard), ReplyTo::Follow(sender), deadline))
+            .await?;
         Ok(progress)
     }
 
-    async fn send(&self, call: Call, reply_to: ReplyTo) -> Result<(), PeerError> {
-        let deadline = Instant::now() + CONNECT_WAIT_MAX;
-        let queued = QueuedCall { call, reply_to, deadline };
-        match tokio::time::timeout_at(deadline, self.calls.send(queued)).await {
+    async fn enqueue(&self, queued: QueuedCall) -> Result<(), PeerError> {
+        match tokio::time::timeout_at(queued.deadline, self.calls.send(queued)).await {
             Ok(Ok(())) => Ok(()),
             _ => Err(self.unreachable()),
         }
@@ -144,7 +176,9 @@ impl Queue {
         // Connects only when there are calls to send.
         while self.fill().await {
             let connected = match connect.connect().await {
-                Ok(connection) => shake_hands(connection).await,
+                Ok(connection) => tokio::time::timeout(HELLO_TIMEOUT, shake_hands(connection))
+                    .await
+                    .unwrap_or_else(|elapsed| Err(elapsed.into())),
                 Err(error) => Err(error),
             };
             self.is_down.store(connected.is_err(), Ordering::Relaxed);
@@ -196,6 +230,15 @@ impl Queue {
         tokio::select! {
             ended = self.send_calls(&mut output, &pending) => ended,
             ended = receive_replies(&mut input, buffer, &pending) => ended,
+            () = pending.until_silent() => {
+                tracing::warn!(
+                    peer = %self.name,
+                    "a pod has not replied for {} s, failing its calls and connecting again",
+                    CALL_TIMEOUT.as_secs()
+                );
+                self.is_down.store(true, Ordering::Relaxed);
+                Err(io::ErrorKind::TimedOut.into())
+            }
         }
     }
 
@@ -208,7 +251,7 @@ impl Queue {
         while self.fill().await {
             while let Some(queued) = self.unsent.pop_front() {
                 // The caller may have dropped its future.
-                if !queued.reply_to.is_closed() {
+                if !queued.reply_to.is_closed() && !queued.is_taken.swap(true, Ordering::Relaxed) {
                     id += 1;
                     pending.lock().insert(id, queued.reply_to);
                     output.write_all_buf(&mut queued.call.encode(id)).await?;
@@ -242,18 +285,32 @@ async fn shake_hands(mut connection: Box<dyn Connection>) -> io::Result<OpenConn
 struct PendingCalls {
     name: Arc<str>,
     calls: Mutex<HashMap<u64, ReplyTo>>,
+    /// True when a reply has arrived since the last check for silence.
+    has_replied: AtomicBool,
 }
 
 impl PendingCalls {
     fn new(name: Arc<str>) -> PendingCalls {
-        PendingCalls { name, calls: Mutex::default() }
+        PendingCalls { name, calls: Mutex::default(), has_replied: AtomicBool::new(false) }
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<u64, ReplyTo>> {
         self.calls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Completes when calls have waited for [`CALL_TIMEOUT`], and the node has replied to none.
+    async fn until_silent(&self) {
+        let mut silence = Duration::ZERO;
+        while silence <= CALL_TIMEOUT {
+            tokio::time::sleep(SILENCE_CHECK_INTERVAL).await;
+            let is_silent = !self.has_replied.swap(false, Ordering::Relaxed)
+                && self.lock().values().any(|reply_to| matches!(reply_to, ReplyTo::Once(_)));
+            silence = if is_silent { silence + SILENCE_CHECK_INTERVAL } else { Duration::ZERO };
+        }
+    }
+
     fn deliver(&self, id: u64, reply: Reply) {
+        self.has_replied.store(true, Ordering::Relaxed);
         let mut calls = self.lock();
         match (calls.remove(&id), reply) {
             (Some(ReplyTo::Follow(sender)), Reply::Progress(progress)) => {

@@ -11,7 +11,7 @@
 mod client;
 mod connection;
 
-pub use client::{Peer, PeerError};
+pub use client::{CALL_TIMEOUT, Peer, PeerError};
 pub use connection::{
     Connect, Connection, Pending, READ_BYTES, invalid_data, next_frame, set_up_socket,
 };

@@ -12,6 +12,9 @@ pub enum Unavailable {
     DiskFull,
     #[error("the shard's log failed: {0}")]
     Failed(Arc<str>),
+    /// The request was not sent to the shard's node, or a read got no reply.
+    #[error("{0}")]
+    Unreachable(Arc<str>),
     /// The process is shutting down, or the shard was deleted.
     #[error("the shard is stopped")]
     Stopped,
@@ -27,10 +30,13 @@ pub enum AppendError {
     /// The shard's write throughput is exceeded. The call can be repeated after this time.
     #[error("write throughput exceeded")]
     Throttled(Duration),
-    /// After `Failed`, it is unknown whether the records were written. They were not acknowledged. After `DiskFull`,
-    /// this is unknown only if the process ends before the next write.
+    /// After `DiskFull`, the records can appear if the process ends before the next write.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
+    /// The records may be stored or not, because the write failed midway or its reply did not arrive. Repeating the
+    /// call can store them twice.
+    #[error("{0}")]
+    Unknown(Arc<str>),
     /// The stream is encrypted with the data key of this number, which could not be decrypted. The number is 0 if the
     /// data key does not exist yet.
     #[error("data key {0} of the stream is not available")]

@@ -233,6 +233,7 @@ impl ShardHandle {
         match self.command(Command::Close { at: now.0 }, None).await {
             Ok(Committed { end, machine }) => Ok((end, machine.closed_at().unwrap_or(now))),
             Err(AppendError::Unavailable(unavailable)) => Err(unavailable),
+            Err(AppendError::Unknown(why)) => Err(Unavailable::Failed(why)),
             Err(other) => unreachable!("closing is never refused with {other}"),
         }
     }

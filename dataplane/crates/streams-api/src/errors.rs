@@ -1,5 +1,7 @@
 //! Errors that only this service returns, with AWS's texts.
 
+use std::fmt::Display;
+
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Identity, ResourceKind};
 use catalog::Phase;
@@ -71,12 +73,23 @@ pub(crate) fn key_error(error: &dyn std::fmt::Display) -> ApiError {
     ApiError::new(ErrorCode::KmsNotFoundException, message)
 }
 
-/// All SDKs retry after this error. The shard recovers without intervention.
+/// All SDKs retry after this error.
 pub(crate) fn unavailable(shard: ShardId, why: &Unavailable) -> ApiError {
-    ApiError::new(
-        ErrorCode::ServiceUnavailable,
-        format!("Shard {shard} is unavailable: {why}. Nothing acknowledged is lost; try again."),
-    )
+    unavailable_with_advice(shard, why, "Try again.")
+}
+
+pub(crate) fn not_stored(shard: ShardId, why: &Unavailable) -> ApiError {
+    unavailable_with_advice(shard, why, "The write was not stored; try again.")
+}
+
+pub(crate) fn outcome_unknown(shard: ShardId, why: &str) -> ApiError {
+    let advice = "The write may have been stored; trying again can store it twice.";
+    unavailable_with_advice(shard, why, advice)
+}
+
+fn unavailable_with_advice(shard: ShardId, why: impl Display, advice: &str) -> ApiError {
+    let message = format!("Shard {shard} is unavailable: {why}. {advice}");
+    ApiError::new(ErrorCode::ServiceUnavailable, message)
 }
 
 /// All SDKs retry after this error. On Kubernetes, a gateway creates the data key.

@@ -14,7 +14,7 @@ use aws_service::{internal, invalid_argument};
 use catalog::{DataKey, Distribution, Mode, ShardMetric, Stream};
 use futures_util::future::join_all;
 use model::{HashKey, SequenceNumber, ShardId, StreamName};
-use shard::{AppendError, Appended};
+use shard::{AppendError, Appended, Unavailable};
 use shard_log::RecordBuffer;
 use tokio::time::Instant;
 
@@ -222,7 +222,11 @@ impl StreamsService {
     fn append_error(&self, shard: ShardId, name: &StreamName, error: &AppendError) -> ApiError {
         match error {
             AppendError::Throttled(_) => errors::rate_exceeded(shard, name, self.identity()),
-            AppendError::Unavailable(why) => errors::unavailable(shard, why),
+            AppendError::Unavailable(why @ Unavailable::DiskFull) => {
+                errors::unavailable(shard, why)
+            }
+            AppendError::Unavailable(why) => errors::not_stored(shard, why),
+            AppendError::Unknown(why) => errors::outcome_unknown(shard, why),
             AppendError::NoKey(DataKey::NOT_CREATED) => {
                 errors::no_data_key_yet(name, self.identity())
             }

@@ -22,6 +22,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
+use rustix::process::Signal;
 use rustix::process::geteuid;
 
 use self::binaries::Binaries;
@@ -294,13 +295,13 @@ impl Local {
         self.binaries.helm.clone()
     }
 
-    /// Sends SIGKILL to the processes of a Leat pod, which have its name and namespace in their
+    /// Sends a signal to the processes of a Leat pod, which have its name and namespace in their
     /// environment.
-    pub(crate) fn kill_pod(namespace: &str, pod: &str) -> anyhow::Result<()> {
+    pub(crate) fn signal_pod(namespace: &str, pod: &str, signal: Signal) -> anyhow::Result<()> {
         let (name, home) = (format!("POD_NAME={pod}"), format!("POD_NAMESPACE={namespace}"));
         let pids = process::with_environment(&[&name, &home]);
         ensure!(!pids.is_empty(), "no process of pod {namespace}/{pod}");
-        pids.into_iter().for_each(process::kill);
+        pids.into_iter().for_each(|pid| process::send_signal(pid, signal));
         Ok(())
     }
 

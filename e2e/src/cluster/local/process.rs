@@ -133,8 +133,12 @@ impl Processes {
 
 /// Sends SIGKILL. The process may have ended by itself.
 pub(crate) fn kill(pid: u32) {
+    send_signal(pid, Signal::KILL);
+}
+
+pub(crate) fn send_signal(pid: u32, signal: Signal) {
     let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
-    let _ = pid.map(|pid| kill_process(pid, Signal::KILL));
+    let _ = pid.map(|pid| kill_process(pid, signal));
 }
 
 /// The start time of a process in ticks since the start of the machine; `None` if the process does

@@ -51,7 +51,7 @@ impl<S: Storage> Actor<S> {
         }
         let started = Instant::now();
         let Some(writer) = &mut self.writer else {
-            return entries.into_iter().for_each(|entry| entry.refuse(&Unavailable::Stopped));
+            return entries.into_iter().for_each(|entry| entry.fail(Unavailable::Stopped.into()));
         };
         let log = writer.log_id();
         let mut sealer = self.sealer.as_mut().ok().and_then(Option::as_mut);
@@ -69,8 +69,12 @@ impl<S: Storage> Actor<S> {
         if !done.is_empty() {
             self.acknowledge(done, started);
         }
-        let refused = refused.unwrap_or(Unavailable::Stopped);
-        entries.for_each(|entry| entry.refuse(&refused));
+        let error = match refused.unwrap_or(Unavailable::Stopped) {
+            // The entries may be on disk, and stay there if the process ends before the log is reopened.
+            failed @ Unavailable::Failed(_) => AppendError::Unknown(failed.to_string().into()),
+            refused => AppendError::Unavailable(refused),
+        };
+        entries.for_each(|entry| entry.fail(error.clone()));
     }
 
     /// Refuses the writes that cannot be committed now, and merges the others into entries in the order of the
@@ -212,8 +216,7 @@ impl PendingEntry {
         Entry { kind, term: TERM, timestamp, payload }
     }
 
-    fn refuse(self, unavailable: &Unavailable) {
-        let error = AppendError::Unavailable(unavailable.clone());
+    fn fail(self, error: AppendError) {
         match self {
             PendingEntry::Records { replies, .. } => {
                 for (_, reply) in replies {

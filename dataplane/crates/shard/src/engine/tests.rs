@@ -280,7 +280,9 @@ fn after_a_failed_sync_the_log_is_reopened_and_nothing_acknowledged_is_lost() {
         handle.append(records(&["kept"])).await.unwrap();
         fixture.sim.set_faults(Faults { sync_errors_per_mille: 1_000, ..Faults::default() });
         let failed = handle.append(records(&["unknown"])).await.unwrap_err();
-        assert!(failed.to_string().contains("sync failed"), "{failed}");
+        assert!(matches!(&failed, AppendError::Unknown(why) if why.contains("sync failed")));
+        let refused = handle.append(records(&["not stored"])).await.unwrap_err();
+        assert!(matches!(refused, AppendError::Unavailable(Unavailable::Failed(_))));
         assert!(fixture.metric(r#"leat_shard_unwritable{cause="LogFailed"} 1"#));
         assert_eq!(texts(&handle).await, "kept", "reads still work");
         fixture.sim.set_faults(Faults::default());

@@ -2,18 +2,27 @@
 
 use std::time::Duration;
 
+use peer::PeerError;
 use shard_log::Batch;
-use wire::{ReceivedBatch, Records, Refusal};
+use wire::{ReceivedBatch, Records, Refusal, Reply};
 
 use crate::error::{AppendError, ReadError, Unavailable};
 use crate::handle::{Progress, ReadReply, ReadRequest};
 use crate::machine::StateMachine;
 
+/// Begins the text of `Refusal::Failed` for a write that was not stored. Version 1 of the protocol has one code for
+/// both outcomes, and earlier nodes send no prefix, so a failure without it counts as unknown.
+const NOT_STORED: &str = "not stored: ";
+
 pub(super) fn refusal_of_append(error: AppendError) -> Refusal {
     match error {
         AppendError::Closed => Refusal::Closed,
         AppendError::Throttled(pause) => Refusal::Throttled(millis(pause)),
+        AppendError::Unavailable(Unavailable::Failed(why)) => {
+            Refusal::Failed(format!("{NOT_STORED}{why}"))
+        }
         AppendError::Unavailable(why) => refusal(why),
+        AppendError::Unknown(why) => Refusal::Failed(why.to_string()),
         AppendError::NoKey(number) => Refusal::NoKey(number),
         AppendError::TooManyConsumers => Refusal::TooManyConsumers,
         AppendError::NotHeld => Refusal::NotHeld,
@@ -31,27 +40,55 @@ pub(super) fn refusal_of_read(error: ReadError) -> Refusal {
 pub(super) fn refusal(why: Unavailable) -> Refusal {
     match why {
         Unavailable::DiskFull => Refusal::DiskFull,
-        Unavailable::Failed(why) => Refusal::Failed(why.to_string()),
+        Unavailable::Failed(why) | Unavailable::Unreachable(why) => {
+            Refusal::Failed(why.to_string())
+        }
         Unavailable::Stopped => Refusal::NotHere,
     }
 }
 
-pub(super) fn append_error(refusal: Refusal) -> AppendError {
+/// Returns the error for a write that did not get its expected reply.
+pub(super) fn append_error(result: Result<Reply, PeerError>) -> AppendError {
+    let refusal = match result {
+        Ok(Reply::Refused(refusal)) => refusal,
+        Ok(other) => return AppendError::Unknown(unexpected(&other).into()),
+        Err(unsent @ PeerError::Unreachable(_)) => return Unavailable::from(unsent).into(),
+        Err(sent) => return AppendError::Unknown(sent.to_string().into()),
+    };
     match refusal {
         Refusal::Closed => AppendError::Closed,
         Refusal::Throttled(millis) => AppendError::Throttled(Duration::from_millis(millis)),
         Refusal::NoKey(number) => AppendError::NoKey(number),
         Refusal::TooManyConsumers => AppendError::TooManyConsumers,
         Refusal::NotHeld => AppendError::NotHeld,
+        Refusal::Failed(why) => match why.strip_prefix(NOT_STORED) {
+            Some(why) => Unavailable::Failed(why.into()).into(),
+            None => AppendError::Unknown(why.into()),
+        },
         other => AppendError::Unavailable(unavailable(other)),
     }
 }
 
-pub(super) fn read_error(refusal: Refusal) -> ReadError {
-    match refusal {
-        Refusal::Throttled(millis) => ReadError::Throttled(Duration::from_millis(millis)),
-        Refusal::NoKey(number) => ReadError::NoKey(number),
-        other => ReadError::Unavailable(unavailable(other)),
+/// Returns the error for a read that did not get its expected reply.
+pub(super) fn read_error(result: Result<Reply, PeerError>) -> ReadError {
+    match result {
+        Ok(Reply::Refused(Refusal::Throttled(millis))) => {
+            ReadError::Throttled(Duration::from_millis(millis))
+        }
+        Ok(Reply::Refused(Refusal::NoKey(number))) => ReadError::NoKey(number),
+        Ok(Reply::Refused(other)) => unavailable(other).into(),
+        Ok(other) => Unavailable::Failed(unexpected(&other).into()).into(),
+        Err(error) => Unavailable::from(error).into(),
+    }
+}
+
+fn unexpected(reply: &Reply) -> String {
+    format!("unexpected response from its node: {reply:?}")
+}
+
+impl From<PeerError> for Unavailable {
+    fn from(error: PeerError) -> Unavailable {
+        Unavailable::Unreachable(error.to_string().into())
     }
 }
 

@@ -2,30 +2,33 @@
 
 use std::sync::Arc;
 
-use peer::{Peer, PeerError};
+use peer::{CALL_TIMEOUT, Peer, PeerError};
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 use tokio::time::{Duration, Instant};
 use wire::{Call, Refusal, Reply, ShardRef};
 
 use super::convert;
-use crate::error::{AppendError, ReadError, Unavailable};
+use crate::error::{AppendError, ReadError};
 use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
 use crate::leases::{Claim, Lease};
 use crate::machine::{Command, StateMachine};
 
-const MAILBOX_MESSAGES_MAX: usize = 1024;
+const MAILBOX_MESSAGES_MAX: usize = 64;
+/// The maximum number of requests for one shard whose time limit runs. Further requests wait in the mailbox.
+const REQUESTS_MAX: usize = 4_096;
 /// The maximum number of concurrent calls for one shard.
 const CALLS_MAX: usize = 128;
-/// The maximum time to wait for a node that is starting and has not opened the shard yet.
-const ARRIVAL_WAIT_MAX: Duration = Duration::from_secs(10);
+/// The pause before a call is repeated, because the node is starting and has not opened the shard yet.
 const ARRIVAL_PAUSE: Duration = Duration::from_millis(50);
+/// A call with less time left is not sent, because its outcome would probably be unknown.
+const REPLY_TIME_MIN: Duration = Duration::from_millis(500);
 /// The pause after a lost connection, before the progress is requested again.
 const FOLLOW_PAUSE: Duration = Duration::from_millis(200);
 
 /// A handle for a shard of `peer`. It behaves like the handle of a local shard, with three differences:
 ///
 /// - New settings are ignored, because the node reads them from the catalog.
-/// - After a lost connection, it is unknown whether an append succeeded.
+/// - A request fails after [`CALL_TIMEOUT`]. If an append was sent and got no reply, its outcome is unknown.
 /// - The progress is the one that was received last. It is requested when it is read for the first time.
 ///
 /// # Panics
@@ -35,7 +38,8 @@ pub fn remote(peer: Peer, shard: ShardRef) -> ShardHandle {
     let (writes, write_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (reads, read_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (sender, progress) = watch::channel(Progress::default());
-    let (proxy, progress_requested) = (Proxy { peer, shard }, Arc::new(Notify::new()));
+    let proxy = Proxy { peer, shard, call_slots: Arc::new(Semaphore::new(CALLS_MAX)) };
+    let progress_requested = Arc::new(Notify::new());
     tokio::spawn(proxy.clone().run(write_mailbox, read_mailbox));
     tokio::spawn(proxy.follow(Arc::clone(&progress_requested), sender));
     ShardHandle { writes, reads, progress, progress_requested: Some(progress_requested) }
@@ -45,12 +49,13 @@ pub fn remote(peer: Peer, shard: ShardRef) -> ShardHandle {
 struct Proxy {
     peer: Peer,
     shard: ShardRef,
+    call_slots: Arc<Semaphore>,
 }
 
 impl Proxy {
     /// Forwards requests until the last handle is dropped.
     async fn run(self, mut writes: mpsc::Receiver<Write>, mut reads: mpsc::Receiver<Read>) {
-        let slots = Arc::new(Semaphore::new(CALLS_MAX));
+        let slots = Arc::new(Semaphore::new(REQUESTS_MAX));
         loop {
             let slot = Arc::clone(&slots).acquire_owned().await.expect("never closed");
             let proxy = self.clone();
@@ -99,11 +104,15 @@ impl Proxy {
     /// reason given at [`Peer::call`].
     async fn call(&self, call: Call) -> Result<Reply, PeerError> {
         let is_read = matches!(call, Call::Read(_));
-        let wait_max = if is_read { Duration::ZERO } else { ARRIVAL_WAIT_MAX };
-        let deadline = Instant::now() + wait_max;
+        let deadline = Instant::now() + CALL_TIMEOUT;
+        let last_attempt = deadline - REPLY_TIME_MIN;
+        let slot = tokio::time::timeout_at(last_attempt, self.call_slots.acquire()).await;
+        let _slot = slot.map_err(|_| self.peer.unreachable())?;
         loop {
-            match self.peer.call(call.clone()).await {
-                Ok(Reply::Refused(Refusal::NotHere)) if Instant::now() < deadline => {
+            match self.peer.call_until(call.clone(), deadline).await {
+                Ok(Reply::Refused(Refusal::NotHere))
+                    if !is_read && Instant::now() < last_attempt =>
+                {
                     tokio::time::sleep(ARRIVAL_PAUSE).await;
                 }
                 answer => return answer,
@@ -119,7 +128,7 @@ impl Proxy {
                 let call = Call::Append { shard: self.shard, record_count, records };
                 let appended = match self.call(call).await {
                     Ok(Reply::Appended { first, timestamp }) => Ok(Appended { first, timestamp }),
-                    other => Err(convert::append_error(refusal(other))),
+                    other => Err(convert::append_error(other)),
                 };
                 let _ = reply.send(appended);
             }
@@ -133,7 +142,7 @@ impl Proxy {
                 let claim = match self.call(call).await {
                     Ok(Reply::Claimed { is_wanted }) => Ok(Claim::Granted { is_wanted }),
                     Ok(Reply::Refused(Refusal::NotHeld)) => Ok(Claim::Held),
-                    other => Err(convert::append_error(refusal(other))),
+                    other => Err(convert::append_error(other)),
                 };
                 let _ = reply.send(claim);
             }
@@ -146,7 +155,7 @@ impl Proxy {
                 let checkpoint = self.call(Call::Checkpoint { shard: self.shard, name });
                 let _ = reply.send(match checkpoint.await {
                     Ok(Reply::Checkpoint(next)) => Ok(next),
-                    other => Err(convert::append_error(refusal(other))),
+                    other => Err(convert::append_error(other)),
                 });
             }
             // The node reads these settings from the catalog.
@@ -177,7 +186,7 @@ impl Proxy {
             Ok(Reply::Done) => {
                 Ok(Committed { end: model::Offset::default(), machine: StateMachine::default() })
             }
-            other => Err(convert::append_error(refusal(other))),
+            other => Err(convert::append_error(other)),
         }
     }
 
@@ -187,7 +196,7 @@ impl Proxy {
                 let call = Call::Read(self.request(&request));
                 let answer = match self.call(call).await {
                     Ok(Reply::Records(records)) => Ok(convert::reply(records, &request)),
-                    other => Err(convert::read_error(refusal(other))),
+                    other => Err(convert::read_error(other)),
                 };
                 let _ = reply.send(answer);
             }
@@ -214,21 +223,7 @@ impl Proxy {
     async fn offset(&self, call: Call) -> Result<model::Offset, ReadError> {
         match self.call(call).await {
             Ok(Reply::Offset(offset)) => Ok(offset),
-            other => Err(convert::read_error(refusal(other))),
+            other => Err(convert::read_error(other)),
         }
-    }
-}
-
-fn refusal(answer: Result<Reply, PeerError>) -> Refusal {
-    match answer {
-        Ok(Reply::Refused(refusal)) => refusal,
-        Ok(other) => Refusal::Failed(format!("unexpected response from its node: {other:?}")),
-        Err(error) => Refusal::Failed(error.to_string()),
-    }
-}
-
-impl From<PeerError> for Unavailable {
-    fn from(error: PeerError) -> Unavailable {
-        Unavailable::Failed(error.to_string().into())
     }
 }

@@ -21,6 +21,8 @@ use storage::Backend;
 use tokio::task::JoinHandle;
 use wire::{Call, Refusal, Reply, ShardRef};
 
+mod deadlines;
+
 const SHARD: ShardRef = ShardRef { stream: 7, shard: ShardId(3) };
 const OTHER: ShardRef = ShardRef { stream: 7, shard: ShardId(4) };
 
@@ -260,7 +262,7 @@ async fn calls_to_an_unreachable_node_fail_in_time() {
     let unreachable = PeerError::Unreachable("node-0".into());
     assert_eq!(peer.call(Call::StartOffset(SHARD)).await, Err(unreachable));
     let failed = remote(peer, SHARD).append(records(&[b"x"])).await.unwrap_err();
-    let why = Unavailable::Failed("node-0 cannot be reached".into());
+    let why = Unavailable::Unreachable("node-0 cannot be reached".into());
     assert_eq!(failed, AppendError::Unavailable(why));
 }
 
