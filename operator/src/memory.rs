@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use model::{ShardId, ShardLoad};
+use model::{Clock, JumpFilter, ShardId, ShardLoad, SystemClock};
 use operator_core::PodReply;
 use resources::Stream;
 
@@ -16,6 +16,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 #[derive(Debug, Default)]
 pub(crate) struct ReconcileMemory {
     streams: Mutex<HashMap<String, Remembered>>,
+    /// With the time of its first use.
+    jump_filter: Mutex<Option<(JumpFilter, Instant)>>,
 }
 
 #[derive(Debug, Default)]
@@ -42,6 +44,14 @@ impl ReconcileMemory {
     fn with<T>(&self, stream: &Stream, act: impl FnOnce(&mut Remembered) -> T) -> T {
         let uid = stream.metadata.uid.clone().unwrap_or_default();
         act(self.lock().entry(uid).or_default())
+    }
+
+    /// How far the clock has jumped ahead of the time by which closed shards expire.
+    pub(crate) fn clock_jump(&self) -> Duration {
+        let mut filter = self.jump_filter.lock().unwrap_or_else(PoisonError::into_inner);
+        let wall = SystemClock.now();
+        let (filter, started) = filter.get_or_insert((JumpFilter::new(wall), Instant::now()));
+        wall.since(filter.filter(wall, started.elapsed()))
     }
 
     pub(crate) fn forget(&self, uid: &str) {

@@ -208,6 +208,7 @@ impl Caches {
             replies: memory.replies(stream),
             loads: memory.loads(stream),
             io_uring_refused: memory.io_uring_refused(stream),
+            clock_jump: memory.clock_jump(),
         }
     }
 }

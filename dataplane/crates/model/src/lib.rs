@@ -4,6 +4,7 @@
 //! operator, the data plane and a simulator therefore reach the same decisions from the same inputs. Constructors
 //! reject invalid values, so other code does not check them again.
 
+mod clock_jump;
 mod delivery;
 mod digits;
 mod hash_key;
@@ -19,6 +20,7 @@ mod sequence_number;
 mod shard_map;
 mod time;
 
+pub use clock_jump::{JUMP_DELAY, JumpFilter, PendingJump};
 pub use delivery::{DeliveryRecord, Origin};
 pub use hash_key::{HashKey, HashKeyRange, ParseHashKeyError};
 pub use names::{

@@ -46,6 +46,11 @@ fn millis(duration: Duration) -> u64 {
 pub trait Clock: Send + Sync {
     /// The current wall-clock time. It may step backwards, like the host's clock.
     fn now(&self) -> UnixMillis;
+
+    /// The time by which records expire. Servers delay jumps with a [`JumpFilter`](crate::JumpFilter).
+    fn retention_time(&self) -> UnixMillis {
+        self.now()
+    }
 }
 
 /// The host's clock. Functions that make decisions have a time or a [`Clock`] as parameter instead.

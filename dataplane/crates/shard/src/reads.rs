@@ -82,7 +82,7 @@ async fn serve<S: Storage>(
 impl<S: Storage> SharedShard<S> {
     /// Returns the time before which records have expired.
     pub(crate) fn horizon(&self) -> UnixMillis {
-        self.clock.now().saturating_sub(self.options.borrow().retention.age)
+        self.clock.retention_time().saturating_sub(self.options.borrow().retention.age)
     }
 
     async fn records(

@@ -82,7 +82,7 @@ pub(crate) fn find_shard<'a>(
     stream: &'a Stream,
     id: ShardId,
 ) -> Result<&'a Shard, ApiError> {
-    let found = listed_shards(stream, service.now()).find(|shard| shard.id == id);
+    let found = listed_shards(stream, service.retention_time()).find(|shard| shard.id == id);
     found.ok_or_else(|| no_such_shard(id, &stream.name, service.identity()))
 }
 

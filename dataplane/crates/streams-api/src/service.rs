@@ -89,6 +89,10 @@ impl StreamsService {
         self.options.clock.now()
     }
 
+    pub(crate) fn retention_time(&self) -> UnixMillis {
+        self.options.clock.retention_time()
+    }
+
     pub(crate) fn arn(&self, name: &StreamName) -> String {
         self.identity().arn("kinesis", stream_resource(name))
     }

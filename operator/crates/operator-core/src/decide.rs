@@ -64,6 +64,8 @@ pub struct Observed {
     pub loads: BTreeMap<ShardId, ShardLoad>,
     /// The pods that cannot use io_uring.
     pub io_uring_refused: Vec<String>,
+    /// A recent jump of the operator's clock, which does not make closed shards expire yet.
+    pub clock_jump: Duration,
 }
 
 /// The volume claims of a set.

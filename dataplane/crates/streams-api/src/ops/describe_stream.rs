@@ -79,7 +79,8 @@ pub(crate) async fn run(
     stream: Arc<Stream>,
     Page { after, limit }: Page,
 ) -> Result<Body<Output>, ApiError> {
-    let mut shards = listed_shards(&stream, service.now()).filter(|shard| after < Some(shard.id));
+    let mut shards =
+        listed_shards(&stream, service.retention_time()).filter(|shard| after < Some(shard.id));
     let page = shards.by_ref().take(limit).map(Shard::of).collect();
     Ok(Body(Output {
         stream_description: StreamDescription {

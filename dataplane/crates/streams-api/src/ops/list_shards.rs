@@ -154,8 +154,8 @@ pub(crate) async fn run(
     let after = after.max(start.map(parse_shard_id).transpose()?);
 
     let first_created = stream.shards.shards().iter().map(|shard| shard.created).min();
-    let horizon = horizon(&stream, service.now()).max(first_created.unwrap_or_default());
-    let mut shards = listed_shards(&stream, service.now())
+    let horizon = horizon(&stream, service.retention_time()).max(first_created.unwrap_or_default());
+    let mut shards = listed_shards(&stream, service.retention_time())
         .filter(|shard| selection.includes(shard, horizon) && after < Some(shard.id));
     let limit = usize::try_from(request.max_results.unwrap_or(PAGE_MAX)).unwrap_or(usize::MAX);
     let page: Vec<&model::Shard> = shards.by_ref().take(limit.min(LIST_SHARDS_MAX)).collect();
@@ -205,7 +205,7 @@ fn parse_filter(
         None | Some(FilterType::FromTrimHorizon) => Ok(ShardSelection::All),
         Some(FilterType::AtLatest) => Ok(ShardSelection::AtLatest),
         Some(FilterType::AtTrimHorizon) => {
-            Ok(ShardSelection::At(horizon(stream, service.now()).max(stream.created)))
+            Ok(ShardSelection::At(horizon(stream, service.retention_time()).max(stream.created)))
         }
         Some(FilterType::AtTimestamp) => Ok(ShardSelection::At(timestamp()?)),
         Some(FilterType::FromTimestamp) => Ok(ShardSelection::From(timestamp()?)),

@@ -110,7 +110,7 @@ impl<'a> Plan<'a> {
             self.place();
             return;
         }
-        self.remove_expired(now);
+        self.remove_expired(now.saturating_sub(observed.clock_jump));
         if self.topology.shards.is_changing() {
             self.continue_reshard(observed);
             return;

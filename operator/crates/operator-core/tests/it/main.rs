@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::time::Duration;
 
 use model::{HashKey, Offset, ShardId, ShardLoad, ShardState, UnixMillis};
 use operator_core::manifests::Settings;
@@ -45,6 +46,7 @@ struct Cluster {
     namesake: Option<String>,
     loads: BTreeMap<ShardId, ShardLoad>,
     now: UnixMillis,
+    clock_jump: Duration,
     /// Pods that are not ready.
     away: BTreeSet<String>,
     io_uring_refused: Vec<String>,
@@ -72,6 +74,7 @@ impl Cluster {
             namesake: None,
             loads: BTreeMap::new(),
             now: UnixMillis(1_700_000_000_000),
+            clock_jump: Duration::ZERO,
             away: BTreeSet::new(),
             io_uring_refused: Vec::new(),
             claims: VolumeClaims::default(),
@@ -102,6 +105,7 @@ impl Cluster {
             replies: self.replies.clone(),
             loads: self.loads.clone(),
             io_uring_refused: self.io_uring_refused.clone(),
+            clock_jump: self.clock_jump,
         }
     }
 
@@ -331,6 +335,21 @@ fn children_are_created_before_their_parents_are_closed() {
     cluster.edit(|spec| spec.shard_count = Some(3));
     cluster.settle();
     assert_eq!(cluster.open(), 3);
+}
+
+#[test]
+fn closed_shards_do_not_expire_by_a_jump_of_the_clock() {
+    let mut cluster = Cluster::new(shards(1));
+    cluster.settle();
+    cluster.edit(|spec| spec.shard_count = Some(2));
+    cluster.settle();
+    let year = Duration::from_hours(365 * 24);
+    cluster.now = cluster.now.saturating_add(year);
+    for (clock_jump, want) in [(year, 3), (Duration::ZERO, 2)] {
+        cluster.clock_jump = clock_jump;
+        cluster.settle();
+        assert_eq!(cluster.topology().shards.shards().len(), want);
+    }
 }
 
 #[test]
