@@ -1940,6 +1940,12 @@ spec:
                     format: uint64
                     minimum: 0.0
                     type: integer
+                  resetTime:
+                    description: |-
+                      spec.resetTime when deliveredUntil was reported. While the two are equal, an application that
+                      has lost its volume does not begin anew.
+                    nullable: true
+                    type: string
                   rows:
                     default: 0
                     description: The number of rows that were delivered since the pod started.

@@ -18,7 +18,7 @@ mod sql;
 mod tls;
 mod turn;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use clap::Parser;
 
@@ -37,9 +37,13 @@ fn main() -> anyhow::Result<()> {
     // several times its memory. Older kernels do not support this call, and the error is ignored.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+    let mut standalone = None;
     let result = runtime.block_on(async {
         match args.command {
-            Command::Standalone(args) => Box::pin(roles::standalone::run(args)).await,
+            Command::Standalone(args) => {
+                standalone = Some(Box::pin(roles::standalone::run(args)).await?);
+                Ok(())
+            }
             #[cfg(feature = "kubernetes")]
             Command::Stream(args) => roles::stream::run(args).await,
             #[cfg(feature = "kubernetes")]
@@ -61,7 +65,11 @@ fn main() -> anyhow::Result<()> {
         }
     });
     // Calculations of SQL applications can take long, and cannot be interrupted.
+    let stopping = Instant::now();
     runtime.shutdown_timeout(SHUTDOWN_MAX);
+    if let Some(standalone) = standalone {
+        standalone.close(stopping.elapsed() < SHUTDOWN_MAX);
+    }
     result
 }
 

@@ -14,6 +14,7 @@ pub(crate) mod flink;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod gateway;
 pub(crate) mod groups;
+mod retention_clock;
 #[cfg(feature = "kubernetes")]
 mod route;
 pub(crate) mod seccomp;

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use analytics_runner::{ReferenceTables, TableData};
+use analytics_runner::{ReferenceTables, ReportedProgress, TableData};
 use anyhow::Context as _;
 use application_catalog::Application;
 use bytes::Bytes;
@@ -129,6 +129,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         directory,
         secrets,
         name: args.pod.pod,
+        namespace: args.pod.namespace,
     };
     let mut stopped = Box::pin(host::stop_signal()?);
     let mut changes = catalog.changes();
@@ -152,13 +153,14 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     pod.applications.stop().await;
     // The last checkpoint can be a snapshot, which the API finds only in the status.
     pod.reporter.retain(|_| false);
-    pod.report(&catalog.of_set(&pod.stateful_set)).await;
+    pod.report(&catalog, &catalog.of_set(&pod.stateful_set)).await;
     tracing::info!("stopped");
     Ok(())
 }
 
 struct Pod {
     name: String,
+    namespace: String,
     stateful_set: String,
     applications: Applications,
     directory: PathBuf,
@@ -174,19 +176,29 @@ impl Pod {
             assigned.iter().flat_map(|(_, application)| secret_names(&application.spec)).collect();
         self.secrets.refresh(&secrets).await;
         let all: Vec<_> = assigned.iter().map(|(_, application)| Arc::clone(application)).collect();
-        self.applications.reconcile(&all).await;
-        self.report(&assigned).await;
+        self.applications.reconcile(&all, |it| reported(catalog, &self.namespace, it)).await;
+        self.report(catalog, &assigned).await;
     }
 
-    async fn report(&mut self, assigned: &[(String, Arc<Application>)]) {
+    async fn report(
+        &mut self,
+        catalog: &ApplicationCache,
+        assigned: &[(String, Arc<Application>)],
+    ) {
         for (resource, application) in assigned {
             let status = self.applications.status(application.uid);
             let is_running = status.is_some();
             let status = status.unwrap_or_default();
+            // The status keeps earlier progress until there is newer, because it reveals a lost volume.
+            let newest = self.applications.progress(application.uid);
+            let (delivered_until, reset_time) = newest
+                .or_else(|| reported(catalog, &self.namespace, application))
+                .map_or((None, None), |it| (Some(it.delivered_until), it.reset_time));
             let progress = AppProgress {
                 pod: self.name.clone(),
                 is_running,
-                delivered_until: status.delivered,
+                delivered_until,
+                reset_time,
                 behind_seconds: status.behind_ms / 1_000,
                 records: status.records,
                 rows: status.rows,
@@ -197,13 +209,28 @@ impl Pod {
                 last_checkpoint_time: status.last_checkpoint,
                 snapshots: list_snapshots(&self.directory, application),
             };
-            let state =
-                |it: &AppProgress| (it.is_running, it.last_error.clone(), it.snapshots.clone());
+            let state = |it: &AppProgress| {
+                let began = it.delivered_until.as_ref().map(|_| it.reset_time.clone());
+                (it.is_running, began, it.last_error.clone(), it.snapshots.clone())
+            };
             let patch = json!({ "progress": progress });
             self.reporter.report(resource, progress, state, patch).await;
         }
         self.reporter.retain(|resource| assigned.iter().any(|(name, _)| name == resource));
     }
+}
+
+/// The progress in the status of an application.
+fn reported(
+    catalog: &ApplicationCache,
+    namespace: &str,
+    application: &Application,
+) -> Option<ReportedProgress> {
+    let progress = catalog.sql_progress(namespace, &application.name)?;
+    Some(ReportedProgress {
+        delivered_until: progress.delivered_until?,
+        reset_time: progress.reset_time,
+    })
 }
 
 /// The reference tables of a namespace: entries of ConfigMaps, and objects in buckets.

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use analytics_runner::{
-    AppFiles, Context, Running, Settings, SnapshotSettings, Status, StatusReader, check_app,
+    AppFiles, Context, ReportedProgress, Running, Settings, SnapshotSettings, Status, StatusReader,
+    check_app,
 };
 use application_catalog::Application;
 use catalog::StreamUid;
@@ -85,8 +86,13 @@ impl Applications {
         }
     }
 
-    /// Starts, changes and stops applications to match the catalog, which has only these.
-    pub(crate) async fn reconcile(&mut self, catalog: &[Arc<Application>]) {
+    /// Starts, changes and stops applications to match the catalog, which has only these. `reported` returns the
+    /// progress in the status of an application.
+    pub(crate) async fn reconcile(
+        &mut self,
+        catalog: &[Arc<Application>],
+        reported: impl Fn(&Application) -> Option<ReportedProgress>,
+    ) {
         let memory_bytes = match self.memory {
             StateMemory::ForEach(bytes) => bytes,
             // A new share restarts all applications, so it changes only when their number doubles.
@@ -132,6 +138,7 @@ impl Applications {
                     settings.clone(),
                     snapshots(application),
                     self.files(uid),
+                    reported(application),
                 );
                 self.running.insert(uid, (settings, running));
             }
@@ -164,6 +171,10 @@ impl Applications {
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code, reason = "only pods report it"))]
     pub(crate) fn status(&self, application: StreamUid) -> Option<Status> {
         self.running.get(&application).map(|(_, running)| running.status_reader().status())
+    }
+
+    pub(crate) fn progress(&self, application: StreamUid) -> Option<ReportedProgress> {
+        self.running.get(&application)?.1.progress()
     }
 
     /// Stops all applications. They have a limited time to deliver results.

@@ -15,7 +15,6 @@ use anyhow::Context;
 #[cfg(feature = "analytics")]
 use catalog_kube::{Applications, Snapshots};
 use catalog_kube::{DeliveryStreams, SignalingChannels, Streams, VideoStreams};
-use model::SystemClock;
 use prometheus_client::registry::Registry;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
@@ -24,6 +23,7 @@ use video_api::SignalingRooms;
 
 use crate::args::GatewayArgs;
 use crate::host;
+use crate::roles::retention_clock::RetentionClock;
 use crate::roles::route;
 use crate::roles::stream::read_keys;
 #[cfg(feature = "analytics")]
@@ -100,7 +100,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         dashboards: dashboards.clone(),
         shared: Shared {
             shards,
-            clock: Arc::new(SystemClock),
+            clock: RetentionClock::start(None, &mut registry),
             region: args.region.clone(),
             keys: Arc::clone(&keys),
             metrics: streams_api::Metrics::register(&mut registry),

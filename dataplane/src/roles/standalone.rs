@@ -2,18 +2,24 @@
 //!
 //! ```text
 //!  data-dir/lock                            one process at a time
+//!  data-dir/clock.json                      the time by which records expire
+//!  data-dir/inventory.json                  after a clean stop: the files that the next start expects
 //!  data-dir/encryption.keys                 master keys, without --encryption-key-file
 //!  data-dir/catalog/NAME.json               the streams
 //!  data-dir/delivery-streams/NAME.json      the delivery streams
 //!  data-dir/delivery-sources/NAME.json      the streams that store the records of DirectPut producers
 //!  data-dir/applications/NAME.json          the analytics applications
 //!  data-dir/analytics/UID.json              the progress of each application
+//!  data-dir/application-progress.json       a summary of it, which reveals the loss of these files
 //!  data-dir/video-streams/NAME.json         the video streams
 //!  data-dir/video-media/UID.json            the streams that store their fragments
 //!  data-dir/signaling-channels/NAME.json    the signaling channels
 //!  data-dir/shards/UID/SHARD/*.segment      the records of all these streams
 //! ```
 
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -25,7 +31,7 @@ use aws_service::Identity;
 use catalog::{Catalog, Entries, LocalCatalog};
 use delivery_catalog::{DeliveryCatalog, LocalDeliveryCatalog};
 use encryption::MasterKeys;
-use model::{Clock, SystemClock};
+use model::Clock;
 use prometheus_client::registry::Registry;
 use storage::crashsafe;
 use streams_api::{LoadCounters, Shards};
@@ -42,6 +48,7 @@ use crate::roles::applications::{Applications, RunningApplications};
 use crate::roles::engine::{self, EngineSettings};
 #[cfg(feature = "analytics")]
 use crate::roles::groups::find_shard;
+use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
 use crate::server::{Channels, Server, ServerOptions};
 #[cfg(feature = "analytics")]
@@ -60,8 +67,11 @@ use videos::{DataEndpoint, Videos};
 #[cfg(feature = "analytics")]
 mod applications;
 mod deliveries;
+mod inventory;
 mod manifests;
 mod ondemand;
+#[cfg(feature = "analytics")]
+mod progress_reports;
 mod reconcile;
 mod secrets;
 #[cfg(feature = "vision")]
@@ -71,18 +81,38 @@ mod videos;
 /// The time for requests in progress to finish after a stop signal.
 const DRAIN_MAX: Duration = Duration::from_secs(10);
 
+/// The data directory of a server that has stopped. It is still locked.
+pub(crate) struct StoppedServer {
+    data_dir: PathBuf,
+    _lock: File,
+}
+
+impl StoppedServer {
+    /// Writes the inventory, unless a thread of the runtime can still change a catalog.
+    pub(crate) fn close(self, has_runtime_ended: bool) {
+        let written = match has_runtime_ended {
+            true => inventory::write(&self.data_dir),
+            false => Err(io::Error::other("background work has not ended")),
+        };
+        if let Err(error) = written {
+            tracing::warn!(%error, "writing the inventory failed, the next start cannot detect missing files");
+        }
+    }
+}
+
 /// Serves until the process receives a stop signal.
-pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
+pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let started = Instant::now();
     telemetry::start_logging(args.log_format);
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     let wanted = manifests::read(&args.manifests)?;
     host::raise_open_files_limit();
-    let _lock = host::lock(&args.data_dir)?;
+    let lock = host::lock(&args.data_dir)?;
+    inventory::check(&args.data_dir)?;
 
     let mut registry = Registry::default();
-    let clock: Arc<dyn Clock> = Arc::new(SystemClock);
+    let clock: Arc<dyn Clock> = RetentionClock::start(Some(&args.data_dir), &mut registry);
     let catalog = Arc::new(LocalCatalog::open(&args.data_dir.join("catalog"))?);
     let deliveries = Arc::new(LocalDeliveryCatalog::open(&args.data_dir.join("delivery-streams"))?);
     let sources = Arc::new(LocalCatalog::open(&args.data_dir.join("delivery-sources"))?);
@@ -258,7 +288,10 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
         let memory = crate::roles::applications::StateMemory::ForEach(bytes);
         let running =
             Applications::new(analytics_context, memory, &directory, running_applications);
-        ([applied, lines].concat(), applications::start(applications, running).await)
+        (
+            [applied, lines].concat(),
+            applications::start(applications, running, &args.data_dir).await,
+        )
     };
     #[cfg(feature = "vision")]
     let video_tasks = video_tasks::start(
@@ -305,7 +338,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<()> {
     reconciling.iter().for_each(tokio::task::JoinHandle::abort);
     engine.shutdown().await;
     tracing::info!("stopped");
-    Ok(())
+    Ok(StoppedServer { data_dir: args.data_dir, _lock: lock })
 }
 
 /// Addresses other than loopback require a credentials file.
@@ -331,9 +364,9 @@ fn authenticator(args: &StandaloneArgs) -> anyhow::Result<Authenticator> {
 fn master_keys(args: &StandaloneArgs, catalogs: &[&LocalCatalog]) -> anyhow::Result<MasterKeys> {
     let named = args.encryption_key_file.clone();
     let file = named.clone().unwrap_or_else(|| args.data_dir.join("encryption.keys"));
+    let streams = || catalogs.iter().flat_map(|catalog| catalog.list(None, usize::MAX));
     if named.is_none() && !file.exists() {
-        let mut streams = catalogs.iter().flat_map(|catalog| catalog.list(None, usize::MAX));
-        if let Some(stream) = streams.find(|stream| !stream.data_keys.is_empty()) {
+        if let Some(stream) = streams().find(|stream| !stream.data_keys.is_empty()) {
             bail!(
                 "the key file {} is missing, but records of stream {} are encrypted with its keys: restore \
                  the file. A new one could not decrypt them",
@@ -346,7 +379,14 @@ fn master_keys(args: &StandaloneArgs, catalogs: &[&LocalCatalog]) -> anyhow::Res
     }
     let text =
         std::fs::read_to_string(&file).with_context(|| format!("read {}", file.display()))?;
-    MasterKeys::parse(&text).with_context(|| format!("read {}", file.display()))
+    let keys = MasterKeys::parse(&text).with_context(|| format!("read {}", file.display()))?;
+    for stream in streams() {
+        if let Some(key) = stream.data_keys.iter().find(|key| !keys.contains(&key.key_id)) {
+            let (file, id) = (file.display(), &key.key_id);
+            tracing::error!(stream = %stream.name, "the key file {file} lacks the key {id}, without which records of a stream cannot be read; restore the file");
+        }
+    }
+    Ok(keys)
 }
 
 fn announce(args: &StandaloneArgs, address: std::net::SocketAddr, started: Duration) {

@@ -3,6 +3,7 @@
 //!
 //! ```text
 //!  data-dir/lock               one process at a time
+//!  data-dir/clock.json         the time by which records expire
 //!  data-dir/catalog.json       a copy of the catalog, for a start without the API server
 //!  data-dir/shards/...         records
 //! ```
@@ -33,6 +34,7 @@ use crate::admin;
 use crate::args::StreamArgs;
 use crate::host;
 use crate::roles::engine::{self, EngineSettings};
+use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
 use crate::tls::{NodeTls, is_named};
 
@@ -59,7 +61,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let keys = read_keys(Path::new(&config.encryption_key_file))?;
 
     let mut registry = Registry::default();
-    let clock: Arc<dyn Clock> = Arc::new(SystemClock);
+    let clock: Arc<dyn Clock> = RetentionClock::start(Some(data_dir), &mut registry);
     let settings = EngineSettings {
         backend: args.backend,
         log_threads: args.log_threads,

@@ -13,6 +13,7 @@ use aws_sdk_kinesis::types::{ScalingType, ShardIteratorType};
 use e2e::{Leat, Start};
 
 use crate::clients::{certificate, rust_sdk};
+use crate::lost_files::read_files;
 
 fn start(args: &[&str]) -> (tempfile::TempDir, Result<Leat, String>) {
     let directory = tempfile::tempdir().unwrap();
@@ -223,21 +224,25 @@ async fn resharding_under_load_loses_and_reorders_nothing() {
 
 /// Reads all records, parent shards before their children, as consumer libraries do.
 pub(crate) async fn read_all(client: &Client, stream: &str) -> Vec<String> {
-    let shards = client.list_shards().stream_name(stream).send().await.unwrap().shards.unwrap();
+    try_read_all(client, stream).await.unwrap()
+}
+
+pub(crate) async fn try_read_all(client: &Client, stream: &str) -> anyhow::Result<Vec<String>> {
+    let shards = client.list_shards().stream_name(stream).send().await?.shards.unwrap();
     let mut records = Vec::new();
     // The id of a child is always larger than those of its parents.
     for shard in shards {
         let iterator = client.get_shard_iterator().stream_name(stream).shard_id(shard.shard_id);
         let iterator = iterator.shard_iterator_type(ShardIteratorType::TrimHorizon);
-        let mut next = iterator.send().await.unwrap().shard_iterator;
+        let mut next = iterator.send().await?.shard_iterator;
         while let Some(iterator) = next {
-            let got = client.get_records().shard_iterator(iterator).send().await.unwrap();
+            let got = client.get_records().shard_iterator(iterator).send().await?;
             let texts = got.records.iter().map(|record| record.data.as_ref().to_vec());
             records.extend(texts.map(|data| String::from_utf8(data).unwrap()));
             next = got.next_shard_iterator.filter(|_| !got.records.is_empty());
         }
     }
-    records
+    Ok(records)
 }
 
 #[test]
@@ -298,10 +303,10 @@ async fn a_damaged_shard_reports_its_error_and_other_shards_keep_working() {
     }
     leat.stop().unwrap();
     // This byte is in the middle of the first record.
-    let (path, mut bytes) =
-        segments(directory.path()).into_iter().find(|(_, bytes)| bytes[4_500] == 7).unwrap();
+    let mut files = read_files(directory.path()).into_iter();
+    let (path, mut bytes) = files.find(|(_, bytes)| bytes.get(4_500) == Some(&7)).unwrap();
     bytes[4_500] ^= 1;
-    std::fs::write(path, bytes).unwrap();
+    std::fs::write(directory.path().join(path), bytes).unwrap();
 
     let leat = Leat::start(&start).unwrap();
     assert!(leat.log().contains("corrupt at byte 4096"), "{}", leat.log());
@@ -317,22 +322,6 @@ async fn a_damaged_shard_reports_its_error_and_other_shards_keep_working() {
     assert!(
         leat.get("/metrics").unwrap().contains(r#"leat_shard_unwritable{cause="LogFailed"} 1"#)
     );
-}
-
-fn segments(directory: &std::path::Path) -> BTreeMap<std::path::PathBuf, Vec<u8>> {
-    let mut found = BTreeMap::new();
-    let mut directories = vec![directory.join("shards")];
-    while let Some(directory) = directories.pop() {
-        for entry in std::fs::read_dir(directory).unwrap() {
-            let path = entry.unwrap().path();
-            if path.is_dir() {
-                directories.push(path);
-            } else {
-                found.insert(path.clone(), std::fs::read(&path).unwrap());
-            }
-        }
-    }
-    found
 }
 
 #[tokio::test]

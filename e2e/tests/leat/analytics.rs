@@ -188,6 +188,38 @@ async fn results_are_complete_although_pods_are_killed() {
     .unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_application_that_lost_its_volume_waits_for_a_reset() {
+    let fixture = Fixture::with_clicks("lost-volume", 1, "{shardCount: 1}").await;
+    start(&fixture, "counts");
+    let wait_for_progress = |field: &str, wanted: &str| {
+        let path = format!("jsonpath={{.status.progress.{field}}}");
+        wait(field, READY_MAX, || {
+            let value = fixture.kubectl(&["get", "aapp", "counts", "-o", &path]);
+            anyhow::ensure!(value.contains(wanted), "{value}");
+            Ok(Some(()))
+        })
+        .unwrap();
+    };
+    wait_for_progress("deliveredUntil", "Z");
+    fixture.kubectl(&["delete", "pvc", "data-counts-analytics-0", "--wait=false"]);
+    fixture.kubectl(&["delete", "pod", "counts-analytics-0"]);
+    wait_for_progress("lastError", "as after the loss of a volume");
+    // The pod that reports the error must not erase the earlier progress from the status.
+    fixture.kubectl(&["delete", "pod", "counts-analytics-0"]);
+    let refusal = || {
+        let log = fixture.namespace.kubectl(&["logs", "counts-analytics-0"])?;
+        Ok(log.contains("as after the loss of a volume").then_some(()))
+    };
+    wait("the next pod to refuse", READY_MAX, refusal).unwrap();
+
+    let delivered = read_all(&fixture.client, "counts-copies").await.len();
+    let reset = r#"{"spec": {"resetTime": "2026-12-29T00:00:00Z"}}"#;
+    fixture.kubectl(&["patch", "aapp", "counts", "--type=merge", "-p", reset]);
+    wait_for_progress("resetTime", "2026-12-29T00:00:00Z");
+    assert!(delivered < read_all(&fixture.client, "counts-copies").await.len());
+}
+
 mod smoke {
     use super::*;
 

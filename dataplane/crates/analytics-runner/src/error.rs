@@ -15,6 +15,14 @@ pub(crate) enum RunError {
     Table(#[from] TableError),
     #[error("the progress file {0}, without which the application would begin anew: {1}")]
     Progress(PathBuf, io::Error),
+    #[error(
+        "the application has delivered results until at least {delivered_until}, but its progress file {} is missing, as after \
+         the loss of a volume. Restore the file, or begin anew at the startingPosition of the inputs: set \
+         spec.resetTime to the current time, or call StopApplication and StartApplication with \
+         SKIP_RESTORE_FROM_SNAPSHOT. NOW skips the records since then; TRIM_HORIZON repeats results",
+        file.display()
+    )]
+    ProgressLost { file: PathBuf, delivered_until: String },
     #[error("spec.snapshots.restore: the snapshot {0} cannot be restored: {1}")]
     Snapshot(String, String),
     #[error(

@@ -44,6 +44,7 @@ pub use app::{App, check_app, warnings};
 pub use context::{Context, ReferenceTables, TableData};
 pub use files::AppFiles;
 pub use metrics::Metrics;
+pub use progress::ReportedProgress;
 pub use running::{Running, start};
 pub use settings::{Settings, SnapshotSettings};
 pub use status::{Status, StatusReader};

@@ -59,6 +59,15 @@ pub(crate) struct SavedProgress {
     pub(crate) settings: u64,
 }
 
+/// The progress as it is known outside of the application's files, as in the status of its resource.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportedProgress {
+    /// RFC 3339.
+    pub delivered_until: String,
+    /// `resetTime` of the resource when the progress was made.
+    pub reset_time: Option<String>,
+}
+
 #[derive(Deserialize)]
 struct Format {
     format: u32,

@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::checkpoint::{Manifest, StoredCheckpoint};
 use crate::error::RunError;
 use crate::files::AppFiles;
-use crate::progress::{Position, RestoreRequest, SavedProgress, to_signed};
+use crate::progress::{Position, ReportedProgress, RestoreRequest, SavedProgress, to_signed};
 use crate::settings::Settings;
 use crate::state_files::{WorkingFiles, remove_directory};
 use crate::tables::hash_of;
@@ -77,6 +77,7 @@ impl StartingPoint {
 pub(crate) fn starting_point(
     files: &AppFiles,
     settings: &Settings,
+    reported: Option<&ReportedProgress>,
     now: UnixMillis,
 ) -> Result<StartingPoint, RunError> {
     // After a crash, these files can fill the disk.
@@ -89,6 +90,14 @@ pub(crate) fn starting_point(
         known.as_ref().filter(|it| it.reset_time == settings.reset_time && request.is_none())
     {
         return Ok(StartingPoint::Known(known.clone()));
+    }
+    // Beginning anew would skip or repeat records, and only the user can choose between the two.
+    if let Some(lost) = reported.filter(|it| it.reset_time == settings.reset_time)
+        && known.is_none()
+        && request.is_none()
+    {
+        let (file, delivered_until) = (files.progress.clone(), lost.delivered_until.clone());
+        return Err(RunError::ProgressLost { file, delivered_until });
     }
     let epochs = files.checkpoints.list()?.into_iter().map(|it| it.manifest.progress.epoch);
     let epoch =

@@ -19,7 +19,7 @@ use crate::error::RunError;
 use crate::files::AppFiles;
 use crate::input::InputProcessor;
 use crate::output::Target;
-use crate::progress::{Position, SavedProgress, to_signed};
+use crate::progress::{Position, ReportedProgress, SavedProgress, to_signed};
 use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
 use crate::results::Results;
 use crate::settings::{Settings, SnapshotSettings};
@@ -49,6 +49,7 @@ pub(crate) struct RunParts {
     pub(crate) snapshots: watch::Receiver<SnapshotSettings>,
     pub(crate) files: AppFiles,
     pub(crate) status: Arc<StatusReport>,
+    pub(crate) reported: Option<ReportedProgress>,
     /// The time at which a new application starts.
     pub(crate) now: UnixMillis,
 }
@@ -95,9 +96,10 @@ pub(crate) struct Runner<'a> {
 
 impl<'a> Runner<'a> {
     pub(crate) async fn new(parts: &'a RunParts) -> Result<Runner<'a>, RunError> {
-        let RunParts { context, settings, files, status, .. } = parts;
+        let RunParts { context, settings, files, status, reported, .. } = parts;
         let (name, sql) = (&settings.name, &settings.sql);
-        let point = block_in_place(|| starting_point(files, settings, parts.now))?;
+        let point =
+            block_in_place(|| starting_point(files, settings, reported.as_ref(), parts.now))?;
         let (started, is_restart) = (point.started(), matches!(point, StartingPoint::Known(_)));
         let app = block_in_place(|| App::new(sql, started)).map_err(|errors| {
             let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();

@@ -11,6 +11,7 @@ use crate::app::warnings;
 use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
+use crate::progress::ReportedProgress;
 use crate::recovery::is_damage;
 use crate::runner::{RunEnd, RunParts, Runner, until_stopped};
 use crate::settings::{Settings, SnapshotSettings};
@@ -27,12 +28,20 @@ pub struct Running {
     snapshots: watch::Sender<SnapshotSettings>,
     task: JoinHandle<()>,
     report: Arc<StatusReport>,
+    reset_time: Option<String>,
 }
 
 impl Running {
     #[must_use]
     pub fn status_reader(&self) -> StatusReader {
         StatusReader(Arc::clone(&self.report))
+    }
+
+    /// `None` until the application has completed its first step.
+    #[must_use]
+    pub fn progress(&self) -> Option<ReportedProgress> {
+        let delivered_until = self.report.status().delivered?;
+        Some(ReportedProgress { delivered_until, reset_time: self.reset_time.clone() })
     }
 
     pub fn set_snapshots(&self, settings: SnapshotSettings) {
@@ -49,20 +58,21 @@ impl Running {
     }
 }
 
-/// Starts an application.
+/// Starts an application. `reported` is the progress in the status of its resource.
 pub fn start(
     context: Arc<Context>,
     settings: Settings,
     snapshots: SnapshotSettings,
     files: AppFiles,
+    reported: Option<ReportedProgress>,
 ) -> Running {
     let ((stop, stopped), (snapshots, wanted)) = (watch::channel(false), watch::channel(snapshots));
     let report = Arc::new(StatusReport::new(context.metrics.of(&settings.name)));
     // Records from now on belong to a new application, also if its task begins later.
     let now = context.environment.clock.now();
-    let parts =
-        RunParts { context, settings, snapshots: wanted, files, status: Arc::clone(&report), now };
-    Running { stop, snapshots, task: tokio::spawn(run(parts, stopped)), report }
+    let (status, reset_time) = (Arc::clone(&report), settings.reset_time.clone());
+    let parts = RunParts { context, settings, snapshots: wanted, files, status, reported, now };
+    Running { stop, snapshots, task: tokio::spawn(run(parts, stopped)), report, reset_time }
 }
 
 async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {

@@ -9,7 +9,7 @@ use kube::ResourceExt;
 use model::{StreamName, UnixMillis};
 use resource_rules::{application_version, names};
 use resources::AnalyticsApp;
-use resources::analytics_app::{FlinkStatus, SqlSnapshot};
+use resources::analytics_app::{AppProgress, FlinkStatus};
 
 use crate::aws_only;
 use crate::cache::{CatalogResource, ResourceCache, ResourceEdit};
@@ -91,21 +91,11 @@ impl ResourceCache<AnalyticsApp> {
         read.get(namespace)?.get(name)?.resource.status.as_ref()?.phase.clone()
     }
 
-    /// The snapshots that the pod of an SQL application has reported.
+    /// The progress that the pod of an SQL application has reported.
     #[must_use]
-    pub fn sql_snapshots(&self, namespace: &str, name: &StreamName) -> Option<Vec<SqlSnapshot>> {
+    pub fn sql_progress(&self, namespace: &str, name: &StreamName) -> Option<AppProgress> {
         let read = self.read();
-        Some(
-            read.get(namespace)?
-                .get(name)?
-                .resource
-                .status
-                .as_ref()?
-                .progress
-                .as_ref()?
-                .snapshots
-                .clone(),
-        )
+        read.get(namespace)?.get(name)?.resource.status.as_ref()?.progress.clone()
     }
 
     /// The state of an application on Apache Flink.

@@ -190,7 +190,7 @@ impl Namespaces {
             snapshots: {
                 let (cache, namespace) = (Arc::clone(applications), namespace.to_owned());
                 Arc::new(move |application| {
-                    cache.sql_snapshots(&namespace, &application.name).unwrap_or_default()
+                    cache.sql_progress(&namespace, &application.name).unwrap_or_default().snapshots
                 })
             },
             flink: Some(Arc::new(move |application| {

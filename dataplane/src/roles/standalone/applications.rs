@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use analytics_runner::{AppFiles, ReferenceTables, TableData};
 use application_catalog::{Application, ApplicationCatalog, LocalApplicationCatalog};
@@ -16,8 +17,11 @@ use storage::crashsafe;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
+use super::progress_reports::ProgressReports;
 use crate::roles::applications::{self, Applications};
 use crate::services::tables::object;
+
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The entries of ConfigMaps, by the names of ConfigMap and entry.
 pub(super) type ConfigMaps = BTreeMap<(String, String), Vec<u8>>;
@@ -158,19 +162,32 @@ pub(super) struct RunningTask {
 pub(super) async fn start(
     catalog: Arc<LocalApplicationCatalog>,
     mut applications: Applications,
+    data_dir: &Path,
 ) -> RunningTask {
+    let mut reports = ProgressReports::open(data_dir);
+    let mut changes = catalog.changes();
     // A new application reads the records from its start on, so it starts before the server accepts any.
-    applications.reconcile(&catalog.list(None, usize::MAX)).await;
+    let mut all = catalog.list(None, usize::MAX);
+    applications.reconcile(&all, |it| reports.get(it)).await;
     let (stop, mut stopped) = oneshot::channel();
     let task = tokio::spawn(async move {
-        let mut changes = catalog.changes();
         loop {
-            changes.mark_unchanged();
-            applications.reconcile(&catalog.list(None, usize::MAX)).await;
             tokio::select! {
-                changed = changes.changed() => if changed.is_err() { break },
+                Ok(()) = changes.changed() => {
+                    // The progress of an application is available only while it runs.
+                    reports.update(&all, &applications);
+                    all = catalog.list(None, usize::MAX);
+                    applications.reconcile(&all, |it| reports.get(it)).await;
+                }
+                () = tokio::time::sleep(REPORT_INTERVAL), if !all.is_empty() => {
+                    reports.update(&all, &applications);
+                }
                 _ = &mut stopped => break,
             }
+        }
+        if !all.is_empty() {
+            reports.update(&all, &applications);
+            reports.save();
         }
         applications.stop().await;
     });

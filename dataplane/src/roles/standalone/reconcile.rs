@@ -194,7 +194,7 @@ impl Reconciler {
     async fn remove_expired(&self) {
         for stream in self.catalog.list(None, usize::MAX) {
             let hours = u64::from(stream.settings.retention_hours);
-            let horizon = self.clock.now().saturating_sub(Duration::from_secs(hours * 3600));
+            let horizon = self.clock.retention_time().saturating_sub(Duration::from_hours(hours));
             let mut changed = (*stream).clone();
             let expired = changed.shards.forget_closed_before(horizon);
             if expired.is_empty() || stream.phase == Phase::Deleting {

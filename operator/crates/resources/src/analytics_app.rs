@@ -395,6 +395,11 @@ pub struct AppProgress {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delivered_until: Option<String>,
 
+    /// spec.resetTime when deliveredUntil was reported. While the two are equal, an application that
+    /// has lost its volume does not begin anew.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reset_time: Option<String>,
+
     /// The age of the oldest record that the application has not processed, in seconds.
     #[serde(default)]
     pub behind_seconds: u64,
