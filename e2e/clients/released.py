@@ -142,4 +142,5 @@ def main(action: str, endpoint: str, file: str) -> None:
     sys.exit(bool(found))
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])
