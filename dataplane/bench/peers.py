@@ -18,6 +18,8 @@ The names, by default all of them:
 - nats: `nats/main.go` writes batches of 500 messages to 4 JetStream streams in files, with the default sync interval:
   no sync before an acknowledgement. Needs go and nats-server; the one that comes first in PATH runs.
 
+The results for Kafka and NATS are not a fair comparison: both start cold and get fewer records than Leat.
+
 With --baseline PROGRAM, another build of leat runs too, as baseline and baseline-verified.
 
 Every round measures all of them, one after the other, on an empty directory of the disk of target/. A ratio is the
