@@ -67,6 +67,8 @@ pub(crate) struct Run {
     pub(crate) sim: Sim,
     pub(crate) model: Model,
     pub(crate) log: Option<Opened<SimStorage>>,
+    /// Trimming continues if the witness cannot be written, so recovery can report expired records as lost.
+    has_disk_errors: bool,
 }
 
 /// Runs a future on a single thread, as log threads do.
@@ -85,7 +87,8 @@ impl Run {
         let sim = Sim::new(seed);
         let log = open(&sim, OpenMode::Create(LOG_ID)).await.unwrap();
         sim.set_faults(faults);
-        Run { sim, model: Model::new(), log: Some(log) }
+        let has_disk_errors = 0 < faults.write_errors_per_mille + faults.sync_errors_per_mille;
+        Run { sim, model: Model::new(), log: Some(log), has_disk_errors }
     }
 
     /// Applies an operation. Returns false when the log failed and has to be opened again.
@@ -231,7 +234,7 @@ impl Run {
             Err(error) => panic!("{error}"),
         };
         let recovered = &opened.recovered;
-        assert_eq!(recovered.lost, None, "trimming is no loss");
+        assert!(recovered.lost.is_none() || self.has_disk_errors, "trimming is no loss");
         let model = &mut self.model;
         assert!(
             model.durable_index <= recovered.last_index,
