@@ -8,6 +8,7 @@ use aws_sdk_kinesis::Client;
 use aws_sdk_kinesis::config::retry::RetryConfig;
 use aws_sdk_kinesis::primitives::Blob;
 use e2e::cluster::{leat, wait};
+use tokio::task::JoinSet;
 
 use crate::load::{Load, read_all};
 use crate::{Fixture, READY_MAX, config, installed};
@@ -195,8 +196,10 @@ async fn a_write_to_a_frozen_pod_fails_in_time_with_an_unknown_outcome() {
         let namespace = fixture.namespace.name();
         installed().cluster.set_frozen(namespace, "clicks-stream-0", is_frozen).unwrap();
     };
-    // The client keeps its connection, so its gateway is connected to the pod from here on.
-    put().await.unwrap();
+    // A gateway without a connection to the pod would not send the write. These requests reach all gateways.
+    for reply in (0..16).map(|_| put()).collect::<JoinSet<_>>().join_all().await {
+        reply.unwrap();
+    }
     set_frozen(true);
     let reply = tokio::time::timeout(REPLY_MAX, put()).await;
     set_frozen(false);
