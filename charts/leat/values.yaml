@@ -105,6 +105,8 @@ flink:
   # same structure work too: Flink in /opt/flink or $FLINK_HOME, Java, and bash.
   image: flink:VERSION-java17
   # The bucket for the state of applications that name none, such as those that the AWS API creates.
+  # It also holds their code, and all namespaces share it. Leave it empty if namespaces do not trust
+  # each other (docs/security.md, "Limits of isolation").
   storage:
     bucket: ""
     # The start of object keys.
@@ -118,13 +120,14 @@ flink:
 rbac:
   # Adds the ClusterRoles leat-view and leat-edit to Kubernetes' own ClusterRoles view, edit and
   # admin: users who may edit a namespace may then also put records there. The two ClusterRoles
-  # exist in any case, because access keys are bound to them.
+  # exist in any case, because access keys are bound to them. With kubectl, leat-edit equals the
+  # right to create pods, and gives access to the master keys of the whole cluster.
   aggregate: true
 
 networkPolicy:
   # Allows only connections to the AWS endpoint and to the operator's metrics. Requires a network
-  # plugin that enforces NetworkPolicies. (Streams always have a NetworkPolicy, which the operator
-  # creates.)
+  # plugin that enforces NetworkPolicies. (Streams and Flink always have a NetworkPolicy, which the
+  # operator creates. Without such a plugin, every pod can reach Flink's ports, which have no login.)
   enabled: false
   # The allowed clients of the AWS endpoint, as in `from` of a NetworkPolicy. All clients when
   # empty.
