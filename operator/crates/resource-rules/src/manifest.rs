@@ -18,6 +18,7 @@ use document::{Document, Fault, documents};
 
 mod document;
 mod encoding;
+mod pasted;
 
 /// The maximum size of a file, in bytes.
 const BYTES_MAX: usize = 1 << 20;
@@ -52,6 +53,17 @@ pub enum ManifestError {
          SignalingChannel, and v1 Secret and ConfigMap"
     )]
     Unknown { line: usize, api_version: String, kind: String },
+}
+
+impl ManifestError {
+    fn line(&self) -> Option<usize> {
+        match self {
+            ManifestError::TooLarge(_) | ManifestError::Encoding(_) => None,
+            ManifestError::Syntax { line, .. }
+            | ManifestError::Malformed { line, .. }
+            | ManifestError::Unknown { line, .. } => Some(*line),
+        }
+    }
 }
 
 /// A resource in a manifest file.
@@ -156,6 +168,8 @@ pub fn parse_manifests(yaml: &str) -> Result<Vec<Manifest>, Vec<ManifestError>> 
         if ERRORS_MAX <= errors.len() {
             break;
         }
+        let document =
+            document.and_then(|it| pasted::misplaced_key(yaml, &it.value).map_or(Ok(it), Err));
         match document {
             Ok(document) if document.value.is_null() => {}
             Ok(document) => match parse_document(&document) {
@@ -168,7 +182,12 @@ pub fn parse_manifests(yaml: &str) -> Result<Vec<Manifest>, Vec<ManifestError>> 
             }
         }
     }
-    if errors.is_empty() { Ok(manifests) } else { Err(errors) }
+    let Some(first) = errors.first() else { return Ok(manifests) };
+    if let Some(Fault { line, what }) = first.line().and_then(|line| pasted::cause(yaml, line)) {
+        errors.insert(0, ManifestError::Syntax { line, what });
+        errors.dedup();
+    }
+    Err(errors)
 }
 
 fn parse_document(document: &Document<'_>) -> Result<Manifest, ManifestError> {
@@ -268,6 +287,27 @@ mod tests {
         check(&two("{}", "sizeMiB: \"5\""), text);
         let both = parse_manifests(&two("{tags: 5}", "sizeMiB: \"5\"")).unwrap_err();
         assert_eq!(both.len(), 2, "{both:?}");
+    }
+
+    #[test]
+    fn errors_name_tabs_no_break_spaces_and_fences() {
+        let yaml = "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata:\n  name: a\n  labels:\n    b: c\nspec:\n  shardCount: 2\n";
+        let no_break = "the line has a no-break space";
+        for (from, to, want) in [
+            ("  name", "\tname", "line 4: the line is indented with a tab".to_owned()),
+            ("  shardCount", "\tshardCount", "line 8: the line is indented with a tab".to_owned()),
+            ("  ", "\u{a0}\u{a0}", format!("line 4: {no_break}")),
+            ("  shardCount", "\u{a0} shardCount", format!("line 8: {no_break}")),
+            ("    b", "  \u{a0}\u{a0}b", format!("line 6: {no_break}")),
+            (": ", ":\u{a0}", format!("line 1: {no_break}")),
+            (": 2", ":\u{a0}2", format!("line 8: {no_break}")),
+            (yaml, &format!("```yaml\n{yaml}```\n"), "line 1: this is the fence of".to_owned()),
+            (yaml, &format!("{yaml}```\n"), "line 9: this is the fence of".to_owned()),
+        ] {
+            check(&yaml.replace(from, to), &want);
+        }
+        let text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: text}\ndata:\n  a: |\n    b\n    \t\u{a0}c\n    ```\n";
+        check(text, "text");
     }
 
     #[test]
