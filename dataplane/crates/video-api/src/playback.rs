@@ -22,7 +22,7 @@ use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{codec_error, frame_error, read_error};
 use crate::fragment_number::FragmentNumber;
 use crate::service::VideoService;
-use crate::store::{FragmentRange, FragmentStore, Indexed, MediaReadError};
+use crate::store::{FragmentStore, Indexed, MediaReadError};
 use playlist::PlaylistEnd;
 
 pub(crate) use playlist::seconds_rounded;
@@ -196,31 +196,10 @@ impl Player {
 
     /// The fragments of the playlist, and whether no others follow.
     async fn entries(&self) -> Result<(Vec<Indexed>, bool), PlayError> {
-        let Session { count_max, clock, range, first, .. } = self.session;
-        let (start_ms, end_ms) = range.unwrap_or((0, u64::MAX));
-        let range = FragmentRange { clock, start_ms, end_ms };
-        let first = Offset(first);
+        let Session { count_max, clock, .. } = self.session;
+        let (range, first) = (self.session.range(), self.session.start());
         match self.session.mode {
-            PlaybackMode::Live => {
-                let from = self.store.end().0.saturating_sub(count_max as u64);
-                let mut entries = Vec::new();
-                let scanned = self.store.scan(Offset(from), |indexed, _| {
-                    entries.push(indexed);
-                    ControlFlow::Continue(())
-                });
-                scanned.await?;
-                // Fragments can have arrived in the meantime.
-                let surplus = entries.len().saturating_sub(count_max);
-                entries.drain(..surplus);
-                // What was before a pause of the camera is not live.
-                let is_pause = |pair: &[Indexed]| {
-                    let end = pair[0].entry.server_ms + pair[0].entry.length_ms;
-                    end + PAUSE_MS_MIN < pair[1].entry.server_ms
-                };
-                let resumed = entries.windows(2).rposition(is_pause).map_or(0, |at| at + 1);
-                entries.drain(..resumed);
-                Ok((entries, false))
-            }
+            PlaybackMode::Live => Ok((live_entries(&self.store, first, count_max).await?, false)),
             PlaybackMode::OnDemand => {
                 let (mut entries, _) = self.store.select(&range, first, count_max).await?;
                 if clock == SelectorClock::Producer {
@@ -249,7 +228,7 @@ impl Player {
                     ControlFlow::Continue(())
                 });
                 scanned.await?;
-                let is_complete = !has_more && end_ms < self.service.now().0;
+                let is_complete = !has_more && range.end_ms < self.service.now().0;
                 Ok((entries.into(), is_complete))
             }
         }
@@ -257,13 +236,14 @@ impl Player {
 
     async fn initialization(&self) -> Result<Played, PlayError> {
         let sequence = self.parameters.sequence;
-        let is_it = |indexed: &Indexed| indexed.entry.initialization == sequence;
-        let mut found = self.store.entry_from(Offset(sequence)).await?.filter(is_it);
+        let is_it = |it: &Indexed| it.entry.initialization == sequence && self.session.covers(it);
+        let from = self.session.start().max(Offset(sequence));
+        let mut found = self.store.entry_from(from).await?.filter(is_it);
         if found.is_none() {
             found = self.store.newest().await?.filter(is_it);
         }
         if found.is_none() {
-            let scanned = self.store.scan(Offset(sequence), |indexed, _| {
+            let scanned = self.store.scan(from, |indexed, _| {
                 if is_it(&indexed) {
                     found = Some(indexed);
                     return ControlFlow::Break(());
@@ -323,7 +303,7 @@ impl Player {
                 found.filter(|found| fragment.is_empty() && found.offset.0 == *sequence)
             }
         };
-        found.ok_or_else(|| PlayError::not_found(EXPIRED))
+        found.filter(|it| self.session.covers(it)).ok_or_else(|| PlayError::not_found(EXPIRED))
     }
 
     fn track<'a>(&self, tracks: &'a [Track]) -> Result<(&'a Track, Codec), PlayError> {
@@ -336,7 +316,33 @@ impl Player {
 }
 
 pub(crate) const NO_FRAGMENTS: &str = "No fragments found in the stream for the streaming request.";
-const EXPIRED: &str = "The fragment does not exist, or its retention period has ended.";
+const EXPIRED: &str = "The session has no such fragment, or its retention period has ended.";
+
+/// The newest entries from an offset on, for a live playlist.
+pub(crate) async fn live_entries(
+    store: &FragmentStore,
+    from: Offset,
+    count_max: usize,
+) -> Result<Vec<Indexed>, ReadError> {
+    let from = from.max(Offset(store.end().0.saturating_sub(count_max as u64)));
+    let mut entries = Vec::new();
+    let scanned = store.scan(from, |indexed, _| {
+        entries.push(indexed);
+        ControlFlow::Continue(())
+    });
+    scanned.await?;
+    // Fragments can have arrived in the meantime.
+    let surplus = entries.len().saturating_sub(count_max);
+    entries.drain(..surplus);
+    // What was before a pause of the camera is not live.
+    let is_pause = |pair: &[Indexed]| {
+        let end = pair[0].entry.server_ms + pair[0].entry.length_ms;
+        end + PAUSE_MS_MIN < pair[1].entry.server_ms
+    };
+    let resumed = entries.windows(2).rposition(is_pause).map_or(0, |at| at + 1);
+    entries.drain(..resumed);
+    Ok(entries)
+}
 
 /// The tracks of a fragment.
 pub(crate) async fn tracks_of(

@@ -10,7 +10,8 @@ use video_catalog::VideoStream;
 use super::selector::FragmentSelector;
 use crate::errors::{no_retention, read_error};
 use crate::playback::{
-    DiscontinuityMode, NO_FRAGMENTS, PlaybackMode, Session, seconds_rounded, tracks_of,
+    DiscontinuityMode, NO_FRAGMENTS, PlaybackMode, Session, live_entries, seconds_rounded,
+    tracks_of,
 };
 use crate::service::VideoService;
 use crate::store::{FragmentRange, FragmentStore, Indexed};
@@ -59,6 +60,15 @@ pub(super) async fn start(
     let count = request.count.and_then(|count| usize::try_from(count).ok());
     let is_on_demand = mode == PlaybackMode::OnDemand;
     let count_default = if is_on_demand { ON_DEMAND_COUNT_DEFAULT } else { LIVE_COUNT_DEFAULT };
+    let count_max = count.unwrap_or(count_default);
+    let oldest = match mode {
+        PlaybackMode::Live => {
+            let shown = live_entries(&store, Offset(0), count_max).await;
+            let shown = shown.map_err(|error| read_error(&error))?;
+            shown.first().map(|it| it.offset.0)
+        }
+        _ => None,
+    };
     let session = Session {
         account: service.identity().account.clone(),
         stream: stream.name.to_string(),
@@ -68,12 +78,13 @@ pub(super) async fn start(
         clock: request.selector.map(FragmentSelector::clock).unwrap_or_default(),
         range: range.map(|range| (range.start_ms, range.end_ms)),
         first: first.offset.0,
+        oldest,
         first_producer_ms: first.entry.producer_ms,
         first_server_ms: first.entry.server_ms,
         discontinuities: DiscontinuityMode::Never,
         has_times: false,
         has_numbers: false,
-        count_max: count.unwrap_or(count_default),
+        count_max,
         target_seconds: seconds_rounded(first.entry.length_ms).max(1),
         is_transport_stream: false,
         generation: stream.spec.session_generation.unwrap_or(0),

@@ -84,7 +84,8 @@ impl Player {
 
     pub(super) async fn partial_segment(&self, part: usize) -> Result<Played, PlayError> {
         let is_requested = |open: &FragmentEntry| {
-            open.number.to_string() == self.parameters.fragment
+            self.session.can_have_parts()
+                && open.number.to_string() == self.parameters.fragment
                 && part < open.partial_segments.len()
         };
         let entry = match self.store.open_entry().await?.filter(is_requested) {

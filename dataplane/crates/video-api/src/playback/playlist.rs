@@ -165,6 +165,7 @@ mod tests {
             clock: SelectorClock::Server,
             range: None,
             first: 0,
+            oldest: None,
             first_producer_ms: 0,
             first_server_ms: 0,
             discontinuities,

@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use auth::SessionToken;
 use http::StatusCode;
+use model::Offset;
 use serde::{Deserialize, Serialize};
 use video_catalog::{SessionKey, VideoStream};
 
 use super::PlayError;
 use crate::entry::SelectorClock;
 use crate::service::VideoService;
+use crate::store::{FragmentRange, Indexed};
 
 /// The settings of a session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +27,9 @@ pub(crate) struct Session {
     pub(crate) range: Option<(u64, u64)>,
     /// The offset of the first entry in the range.
     pub(crate) first: u64,
+    /// For a live session, the offset of the oldest entry in its first playlist.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) oldest: Option<u64>,
     pub(crate) first_producer_ms: u64,
     pub(crate) first_server_ms: u64,
     pub(crate) discontinuities: DiscontinuityMode,
@@ -61,6 +66,21 @@ pub(crate) enum DiscontinuityMode {
 }
 
 impl Session {
+    /// The offset before which the session has no entries.
+    pub(crate) fn start(&self) -> Offset {
+        Offset(self.oldest.unwrap_or(self.first))
+    }
+
+    pub(crate) fn range(&self) -> FragmentRange {
+        let (start_ms, end_ms) = self.range.unwrap_or((0, u64::MAX));
+        FragmentRange { clock: self.clock, start_ms, end_ms }
+    }
+
+    /// True if the token gives access to this fragment. Players can ask for any.
+    pub(crate) fn covers(&self, indexed: &Indexed) -> bool {
+        self.start() <= indexed.offset && self.range().contains(&indexed.entry)
+    }
+
     /// True if the mode and the format allow low-latency HLS.
     pub(crate) fn can_have_parts(&self) -> bool {
         self.mode == PlaybackMode::Live && !self.is_transport_stream
