@@ -8,6 +8,7 @@ use clap::{Parser, Subcommand};
 use storage::Backend;
 use telemetry::LogFormat;
 
+use crate::server::host_name;
 use crate::turn::TurnArgs;
 
 /// Amazon Kinesis on your own machines.
@@ -59,6 +60,10 @@ pub(crate) enum Command {
     /// Lead AWS's host names to Leat within a pod. Only the operator runs this command.
     #[cfg(feature = "kubernetes")]
     AwsNames(AwsNamesArgs),
+    /// Decode one fragment of a video stream. Only Leat itself runs this command.
+    #[cfg(feature = "vision")]
+    #[command(name = decoder_process::COMMAND, hide = true)]
+    Decode,
     /// Copy a seccomp profile that allows io_uring to the kubelet's directory of profiles.
     InstallSeccomp(InstallSeccompArgs),
     /// Test and check SQL applications, and run queries.
@@ -135,9 +140,13 @@ pub(crate) struct StandaloneArgs {
     #[command(flatten)]
     pub(crate) turn: TurnArgs,
     /// Accept only the access keys in this AWS shared credentials file, and verify signatures. Without
-    /// it, any credentials are accepted.
+    /// it, any credentials are accepted, from programs and web pages of this machine.
     #[arg(long, value_name = "FILE")]
     pub(crate) credentials_file: Option<PathBuf>,
+    /// Without --credentials-file, also answer requests to this host name, and web pages from it, on any
+    /// port. Such pages can read and delete everything. Repeatable.
+    #[arg(long = "allow-host", value_name = "NAME", value_delimiter = ',', value_parser = parse_host, conflicts_with = "credentials_file")]
+    pub(crate) allowed_hosts: Vec<String>,
     /// Serve HTTPS with this certificate chain (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     pub(crate) tls_cert: Option<PathBuf>,
@@ -328,6 +337,10 @@ pub(crate) struct InstallSeccompArgs {
     /// The destination, such as /host/seccomp/leat.json.
     #[arg(long, value_name = "FILE")]
     pub(crate) to: PathBuf,
+}
+
+fn parse_host(text: &str) -> Result<String, &'static str> {
+    host_name(text).ok_or("expected one host name, such as dev.example.com")
 }
 
 fn parse_account(text: &str) -> Result<String, String> {

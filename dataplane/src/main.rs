@@ -36,6 +36,11 @@ fn main() -> anyhow::Result<()> {
     // The allocator requests huge pages, and one used byte makes a whole page resident. An idle process would need
     // several times its memory. Older kernels do not support this call, and the error is ignored.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
+    // Its system calls are restricted, so it cannot have the threads of a runtime.
+    #[cfg(feature = "vision")]
+    if let Command::Decode = args.command {
+        return Ok(decoder_process::serve()?);
+    }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let mut standalone = None;
     let result = runtime.block_on(async {
@@ -58,6 +63,8 @@ fn main() -> anyhow::Result<()> {
             Command::FlinkFiles(args) => roles::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
             Command::AwsNames(args) => roles::flink::answer_for_aws(args).await,
+            #[cfg(feature = "vision")]
+            Command::Decode => unreachable!("it runs without a runtime"),
             Command::InstallSeccomp(args) => roles::seccomp::run(&args),
             #[cfg(feature = "analytics")]
             Command::Sql(command) => sql::run(&command).await,

@@ -1,12 +1,12 @@
 //! The HTTP server: connections, TLS, health and metrics. Requests for AWS services go to [`endpoint`].
 
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Once};
 use std::time::Duration;
 
-use aws_protocol::RequestId;
 use aws_protocol::dispatch::CORS_HEADERS;
+use aws_protocol::{Encoding, RequestId};
 use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 use hyper::body::Incoming;
@@ -24,8 +24,9 @@ use crate::tls::EndpointTls;
 #[cfg(all(feature = "analytics", feature = "kubernetes"))]
 pub(crate) use dashboard::Dashboards;
 use endpoint::Endpoint;
+pub(crate) use local_clients::{LocalClients, host_name};
 use memory::RequestMemory;
-use response::{ReplyBody, plain, typed};
+use response::{ReplyBody, error, plain, typed};
 pub(crate) use signaling::Channels;
 #[cfg(feature = "kubernetes")]
 pub(crate) use signaling::Gateways;
@@ -36,8 +37,10 @@ mod body;
 #[cfg(all(feature = "analytics", feature = "kubernetes"))]
 mod dashboard;
 mod endpoint;
+mod local_clients;
 mod memory;
 mod response;
+mod revocation;
 mod signaling;
 mod video;
 
@@ -59,6 +62,8 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
 pub(crate) struct ServerOptions {
     pub(crate) accounts: Arc<dyn Accounts>,
+    /// `None` if requests need an access key.
+    pub(crate) local_clients: Option<LocalClients>,
     pub(crate) tls: Option<EndpointTls>,
     /// The memory limit for request bodies and responses in progress.
     pub(crate) memory_bytes_max: usize,
@@ -211,6 +216,14 @@ impl Server {
         request: Request<Incoming>,
         connection: &Connection,
     ) -> Response<ReplyBody> {
+        if let Some(clients) = &self.options.local_clients
+            && let Err(refusal) = clients.check(request.uri(), request.headers())
+        {
+            // A browser hides the response from its user. A page can send any number of requests.
+            static WARNING: Once = Once::new();
+            WARNING.call_once(|| tracing::warn!("refused a request: {}", refusal.message));
+            return error(&refusal, StatusCode::FORBIDDEN, Encoding::Json);
+        }
         let id = RequestId::from_random(rand::random());
         let from_browser = request.headers().contains_key(header::ORIGIN);
         let (method, path) = (request.method().clone(), request.uri().path().to_owned());

@@ -103,7 +103,6 @@ pub(crate) struct Account {
     #[cfg(feature = "analytics")]
     pub(crate) applications: AccountApplications,
     pub(crate) video: video_api::VideoService,
-    pub(crate) authorizer: Option<Arc<dyn Authorizer>>,
 }
 
 /// The analytics applications of an account.
@@ -140,7 +139,7 @@ impl AccountApplications {
             enhanced_snapshots: self.enhanced_snapshots.clone(),
             dashboard: self.dashboard.clone(),
             samples: Arc::clone(&self.samples),
-            authorizer: account.authorizer.clone(),
+            authorizer: Some(account.streams.authorizer_with_policies()),
         })
     }
 }
@@ -233,6 +232,6 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         check: Arc::new(intake::check_deliverable),
         delivery_error: Arc::clone(&account.delivery_error),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
-        authorizer: account.authorizer.clone(),
+        authorizer: Some(account.streams.authorizer_with_policies()),
     })
 }

@@ -118,6 +118,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let readiness = Readiness::default();
     let server = Server::new(ServerOptions {
         accounts,
+        local_clients: None,
         tls,
         memory_bytes_max: args.memory_requests << 20,
         readiness: readiness.clone(),

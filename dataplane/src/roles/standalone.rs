@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail};
 #[cfg(feature = "analytics")]
 use application_catalog::{ApplicationCatalog, LocalApplicationCatalog};
-use auth::{Authenticator, Caller, CredentialStore};
+use auth::{Authenticator, Caller, CredentialsFile};
 use aws_service::Identity;
 use catalog::{Catalog, Entries, LocalCatalog};
 use delivery_catalog::{DeliveryCatalog, LocalDeliveryCatalog};
@@ -50,7 +50,7 @@ use crate::roles::engine::{self, EngineSettings};
 use crate::roles::groups::find_shard;
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
-use crate::server::{Channels, Server, ServerOptions};
+use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
 #[cfg(feature = "analytics")]
 use crate::services::AccountApplications;
 #[cfg(feature = "analytics")]
@@ -107,6 +107,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     let wanted = manifests::read(&args.manifests)?;
+    wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
     let lock = host::lock(&args.data_dir)?;
     inventory::check(&args.data_dir)?;
@@ -183,8 +184,13 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
     let identity = Identity { region: args.region.clone(), account: account.clone() };
-    let video =
-        videos.service(identity, &shards, Arc::clone(&context.stores), video_endpoint.clone());
+    let video = videos.service(
+        identity,
+        &shards,
+        Arc::clone(&context.stores),
+        video_endpoint.clone(),
+        streams.authorizer_with_policies(),
+    );
     let connector = Channels::default();
     let channels = LocalChannelCatalog::open(&args.data_dir.join("signaling-channels"))?;
     // Nothing else changes them before the server listens.
@@ -228,7 +234,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             }),
         },
         video: video.clone(),
-        authorizer: None,
     };
     let services = Services::new(&shared, &account);
     manifests::check_master_keys(&wanted.streams, &keys)?;
@@ -314,6 +319,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let readiness = Readiness::default();
     let server = Server::new(ServerOptions {
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account_id.clone() }),
+        local_clients: local_clients(&args),
         tls,
         memory_bytes_max: args.memory_requests << 20,
         readiness: readiness.clone(),
@@ -354,9 +360,18 @@ fn authenticator(args: &StandaloneArgs) -> anyhow::Result<Authenticator> {
         );
     };
     let text = std::fs::read_to_string(file).with_context(|| format!("read {}", file.display()))?;
-    let store =
-        CredentialStore::parse(&text).with_context(|| format!("read {}", file.display()))?;
+    let CredentialsFile { store, warnings } =
+        CredentialsFile::parse(&text).with_context(|| format!("read {}", file.display()))?;
+    for warning in warnings {
+        tracing::warn!("{}: {warning}", file.display());
+    }
     Ok(Authenticator::Store(store))
+}
+
+fn local_clients(args: &StandaloneArgs) -> Option<LocalClients> {
+    let video_host = args.video_endpoint.as_deref().and_then(host_name);
+    let allowed = args.allowed_hosts.iter().cloned().chain(video_host).collect();
+    args.credentials_file.is_none().then_some(LocalClients { allowed })
 }
 
 /// The master keys from --encryption-key-file. Without this option, the first start generates a key file in the data

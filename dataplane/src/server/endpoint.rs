@@ -5,7 +5,7 @@ use std::sync::Arc;
 use auth::{Authenticator, Caller, RequestParts, SignedRequest, User, chunks_sha256};
 use aws_protocol::dispatch::{Dispatch, DispatchError, DispatchedCall, dispatch};
 use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream};
-use aws_service::{EventStream, MediaReply, Reply};
+use aws_service::{EventStream, MediaReply, Reply, invalid_argument};
 use bytes::Bytes;
 use http::header::HeaderValue;
 use http::request::Parts;
@@ -20,8 +20,14 @@ use super::body::{
 };
 use super::memory::{CHUNKS_BYTES_MAX, RequestMemory};
 use super::response::{ReplyBody, error, plain, preflight, typed};
+use super::revocation::{Revoked, UsedKey};
 use super::{ClientInfo, Connection};
 use crate::accounts::Accounts;
+use crate::services::Services;
+
+/// The limit for the request of a long response, which is kept to check its permission again. The largest valid one, of
+/// GetMediaForFragmentList, has half of it.
+const KEPT_BODY_BYTES_MAX: usize = 256 << 10;
 
 /// Serves the AWS services of all accounts. Cheap to clone.
 #[derive(Clone)]
@@ -37,8 +43,8 @@ pub(super) struct Endpoint {
 /// The response to a request, with the memory that is reserved for it.
 enum Outcome {
     Body(Bytes, OwnedSemaphorePermit),
-    Events(EventStream),
-    Media(MediaReply),
+    Events(EventStream, Revoked),
+    Media(MediaReply, Revoked),
 }
 
 impl Endpoint {
@@ -71,17 +77,17 @@ impl Endpoint {
             Ok(Outcome::Body(reply, memory)) => {
                 typed(call.encoding.content_type(), ReplyBody::whole(reply, Some(memory)))
             }
-            Ok(Outcome::Events(EventStream { events, disconnect })) => {
+            Ok(Outcome::Events(EventStream { events, disconnect }, revoked)) => {
                 let connection = connection.clone();
                 tokio::spawn(async move {
                     if disconnect.await.is_ok() {
                         connection.disconnect.notify_one();
                     }
                 });
-                typed(event_stream::CONTENT_TYPE, ReplyBody::Events(events))
+                typed(event_stream::CONTENT_TYPE, ReplyBody::Revocable(events, revoked))
             }
-            Ok(Outcome::Media(MediaReply { content_type, length, pieces })) => {
-                let mut response = typed(content_type, ReplyBody::Events(pieces));
+            Ok(Outcome::Media(MediaReply { content_type, length, pieces }, revoked)) => {
+                let mut response = typed(content_type, ReplyBody::Revocable(pieces, revoked));
                 if let Some(length) = length {
                     response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
                 }
@@ -123,11 +129,15 @@ impl Endpoint {
         let request = aws_service::Request { operation, encoding, caller: &caller, body: &body };
         let (reply, reply_memory) =
             aws_service::call_with_memory(services.get(service), request, reserve).await?;
+        let revoked = || {
+            let key = UsedKey::new(&self.accounts, &authenticator, &signed);
+            revocation(key, services.clone(), service, request)
+        };
         let reply = match reply {
             Reply::Body(reply) => reply,
             // Events have their own memory limit.
-            Reply::Events(events) => return Ok(Outcome::Events(events)),
-            Reply::Media(media) => return Ok(Outcome::Media(media)),
+            Reply::Events(events) => return Ok(Outcome::Events(events, revoked()?)),
+            Reply::Media(media) => return Ok(Outcome::Media(media, revoked()?)),
         };
         // The response keeps the memory it needs until it has been sent.
         let mut memory = reply_memory.unwrap_or(request_memory);
@@ -176,6 +186,31 @@ impl Endpoint {
             }
         }
     }
+}
+
+/// Completes when the caller of a long response could no longer make the same request.
+fn revocation(
+    key: UsedKey,
+    services: Services,
+    service: &'static Declaration,
+    request: aws_service::Request<'_>,
+) -> Result<Revoked, ApiError> {
+    if KEPT_BODY_BYTES_MAX < request.body.bytes().len() {
+        let what =
+            format!("This operation takes a request of at most {KEPT_BODY_BYTES_MAX} bytes.");
+        return Err(invalid_argument(what));
+    }
+    let body = RequestBody::from(Bytes::copy_from_slice(request.body.bytes()));
+    let kept = Arc::new((services, request.operation.to_owned(), request.caller.clone(), body));
+    let encoding = request.encoding;
+    Ok(key.revoked(move || {
+        let kept = Arc::clone(&kept);
+        async move {
+            let (services, operation, caller, body) = &*kept;
+            let request = aws_service::Request { operation, encoding, caller, body };
+            aws_service::check_permission(services.get(service), request).await
+        }
+    }))
 }
 
 /// The headers that can be part of a signature: those with text values. HTTP/2 has `:authority` instead of the Host

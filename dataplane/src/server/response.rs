@@ -13,6 +13,8 @@ use http_body_util::Full;
 use hyper::body::{Body, Frame, SizeHint};
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::revocation::Revoked;
+
 pub(super) fn error(
     error: &ApiError,
     status: StatusCode,
@@ -66,7 +68,13 @@ pub(super) enum ReplyBody {
     Whole(Full<Bytes>),
     /// Each item is one event, or a piece of media.
     Events(Pin<Box<dyn Stream<Item = Bytes> + Send>>),
+    /// Like `Events`, but it fails when its caller loses access. So the client cannot take it for complete.
+    Revocable(Pin<Box<dyn Stream<Item = Bytes> + Send>>, Revoked),
 }
+
+#[derive(Debug, thiserror::Error)]
+#[error("the caller has lost access")]
+pub(super) struct RevokedError;
 
 impl ReplyBody {
     /// Holds `memory` until the bytes are sent. hyper drops the body earlier, so the memory belongs to the bytes.
@@ -99,31 +107,39 @@ impl<T: Into<Bytes>> From<T> for ReplyBody {
 
 impl Body for ReplyBody {
     type Data = Bytes;
-    type Error = std::convert::Infallible;
+    type Error = RevokedError;
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
-        match &mut *self {
-            ReplyBody::Whole(bytes) => Pin::new(bytes).poll_frame(context),
-            ReplyBody::Events(events) => {
-                events.poll_next_unpin(context).map(|event| Some(Ok(Frame::data(event?))))
+        let events = match &mut *self {
+            ReplyBody::Whole(bytes) => {
+                return Pin::new(bytes).poll_frame(context).map_err(|never| match never {});
             }
-        }
+            ReplyBody::Events(events) => events,
+            ReplyBody::Revocable(events, revoked) => {
+                if revoked.as_mut().poll(context).is_ready() {
+                    *self = ReplyBody::from("");
+                    return Poll::Ready(Some(Err(RevokedError)));
+                }
+                events
+            }
+        };
+        events.poll_next_unpin(context).map(|event| Some(Ok(Frame::data(event?))))
     }
 
     fn is_end_stream(&self) -> bool {
         match self {
             ReplyBody::Whole(bytes) => bytes.is_end_stream(),
-            ReplyBody::Events(_) => false,
+            ReplyBody::Events(_) | ReplyBody::Revocable(..) => false,
         }
     }
 
     fn size_hint(&self) -> SizeHint {
         match self {
             ReplyBody::Whole(bytes) => bytes.size_hint(),
-            ReplyBody::Events(_) => SizeHint::default(),
+            ReplyBody::Events(_) | ReplyBody::Revocable(..) => SizeHint::default(),
         }
     }
 }

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use auth::{Caller, RequestParts, SignedRequest, body_sha256};
+use auth::{RequestParts, SignedRequest, body_sha256};
 use aws_protocol::{ApiError, Encoding};
-use aws_service::invalid_argument;
 use futures_util::{SinkExt, StreamExt};
 use http::{HeaderMap, Method, Request, Response, StatusCode, header};
 use hyper::body::Incoming;
@@ -22,6 +21,8 @@ use video_api::{ChannelAccess, DECLARATION, Role, SignalingClient};
 
 use super::endpoint::signed_headers;
 use super::response::{ReplyBody, error, plain};
+use super::revocation::{Revoked, UsedKey};
+use super::video::service_of;
 use super::{Connection, ServerOptions};
 use crate::accounts::Accounts;
 pub(crate) use channels::Channels;
@@ -43,7 +44,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(30);
 const SEND_MAX: Duration = Duration::from_secs(10);
 /// The time for the closing handshake.
 const CLOSE_MAX: Duration = Duration::from_secs(1);
-/// As on AWS, clients must connect again after an hour, which checks their permission anew. They are told a minute before.
+/// As on AWS, clients must connect again after an hour. They are told a minute before.
 const CONNECTION_MAX: Duration = Duration::from_secs(3600);
 const GO_AWAY_BEFORE: Duration = Duration::from_secs(60);
 
@@ -96,10 +97,10 @@ impl SignalingEndpoint {
         };
         let upgrade = hyper::upgrade::on(&mut request);
         let connected = match self.access(role, request, connection).await {
-            Ok(access) => self.channels.connect(access).await,
+            Ok((access, revoked)) => self.channels.connect(access).await.map(|it| (it, revoked)),
             Err(refusal) => Err(refusal),
         };
-        let connected = match connected {
+        let (connected, revoked) = match connected {
             Ok(connected) => connected,
             Err(refusal) => {
                 return error(&refusal, DECLARATION.status(refusal.code), Encoding::RestJson);
@@ -110,7 +111,12 @@ impl SignalingEndpoint {
             let Ok(socket) = upgrade.await else { return };
             #[cfg_attr(not(feature = "kubernetes"), expect(unused_mut, reason = "for gateways"))]
             let mut socket = TokioIo::new(socket);
-            let stopped = async { drop(stopping.wait_for(|is_stopping| *is_stopping).await) };
+            let stopped = async {
+                tokio::select! {
+                    _ = stopping.wait_for(|is_stopping| *is_stopping) => {}
+                    () = revoked => {}
+                }
+            };
             let ended = match connected {
                 Connected::Here(client) => serve(socket, client, stopped).await,
                 #[cfg(feature = "kubernetes")]
@@ -140,7 +146,7 @@ impl SignalingEndpoint {
         role: Role,
         request: Request<Incoming>,
         connection: &Connection,
-    ) -> Result<ChannelAccess, ApiError> {
+    ) -> Result<(ChannelAccess, Revoked), ApiError> {
         let (parts, _) = request.into_parts();
         let headers = signed_headers(&parts);
         let query = parts.uri.query().unwrap_or_default();
@@ -153,13 +159,17 @@ impl SignalingEndpoint {
         signed.check_service(DECLARATION.signing_name)?;
         let authenticator = self.accounts.authenticator();
         let user = authenticator.authenticate(&signed, || body_sha256(b""), SystemClock.now())?;
-        let (account, _) = self.accounts.find(&user, &|| None)?;
-        let service = self.accounts.video(&account);
-        let service = service.ok_or_else(|| invalid_argument("The account does not exist."))?;
-        let peer = connection.peer;
-        let caller =
-            Caller { account, user: user.name, source_ip: peer.ip, is_secure: peer.is_secure };
-        service.channel_access(&caller, role, query).await
+        let (service, caller) = service_of(&*self.accounts, user, connection.peer)?;
+        let access = service.channel_access(&caller, role, query).await?;
+        let request = Arc::new((service, caller, query.to_owned()));
+        let revoked = UsedKey::new(&self.accounts, &authenticator, &signed).revoked(move || {
+            let request = Arc::clone(&request);
+            async move {
+                let (service, caller, query) = &*request;
+                service.channel_access(caller, role, query).await
+            }
+        });
+        Ok((access, revoked))
     }
 }
 

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use auth::{Caller, RequestParts, SignedRequest};
+use auth::{Caller, RequestParts, SignedRequest, User};
 use aws_protocol::{ApiError, Encoding};
-use aws_service::invalid_argument;
 use bytes::Bytes;
 use futures_util::stream;
 use http::{Method, Request, Response, StatusCode, header};
@@ -13,11 +12,12 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use model::{Clock, SystemClock};
 use tokio::sync::mpsc;
-use video_api::{DECLARATION, Progress, PutMedia, session_account};
+use video_api::{DECLARATION, Progress, PutMedia, VideoService, session_account};
 
-use super::Connection;
 use super::endpoint::signed_headers;
 use super::response::{ReplyBody, error, plain, typed};
+use super::revocation::UsedKey;
+use super::{ClientInfo, Connection};
 use crate::accounts::Accounts;
 
 /// Producers can append the path of PutMedia to an endpoint that already has it.
@@ -99,22 +99,27 @@ impl VideoEndpoint {
             headers: &headers,
         })?;
         signed.check_service(DECLARATION.signing_name)?;
-        let user = self.accounts.authenticator().authenticate_stream(&signed, SystemClock.now())?;
-        let (account, _) = self.accounts.find(&user, &|| None)?;
-        let service = self.accounts.video(&account);
-        let service = service.ok_or_else(|| invalid_argument("The account does not exist."))?;
-        let peer = connection.peer;
-        let caller =
-            Caller { account, user: user.name, source_ip: peer.ip, is_secure: peer.is_secure };
+        let authenticator = self.accounts.authenticator();
+        let user = authenticator.authenticate_stream(&signed, SystemClock.now())?;
+        let (service, caller) = service_of(&*self.accounts, user, connection.peer)?;
         let (acks, received) = mpsc::channel(ACKS_MAX);
         let media = service.put_media(&caller, &parts.headers, acks.clone()).await?;
         let stopped = service.stopped();
+        let request = Arc::new((service, caller, parts.headers.clone()));
+        let revoked = UsedKey::new(&self.accounts, &authenticator, &signed).revoked(move || {
+            let request = Arc::clone(&request);
+            async move {
+                let (service, caller, headers) = &*request;
+                service.authorize_producer(caller, headers).await
+            }
+        });
         let connection = connection.clone();
         tokio::spawn(async move {
             let mut body = body;
             let end = tokio::select! {
                 end = receive(&mut body, media) => end,
                 () = stopped => End::Broken,
+                () = revoked => End::Broken,
             };
             finish(end, body, acks, &connection).await;
         });
@@ -132,6 +137,17 @@ impl VideoEndpoint {
         *response.status_mut() = StatusCode::OK;
         Ok(response)
     }
+}
+
+/// The video streams and channels of a user's own account, and the user as their caller.
+pub(super) fn service_of(
+    accounts: &dyn Accounts,
+    user: User,
+    peer: ClientInfo,
+) -> Result<(VideoService, Caller), ApiError> {
+    let (account, services) = accounts.find(&user, &|| None)?;
+    let caller = Caller { account, user: user.name, source_ip: peer.ip, is_secure: peer.is_secure };
+    Ok((services.video, caller))
 }
 
 /// The page that a player requests.

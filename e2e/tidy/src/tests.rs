@@ -64,6 +64,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
             "camera",
             "catalog",
             "catalog-kube",
+            "decoder-process",
             "delivery",
             "delivery-catalog",
             "firehose-api",
@@ -134,6 +135,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
     ("load-generator", &["kinesis-client", "model"]),
     ("media", &[]),
     ("camera", &["media"]),
+    ("decoder-process", &["media", "pictures", "sound"]),
     ("pictures", &["media"]),
     ("sound", &["media"]),
     ("vision", &["pictures", "resources"]),
@@ -177,6 +179,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
     (
         "video-analysis",
         &[
+            "decoder-process",
             "delivery",
             "media",
             "model",
@@ -197,6 +200,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
             "aws-service",
             "catalog",
             "consumer",
+            "decoder-process",
             "media",
             "model",
             "pictures",

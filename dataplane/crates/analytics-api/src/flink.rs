@@ -303,6 +303,13 @@ impl CodeLocation {
     }
 }
 
+impl RestoreSettings {
+    /// True if the state can be that of another application, with values of its records.
+    pub(crate) fn has_foreign_state(given: Option<&RestoreSettings>) -> bool {
+        given.is_some_and(|given| given.SnapshotArn.is_some())
+    }
+}
+
 impl Run {
     pub(crate) fn apply(
         &self,

@@ -2,7 +2,7 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Nested, OneOf, Within, shapes};
-use aws_service::invalid_argument;
+use aws_service::{AdditionalPermission, invalid_argument};
 use resources::analytics_app::{DeliveryStreamRef, InputStartingPosition, SqlInput};
 use resources::delivery_stream::{LambdaTransform, Transform};
 use resources::pods::StreamRef;
@@ -10,8 +10,8 @@ use serde_json::Value;
 
 use crate::configuration::{Described, Draft, ENCODING, Resource, part_id, resource_name};
 use crate::schema::SourceSchema;
-use crate::target::Use;
 use crate::texts::{ID, SQL_NAME};
+use crate::uses;
 
 shapes! {
     /// AWS's `Input`, `InputUpdate` and `InputDescription`.
@@ -113,13 +113,17 @@ impl Input {
     }
 
     /// The permission that reading the input requires.
-    pub(crate) fn uses(&self) -> Result<Option<Use>, ApiError> {
+    pub(crate) fn uses(&self) -> Result<Option<AdditionalPermission>, ApiError> {
         let stream = self.KinesisStreamsInput.as_ref().map(|it| resource_name(it, "stream/"));
         let delivery = self.KinesisFirehoseInput.as_ref();
         let delivery = delivery.map(|it| resource_name(it, "deliverystream/"));
         Ok(match (stream.transpose()?, delivery.transpose()?) {
-            (Some(name), _) => Some(Use::read_stream(&name)?),
-            (_, Some(name)) => Some(Use::read_delivery_stream(&name)?),
+            (Some(name), _) => {
+                Some(AdditionalPermission::read_stream(Some(uses::stream_name(&name)?)))
+            }
+            (_, Some(name)) => {
+                Some(AdditionalPermission::read_delivery_stream(Some(uses::stream_name(&name)?)))
+            }
             _ => None,
         })
     }

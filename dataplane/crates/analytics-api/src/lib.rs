@@ -28,6 +28,7 @@ mod schema;
 mod service;
 mod target;
 mod texts;
+mod uses;
 mod vpc;
 
 pub use discovery::{DiscoveredSchema, Sample, SampleSource, Samples};

@@ -2,15 +2,15 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, shapes};
-use aws_service::invalid_argument;
+use aws_service::{AdditionalPermission, invalid_argument};
 use resources::analytics_app::{DeliveryStreamRef, OutputFormat, SqlOutput};
 use resources::delivery_stream::LambdaTransform;
 use resources::pods::StreamRef;
 
 use crate::configuration::{Described, Draft, Resource, part_id, resource_name};
 use crate::schema::FORMATS;
-use crate::target::Use;
 use crate::texts::{ID, SQL_NAME};
+use crate::uses;
 
 shapes! {
     /// AWS's `Output`, `OutputUpdate` and `OutputDescription`.
@@ -88,13 +88,17 @@ impl Output {
     }
 
     /// The permission that writing the results requires.
-    pub(crate) fn uses(&self) -> Result<Option<Use>, ApiError> {
+    pub(crate) fn uses(&self) -> Result<Option<AdditionalPermission>, ApiError> {
         let stream = self.KinesisStreamsOutput.as_ref().map(|it| resource_name(it, "stream/"));
         let delivery = self.KinesisFirehoseOutput.as_ref();
         let delivery = delivery.map(|it| resource_name(it, "deliverystream/"));
         Ok(match (stream.transpose()?, delivery.transpose()?) {
-            (Some(name), _) => Some(Use::write_stream(&name)?),
-            (_, Some(name)) => Some(Use::write_delivery_stream(&name)?),
+            (Some(name), _) => {
+                Some(AdditionalPermission::write_stream(Some(uses::stream_name(&name)?)))
+            }
+            (_, Some(name)) => {
+                Some(AdditionalPermission::write_delivery_stream(Some(uses::stream_name(&name)?)))
+            }
             _ => None,
         })
     }

@@ -4,15 +4,18 @@ use std::sync::Arc;
 
 use application_catalog::Application;
 use aws_protocol::ApiError;
-use aws_service::{AdditionalPermission, Identity, Permission, Target, invalid_argument};
+use aws_service::{AdditionalPermission, Identity, ResourceType, Target, invalid_argument};
 use model::StreamName;
 
 use crate::errors::APPLICATION;
 use crate::service::AnalyticsService;
+use crate::uses;
 
 pub(crate) type Call<'a> = aws_service::Call<'a, AnalyticsService>;
 
 pub(crate) const RBAC_RESOURCE: &str = "analyticsapps";
+pub(crate) const APPLICATION_TYPE: ResourceType =
+    ResourceType { rbac: RBAC_RESOURCE, service: "kinesisanalytics", prefix: "application" };
 
 pub(crate) fn arn(identity: &Identity, name: &StreamName) -> String {
     identity.arn("kinesisanalytics", format_args!("application/{name}"))
@@ -27,7 +30,7 @@ pub(crate) fn parse_name(name: Option<&String>) -> Result<StreamName, ApiError> 
 /// For operations that do not name an application.
 pub(crate) struct AllApplications {
     /// The streams that the operation reads.
-    pub(crate) uses: Vec<Use>,
+    pub(crate) uses: Vec<AdditionalPermission>,
 }
 
 impl Target for AllApplications {
@@ -45,8 +48,8 @@ impl Target for AllApplications {
         None
     }
 
-    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
-        self.uses.iter().map(|it| it.permission(identity)).collect()
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.uses.clone()
     }
 
     fn found(self, _: &Identity) -> Result<(), ApiError> {
@@ -58,19 +61,28 @@ impl Target for AllApplications {
 pub(crate) struct ApplicationTarget {
     name: StreamName,
     application: Option<Arc<Application>>,
-    uses: Vec<Use>,
+    uses: Vec<AdditionalPermission>,
 }
 
 impl ApplicationTarget {
     pub(crate) fn new(call: &Call<'_>, name: StreamName) -> ApplicationTarget {
-        ApplicationTarget::using(call, name, Vec::new())
+        let application = call.service.options.catalog.get(&name);
+        ApplicationTarget { name, application, uses: Vec::new() }
     }
 
-    /// For a change that lets the application use these streams. It requires the permission to use them: otherwise the
-    /// caller could read and write them through the application.
-    pub(crate) fn using(call: &Call<'_>, name: StreamName, uses: Vec<Use>) -> ApplicationTarget {
-        let application = call.service.options.catalog.get(&name);
-        ApplicationTarget { name, application, uses }
+    /// For a change of what the application does with records. It requires the permission to use the streams that the
+    /// application uses, and those that the change adds: otherwise the caller could read and write them through the
+    /// application.
+    pub(crate) fn reprogrammed(mut self, added: Vec<AdditionalPermission>) -> ApplicationTarget {
+        self.uses.extend(self.application.iter().flat_map(|it| uses::of(&it.spec)).chain(added));
+        self
+    }
+
+    /// For an operation that shows the logs of the application, which can have records of the streams that it reads.
+    pub(crate) fn inspected(self) -> ApplicationTarget {
+        let mut target = self.reprogrammed(Vec::new());
+        target.uses.retain(|it| it.permission.verb == "get");
+        target
     }
 }
 
@@ -89,8 +101,8 @@ impl Target for ApplicationTarget {
         Some(&self.name)
     }
 
-    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
-        self.uses.iter().map(|it| it.permission(identity)).collect()
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.uses.clone()
     }
 
     fn found(self, identity: &Identity) -> Result<Arc<Application>, ApiError> {
@@ -102,7 +114,7 @@ impl Target for ApplicationTarget {
 /// An application to create.
 pub(crate) struct NewApplication {
     pub(crate) name: StreamName,
-    pub(crate) uses: Vec<Use>,
+    pub(crate) uses: Vec<AdditionalPermission>,
 }
 
 impl Target for NewApplication {
@@ -120,62 +132,11 @@ impl Target for NewApplication {
         Some(&self.name)
     }
 
-    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
-        self.uses.iter().map(|it| it.permission(identity)).collect()
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.uses.clone()
     }
 
     fn found(self, _: &Identity) -> Result<StreamName, ApiError> {
         Ok(self.name)
-    }
-}
-
-/// A stream that an application reads or writes.
-pub(crate) struct Use {
-    action: &'static str,
-    verb: &'static str,
-    rbac_resource: &'static str,
-    name: StreamName,
-}
-
-impl Use {
-    pub(crate) fn read_stream(name: &str) -> Result<Use, ApiError> {
-        Use::new("kinesis:GetRecords", "get", "streams", name)
-    }
-
-    pub(crate) fn read_delivery_stream(name: &str) -> Result<Use, ApiError> {
-        Use::new("firehose:Get*", "get", "deliverystreams", name)
-    }
-
-    pub(crate) fn write_stream(name: &str) -> Result<Use, ApiError> {
-        Use::new("kinesis:PutRecords", "create", "streams", name)
-    }
-
-    pub(crate) fn write_delivery_stream(name: &str) -> Result<Use, ApiError> {
-        Use::new("firehose:PutRecordBatch", "create", "deliverystreams", name)
-    }
-
-    fn new(
-        action: &'static str,
-        verb: &'static str,
-        rbac_resource: &'static str,
-        name: &str,
-    ) -> Result<Use, ApiError> {
-        let wrong = |_| invalid_argument(format!("{name:?} is not the name of a stream."));
-        Ok(Use { action, verb, rbac_resource, name: name.parse().map_err(wrong)? })
-    }
-
-    fn permission(&self, identity: &Identity) -> AdditionalPermission {
-        let name = &self.name;
-        let arn = match self.rbac_resource {
-            "streams" => identity.arn("kinesis", format_args!("stream/{name}")),
-            _ => identity.arn("firehose", format_args!("deliverystream/{name}")),
-        };
-        AdditionalPermission {
-            action: self.action,
-            permission: Permission::new(self.verb).on("records"),
-            arn,
-            rbac_resource: self.rbac_resource,
-            name: name.clone(),
-        }
     }
 }

@@ -16,15 +16,15 @@
 
 mod canonical;
 mod credentials;
+mod credentials_file;
 mod error;
 mod policy;
 mod session;
 mod sigv4;
 mod time;
 
-pub use credentials::{
-    AccessKey, Authenticator, Credential, CredentialStore, CredentialsFileError, User,
-};
+pub use credentials::{AccessKey, Authenticator, Credential, CredentialStore, User};
+pub use credentials_file::{CredentialsFile, CredentialsFileError};
 pub use error::AuthError;
 pub use policy::{Caller, Policy, PolicyDecision, PolicyError};
 pub use session::SessionToken;

@@ -43,17 +43,20 @@ pub async fn authorize<T: Target>(
         (PolicyDecision::Allow, true) => true,
         (PolicyDecision::Allow, false) => permission.is_open_to_other_accounts,
     };
-    let denied = |action: &str, arn: &str| {
-        access_denied(service.declaration(), caller, action, arn, decision)
-    };
     if !is_allowed {
-        return Err(denied(action, &target.arn(identity)));
+        let decision = Some(decision).filter(|_| service.declaration().has_resource_policies);
+        return Err(access_denied(caller, action, &target.arn(identity), decision));
     }
-    for additional in target.additional_permissions(identity) {
-        let AdditionalPermission { action, permission, arn, rbac_resource, name } = additional;
-        let name = Some(&name);
-        if !is_owner || !has_access(service, caller, permission, rbac_resource, name).await? {
-            return Err(denied(action, &arn));
+    for additional in target.additional_permissions() {
+        let AdditionalPermission { action, permission, resource_type, name } = &additional;
+        let (resource, name) = (resource_type.rbac, name.as_ref());
+        if !is_owner || !has_access(service, caller, *permission, resource, name).await? {
+            return Err(access_denied(caller, action, &additional.arn(identity), None));
+        }
+        if let Some(arn) =
+            service.authorizer().and_then(|it| it.denying_resource(caller, &additional))
+        {
+            return Err(access_denied(caller, action, &arn, Some(PolicyDecision::Deny)));
         }
     }
     target.found(identity)

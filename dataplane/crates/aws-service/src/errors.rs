@@ -18,17 +18,17 @@ pub fn internal(error: &dyn std::fmt::Display) -> ApiError {
     ApiError::new(ErrorCode::InternalFailure, "Internal service failure.")
 }
 
+/// `decision` is `None` for resources that cannot have a policy.
 pub(crate) fn access_denied(
-    service: &Declaration,
     caller: &Caller,
     action: &str,
     arn: &str,
-    decision: PolicyDecision,
+    decision: Option<PolicyDecision>,
 ) -> ApiError {
-    let because = match (service.has_resource_policies, decision) {
-        (false, _) => "",
-        (true, PolicyDecision::Deny) => " with an explicit deny in a resource-based policy",
-        (true, _) => " because no resource-based policy allows the action",
+    let because = match decision {
+        None => "",
+        Some(PolicyDecision::Deny) => " with an explicit deny in a resource-based policy",
+        Some(_) => " because no resource-based policy allows the action",
     };
     ApiError::new(
         ErrorCode::AccessDeniedException,

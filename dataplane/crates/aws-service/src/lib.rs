@@ -46,10 +46,12 @@ pub use changes::Changes;
 pub use errors::{ResourceKind, internal, invalid_argument};
 pub use identity::Identity;
 pub use permission::{
-    AccessRequest, AdditionalPermission, Authorizer, Decision, Permission, Target,
+    AccessRequest, AdditionalPermission, Authorizer, Decision, Permission, ResourceType, Target,
 };
 pub use reply::{Body, EventStream, IntoReply, MediaReply, Reply};
-pub use service::{Refresh, Request, RunningOperation, Service, call, call_with_memory};
+pub use service::{
+    Refresh, Request, Run, RunningOperation, Service, call, call_with_memory, check_permission,
+};
 
 /// For [`operations!`].
 #[doc(hidden)]

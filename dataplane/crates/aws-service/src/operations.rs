@@ -33,13 +33,16 @@ macro_rules! operations {
                 $(stringify!($name) => {
                     let action = concat!($signing_name, ":", stringify!($name));
                     let call = $crate::Call::new(service, request, action, $module::PERMISSION);
-                    let reply = Box::pin(async move {
+                    let authorized = Box::pin(async move {
                         let (target, checked) = $module::check(&call)?;
                         let found = call.authorize(target).await?;
-                        let output = $module::run(service, found, checked).await?;
-                        Ok($crate::IntoReply::into_reply(output, request.encoding))
+                        let run: $crate::Run<'a> = Box::pin(async move {
+                            let output = $module::run(service, found, checked).await?;
+                            Ok($crate::IntoReply::into_reply(output, request.encoding))
+                        });
+                        Ok(run)
                     });
-                    Some($crate::RunningOperation { operation: stringify!($name), reply })
+                    Some($crate::RunningOperation { operation: stringify!($name), authorized })
                 })*
                 _ => None,
             }

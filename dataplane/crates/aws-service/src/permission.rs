@@ -3,7 +3,7 @@
 use std::future::Future;
 use std::pin::Pin;
 
-use auth::Policy;
+use auth::{Caller, Policy};
 use aws_protocol::ApiError;
 use model::StreamName;
 
@@ -75,7 +75,7 @@ pub trait Target: Send + Sync {
     }
 
     /// The permissions on other resources that the operation uses.
-    fn additional_permissions(&self, _: &Identity) -> Vec<AdditionalPermission> {
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
         Vec::new()
     }
 
@@ -87,16 +87,79 @@ pub trait Target: Send + Sync {
     fn found(self, identity: &Identity) -> Result<Self::Found, ApiError>;
 }
 
-/// A permission on a resource of another service, which has no policy.
+/// A permission on another resource, or on all of a type. An operation needs it if it gives its caller a way to the
+/// data there: a new delivery stream, for example, can send the records of its source anywhere.
+#[derive(Clone, Debug)]
 pub struct AdditionalPermission {
     /// The name of the action in policies, such as `kinesis:GetRecords`.
     pub action: &'static str,
     pub permission: Permission,
+    pub resource_type: ResourceType,
+    /// `None` means all resources of the type.
+    pub name: Option<StreamName>,
+}
+
+/// The names of a type of resources.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ResourceType {
+    /// In RBAC, such as `streams`.
+    pub rbac: &'static str,
+    /// In ARNs, such as `kinesis`.
+    pub service: &'static str,
+    /// In ARNs, before the name, such as `stream`.
+    pub prefix: &'static str,
+}
+
+impl ResourceType {
+    pub const STREAM: ResourceType =
+        ResourceType { rbac: "streams", service: "kinesis", prefix: "stream" };
+    pub const DELIVERY_STREAM: ResourceType =
+        ResourceType { rbac: "deliverystreams", service: "firehose", prefix: "deliverystream" };
+}
+
+impl AdditionalPermission {
+    #[must_use]
+    pub fn read_stream(name: Option<StreamName>) -> AdditionalPermission {
+        AdditionalPermission::on_records("kinesis:GetRecords", "get", ResourceType::STREAM, name)
+    }
+
+    #[must_use]
+    pub fn write_stream(name: Option<StreamName>) -> AdditionalPermission {
+        AdditionalPermission::on_records("kinesis:PutRecords", "create", ResourceType::STREAM, name)
+    }
+
+    #[must_use]
+    pub fn read_delivery_stream(name: Option<StreamName>) -> AdditionalPermission {
+        AdditionalPermission::on_records(
+            "firehose:Get*",
+            "get",
+            ResourceType::DELIVERY_STREAM,
+            name,
+        )
+    }
+
+    #[must_use]
+    pub fn write_delivery_stream(name: Option<StreamName>) -> AdditionalPermission {
+        let action = "firehose:PutRecordBatch";
+        AdditionalPermission::on_records(action, "create", ResourceType::DELIVERY_STREAM, name)
+    }
+
+    fn on_records(
+        action: &'static str,
+        verb: &'static str,
+        resource_type: ResourceType,
+        name: Option<StreamName>,
+    ) -> AdditionalPermission {
+        let permission = Permission::new(verb).on("records");
+        AdditionalPermission { action, permission, resource_type, name }
+    }
+
     /// The ARN of the resource, for error messages.
-    pub arn: String,
-    /// Such as `streams`.
-    pub rbac_resource: &'static str,
-    pub name: StreamName,
+    pub(crate) fn arn(&self, identity: &Identity) -> String {
+        let ResourceType { service, prefix, .. } = self.resource_type;
+        let name = self.name.as_ref().map_or("*", StreamName::as_str);
+        identity.arn(service, format_args!("{prefix}/{name}"))
+    }
 }
 
 /// A request to an [`Authorizer`].
@@ -124,4 +187,9 @@ pub trait Authorizer: Send + Sync {
 
     /// Waits for the decision.
     fn decide(&self, request: AccessRequest) -> Decision<'_>;
+
+    /// The ARN of a resource whose policy denies this permission to the caller.
+    fn denying_resource(&self, _: &Caller, _: &AdditionalPermission) -> Option<String> {
+        None
+    }
 }

@@ -60,10 +60,30 @@ pub trait Service: Send + Sync {
 /// The future of [`Service::refresh`].
 pub type Refresh<'a> = Pin<Box<dyn Future<Output = Result<bool, ChangeError>> + Send + 'a>>;
 
+/// Carries out an operation, and completes with the response.
+pub type Run<'a> = Pin<Box<dyn Future<Output = Result<Reply, ApiError>> + Send + 'a>>;
+
 pub struct RunningOperation<'a> {
     pub operation: &'static str,
-    /// Completes with the response.
-    pub reply: Pin<Box<dyn Future<Output = Result<Reply, ApiError>> + Send + 'a>>,
+    /// Checks the request and the permission of its caller, and changes nothing.
+    pub authorized: Pin<Box<dyn Future<Output = Result<Run<'a>, ApiError>> + Send + 'a>>,
+}
+
+impl RunningOperation<'_> {
+    async fn reply(self) -> Result<Reply, ApiError> {
+        self.authorized.await?.await
+    }
+}
+
+/// Checks the permission for a request without carrying it out.
+///
+/// # Errors
+/// The error that a call would return before it runs.
+pub async fn check_permission(service: &dyn Service, request: Request<'_>) -> Result<(), ApiError> {
+    match service.start(request) {
+        Some(running) => running.authorized.await.map(drop),
+        None => Err(service.unknown_operation(request.operation)),
+    }
 }
 
 /// Calls an operation of a service.
@@ -98,20 +118,20 @@ pub async fn call_with_memory<M, F: Future<Output = M>>(
         return Err(service.unknown_operation(request.operation));
     };
     let memory = reserve().await;
-    let started = Instant::now();
-    let mut result = running.reply.await.map(|reply| (reply, memory));
+    let (operation, started) = (running.operation, Instant::now());
+    let mut result = running.reply().await.map(|reply| (reply, memory));
     if result.as_ref().is_err_and(|error| error.code == ErrorCode::ResourceNotFoundException) {
         match service.refresh().await {
             Ok(false) => {}
             Ok(true) => {
                 if let Some(again) = service.start(request) {
                     let memory = reserve().await;
-                    result = again.reply.await.map(|reply| (reply, memory));
+                    result = again.reply().await.map(|reply| (reply, memory));
                 }
             }
             Err(error) => result = Err(uncertain(service.declaration(), &error)),
         }
     }
-    service.completed(running.operation, started.elapsed(), result.as_ref().err());
+    service.completed(operation, started.elapsed(), result.as_ref().err());
     result
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aws_protocol::ApiError;
-use aws_service::{AdditionalPermission, Identity, Permission, Target};
+use aws_service::{AdditionalPermission, Identity, ResourceType, Target};
 use delivery_catalog::DeliveryStream;
 use model::StreamName;
 
@@ -12,7 +12,7 @@ use crate::service::FirehoseService;
 
 pub(crate) type Call<'a> = aws_service::Call<'a, FirehoseService>;
 
-const RBAC_RESOURCE: &str = "deliverystreams";
+const RBAC_RESOURCE: &str = ResourceType::DELIVERY_STREAM.rbac;
 
 pub(crate) fn arn(identity: &Identity, name: &StreamName) -> String {
     identity.arn("firehose", format_args!("deliverystream/{name}"))
@@ -45,12 +45,28 @@ impl Target for AllDeliveryStreams {
 pub(crate) struct DeliveryStreamTarget {
     name: StreamName,
     stream: Option<Arc<DeliveryStream>>,
+    additional: Vec<AdditionalPermission>,
 }
 
 impl DeliveryStreamTarget {
     pub(crate) fn new(call: &Call<'_>, name: StreamName) -> DeliveryStreamTarget {
         let stream = call.service.options.catalog.get(&name);
-        DeliveryStreamTarget { name, stream }
+        DeliveryStreamTarget { name, stream, additional: Vec::new() }
+    }
+
+    /// For a change that can send the records elsewhere. It requires the permission to read them.
+    pub(crate) fn redirected(mut self) -> DeliveryStreamTarget {
+        let read = |stream: &Arc<DeliveryStream>| match stream
+            .spec
+            .source
+            .as_ref()
+            .and_then(|source| source.stream.as_ref())
+        {
+            Some(source) => AdditionalPermission::read_stream(source.name.parse().ok()),
+            None => AdditionalPermission::read_delivery_stream(Some(stream.name.clone())),
+        };
+        self.additional.extend(self.stream.as_ref().map(read));
+        self
     }
 }
 
@@ -67,6 +83,10 @@ impl Target for DeliveryStreamTarget {
 
     fn name(&self) -> Option<&StreamName> {
         Some(&self.name)
+    }
+
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.additional.clone()
     }
 
     fn found(self, identity: &Identity) -> Result<Arc<DeliveryStream>, ApiError> {
@@ -96,15 +116,11 @@ impl Target for NewDeliveryStream {
         Some(&self.name)
     }
 
-    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
-        let permission = |name: StreamName| AdditionalPermission {
-            action: "kinesis:GetRecords",
-            permission: Permission::new("get").on("records"),
-            arn: identity.arn("kinesis", format_args!("stream/{name}")),
-            rbac_resource: "streams",
-            name,
-        };
-        self.source.clone().map(permission).into_iter().collect()
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.source
+            .iter()
+            .map(|name| AdditionalPermission::read_stream(Some(name.clone())))
+            .collect()
     }
 
     fn found(self, _: &Identity) -> Result<StreamName, ApiError> {

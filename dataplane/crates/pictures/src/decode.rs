@@ -37,8 +37,27 @@ pub enum DecodeError {
     Damaged(String),
 }
 
+/// Selects the times of pictures. The selection sees all times of the video in ascending order, each with true for a key
+/// frame. No decoder runs.
+pub fn select_times(
+    fragment: &Fragment,
+    mut is_selected: impl FnMut(i64, bool) -> bool,
+) -> BTreeSet<i64> {
+    let frames =
+        video_track(fragment).into_iter().flat_map(|track| fragment.frames_of(track.number));
+    let mut times: Vec<(i64, bool)> = frames.map(|frame| (frame.time_ms, frame.is_key)).collect();
+    times.sort_unstable();
+    times.retain(|(time, is_key)| is_selected(*time, *is_key));
+    times.into_iter().map(|(time, _)| time).collect()
+}
+
+fn video_track(fragment: &Fragment) -> Option<&Track> {
+    fragment.tracks.iter().find(|track| track.kind == media::TrackKind::Video)
+}
+
 /// Decodes those pictures of a fragment whose time is selected, and passes them to `each` in the order in which they are
-/// shown. The selection sees all times of the fragment in ascending order, each with true for a key frame.
+/// shown. `is_selected` is as in [`select_times`]. The decoders have unsafe code, so a server calls this function only
+/// through the crate `decoder-process`.
 ///
 /// Damaged frames are left out if others can be decoded.
 ///
@@ -47,17 +66,12 @@ pub enum DecodeError {
 pub fn decode(
     fragment: &Fragment,
     bytes: &[u8],
-    mut is_selected: impl FnMut(i64, bool) -> bool,
+    is_selected: impl FnMut(i64, bool) -> bool,
     each: impl FnMut(Shown),
 ) -> Result<(), DecodeError> {
-    let track = fragment.tracks.iter().find(|track| track.kind == media::TrackKind::Video);
-    let track = track.ok_or(DecodeError::NoVideo)?;
+    let track = video_track(fragment).ok_or(DecodeError::NoVideo)?;
     let frames: Vec<&Frame> = fragment.frames_of(track.number).collect();
-    let mut times: Vec<(i64, bool)> =
-        frames.iter().map(|frame| (frame.time_ms, frame.is_key)).collect();
-    times.sort_unstable();
-    times.retain(|(time, is_key)| is_selected(*time, *is_key));
-    let times: BTreeSet<i64> = times.into_iter().map(|(time, _)| time).collect();
+    let times = select_times(fragment, is_selected);
     let Some(last) = frames.iter().rposition(|frame| times.contains(&frame.time_ms)) else {
         return Ok(());
     };

@@ -3,7 +3,7 @@
 use crate::bits::{Bits, unescape};
 
 /// The limit for the pixels of a picture: 4096 × 2304.
-pub(crate) const PIXELS_MAX: u64 = 4096 * 2304;
+pub const PIXELS_MAX: u64 = 4096 * 2304;
 /// Both standards allow no more pictures that others refer to.
 const REFERENCES_MAX: u32 = 16;
 

@@ -1,8 +1,5 @@
-//! Makes image files of a fragment.
+//! Makes image files of pictures.
 
-use media::{Fragment, FrameError, TrackKind};
-
-use crate::decode::{DecodeError, Shown, decode};
 use crate::encode::EncodeError;
 use crate::picture::Picture;
 
@@ -47,37 +44,4 @@ impl ImageSettings {
             ImageFormat::Png => image.to_png(),
         }
     }
-}
-
-/// Makes an image for each time, in milliseconds after the start of the fragment: the picture that is shown then. `None` means
-/// that there is none.
-///
-/// # Errors
-/// No picture of the fragment can be decoded.
-pub fn images_at(
-    fragment: &[u8],
-    times_ms: &[i64],
-    settings: &ImageSettings,
-) -> Result<Vec<Option<Vec<u8>>>, DecodeError> {
-    let parsed = Fragment::parse(fragment);
-    let parsed = parsed.map_err(|error: FrameError| DecodeError::Damaged(error.to_string()))?;
-    let video = parsed.tracks.iter().find(|track| track.kind == TrackKind::Video);
-    let video = video.ok_or(DecodeError::NoVideo)?;
-    let mut frames: Vec<i64> = parsed.frames_of(video.number).map(|frame| frame.time_ms).collect();
-    frames.sort_unstable();
-    // The first picture is also shown before its time, by which sound can begin earlier.
-    let shown_at = |time: i64| frames[..frames.partition_point(|it| *it <= time).max(1)].last();
-    let wanted: Vec<Option<&i64>> = match frames.is_empty() {
-        true => vec![None; times_ms.len()],
-        false => times_ms.iter().map(|time| shown_at(*time)).collect(),
-    };
-    let mut images = vec![None; times_ms.len()];
-    let write = |Shown { time_ms, picture }: Shown| {
-        let image = settings.write(&picture).ok();
-        for (image_at, _) in wanted.iter().enumerate().filter(|(_, it)| **it == Some(&time_ms)) {
-            images[image_at].clone_from(&image);
-        }
-    };
-    decode(&parsed, fragment, |time, _| wanted.contains(&Some(&time)), write)?;
-    Ok(images)
 }

@@ -14,7 +14,8 @@ mod header;
 mod images;
 mod picture;
 
-pub use decode::{DecodeError, Shown, decode};
+pub use decode::{DecodeError, Shown, decode, select_times};
 pub use encode::EncodeError;
-pub use images::{ImageFormat, ImageSettings, images_at};
+pub use header::PIXELS_MAX;
+pub use images::{ImageFormat, ImageSettings};
 pub use picture::{Picture, Rgb};

@@ -17,7 +17,8 @@ pub enum DecodeError {
     Damaged(String),
 }
 
-/// Calls `each` for the frames of the first audio track, with their times after the start of the fragment.
+/// Calls `each` for the frames of the first audio track, with their times after the start of the fragment. The
+/// decoder has unsafe code, so a server calls this function only through the crate `decoder-process`.
 ///
 /// # Errors
 /// See [`DecodeError`]. The frames before a damaged one are reported.

@@ -8,8 +8,8 @@ const FRAME_MS_MAX: i64 = 256;
 /// The sum of the squares of some samples from -1 to 1, and their number.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Power {
-    squares: f64,
-    samples: usize,
+    pub squares: f64,
+    pub samples: usize,
 }
 
 impl Power {

@@ -18,6 +18,7 @@ mod metrics;
 mod mode;
 mod monitoring;
 mod ops;
+mod policies;
 mod position;
 mod resource;
 mod routing;

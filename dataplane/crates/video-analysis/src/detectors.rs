@@ -1,6 +1,5 @@
 //! Runs detectors on the pictures or the sound of fragments.
 
-use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,7 +7,7 @@ use std::time::Duration;
 
 use delivery::Environment;
 use media::Fragment;
-use pictures::{DecodeError, Picture, Shown, decode};
+use pictures::{Picture, Shown, select_times};
 use resources::video_stream::{Detector, VideoStreamSpec};
 use sound::LevelMeter;
 use tokio::runtime::Handle;
@@ -151,25 +150,25 @@ impl Detectors {
         found: &mut Found,
     ) -> Result<(), String> {
         let start_ms = i64::try_from(fragment.producer_ms).unwrap_or(i64::MAX);
-        let selected: RefCell<HashMap<i64, Vec<usize>>> = RefCell::default();
+        let mut selected: HashMap<i64, Vec<usize>> = HashMap::new();
         let samplers = &mut self.samplers;
-        let select = |offset_ms: i64, is_key| {
+        let times = select_times(parsed, |offset_ms, is_key| {
             let time_ms = start_ms.saturating_add(offset_ms);
             let by = samplers.iter_mut().enumerate();
             let by = by.filter_map(|(at, sampler)| sampler.take(time_ms, is_key).then_some(at));
             let by: Vec<usize> = by.collect();
             let is_selected = !by.is_empty();
-            selected.borrow_mut().insert(offset_ms, by);
+            selected.insert(offset_ms, by);
             is_selected
-        };
+        });
         let (reporter, part) = (&self.reporter, &self.part);
         let wait = Waiting { runtime, is_stopped, status: &self.status };
         let mut follow = |detector: &mut RunningDetector, offset_ms: i64, objects| {
             let events = detector.detection.follow(start_ms.saturating_add(offset_ms), objects);
             reporter.report(&reporter.source(fragment, offset_ms), detector, &events, found);
         };
-        let decoded = decode(parsed, &fragment.bytes, select, |shown| {
-            for at in selected.borrow_mut().remove(&shown.time_ms).unwrap_or_default() {
+        let decoded = decoder_process::pictures(&fragment.bytes, times, |shown| {
+            for at in selected.remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
                 if let Method::Motion(motion) = &mut detector.detection.method {
                     let objects =
@@ -188,10 +187,7 @@ impl Detectors {
                 follow(detector, offset_ms, objects);
             }
         }
-        match decoded {
-            Ok(()) | Err(DecodeError::NoVideo) => Ok(()),
-            Err(error) => Err(error.to_string()),
-        }
+        decoded.map_err(|error| error.to_string())
     }
 
     fn analyse_sound(
@@ -200,7 +196,7 @@ impl Detectors {
         parsed: &Fragment,
         found: &mut Found,
     ) -> Result<(), String> {
-        let decoded = sound::decode(parsed, &fragment.bytes, |offset_ms, power| {
+        let decoded = decoder_process::sound(parsed, &fragment.bytes, |offset_ms, power| {
             let source = self.reporter.source(fragment, offset_ms);
             let time_ms = source.producer_ms.saturating_add(offset_ms);
             for detector in &mut self.detectors {

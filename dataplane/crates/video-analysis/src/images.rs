@@ -7,7 +7,7 @@ use delivery::{Environment, Store};
 use media::Fragment;
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, PutOptions};
-use pictures::{ImageFormat, ImageSettings, images_at};
+use pictures::{ImageFormat, ImageSettings};
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::video_stream::{ImageFormat as FormatName, ImageGeneration, ImageSelectorType};
 use video_api::StoredFragment;
@@ -77,11 +77,10 @@ impl Images {
         let mut times: Vec<i64> = parsed.frames.iter().map(|frame| frame.time_ms).collect();
         times.sort_unstable();
         times.retain(|time| self.sampler.take(start.saturating_add(*time), true));
-        let made = images_at(&fragment.bytes, &times, &self.settings);
-        let made = made.unwrap_or_else(|error| {
+        let (made, decoded) = decoder_process::images_at(&fragment.bytes, &times, &self.settings);
+        if let Err(error) = decoded {
             tracing::warn!(fragment = fragment.number, "an image cannot be made: {error}");
-            Vec::new()
-        });
+        }
         let (extension, content_type) = match self.settings.format {
             ImageFormat::Jpeg(_) => ("jpg", "image/jpeg"),
             ImageFormat::Png => ("png", "image/png"),

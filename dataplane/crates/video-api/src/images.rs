@@ -43,16 +43,17 @@ impl VideoService {
         let Some(fragment) = fragment else { return Ok(vec![None; count]) };
         let make = move || {
             let _held = (memory, decoding);
-            pictures::images_at(&fragment, &times_ms, &settings)
+            decoder_process::images_at(&fragment, &times_ms, &settings)
         };
         Ok(match tokio::task::spawn_blocking(make).await {
-            Ok(Ok(images)) => images,
-            Ok(Err(error)) => {
-                tracing::warn!(fragment = %entry.number, "making images of a fragment failed: {error}");
-                vec![None; count]
+            Ok((images, decoded)) => {
+                if let Err(error) = decoded {
+                    tracing::warn!(fragment = %entry.number, "making images of a fragment failed: {error}");
+                }
+                images
             }
             Err(panic) => {
-                tracing::error!(fragment = %entry.number, "the decoder failed: {panic}");
+                tracing::error!(fragment = %entry.number, "writing an image failed: {panic}");
                 vec![None; count]
             }
         })

@@ -71,8 +71,6 @@ impl VideoService {
         acks: mpsc::Sender<Bytes>,
     ) -> Result<PutMedia, ApiError> {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let reference =
-            StreamReference::parse(header("x-amzn-stream-name"), header("x-amzn-stream-arn"))?;
         let base_ms = match header("x-amzn-fragment-timecode-type") {
             Some("ABSOLUTE") => 0,
             Some("RELATIVE") => match header("x-amzn-producer-start-timestamp") {
@@ -83,10 +81,24 @@ impl VideoService {
             },
             _ => return Err(invalid_argument("x-amzn-fragment-timecode-type must be ABSOLUTE or RELATIVE.")),
         };
-        let target = VideoTarget::new(self, reference);
-        let stream = authorize(self, caller, ACTION, PERMISSION, target).await?;
+        let stream = self.authorize_producer(caller, headers).await?;
         let wants_acks = header("x-amzn-fragment-acknowledgment-required") != Some("0");
         self.receive(stream, base_ms, Some(acks).filter(|_| wants_acks)).await
+    }
+
+    /// Checks the permission for a PutMedia request, and returns its stream.
+    ///
+    /// # Errors
+    /// The headers name no stream, the caller lacks the permission, or the stream does not exist.
+    pub async fn authorize_producer(
+        &self,
+        caller: &Caller,
+        headers: &HeaderMap,
+    ) -> Result<Arc<VideoStream>, ApiError> {
+        let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+        let reference =
+            StreamReference::parse(header("x-amzn-stream-name"), header("x-amzn-stream-arn"))?;
+        authorize(self, caller, ACTION, PERMISSION, VideoTarget::new(self, reference)).await
     }
 
     /// Starts to store media from inside the process, such as a camera's. Its timecodes count from 1970, and nobody receives

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use aws_protocol::ApiError;
-use aws_service::{AdditionalPermission, Identity, Permission, Target, invalid_argument};
+use aws_service::{
+    AdditionalPermission, Identity, Permission, ResourceType, Target, invalid_argument,
+};
 use model::StreamName;
 use video_catalog::VideoStream;
 
@@ -13,6 +15,8 @@ use crate::service::VideoService;
 pub(crate) type Call<'a> = aws_service::Call<'a, VideoService>;
 
 const RBAC_RESOURCE: &str = "videostreams";
+const VIDEO_STREAM_TYPE: ResourceType =
+    ResourceType { rbac: RBAC_RESOURCE, service: "kinesisvideo", prefix: "stream" };
 
 /// The ARN ends with the time of creation, so that a later stream of the same name has another one.
 pub(crate) fn arn(identity: &Identity, stream: &VideoStream) -> String {
@@ -86,8 +90,7 @@ impl Target for AllVideoStreams {
 pub(crate) struct VideoTarget {
     reference: StreamReference,
     stream: Option<Arc<VideoStream>>,
-    /// A Stream to which the video stream will write, which the caller must be allowed to do.
-    pub(crate) written_stream: Option<StreamName>,
+    additional: Vec<AdditionalPermission>,
 }
 
 impl VideoTarget {
@@ -96,7 +99,22 @@ impl VideoTarget {
         let is_same = |stream: &Arc<VideoStream>| {
             reference.created_ms.is_none_or(|created| created == stream.created.0)
         };
-        VideoTarget { stream: stream.filter(is_same), reference, written_stream: None }
+        VideoTarget { stream: stream.filter(is_same), reference, additional: Vec::new() }
+    }
+
+    /// For a change that sends images or tags of the video elsewhere. The caller must be allowed to read the media.
+    pub(crate) fn require_reading(&mut self) {
+        self.additional.push(AdditionalPermission {
+            action: "kinesisvideo:GetMedia",
+            permission: Permission::new("get").on("media"),
+            resource_type: VIDEO_STREAM_TYPE,
+            name: Some(self.reference.name.clone()),
+        });
+    }
+
+    /// For a change after which the video stream writes to a Stream. The caller must be allowed to do so.
+    pub(crate) fn require_writing(&mut self, stream: StreamName) {
+        self.additional.push(AdditionalPermission::write_stream(Some(stream)));
     }
 }
 
@@ -118,15 +136,8 @@ impl Target for VideoTarget {
         Some(&self.reference.name)
     }
 
-    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
-        let permission = |name: &StreamName| AdditionalPermission {
-            action: "kinesis:PutRecords",
-            permission: Permission::new("create").on("records"),
-            arn: identity.arn("kinesis", format_args!("stream/{name}")),
-            rbac_resource: "streams",
-            name: name.clone(),
-        };
-        self.written_stream.iter().map(permission).collect()
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.additional.clone()
     }
 
     fn found(self, identity: &Identity) -> Result<Arc<VideoStream>, ApiError> {

@@ -108,9 +108,9 @@ impl Namespaces {
         let catalog = NamespaceCatalog::new(streams(), namespace);
         let sources = SourceStreams::new(streams(), deliveries(), namespace);
         let (errors, of) = (deliveries(), namespace.to_owned());
+        let own_streams = shared.streams(account, Arc::new(catalog), Some(authorizer));
         let account = Account {
             id: account.to_owned(),
-            streams: shared.streams(account, Arc::new(catalog), Some(Arc::clone(&authorizer))),
             // Firehose checks permissions before it stores records there.
             sources: shared.streams(account, Arc::new(sources), None),
             delivery_streams: Arc::new(DeliveryNamespace::new(deliveries(), namespace)),
@@ -124,7 +124,7 @@ impl Namespaces {
                 namespace,
                 &self.options.video_endpoint,
                 secrets::buckets(client.clone(), namespace, &shared.region),
-                Some(Arc::clone(&authorizer)),
+                Some(own_streams.authorizer_with_policies()),
             )
             .with_signaling(SignalingOptions {
                 channels: Arc::new(ChannelNamespace::new(
@@ -134,7 +134,7 @@ impl Namespaces {
                 connector: Arc::clone(&self.options.connector),
                 turn: self.options.turn.clone(),
             }),
-            authorizer: Some(authorizer),
+            streams: own_streams,
         };
         Services::new(shared, &account)
     }

@@ -34,12 +34,15 @@ pub(super) struct DesiredResources {
     pub(super) secrets: LocalSecrets,
     /// Log lines about fields that have no effect here.
     pub(super) notes: Vec<String>,
+    /// Log lines about resources that the files have more than once.
+    pub(super) warnings: Vec<String>,
 }
 
 /// Reads and validates all files. The error lists every fault.
 pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
     let mut wanted = DesiredResources::default();
     let mut errors = Vec::new();
+    let mut earlier_files = BTreeMap::new();
     for file in files {
         let path = file.display();
         let content = std::fs::read(file).with_context(|| format!("read {path}"))?;
@@ -56,6 +59,16 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
         });
         for (number, manifest) in manifests.into_iter().enumerate() {
             let resource = format!("{}/{}", manifest.kind(), manifest.name());
+            if let Some(earlier) =
+                earlier_files.insert((manifest.kind(), stored_name(&manifest).to_owned()), file)
+            {
+                let line = Manifest::line_of(&yaml, number, "metadata.name").unwrap_or(1);
+                wanted.warnings.push(format!(
+                    "{path}: line {line}: {resource}: an earlier resource in {} has the same name, and this one \
+                     overrides it; rename or remove one of the two",
+                    earlier.display()
+                ));
+            }
             for error in wanted.take(manifest).err().unwrap_or_default() {
                 let line = Manifest::line_of(&yaml, number, &error.field).unwrap_or(1);
                 errors.push(format!("{path}: line {line}: {resource}: {error}"));
@@ -68,6 +81,14 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
         return Ok(wanted);
     }
     bail!("nothing was applied:\n  {}", errors.join("\n  "))
+}
+
+/// The name under which a single process stores a resource. It has no namespaces.
+fn stored_name(manifest: &Manifest) -> &str {
+    match manifest {
+        Manifest::Stream(stream) => stream.stream_name(),
+        _ => manifest.name(),
+    }
 }
 
 impl DesiredResources {

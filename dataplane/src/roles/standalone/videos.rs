@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use aws_service::Identity;
+use aws_service::{Authorizer, Identity};
 use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream, StreamUid};
 use delivery::Stores;
 use encryption::{MasterKeys, UnwrapError};
@@ -65,6 +65,7 @@ impl Videos {
         shards: &Shards,
         stores: Arc<dyn Stores>,
         endpoint: DataEndpoint,
+        authorizer: Arc<dyn Authorizer>,
     ) -> VideoService {
         let keys = Arc::clone(&self.keys);
         VideoService::new(VideoOptions {
@@ -78,7 +79,7 @@ impl Videos {
             endpoint: Arc::new(move || endpoint.0.get().cloned().unwrap_or_default()),
             session_key: Arc::new(|stream| stream.session_key),
             has_key: Arc::new(move |id: &str| keys.contains(id)),
-            authorizer: None,
+            authorizer: Some(authorizer),
         })
     }
 

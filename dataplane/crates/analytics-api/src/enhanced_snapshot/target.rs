@@ -23,11 +23,18 @@ pub(crate) fn snapshot_name(name: Option<&String>) -> Result<StreamName, ApiErro
 pub(crate) struct SnapshotTarget {
     name: StreamName,
     snapshot: Option<Arc<EnhancedSnapshot>>,
+    additional: Vec<AdditionalPermission>,
 }
 
 impl SnapshotTarget {
     pub(crate) fn new(call: &Call<'_>, name: StreamName) -> Result<SnapshotTarget, ApiError> {
-        Ok(SnapshotTarget { snapshot: call.service.snapshot_catalog()?.get(&name), name })
+        let snapshot = call.service.snapshot_catalog()?.get(&name);
+        Ok(SnapshotTarget { name, snapshot, additional: Vec::new() })
+    }
+
+    /// For a copy of the state, which can have values from the records of any stream.
+    pub(crate) fn exported(self) -> SnapshotTarget {
+        SnapshotTarget { additional: vec![AdditionalPermission::read_stream(None)], ..self }
     }
 }
 
@@ -44,6 +51,10 @@ impl Target for SnapshotTarget {
 
     fn name(&self) -> Option<&StreamName> {
         Some(&self.name)
+    }
+
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
+        self.additional.clone()
     }
 
     fn found(self, identity: &Identity) -> Result<Arc<EnhancedSnapshot>, ApiError> {
@@ -73,13 +84,12 @@ impl Target for NewSnapshot {
         Some(&self.name)
     }
 
-    fn additional_permissions(&self, identity: &Identity) -> Vec<AdditionalPermission> {
+    fn additional_permissions(&self) -> Vec<AdditionalPermission> {
         let permission = |name: &StreamName| AdditionalPermission {
             action: "kinesisanalytics:CreateSnapshot",
             permission: Permission::new("update"),
-            arn: target::arn(identity, name),
-            rbac_resource: target::RBAC_RESOURCE,
-            name: name.clone(),
+            resource_type: target::APPLICATION_TYPE,
+            name: Some(name.clone()),
         };
         self.application.iter().map(permission).collect()
     }

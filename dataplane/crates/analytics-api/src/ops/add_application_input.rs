@@ -34,7 +34,7 @@ pub(crate) fn check(
     let expected = expected_version(request.CurrentApplicationVersionId, None)?;
     let uses = request.Input.as_ref().map(Input::uses).transpose()?.flatten().into_iter().collect();
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::using(call, name, uses), (request, expected)))
+    Ok((ApplicationTarget::new(call, name).reprogrammed(uses), (request, expected)))
 }
 
 pub(crate) async fn run(

@@ -34,7 +34,7 @@ pub(crate) fn check(
     check_request(&request)?;
     let expected = expected_version(request.CurrentApplicationVersionId, None)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), (request, expected)))
+    Ok((ApplicationTarget::new(call, name).reprogrammed(Vec::new()), (request, expected)))
 }
 
 pub(crate) async fn run(

@@ -35,7 +35,7 @@ pub(crate) fn check(
     let uses =
         request.Output.as_ref().map(Output::uses).transpose()?.flatten().into_iter().collect();
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::using(call, name, uses), (request, expected)))
+    Ok((ApplicationTarget::new(call, name).reprogrammed(uses), (request, expected)))
 }
 
 pub(crate) async fn run(

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use application_catalog::Application;
 use aws_protocol::shapes::{Anything, Counted, Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
 use catalog::StreamUid;
 use model::StreamName;
 use resources::analytics_app::{
@@ -26,8 +26,9 @@ use crate::logging::{self, LoggingOption};
 use crate::output::Output as SqlOutputShape;
 use crate::reference::Reference;
 use crate::service::AnalyticsService;
-use crate::target::{Call, NewApplication, Use, parse_name};
+use crate::target::{Call, NewApplication, parse_name};
 use crate::texts::{ARN, CODE, NAME};
+use crate::uses;
 use crate::vpc::{self, VpcConfiguration};
 
 shapes! {
@@ -93,11 +94,12 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(NewApplication, Request), ApiErr
             "The runtime {runtime} is not supported; use {RUNTIME} or one of Apache Flink, as in FLINK-1_20."
         )));
     }
+    let uses = if runtime == RUNTIME { request.sql().uses()? } else { uses::any_stream() };
     let sql = request.sql();
     request.ApplicationConfiguration.get_or_insert_default().SqlApplicationConfiguration =
         Some(sql);
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((NewApplication { name, uses: request.sql().uses()? }, request))
+    Ok((NewApplication { name, uses }, request))
 }
 
 pub(crate) async fn run(
@@ -207,7 +209,7 @@ impl Configuration {
 }
 
 impl SqlConfiguration {
-    fn uses(&self) -> Result<Vec<Use>, ApiError> {
+    fn uses(&self) -> Result<Vec<AdditionalPermission>, ApiError> {
         let inputs = self.Inputs.iter().flatten().map(Input::uses);
         let outputs = self.Outputs.iter().flatten().map(SqlOutputShape::uses);
         inputs.chain(outputs).filter_map(Result::transpose).collect()

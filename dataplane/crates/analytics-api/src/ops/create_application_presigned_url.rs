@@ -33,7 +33,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Request), Api
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request))
+    Ok((ApplicationTarget::new(call, name).inspected(), request))
 }
 
 pub(crate) async fn run(

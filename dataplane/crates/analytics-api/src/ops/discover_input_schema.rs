@@ -2,7 +2,7 @@
 
 use aws_protocol::shapes::{Anything, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
 use model::StreamName;
 use resources::analytics_app::S3Location;
 use serde::Serialize;
@@ -14,7 +14,7 @@ use crate::discovery::SampleSource;
 use crate::input::StartingPosition;
 use crate::schema::SourceSchema;
 use crate::service::AnalyticsService;
-use crate::target::{AllApplications, Call, Use};
+use crate::target::{AllApplications, Call};
 use crate::texts::{ARN, KEY};
 
 shapes! {
@@ -53,9 +53,11 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(AllApplications, SampleSource), 
     }
     let source = request.source()?;
     let uses = match &source {
-        SampleSource::Stream { name, .. } => vec![Use::read_stream(name.as_str())?],
+        SampleSource::Stream { name, .. } => {
+            vec![AdditionalPermission::read_stream(Some(name.clone()))]
+        }
         SampleSource::DeliveryStream { name, .. } => {
-            vec![Use::read_delivery_stream(name.as_str())?]
+            vec![AdditionalPermission::read_delivery_stream(Some(name.clone()))]
         }
         SampleSource::Object(_) => Vec::new(),
     };

@@ -42,7 +42,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, BucketDirectory)
     let destination = request.ExportDestinationConfiguration.unwrap_or_default();
     Encryption::check_destination(destination.DestinationEncryptionConfiguration.as_ref())?;
     let to = Location::directory(destination.DestinationS3PrefixLocation.as_ref())?;
-    Ok((SnapshotTarget::new(call, snapshot_name(request.SnapshotName.as_ref())?)?, to))
+    Ok((SnapshotTarget::new(call, snapshot_name(request.SnapshotName.as_ref())?)?.exported(), to))
 }
 
 pub(crate) async fn run(

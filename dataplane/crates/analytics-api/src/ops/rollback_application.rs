@@ -37,7 +37,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, ExpectedVersi
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
     let version = request.CurrentApplicationVersionId.and_then(|it| u64::try_from(it).ok());
-    Ok((ApplicationTarget::new(call, name), ExpectedVersion(version)))
+    Ok((ApplicationTarget::new(call, name).reprogrammed(Vec::new()), ExpectedVersion(version)))
 }
 
 pub(crate) async fn run(

@@ -47,7 +47,14 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Request), Api
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request))
+    let mut target = ApplicationTarget::new(call, name);
+    let run = request.RunConfiguration.as_ref();
+    if RestoreSettings::has_foreign_state(
+        run.and_then(|it| it.ApplicationRestoreConfiguration.as_ref()),
+    ) {
+        target = target.reprogrammed(Vec::new());
+    }
+    Ok((target, request))
 }
 
 pub(crate) async fn run(

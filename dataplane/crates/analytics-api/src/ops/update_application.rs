@@ -5,7 +5,7 @@ use std::sync::Arc;
 use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Checks, Each, Nested, Shape, Within, shapes};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
 use resources::analytics_app::Runtime;
 use serde::Serialize;
 
@@ -14,13 +14,15 @@ use super::{expected_version, operations};
 use crate::configuration::{Draft, SERVICE_ROLE};
 use crate::description::{Detail, RUNTIME};
 use crate::errors::part_not_found;
-use crate::flink::{self, FlinkConfiguration, FlinkSettings, Properties, Run, SnapshotSettings};
+use crate::flink::{
+    self, FlinkConfiguration, FlinkSettings, Properties, RestoreSettings, Run, SnapshotSettings,
+};
 use crate::input::{self, Input};
 use crate::logging::{self, LoggingOption};
 use crate::output::{self, Output as SqlOutput};
 use crate::reference::{self, Reference};
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, Use, parse_name};
+use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::{ARN, CODE, NAME, TOKEN};
 use crate::vpc::{self, VpcConfiguration};
 
@@ -83,15 +85,17 @@ pub(crate) fn check(
     checks.finish()?;
     let token = request.ConditionalToken.as_ref();
     let expected = expected_version(request.CurrentApplicationVersionId, token)?;
-    let mut uses: Vec<Use> = Vec::new();
+    let mut uses: Vec<AdditionalPermission> = Vec::new();
     for update in request.sql_updates() {
         let inputs = update.InputUpdates.iter().flatten().map(Input::uses);
         let outputs = update.OutputUpdates.iter().flatten().map(SqlOutput::uses);
         let new = inputs.chain(outputs).filter_map(Result::transpose);
-        uses.extend(new.collect::<Result<Vec<Use>, ApiError>>()?);
+        uses.extend(new.collect::<Result<Vec<AdditionalPermission>, ApiError>>()?);
     }
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::using(call, name, uses), (request, expected)))
+    let target = ApplicationTarget::new(call, name);
+    let target = if request.changes_program() { target.reprogrammed(uses) } else { target };
+    Ok((target, (request, expected)))
 }
 
 pub(crate) async fn run(
@@ -108,6 +112,20 @@ pub(crate) async fn run(
 }
 
 impl Request {
+    /// False for changes of parallelism, checkpoints, logging and the like.
+    fn changes_program(&self) -> bool {
+        let has_code = |it: &ConfigurationUpdate| {
+            it.ApplicationCodeConfigurationUpdate.is_some()
+                || it.EnvironmentPropertyUpdates.is_some()
+        };
+        let run = self.RunConfigurationUpdate.as_ref();
+        self.sql_updates().next().is_some()
+            || self.ApplicationConfigurationUpdate.as_ref().is_some_and(has_code)
+            || RestoreSettings::has_foreign_state(
+                run.and_then(|it| it.ApplicationRestoreConfiguration.as_ref()),
+            )
+    }
+
     fn sql_updates(&self) -> impl Iterator<Item = &SqlUpdate> {
         let configuration = self.ApplicationConfigurationUpdate.as_ref();
         let sql = configuration.and_then(|it| it.SqlApplicationConfigurationUpdate.as_ref());

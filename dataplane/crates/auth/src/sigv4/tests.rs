@@ -10,7 +10,7 @@ use aws_sigv4::sign::v4;
 use proptest::prelude::*;
 
 use super::*;
-use crate::credentials::{Authenticator, CredentialStore};
+use crate::{Authenticator, CredentialsFile};
 
 mod published;
 mod recorded;
@@ -375,7 +375,7 @@ proptest! {
             if in_query { SignatureLocation::QueryParams } else { SignatureLocation::Headers };
         let signed = sign_with_sdk("/path", "a=b", b"some body", location);
         let store = "[x]\naws_access_key_id=AKIDEXAMPLE\naws_secret_access_key=".to_owned() + SECRET_KEY;
-        let authenticator = Authenticator::Store(CredentialStore::parse(&store).unwrap());
+        let authenticator = Authenticator::Store(CredentialsFile::parse(&store).unwrap().store);
         prop_assert_eq!(signed.authenticate(&authenticator), Ok(()));
 
         let mut changed = signed.clone();

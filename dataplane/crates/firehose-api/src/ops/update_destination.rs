@@ -37,7 +37,7 @@ pub(crate) fn check(
     destinations.check(&mut checks, "");
     checks.finish()?;
     let name = parse_name(request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), (request, destinations)))
+    Ok((DeliveryStreamTarget::new(call, name).redirected(), (request, destinations)))
 }
 
 pub(crate) async fn run(

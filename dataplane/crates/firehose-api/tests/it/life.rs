@@ -222,6 +222,7 @@ async fn users_need_permission_for_each_operation() {
         "get deliverystreams/tags s",
         "update deliverystreams/tags s",
         "create deliverystreams/records s",
+        "get deliverystreams/records s",
     ];
     let fixture = Fixture::with_authorizer(Some(Arc::new(ListedAccess(rights))));
     fixture.create("s", to_bucket()).await;

@@ -44,7 +44,6 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(StreamTarget, Option<u32>), ApiE
     let warm = check_warm(&mut checks, warm_throughput_mibps);
     checks.finish()?;
     let name = named.resolve()?;
-    check_committed(&call.service.options.catalog.account(), call.service.now())?;
     Ok((StreamTarget::new(call, name), warm))
 }
 
@@ -53,6 +52,7 @@ pub(crate) async fn run(
     stream: Arc<Stream>,
     warm: Option<u32>,
 ) -> Result<Body<Output>, ApiError> {
+    check_committed(&service.options.catalog.account(), service.now())?;
     let change = service.change_active(&stream.name, |stream| {
         check_on_demand(&stream.settings, "WarmThroughputMiBps")?;
         let is_new = stream.settings.warm_mib_per_second != warm;

@@ -51,7 +51,10 @@ pub(crate) const PERMISSION: Permission = Permission::new("update");
 pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Option<ImageGeneration>), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    let target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
+    let mut target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
+    if request.ImageGenerationConfiguration.is_some() {
+        target.require_reading();
+    }
     Ok((target, request.ImageGenerationConfiguration.map(Configuration::into_spec).transpose()?))
 }
 

@@ -55,12 +55,13 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Option<Wanted>), Ap
     check_request(&request)?;
     let mut target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
     let Some(configuration) = request.NotificationConfiguration else { return Ok((target, None)) };
+    target.require_reading();
     let uri = configuration.DestinationConfig.and_then(|it| it.Uri).unwrap_or_default();
     let streams = call.service.identity().arn("kinesis", format_args!("stream/"));
     let receiver = match uri.strip_prefix(&streams).and_then(|name| name.parse::<StreamName>().ok())
     {
         Some(name) => {
-            target.written_stream = Some(name.clone());
+            target.require_writing(name.clone());
             Receiver::Stream(name)
         }
         None if is_url(&uri) => Receiver::Webhook(uri),

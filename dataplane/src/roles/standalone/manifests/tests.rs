@@ -101,3 +101,41 @@ fn an_unknown_master_key_is_an_error() {
         "{error}"
     );
 }
+
+#[test]
+fn a_resource_that_the_files_have_twice_is_warned_of() {
+    let directory = tempfile::tempdir().unwrap();
+    let resource = |kind: &str, metadata: &str, rest: &str| {
+        let version = if rest.starts_with("spec") { "leat.dev/v1alpha1" } else { "v1" };
+        format!("---\napiVersion: {version}\nkind: {kind}\nmetadata: {{{metadata}}}\n{rest}\n")
+    };
+    let warnings = |first: &str, second: &str| {
+        let files = [("a.yaml", first), ("b.yaml", second)].map(|(name, yaml)| {
+            std::fs::write(directory.path().join(name), yaml).unwrap();
+            directory.path().join(name)
+        });
+        read(&files).unwrap().warnings.concat().replace(directory.path().to_str().unwrap(), "")
+    };
+    for (kind, rest) in [
+        ("Stream", "spec: {}"),
+        ("DeliveryStream", "spec: {destination: {s3: {bucket: lake}}}"),
+        ("VideoStream", "spec: {}"),
+        ("SignalingChannel", "spec: {}"),
+        ("Secret", "data: {}"),
+        ("ConfigMap", "data: {}"),
+    ] {
+        let (one, other) =
+            (resource(kind, "name: a", rest), resource(kind, "name: a, namespace: b", rest));
+        let want =
+            format!("{}/a: an earlier resource in /a.yaml has the same name", kind.to_lowercase());
+        assert!(warnings(&one, &other).starts_with(&format!("/b.yaml: line 4: {want}")), "{kind}");
+        assert!(
+            warnings(&one.repeat(2), "").starts_with(&format!("/a.yaml: line 9: {want}")),
+            "{kind}"
+        );
+        assert_eq!(warnings(&one, &resource(kind, "name: b", rest)), "");
+    }
+    let stream = resource("Stream", "name: a", "spec: {}");
+    assert_ne!(warnings(&stream, &resource("Stream", "name: b", "spec: {streamName: a}")), "");
+    assert_eq!(warnings(&stream, &resource("VideoStream", "name: a", "spec: {}")), "");
+}

@@ -1,0 +1,68 @@
+//! The child process: it reads one job from standard input, and writes the replies to standard output.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Read, Write};
+use std::os::fd::AsFd;
+
+use media::Fragment;
+use pictures::{Picture, Shown};
+use sound::Power;
+
+use crate::message::{self, Job, Reply};
+use crate::sandbox;
+
+/// Restricts this process, and decodes one fragment. The process must have no other thread.
+///
+/// # Errors
+/// The server has closed the connection.
+pub fn serve() -> io::Result<()> {
+    // `Stdout` would search each picture for line ends.
+    let mut output = BufWriter::new(File::from(io::stdout().as_fd().try_clone_to_owned()?));
+    sandbox::limit_resources()?;
+    if let Err(why) = sandbox::restrict_system_calls(output.get_ref().as_fd()) {
+        message::write(&mut output, &Reply::Unrestricted(why.to_string()))?;
+    }
+    let mut input = io::stdin().lock();
+    let job = message::read(&mut input, usize::MAX)?;
+    let mut bytes = Vec::new();
+    input.read_to_end(&mut bytes)?;
+    let end = decode(&job, &bytes, &mut output)?;
+    message::write(&mut output, &Reply::End(end))?;
+    output.flush()
+}
+
+/// The inner error is that of the decoder.
+fn decode(job: &Job, bytes: &[u8], output: &mut impl Write) -> io::Result<Result<(), String>> {
+    let fragment = match Fragment::parse(bytes) {
+        Ok(fragment) => fragment,
+        Err(error) => return Ok(Err(error.to_string())),
+    };
+    let mut written = Ok(());
+    let mut send = |reply: Reply, planes: &[Vec<u8>]| {
+        if written.is_ok() {
+            written = message::write(output, &reply)
+                .and_then(|()| planes.iter().try_for_each(|plane| output.write_all(plane)));
+        }
+    };
+    let decoded = match job {
+        Job::Pictures(times) => {
+            let each = |Shown { time_ms, picture: Picture { width, height, y, u, v } }| {
+                send(
+                    Reply::Picture { time_ms, width: width as u32, height: height as u32 },
+                    &[y, u, v],
+                );
+            };
+            match pictures::decode(&fragment, bytes, |time, _| times.contains(&time), each) {
+                Ok(()) | Err(pictures::DecodeError::NoVideo) => Ok(()),
+                Err(error) => Err(error.to_string()),
+            }
+        }
+        Job::Sound => {
+            let each = |time_ms, Power { squares, samples }| {
+                send(Reply::Power { time_ms, squares, samples: samples as u32 }, &[]);
+            };
+            sound::decode(&fragment, bytes, each).map_err(|error| error.to_string())
+        }
+    };
+    written.map(|()| decoded)
+}

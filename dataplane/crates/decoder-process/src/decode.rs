@@ -1,0 +1,102 @@
+//! The server's side: it asks a child process for the pictures or the sound of a fragment, and checks each reply.
+
+use std::collections::BTreeSet;
+
+use media::Fragment;
+use pictures::{ImageSettings, PIXELS_MAX, Picture, Shown, select_times};
+use sound::Power;
+
+use crate::message::{Job, Reply, invalid, read_bytes};
+use crate::process::{DecodeError, Program};
+
+#[cfg(test)]
+mod tests;
+
+/// Decodes the pictures with these times, and passes them to `each` in the order in which they are shown. Damaged ones are
+/// left out.
+///
+/// # Errors
+/// See [`DecodeError`]. The pictures before the error were passed on.
+pub fn pictures(
+    fragment: &[u8],
+    times: BTreeSet<i64>,
+    each: impl FnMut(Shown),
+) -> Result<(), DecodeError> {
+    match times.is_empty() {
+        true => Ok(()),
+        false => pictures_from(Program::own(), fragment, times, each),
+    }
+}
+
+fn pictures_from(
+    program: Program,
+    fragment: &[u8],
+    mut times: BTreeSet<i64>,
+    mut each: impl FnMut(Shown),
+) -> Result<(), DecodeError> {
+    program.run(&Job::Pictures(times.clone()), fragment, |reply, input| {
+        let Reply::Picture { time_ms, width, height } = reply else {
+            return Err(invalid("it is no picture"));
+        };
+        if !times.remove(&time_ms) {
+            return Err(invalid("nobody has asked for this picture"));
+        }
+        if !(1..=PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
+            return Err(invalid(format!("a picture has {width} × {height} pixels")));
+        }
+        let (width, height) = (width as usize, height as usize);
+        let colours = width.div_ceil(2) * height.div_ceil(2);
+        let y = read_bytes(input, width * height)?;
+        let (u, v) = (read_bytes(input, colours)?, read_bytes(input, colours)?);
+        each(Shown { time_ms, picture: Picture { width, height, y, u, v } });
+        Ok(())
+    })
+}
+
+/// Calls `each` for the frames of the first audio track, with their times after the start of the fragment.
+///
+/// # Errors
+/// See [`DecodeError`].
+pub fn sound(
+    parsed: &Fragment,
+    fragment: &[u8],
+    mut each: impl FnMut(i64, Power),
+) -> Result<(), DecodeError> {
+    let mut times = parsed.frames.iter().map(|frame| frame.time_ms);
+    Program::own().run(&Job::Sound, fragment, |reply, _| match reply {
+        Reply::Power { time_ms, squares, samples }
+            if (0.0..=samples.into()).contains(&squares) && times.any(|time| time == time_ms) =>
+        {
+            each(time_ms, Power { squares, samples: samples as usize });
+            Ok(())
+        }
+        _ => Err(invalid("it is not the sound of a frame")),
+    })
+}
+
+/// Makes an image for each time, in milliseconds after the start of the fragment: the picture that is shown then. `None`
+/// means that there is none. After an error, the images that were made before it remain.
+pub fn images_at(
+    fragment: &[u8],
+    times_ms: &[i64],
+    settings: &ImageSettings,
+) -> (Vec<Option<Vec<u8>>>, Result<(), DecodeError>) {
+    let mut images = vec![None; times_ms.len()];
+    let frames = match Fragment::parse(fragment) {
+        Ok(parsed) => select_times(&parsed, |_, _| true),
+        Err(error) => return (images, Err(DecodeError::Media(error.to_string()))),
+    };
+    let Some(first) = frames.first() else {
+        return (images, Err(DecodeError::Media(pictures::DecodeError::NoVideo.to_string())));
+    };
+    // The first picture is also shown before its time, by which sound can begin earlier.
+    let shown_at = |time: &i64| *frames.range(..=time).next_back().unwrap_or(first);
+    let wanted: Vec<i64> = times_ms.iter().map(shown_at).collect();
+    let decoded = pictures(fragment, wanted.iter().copied().collect(), |shown| {
+        let image = settings.write(&shown.picture).ok();
+        for (slot, _) in images.iter_mut().zip(&wanted).filter(|(_, it)| **it == shown.time_ms) {
+            slot.clone_from(&image);
+        }
+    });
+    (images, decoded)
+}

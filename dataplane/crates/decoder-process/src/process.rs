@@ -1,0 +1,156 @@
+//! Starts and ends a child process, and limits the time that the server waits for it.
+
+use std::io::{self, BufReader, Read, Write};
+use std::net::Shutdown;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command, Stdio};
+use std::sync::Once;
+use std::time::{Duration, Instant};
+
+use crate::message::{self, Job, REPLY_BYTES_MAX, Reply};
+use crate::sandbox::{MEMORY_BYTES_MAX, TIME_MAX};
+
+/// The command of this program that calls [`serve`](crate::serve).
+pub const COMMAND: &str = "decode";
+
+/// A fragment was not decoded to its end.
+#[derive(Debug, thiserror::Error)]
+pub enum DecodeError {
+    /// The decoder has refused the media.
+    #[error("{0}")]
+    Media(String),
+    #[error("the decoder's process cannot be started: {0}")]
+    Start(io::Error),
+    #[error("the decoder needed more than {} seconds", TIME_MAX.as_secs())]
+    TooSlow,
+    #[error("the decoder's process has crashed, or needed more than {mib} MiB ({0})", mib = MEMORY_BYTES_MAX >> 20)]
+    Crashed(String),
+    #[error("the decoder's output is invalid: {0}")]
+    Invalid(io::Error),
+}
+
+/// The program of a child process, and the time that it has.
+pub(crate) struct Program {
+    pub(crate) command: Command,
+    pub(crate) time_max: Duration,
+}
+
+impl Program {
+    /// The program of this process, also if an upgrade has replaced its file.
+    pub(crate) fn own() -> Program {
+        let mut command = Command::new("/proc/self/exe");
+        command.arg0("leat").arg(COMMAND).env_clear();
+        // By default the allocator reserves as much at once as the process may have in all.
+        command.env("MIMALLOC_ARENA_RESERVE", "64MiB");
+        Program { command, time_max: TIME_MAX }
+    }
+
+    /// Runs a job. `each` receives its pictures or levels, and reads what follows them.
+    pub(crate) fn run(
+        self,
+        job: &Job,
+        fragment: &[u8],
+        mut each: impl FnMut(Reply, &mut BufReader<Socket>) -> io::Result<()>,
+    ) -> Result<(), DecodeError> {
+        let (mut process, mut socket) = self.start().map_err(DecodeError::Start)?;
+        let exchange = || {
+            message::write(&mut socket, job)?;
+            socket.write_all(fragment)?;
+            socket.stream.shutdown(Shutdown::Write)?;
+            let mut socket = BufReader::new(socket);
+            loop {
+                match message::read(&mut socket, REPLY_BYTES_MAX)? {
+                    Reply::End(end) => return Ok(end),
+                    Reply::Unrestricted(why) => warn_unrestricted(&why),
+                    reply => each(reply, &mut socket)?,
+                }
+            }
+        };
+        let end: io::Result<_> = exchange();
+        match end {
+            Ok(end) => end.map_err(|why| DecodeError::Media(why.replace(char::is_control, " "))),
+            Err(error) => Err(match error.kind() {
+                io::ErrorKind::WouldBlock => DecodeError::TooSlow,
+                io::ErrorKind::InvalidData => DecodeError::Invalid(error),
+                _ => DecodeError::Crashed(process.end()),
+            }),
+        }
+    }
+
+    fn start(mut self) -> io::Result<(Process, Socket)> {
+        let (stream, far) = UnixStream::pair()?;
+        self.command.stdin(OwnedFd::from(far.try_clone()?)).stdout(OwnedFd::from(far));
+        // Ctrl-C is for the server, which then lets its decoders finish.
+        let child = self.command.stderr(Stdio::null()).process_group(0).spawn()?;
+        Ok((Process(child), Socket { stream, time_left: self.time_max }))
+    }
+}
+
+fn warn_unrestricted(why: &str) {
+    static WARNING: Once = Once::new();
+    WARNING.call_once(|| {
+        tracing::warn!(why, "seccomp is not available, so the processes that decode video can open files and sockets");
+    });
+}
+
+/// It is killed when it is dropped.
+struct Process(Child);
+
+impl Process {
+    /// Returns how the process has ended.
+    fn end(&mut self) -> String {
+        // It can have ended by itself.
+        let _ = self.0.kill();
+        self.0.wait().map_or_else(|error| error.to_string(), |status| status.to_string())
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.end();
+    }
+}
+
+/// The connection to a process. Only the time in its calls counts, because a detector can wait long for its model server.
+pub(crate) struct Socket {
+    stream: UnixStream,
+    time_left: Duration,
+}
+
+impl Socket {
+    fn timed(
+        &mut self,
+        call: impl FnOnce(&mut UnixStream, Duration) -> io::Result<usize>,
+    ) -> io::Result<usize> {
+        if self.time_left.is_zero() {
+            return Err(io::ErrorKind::WouldBlock.into());
+        }
+        let started = Instant::now();
+        let result = call(&mut self.stream, self.time_left);
+        self.time_left = self.time_left.saturating_sub(started.elapsed());
+        result
+    }
+}
+
+impl Read for Socket {
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        self.timed(|stream, time| {
+            stream.set_read_timeout(Some(time)).and_then(|()| stream.read(bytes))
+        })
+    }
+}
+
+impl Write for Socket {
+    #[expect(clippy::disallowed_methods, reason = "the caller writes the rest")]
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.timed(|stream, time| {
+            stream.set_write_timeout(Some(time)).and_then(|()| stream.write(bytes))
+        })
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! The restrictions that the child process puts on itself before it reads a producer's bytes.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::os::fd::{AsRawFd, BorrowedFd};
+use std::time::Duration;
+
+use rustix::process::{
+    DumpableBehavior, Resource, Rlimit, getrlimit, set_dumpable_behavior, setrlimit,
+};
+use seccompiler::{
+    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
+    SeccompRule,
+};
+
+/// The reference pictures of the largest video, with 10 bits, need half of it.
+pub(crate) const MEMORY_BYTES_MAX: u64 = 1 << 30;
+/// The time for one fragment. It is three times the duration of the longest.
+pub(crate) const TIME_MAX: Duration = Duration::from_secs(60);
+
+/// The system calls for memory, time, random numbers and the end of the process.
+const HARMLESS_CALLS: [libc::c_long; 14] = [
+    libc::SYS_brk,
+    libc::SYS_clock_gettime,
+    libc::SYS_close,
+    libc::SYS_exit,
+    libc::SYS_exit_group,
+    libc::SYS_getrandom,
+    libc::SYS_madvise,
+    libc::SYS_mprotect,
+    libc::SYS_mremap,
+    libc::SYS_munmap,
+    libc::SYS_rt_sigaction,
+    libc::SYS_rt_sigprocmask,
+    libc::SYS_rt_sigreturn,
+    libc::SYS_sigaltstack,
+];
+
+pub(crate) fn limit_resources() -> io::Result<()> {
+    // If the machine runs out of memory, the kernel ends this process and not the server. Some containers hide the file.
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    // A core dump would have the pictures.
+    set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
+    // The server ends a slow process. The limit on processor time is for one whose server was killed.
+    for (resource, limit) in
+        [(Resource::Data, MEMORY_BYTES_MAX), (Resource::Cpu, TIME_MAX.as_secs())]
+    {
+        let limit = getrlimit(resource).current.map_or(limit, |current| current.min(limit));
+        setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) })?;
+    }
+    Ok(())
+}
+
+/// From here on, this thread can only compute, read standard input and write `output`. All else fails with `EPERM`.
+pub(crate) fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccompiler::Error> {
+    let only_with = |argument: u8, comparison, value: i32| {
+        let value = value.cast_unsigned().into();
+        let condition =
+            SeccompCondition::new(argument, SeccompCmpArgLen::Dword, comparison, value)?;
+        SeccompRule::new(vec![condition]).map(|rule| vec![rule])
+    };
+    // The limit on memory does not count shared mappings.
+    let kind = (libc::MAP_TYPE | libc::MAP_ANONYMOUS | libc::MAP_GROWSDOWN).cast_unsigned();
+    let (kind, private) =
+        (SeccompCmpOp::MaskedEq(kind.into()), libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+    let mut rules = BTreeMap::from(HARMLESS_CALLS.map(|call| (call, Vec::new())));
+    rules.extend([
+        (libc::SYS_mmap, only_with(3, kind, private)?),
+        (libc::SYS_read, only_with(0, SeccompCmpOp::Eq, libc::STDIN_FILENO)?),
+        (libc::SYS_write, only_with(0, SeccompCmpOp::Eq, output.as_raw_fd())?),
+    ]);
+    let refuse = SeccompAction::Errno(libc::EPERM.cast_unsigned());
+    let processor = std::env::consts::ARCH.try_into()?;
+    let filter = SeccompFilter::new(rules, refuse, SeccompAction::Allow, processor)?;
+    seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+    use std::os::fd::AsFd;
+    use std::process::Command;
+
+    use super::*;
+
+    const IN_CHILD: &str = "LEAT_TEST_IN_SANDBOX";
+
+    /// The restrictions cannot be undone, so the test runs itself in another process.
+    #[test]
+    fn a_restricted_process_has_no_files_sockets_programs_or_much_memory() {
+        if std::env::var_os(IN_CHILD).is_none() {
+            let mut child = Command::new(std::env::current_exe().unwrap());
+            let output = child.arg("a_restricted_process").env(IN_CHILD, "1").output().unwrap();
+            let printed = String::from_utf8_lossy(&output.stdout);
+            assert!(printed.contains("[true, true, true, true, true, true, true]"), "{printed}");
+            return;
+        }
+        let inherited = std::fs::File::open("/proc/self/status").unwrap();
+        let parent = rustix::process::getppid().unwrap();
+        limit_resources().unwrap();
+        restrict_system_calls(io::stdout().as_fd()).unwrap();
+        let is_refused = |error: io::Error| error.kind() == io::ErrorKind::PermissionDenied;
+        let has_memory = |bytes: u64| Vec::<u8>::new().try_reserve(bytes as usize).is_ok();
+        let seen = [
+            std::fs::read("/proc/self/environ").is_err_and(is_refused),
+            io::read_to_string(&inherited).is_err_and(is_refused),
+            TcpListener::bind("127.0.0.1:0").is_err_and(is_refused),
+            Command::new("/bin/true").spawn().is_err(),
+            rustix::process::test_kill_process(parent).is_err_and(|it| is_refused(it.into())),
+            !has_memory(MEMORY_BYTES_MAX),
+            has_memory(MEMORY_BYTES_MAX / 2),
+        ];
+        io::Write::write_all(&mut io::stdout(), format!("{seen:?}\n").as_bytes()).unwrap();
+        std::process::exit(0);
+    }
+}
