@@ -29,14 +29,14 @@ fn recorded_media_is_acknowledged_stored_and_played() {
 }
 
 /// Starts Leat with these resources.
-fn leat_with(directory: &Path, yaml: &str) -> Leat {
+pub(crate) fn leat_with(directory: &Path, yaml: &str) -> Leat {
     let manifest = directory.join("resources.yaml");
     std::fs::write(&manifest, yaml).unwrap();
     Leat::start(&Start::on(&directory.join("data")).with(&["-f", manifest.to_str().unwrap()]))
         .unwrap()
 }
 
-fn video_stream(name: &str, spec: &str) -> String {
+pub(crate) fn video_stream(name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n"
     )

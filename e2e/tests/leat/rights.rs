@@ -1,5 +1,7 @@
 //! Authentication and authorization with Secrets and RBAC of Kubernetes.
 
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use aws_sdk_kinesis::Client;
@@ -8,7 +10,8 @@ use aws_sdk_kinesis::primitives::Blob;
 use aws_sdk_kinesis::types::ShardIteratorType;
 use e2e::cluster::leat::{AccessKey, access_key};
 
-use crate::{Fixture, client};
+use crate::deliveries::{python, succeeds};
+use crate::{Fixture, client, installed};
 
 async fn put(client: &Client, stream: &str) -> Result<(), String> {
     let put = client.put_record().stream_name(stream).partition_key("k").data(Blob::new("x"));
@@ -90,6 +93,39 @@ async fn a_resource_policy_grants_access_from_another_namespace() {
     );
     let found = |records: Vec<String>| records.iter().any(|record| record == "from them");
     assert!(found(records(&ours.client).await) && !found(records(&theirs.client).await));
+}
+
+/// Each operation is called without each of its permissions, and with only these.
+#[test]
+fn every_operation_needs_exactly_the_permissions_of_the_table() {
+    let fixture = Fixture::new("table");
+    let prefix = fixture.namespace.name();
+    let keys = python(&fixture, "permissions.py").args(["manifests", prefix]).output().unwrap();
+    fixture.namespace.apply(&String::from_utf8(keys.stdout).unwrap()).unwrap();
+    let mut script = python(&fixture, "permissions.py");
+    succeeds(script.args(["rbac", &installed().endpoint, prefix]).spawn().unwrap());
+}
+
+#[test]
+fn open_connections_end_when_their_key_or_permission_is_revoked() {
+    let fixture = Fixture::new("revoked");
+    let set_secret = |name: &str, secret: &str| {
+        let patch = format!(r#"{{"stringData": {{"aws_secret_access_key": "{secret}"}}}}"#);
+        fixture.kubectl(&["patch", "secret", name, "-p", &patch]);
+    };
+    let keys = ["kept", "deleted", "changed", "unbound"].map(|name| {
+        let key = access_key(&fixture.namespace, name, "ClusterRole/leat-edit").unwrap();
+        set_secret(name, "secret");
+        key.id
+    });
+    let mut script = python(&fixture, "revoked_connections.py");
+    let mut script =
+        script.arg(&installed().endpoint).args(keys).stdin(Stdio::piped()).spawn().unwrap();
+    BufReader::new(script.stdout.as_mut().unwrap()).read_line(&mut String::new()).unwrap();
+    fixture.kubectl(&["delete", "secret/deleted", "rolebinding/unbound"]);
+    set_secret("changed", "another");
+    drop(script.stdin.take());
+    succeeds(script);
 }
 
 async fn records(client: &Client) -> Vec<String> {
