@@ -18,13 +18,14 @@ pub(crate) const MEMORY_BYTES_MAX: u64 = 1 << 30;
 /// The time for one fragment. It is three times the duration of the longest.
 pub(crate) const TIME_MAX: Duration = Duration::from_secs(60);
 
-/// The system calls for memory, time, random numbers and the end of the process.
-const HARMLESS_CALLS: [libc::c_long; 14] = [
+/// The system calls for memory, locks, time, random numbers and the end of the process.
+const HARMLESS_CALLS: [libc::c_long; 15] = [
     libc::SYS_brk,
     libc::SYS_clock_gettime,
     libc::SYS_close,
     libc::SYS_exit,
     libc::SYS_exit_group,
+    libc::SYS_futex,
     libc::SYS_getrandom,
     libc::SYS_madvise,
     libc::SYS_mprotect,
