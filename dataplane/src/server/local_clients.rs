@@ -10,6 +10,8 @@ use aws_protocol::{ApiError, ErrorCode};
 use http::uri::Authority;
 use http::{HeaderMap, Uri, header};
 
+use super::video::VideoEndpoint;
+
 /// The clients that a server without access keys answers.
 pub(crate) struct LocalClients {
     /// More host names, as [`host_name`] returns them.
@@ -22,7 +24,11 @@ impl LocalClients {
         let texts = |name| headers.get_all(name).iter().map(|it| it.to_str().unwrap_or_default());
         let mut hosts = texts(header::HOST).chain(uri.authority().map(Authority::as_str));
         hosts.try_for_each(|host| self.check_header("Host", host, is_private))?;
-        texts(header::ORIGIN).try_for_each(|origin| self.check_header("Origin", origin, is_local))
+        // A page from a file may play video. Any site can send its origin too, but has no session token.
+        let is_player = |origin: &&str| *origin == "null" && VideoEndpoint::is_playback(uri.path());
+        texts(header::ORIGIN)
+            .filter(|origin| !is_player(origin))
+            .try_for_each(|origin| self.check_header("Origin", origin, is_local))
     }
 
     fn check_header(
@@ -100,6 +106,13 @@ mod tests {
                 assert_eq!(is_answered("/", header::ORIGIN, origin), want, "{origin}");
             }
         }
+    }
+
+    #[test]
+    fn a_page_from_a_file_can_only_play() {
+        assert!(is_answered("/hls/v1/getHLSMasterPlaylist.m3u8", header::ORIGIN, "null"));
+        assert!(!is_answered("/getHLSStreamingSessionURL", header::ORIGIN, "null"));
+        assert!(!is_answered("/hls/v1/putMedia", header::ORIGIN, "null"));
     }
 
     #[test]

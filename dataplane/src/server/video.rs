@@ -59,6 +59,11 @@ impl VideoEndpoint {
         }
     }
 
+    /// True for the paths that only take a session token.
+    pub(super) fn is_playback(path: &str) -> bool {
+        page(path).is_some() && !path.ends_with(PUT_MEDIA)
+    }
+
     pub(super) async fn respond(
         &self,
         request: Request<Incoming>,
