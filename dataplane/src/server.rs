@@ -9,7 +9,6 @@ use aws_protocol::dispatch::CORS_HEADERS;
 use aws_protocol::{Encoding, RequestId};
 use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
-use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
@@ -31,6 +30,7 @@ pub(crate) use signaling::Channels;
 #[cfg(feature = "kubernetes")]
 pub(crate) use signaling::Gateways;
 use signaling::SignalingEndpoint;
+use unread_body::IncomingBody;
 use video::VideoEndpoint;
 
 mod body;
@@ -42,6 +42,7 @@ mod memory;
 mod response;
 mod revocation;
 mod signaling;
+mod unread_body;
 mod video;
 
 /// The limit of open connections.
@@ -198,7 +199,12 @@ impl Server {
         let service = hyper::service::service_fn(move |request| {
             heard.store(false, Ordering::Relaxed);
             let (server, connection) = (self.clone(), connection.clone());
-            async move { Ok::<_, std::convert::Infallible>(server.answer(request, &connection).await) }
+            async move {
+                let (request, unread) = unread_body::track(request);
+                let mut response = server.answer(request, &connection).await;
+                unread.discard(response.headers_mut());
+                Ok::<_, std::convert::Infallible>(response)
+            }
         });
         let served =
             builder.serve_connection_with_upgrades(TokioIo::new(socket), service).into_owned();
@@ -213,7 +219,7 @@ impl Server {
 
     async fn answer(
         &self,
-        request: Request<Incoming>,
+        request: Request<IncomingBody>,
         connection: &Connection,
     ) -> Response<ReplyBody> {
         if let Some(clients) = &self.options.local_clients

@@ -20,7 +20,6 @@ use futures_util::stream;
 use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt, Empty};
-use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use model::{Clock, SystemClock};
@@ -30,6 +29,7 @@ use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 
 use super::response::{ReplyBody, plain};
+use super::unread_body::IncomingBody;
 
 pub(super) const PATH: &str = "/flink/";
 /// The time in which the URL of a session must be opened first, as on AWS.
@@ -98,7 +98,7 @@ impl Dashboards {
         Some(token.settings).filter(|it| is_signed && SystemClock.now().0 < it.expires_ms)
     }
 
-    pub(super) async fn respond(&self, request: Request<Incoming>) -> Response<ReplyBody> {
+    pub(super) async fn respond(&self, request: Request<IncomingBody>) -> Response<ReplyBody> {
         if *request.method() != Method::GET {
             return plain(StatusCode::METHOD_NOT_ALLOWED, "The dashboard is read-only.\n");
         }

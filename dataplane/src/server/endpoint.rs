@@ -10,7 +10,7 @@ use bytes::Bytes;
 use http::header::HeaderValue;
 use http::request::Parts;
 use http::{HeaderMap, Request, Response, header};
-use hyper::body::{Body, Incoming};
+use hyper::body::Body;
 use model::{Clock, SystemClock};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
@@ -21,6 +21,7 @@ use super::body::{
 use super::memory::{CHUNKS_BYTES_MAX, RequestMemory};
 use super::response::{ReplyBody, error, plain, preflight, typed};
 use super::revocation::{Revoked, UsedKey};
+use super::unread_body::IncomingBody;
 use super::{ClientInfo, Connection};
 use crate::accounts::Accounts;
 use crate::services::Services;
@@ -58,7 +59,7 @@ impl Endpoint {
 
     pub(super) async fn respond(
         &self,
-        request: Request<Incoming>,
+        request: Request<IncomingBody>,
         connection: &Connection,
     ) -> Response<ReplyBody> {
         let (parts, body) = request.into_parts();
@@ -101,7 +102,7 @@ impl Endpoint {
         &self,
         parts: &Parts,
         call: DispatchedCall<'_>,
-        body: Incoming,
+        body: IncomingBody,
         peer: ClientInfo,
     ) -> Result<Outcome, ApiError> {
         let DispatchedCall { service, operation, encoding } = call;
@@ -151,7 +152,7 @@ impl Endpoint {
     async fn read_authenticated(
         &self,
         headers: &HeaderMap,
-        body: Incoming,
+        body: IncomingBody,
         decodes_chunks: bool,
         signed: &SignedRequest<'_>,
         authenticator: &Authenticator,

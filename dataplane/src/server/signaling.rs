@@ -7,7 +7,6 @@ use auth::{RequestParts, SignedRequest, body_sha256};
 use aws_protocol::{ApiError, Encoding};
 use futures_util::{SinkExt, StreamExt};
 use http::{HeaderMap, Method, Request, Response, StatusCode, header};
-use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
 use model::{Clock, SystemClock};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -22,6 +21,7 @@ use video_api::{ChannelAccess, DECLARATION, Role, SignalingClient};
 use super::endpoint::signed_headers;
 use super::response::{ReplyBody, error, plain};
 use super::revocation::{Revoked, UsedKey};
+use super::unread_body::IncomingBody;
 use super::video::service_of;
 use super::{Connection, ServerOptions};
 use crate::accounts::Accounts;
@@ -85,7 +85,7 @@ impl SignalingEndpoint {
     pub(super) async fn respond(
         &self,
         role: Role,
-        mut request: Request<Incoming>,
+        mut request: Request<IncomingBody>,
         connection: &Connection,
     ) -> Response<ReplyBody> {
         let Some(accept) = websocket_accept(request.headers()) else {
@@ -144,7 +144,7 @@ impl SignalingEndpoint {
     async fn access(
         &self,
         role: Role,
-        request: Request<Incoming>,
+        request: Request<IncomingBody>,
         connection: &Connection,
     ) -> Result<(ChannelAccess, Revoked), ApiError> {
         let (parts, _) = request.into_parts();

@@ -9,7 +9,6 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::BodyExt;
-use hyper::body::Incoming;
 use model::{Clock, SystemClock};
 use tokio::sync::mpsc;
 use video_api::{DECLARATION, Progress, PutMedia, VideoService, session_account};
@@ -17,6 +16,7 @@ use video_api::{DECLARATION, Progress, PutMedia, VideoService, session_account};
 use super::endpoint::signed_headers;
 use super::response::{ReplyBody, error, plain, typed};
 use super::revocation::UsedKey;
+use super::unread_body::IncomingBody;
 use super::{ClientInfo, Connection};
 use crate::accounts::Accounts;
 
@@ -66,7 +66,7 @@ impl VideoEndpoint {
 
     pub(super) async fn respond(
         &self,
-        request: Request<Incoming>,
+        request: Request<IncomingBody>,
         connection: &Connection,
     ) -> Response<ReplyBody> {
         if let Some(page) = page(request.uri().path()) {
@@ -92,7 +92,7 @@ impl VideoEndpoint {
     /// Responds at once with the acknowledgements, while a task reads the media.
     async fn put_media(
         &self,
-        request: Request<Incoming>,
+        request: Request<IncomingBody>,
         connection: &Connection,
     ) -> Result<Response<ReplyBody>, ApiError> {
         let (parts, body) = request.into_parts();
@@ -161,7 +161,7 @@ fn page(path: &str) -> Option<&str> {
 }
 
 /// Reads the media of a producer until its end.
-async fn receive(body: &mut Incoming, mut media: PutMedia) -> End {
+async fn receive(body: &mut IncomingBody, mut media: PutMedia) -> End {
     let mut idle_intervals = 0;
     loop {
         let progress = match tokio::time::timeout(IDLE_INTERVAL, body.frame()).await {
@@ -200,7 +200,12 @@ fn broken(error: &video_api::StorageError) -> End {
 }
 
 /// Ends the response. `acks` keeps it open until here.
-async fn finish(end: End, mut body: Incoming, acks: mpsc::Sender<Bytes>, connection: &Connection) {
+async fn finish(
+    end: End,
+    mut body: IncomingBody,
+    acks: mpsc::Sender<Bytes>,
+    connection: &Connection,
+) {
     match end {
         End::Complete => {}
         End::Refused => {

@@ -435,6 +435,27 @@ fn requests_that_are_not_kinesis_are_refused() {
     assert!(response.contains("access-control-max-age: 172800"), "{response}");
 }
 
+#[test]
+fn an_error_before_the_body_reaches_the_client_and_announces_the_end_of_the_connection() {
+    let (_directory, leat) = start_leat();
+    // More than the buffers of the sockets take.
+    let body = vec![b' '; 16 << 20];
+    for path in ["/", "/putMedia", "/unknown"] {
+        let head = format!(
+            "POST {path} HTTP/1.1\r\nhost: x\r\ncontent-type: application/x-amz-json-1.1\r\n\
+             x-amz-target: Kinesis_20131202.PutRecords\r\ncontent-length: {}\r\n\r\n",
+            body.len()
+        );
+        let mut socket = TcpStream::connect(leat.address()).unwrap();
+        socket.write_all(head.as_bytes()).unwrap();
+        socket.write_all(&body).unwrap_or_else(|error| panic!("{path}: {error}"));
+        let mut response = String::new();
+        socket.read_to_string(&mut response).unwrap();
+        assert!(response.starts_with("HTTP/1.1 40"), "{path}: {response}");
+        assert!(response.contains("connection: close\r\n"), "{path}: {response}");
+    }
+}
+
 /// Sends a request without its body, and with an unsigned head: the server cannot verify the
 /// signature before it has read the body.
 fn unfinished(leat: &Leat, headers: &str) -> TcpStream {
