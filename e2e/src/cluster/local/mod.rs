@@ -108,16 +108,14 @@ impl Local {
         self.start_provisioner()?;
         for node in &self.nodes {
             node.start(&self.processes, &self.binaries)?;
+            // All kubelets replace the same socket for device plugins. If two do so at once, one ends.
+            self.wait_ready(node)?;
         }
         self.system_images()?;
-        report("the nodes' programs run");
+        report("the nodes are ready");
         self.apply(provisioner::STORAGE_CLASS)?;
         let dns = include_str!("coredns.yaml").replace("IMAGE", COREDNS_IMAGE);
         self.apply(&dns.replace("ADDRESS", network::DNS_SERVICE))?;
-        for node in &self.nodes {
-            self.wait_ready(node)?;
-        }
-        report("the nodes are ready");
         let dns = ["-n", "kube-system", "rollout", "status", "deployment/coredns"];
         let timeout = format!("--timeout={}s", DNS_READY_MAX.as_secs());
         self.kubectl(&[&dns[..], &[&timeout]].concat()).with_context(|| self.dns_diagnosis())?;
