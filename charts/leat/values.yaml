@@ -9,8 +9,25 @@ image:
   tag: ""
   pullPolicy: IfNotPresent
   # Secrets for a private registry, such as [{name: regcred}], for the pods of this chart. The pods
-  # of streams run in other namespaces, so for them the nodes must have access to the registry.
+  # of streams run in other namespaces, and use pods.imagePullSecrets.
   pullSecrets: []
+
+# Defaults for the pods of all resources, also of those that the AWS API creates. The same field in
+# spec.pods of a resource replaces its default. A change restarts the pods.
+pods:
+  # Such as [{name: regcred}]. The Secrets must exist in each namespace with resources.
+  imagePullSecrets: []
+  priorityClassName: ""
+  # As in a Pod. Without podAntiAffinity, the pods of a resource prefer different nodes.
+  affinity: {}
+  # As in a Pod. A constraint without labelSelector counts the pods of one resource. When empty, they
+  # prefer different zones.
+  topologySpreadConstraints: []
+  nodeSelector: {}
+  tolerations: []
+
+# True for OpenShift: no pod names a user or a group, so that the cluster can assign them.
+clusterAssignsUserIds: false
 
 # The region in signatures of clients and in ARNs.
 region: us-east-1
@@ -149,9 +166,8 @@ metrics:
 
 seccomp:
   # io_uring makes writes faster, but the default profiles of containerd and Docker refuse it. This
-  # DaemonSet installs a profile on each node that allows io_uring. To use the profile, set in a
-  # Stream:
-  #   spec: {pods: {seccompProfile: Localhost/leat.json}}
+  # DaemonSet installs a profile on each node that allows io_uring. All pods with logs then use the
+  # profile, unless their resource names another.
   # The DaemonSet writes to the node as root, so the namespace must have the PodSecurity level
   # `privileged`. Otherwise, copy files/seccomp-io-uring.json to the nodes yourself.
   installer:

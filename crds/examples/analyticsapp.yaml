@@ -1,3 +1,5 @@
+# Only for Kubernetes: the second application runs on Apache Flink, and the first needs a ConfigMap of yours.
+---
 # Clicks by page and minute, in the SQL of Kinesis Data Analytics.
 apiVersion: leat.dev/v1alpha1
 kind: AnalyticsApp

@@ -7,9 +7,6 @@ spec:
   retentionHours: 720
   retentionSizeMiB: 409600
   mediaType: video/h264,audio/aac
-  tracks:
-    - {number: 1, type: Video, codecId: V_MPEG4/ISO/AVC}
-    - {number: 2, type: Audio, codecId: A_AAC}
   ingest:
     rtsp:
       url: rtsp://gate-camera.local:554/stream1

@@ -170,22 +170,27 @@ pub(crate) struct StandaloneArgs {
     #[arg(long, value_name = "COUNT")]
     pub(crate) log_threads: Option<usize>,
     /// Memory for the most recent records, which serves consumers without lag, in MiB.
-    #[arg(long, value_name = "MIB", default_value_t = 64)]
-    pub(crate) memory_tail: usize,
+    /// Default: 64, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_tail: Option<usize>,
     /// Memory for concurrent reads of older records from disk, in MiB.
-    #[arg(long, value_name = "MIB", default_value_t = 64)]
-    pub(crate) memory_reads: usize,
+    /// Default: 64, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_reads: Option<usize>,
     /// Memory for concurrent requests and responses, in MiB. One request of unknown size (compressed, or
     /// with chunked encoding) can use up to 60 MiB more.
-    #[arg(long, value_name = "MIB", default_value_t = 256)]
-    pub(crate) memory_requests: usize,
+    /// Default: 256, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_requests: Option<usize>,
     /// Memory for unsent events of subscriptions, in MiB.
-    #[arg(long, value_name = "MIB", default_value_t = 64)]
-    pub(crate) memory_events: usize,
+    /// Default: 64, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_events: Option<usize>,
     /// Memory for records that delivery streams have read but not delivered, in MiB. When it runs out,
     /// they deliver smaller objects and batches.
-    #[arg(long, value_name = "MIB", default_value_t = 256)]
-    pub(crate) memory_delivery: usize,
+    /// Default: 256, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_delivery: Option<usize>,
     /// Memory for the state of an SQL application, in MiB. More state is spilled to the data directory.
     /// Default: a quarter of this machine's.
     #[arg(long, value_name = "MIB")]
@@ -214,8 +219,8 @@ pub(crate) struct PodArgs {
     /// The namespace of this pod.
     #[arg(long, env = "POD_NAMESPACE")]
     pub(crate) namespace: String,
-    /// Listen on this address.
-    #[arg(long, value_name = "IP", default_value = "0.0.0.0")]
+    /// Listen on this address. The default stands for all addresses of IPv4 and IPv6.
+    #[arg(long, value_name = "IP", default_value = "::")]
     pub(crate) listen: IpAddr,
 }
 
@@ -243,8 +248,9 @@ pub(crate) struct DeliveryArgs {
     pub(crate) region: String,
     /// Memory for records that were read but not delivered, in MiB. When it runs out, objects and batches
     /// are smaller.
-    #[arg(long, value_name = "MIB", default_value_t = 256)]
-    pub(crate) memory_delivery: usize,
+    /// Default: 256, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_delivery: Option<usize>,
     /// The format of log lines: text or json. The environment variable RUST_LOG sets the log levels.
     #[arg(long, default_value_t = LogFormat::Text)]
     pub(crate) log_format: LogFormat,
@@ -252,8 +258,8 @@ pub(crate) struct DeliveryArgs {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct GatewayArgs {
-    /// Listen on this address.
-    #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:4567")]
+    /// Listen on this address. The default stands for all addresses of IPv4 and IPv6.
+    #[arg(long, value_name = "ADDRESS", default_value = "[::]:4567")]
     pub(crate) listen: SocketAddr,
     /// Serve HTTPS with this certificate chain (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_key")]
@@ -287,11 +293,13 @@ pub(crate) struct GatewayArgs {
     pub(crate) region: String,
     /// Memory for concurrent requests and responses, in MiB. One request of unknown size (compressed, or
     /// with chunked encoding) can use up to 60 MiB more.
-    #[arg(long, value_name = "MIB", default_value_t = 256)]
-    pub(crate) memory_requests: usize,
+    /// Default: 256, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_requests: Option<usize>,
     /// Memory for unsent events of subscriptions, in MiB.
-    #[arg(long, value_name = "MIB", default_value_t = 64)]
-    pub(crate) memory_events: usize,
+    /// Default: 64, adjusted to the memory limit of a container.
+    #[arg(long, value_name = "MIB")]
+    pub(crate) memory_events: Option<usize>,
     /// The format of log lines: text or json. The environment variable RUST_LOG sets the log levels.
     #[arg(long, default_value_t = LogFormat::Text)]
     pub(crate) log_format: LogFormat,

@@ -49,19 +49,3 @@ pub(crate) fn stop_signal() -> anyhow::Result<impl Future<Output = ()>> {
         }
     })
 }
-
-/// The memory that this process can use: that of its container, or of the machine.
-#[cfg(feature = "analytics")]
-pub(crate) fn memory_bytes() -> usize {
-    let limit = std::fs::read_to_string("/sys/fs/cgroup/memory.max").ok();
-    let limit = limit.and_then(|text| text.trim().parse::<usize>().ok());
-    let info = std::fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    let total = info.lines().find_map(|line| line.strip_prefix("MemTotal:"));
-    let kib = total.and_then(|text| text.split_whitespace().next()?.parse::<usize>().ok());
-    let machine = kib.map_or(DEFAULT_BYTES, |kib| kib << 10);
-    limit.map_or(machine, |limit| limit.min(machine))
-}
-
-/// The assumed memory if the system does not tell.
-#[cfg(feature = "analytics")]
-const DEFAULT_BYTES: usize = 2 << 30;

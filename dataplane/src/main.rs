@@ -9,6 +9,7 @@ mod accounts;
 mod admin;
 mod args;
 mod bench;
+mod budgets;
 mod host;
 mod roles;
 mod server;
@@ -39,7 +40,7 @@ fn main() -> anyhow::Result<()> {
     // Its system calls are restricted, so it cannot have the threads of a runtime.
     #[cfg(feature = "vision")]
     if let Command::Decode = args.command {
-        return Ok(decoder_process::serve()?);
+        return Ok(decoder_process::serve(budgets::available_bytes() as u64)?);
     }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let mut standalone = None;

@@ -132,7 +132,8 @@ impl Server {
             tokio::select! {
                 (slot, accepted) = accepted => match accepted {
                     Ok((socket, peer)) => {
-                        let peer = ClientInfo { ip: peer.ip(), is_secure: self.options.tls.is_some() };
+                        // Policies name clients of IPv4 by that address, also on a socket of IPv6.
+                        let peer = ClientInfo { ip: peer.ip().to_canonical(), is_secure: self.options.tls.is_some() };
                         let connection = self.clone().connection(socket, peer, graceful.watcher());
                         tokio::spawn(async move {
                             connection.await;

@@ -27,6 +27,7 @@ CHROMIUM = Setup("chromium", "e2e/packages.sh /usr/bin/chromium:chromium")
 MEDIAMTX = Setup("mediamtx", "e2e/download.sh mediamtx")
 # Without micromamba, the tests that need this server are skipped, and the others of their steps run.
 S3_SERVER = Setup("s3-server", "! command -v micromamba >/dev/null || e2e/download.sh seaweedfs")
+HELM_4 = Setup("helm-4", "! command -v micromamba >/dev/null || e2e/download.sh helm-4")
 MODEL_SERVER = Setup("model-server", "e2e/destinations/install-model.sh")
 DEBHELPER = Setup("debhelper", "e2e/packages.sh debhelper iproute2 systemd")
 # Each suite gets a new cluster, because the operator's tests fail beside an installed Leat.
@@ -43,6 +44,7 @@ SERVERS = [
     Setup("servers", "e2e/packages.sh postgresql unzip && e2e/destinations/install.sh"),
 ]
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
+WITH_HELM_4 = [*BASE, HELM_4, CLUSTER]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
 
 LIBRARIES = modules("it", "clients::sdks", "clients::consumers")
@@ -58,6 +60,7 @@ ALONE = modules("leat", "alone")
 PRODUCER_SDK = modules("leat", "video::java")
 ON_FLINK = modules("leat", "flink")
 LOCAL_FLINK = modules("leat", "flink::local")
+ON_HELM_4 = modules("leat", "helm", "installation")
 PODS_WITH_S3 = named("deliveries::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 
 
@@ -114,9 +117,9 @@ SUITES = [
         [
             Script("killed-cluster", "e2e/kubernetes/test-replacement.sh", [*RUST, CLUSTER], [needs.LONG_RUN, *NODES]),
             RustTests("nodes", f"binary_id(e2e::cluster) - {OPERATOR}", [CLUSTER], NODES),
-            RustTests("pods", f"binary_id(e2e::leat) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", [*BASE, CLUSTER], NODES),
+            RustTests("pods", f"binary_id(e2e::leat) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", WITH_HELM_4, NODES),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),
-            RustTests("outages", f"{ALONE} - {ON_FLINK}", [*BASE, CLUSTER], NODES, threads=1),
+            RustTests("outages", f"{ALONE} - {ON_FLINK}", WITH_HELM_4, NODES, threads=1),
         ],
     ),
     Suite(
@@ -145,8 +148,8 @@ SUITES = [
 
 # Requirements of single tests, in addition to those of their steps.
 TEST_REQUIREMENTS = {
-    needs.LONG_RUN: modules("leat", "flink::tables"),
-    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::leat) & {PODS_WITH_S3} - {LOCAL_FLINK})",
+    needs.LONG_RUN: modules("leat", "flink::tables", "installation::releases"),
+    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::leat) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {ON_HELM_4}",
     needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync"),
     needs.IO_URING: named(
         "_on_io_uring",

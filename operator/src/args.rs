@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Parser, Subcommand};
-use operator_core::manifests::{FlinkStorage, Settings};
+use operator_core::manifests::{FlinkStorage, Settings, scheduling_error};
 use resources::analytics_app::S3Location;
+use resources::pods::PodSettings;
 use telemetry::LogFormat;
 
 use crate::controllers::stream::Pace;
@@ -31,6 +32,10 @@ pub(crate) enum Command {
     Run(Box<RunArgs>),
     /// Test that an AWS endpoint of Leat is in service and refuses requests without an access key.
     Check(CheckArgs),
+    /// Prepare the resources that outlive the operator: remove its finalizers, and set Ready to False.
+    ///
+    /// `helm uninstall` runs this command. It deletes nothing, and a new operator undoes it.
+    Detach,
 }
 
 #[derive(clap::Args)]
@@ -61,6 +66,19 @@ pub(crate) struct RunArgs {
     #[arg(long, default_value = "IfNotPresent", value_name = "POLICY",
         value_parser = ["Always", "IfNotPresent", "Never"])]
     image_pull_policy: String,
+
+    /// Settings for the pods of resources that have none, as JSON in the form of spec.pods:
+    /// imagePullSecrets, priorityClassName, affinity, topologySpreadConstraints, nodeSelector and tolerations.
+    #[arg(long, default_value = "{}", value_name = "JSON", value_parser = parse_pod_defaults)]
+    pod_defaults: PodSettings,
+
+    /// The seccomp profile of pods with logs, unless a resource names another, as in Localhost/leat.json.
+    #[arg(long, value_name = "PROFILE")]
+    log_seccomp_profile: Option<String>,
+
+    /// Name no user and no group in pods, as OpenShift requires.
+    #[arg(long)]
+    cluster_assigns_user_ids: bool,
 
     /// The number of open shards on each pod of a pool.
     #[arg(long, default_value_t = 100, value_name = "COUNT",
@@ -118,7 +136,7 @@ pub(crate) struct RunArgs {
     on_demand_quiet: u64,
 
     /// The address of /metrics, /livez and /readyz.
-    #[arg(long, default_value = "0.0.0.0:8080", value_name = "ADDRESS:PORT")]
+    #[arg(long, default_value = "[::]:8080", value_name = "ADDRESS:PORT")]
     pub(crate) listen: SocketAddr,
 
     /// The name of the Lease for leader election.
@@ -135,6 +153,23 @@ pub(crate) struct RunArgs {
     pub(crate) log_format: LogFormat,
 }
 
+fn parse_pod_defaults(text: &str) -> Result<PodSettings, String> {
+    let pods: PodSettings = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    let without_effect = PodSettings {
+        image_pull_secrets: None,
+        priority_class_name: None,
+        affinity: None,
+        topology_spread_constraints: None,
+        node_selector: None,
+        tolerations: None,
+        ..pods.clone()
+    };
+    if without_effect != PodSettings::default() {
+        return Err(format!("these have no default: {}", serde_json::json!(without_effect)));
+    }
+    scheduling_error(&pods).map_or(Ok(pods), Err)
+}
+
 impl RunArgs {
     pub(crate) fn pace(&self) -> Pace {
         Pace {
@@ -147,6 +182,9 @@ impl RunArgs {
         Settings {
             image: self.image.clone(),
             image_pull_policy: self.image_pull_policy.clone(),
+            pod_defaults: self.pod_defaults.clone(),
+            log_seccomp_profile: self.log_seccomp_profile.clone(),
+            cluster_assigns_user_ids: self.cluster_assigns_user_ids,
             namespace: self.namespace.clone(),
             pool_shards_per_pod: self.pool_shards_per_pod,
             pool_volume_size: self.pool_volume_size.clone(),

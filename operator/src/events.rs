@@ -8,6 +8,15 @@ use resources::conditions::{reasons, types};
 
 /// The API server accepts notes of up to 1 KiB.
 const NOTE_BYTES_MAX: usize = 1000;
+/// The reasons of Ready that always get a warning.
+const FAILURES: [&str; 4] = [
+    reasons::SHARDS_UNAVAILABLE,
+    reasons::INVALID_CODE,
+    reasons::APPLICATION_WAITS,
+    reasons::DESTINATION_FAILS,
+];
+/// Those that get one only for a resource that was ready.
+const OUTAGES: [&str; 2] = [reasons::PODS_NOT_READY, reasons::SOURCE_NOT_READY];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Note {
@@ -41,6 +50,16 @@ pub(crate) fn of_conditions(before: &[Condition], after: &[Condition]) -> Vec<No
     };
     if let Some(is) = is.filter(|is| is.status == "False" && !is_reported(&was, is)) {
         notes.push(Note::invalid(is.message));
+    }
+    let (was, is) = (find(before, types::READY), find(after, types::READY));
+    if let Some((was, is)) = was.zip(is).filter(|(was, is)| was.reason != is.reason) {
+        let failure = FAILURES.into_iter().find(|reason| is.reason == *reason);
+        let outage = OUTAGES.into_iter().find(|it| is.reason == *it && was.status == "True");
+        notes.extend(failure.or(outage).map(|reason| Note {
+            is_warning: true,
+            reason,
+            text: is.message,
+        }));
     }
     let is_resharding = |condition: &Option<Condition>| {
         condition.as_ref().is_some_and(|condition| condition.reason == reasons::RESHARDING)
@@ -127,6 +146,14 @@ mod tests {
         check(&[&right, &done], &[&right, &busy], &["Resharding"]);
         check(&[&right, &busy], &[&right, &busier], &[]);
         check(&[&right, &busy], &[&right, &done], &["UpToDate"]);
+        let ready = condition(types::READY, "True", reasons::SERVING, "");
+        let [starting, down, lost] =
+            [reasons::UNCONFIRMED, reasons::PODS_NOT_READY, reasons::SHARDS_UNAVAILABLE]
+                .map(|reason| condition(types::READY, "False", reason, ""));
+        check(&[&starting], &[&down], &[]);
+        check(&[&ready], &[&down], &["PodsNotReady"]);
+        check(&[&starting], &[&lost], &["ShardsUnavailable"]);
+        check(&[&lost], &[&lost], &[]);
     }
 
     #[test]

@@ -135,7 +135,7 @@ pub(crate) async fn set_finalizer(
     }});
     let mut params = params();
     if let Some(edit) = edit {
-        patch["spec"] = spec_of(edit);
+        add_edit(&mut patch, edit);
         params = params_for_shards();
     }
     let patched = streams(client, stream)
@@ -189,9 +189,8 @@ pub(crate) async fn set_status(
         return Ok(None);
     }
     let updated = Stream { status: Some(status), ..stream.clone() };
-    let params = PostParams { field_manager: params().field_manager, ..PostParams::default() };
     let written = streams(client, stream)
-        .replace_status(&stream.name_any(), &params, &updated)
+        .replace_status(&stream.name_any(), &post_params(), &updated)
         .await
         .map_err(ExecuteError::Status)?;
     Ok(Some(written))
@@ -203,10 +202,8 @@ pub(crate) async fn edit_spec(
     stream: &Stream,
     edit: &SpecEdit,
 ) -> Result<Stream, ExecuteError> {
-    let patch = json!({
-        "metadata": {"resourceVersion": stream.resource_version()},
-        "spec": spec_of(edit),
-    });
+    let mut patch = json!({"metadata": {"resourceVersion": stream.resource_version()}});
+    add_edit(&mut patch, edit);
     let (streams, name) = (streams(client, stream), stream.name_any());
     streams
         .patch(&name, &params_for_shards(), &Patch::Merge(&patch))
@@ -214,8 +211,12 @@ pub(crate) async fn edit_spec(
         .map_err(ExecuteError::Spec)
 }
 
-fn spec_of(edit: &SpecEdit) -> Value {
-    match edit {
+fn add_edit(patch: &mut Value, edit: &SpecEdit) {
+    patch["spec"] = match edit {
+        SpecEdit::ClearAbandonedShards => {
+            patch["metadata"]["annotations"] = json!({names::ABANDON_SHARDS: null});
+            json!({})
+        }
         SpecEdit::Write { shard_count, shard_boundaries: None } => {
             json!({"shardCount": shard_count})
         }
@@ -226,7 +227,7 @@ fn spec_of(edit: &SpecEdit) -> Value {
         SpecEdit::Release { shard_boundaries: true } => {
             json!({"shardCount": null, "shardBoundaries": null})
         }
-    }
+    };
 }
 
 /// A separate field manager, so that the API server records who wrote the number of shards.
@@ -261,6 +262,10 @@ where
 
 pub(crate) fn params() -> PatchParams {
     PatchParams { field_manager: Some(names::FIELD_MANAGER.to_owned()), ..PatchParams::default() }
+}
+
+pub(crate) fn post_params() -> PostParams {
+    PostParams { field_manager: params().field_manager, ..PostParams::default() }
 }
 
 fn streams(client: &Client, stream: &Stream) -> Api<Stream> {

@@ -8,11 +8,12 @@ use std::time::Duration;
 use k8s_openapi::api::coordination::v1::{Lease as Record, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{Api, ObjectMeta, PostParams};
+use kube::api::{Api, ObjectMeta};
 use kube::{Client, ResourceExt};
 use model::{Clock, SystemClock};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
+use crate::execute::post_params;
 use crate::metrics::Metrics;
 
 /// The Lease expires after this time without a change.
@@ -107,7 +108,7 @@ impl Lease {
             let spec = record.spec.get_or_insert_default();
             if spec.holder_identity.as_deref() == Some(&self.identity) {
                 spec.holder_identity = None;
-                self.api.replace(&self.name, &PostParams::default(), &record).await?;
+                self.api.replace(&self.name, &post_params(), &record).await?;
             }
             Ok::<_, kube::Error>(())
         };
@@ -136,7 +137,7 @@ impl Lease {
             let metadata = ObjectMeta { name: Some(self.name.clone()), ..Default::default() };
             let mut record = Record { metadata, ..Record::default() };
             take(record.spec.get_or_insert_default(), &self.identity, &now);
-            self.api.create(&PostParams::default(), &record).await?;
+            self.api.create(&post_params(), &record).await?;
             return Ok(true);
         };
         let version = record.resource_version();
@@ -150,7 +151,7 @@ impl Lease {
             return Ok(false);
         }
         take(spec, &self.identity, &now);
-        self.api.replace(&self.name, &PostParams::default(), &record).await?;
+        self.api.replace(&self.name, &post_params(), &record).await?;
         Ok(true)
     }
 

@@ -3,6 +3,7 @@
 mod args;
 mod check;
 mod controllers;
+mod detach;
 mod events;
 mod execute;
 mod job_manager;
@@ -36,6 +37,10 @@ fn main() -> anyhow::Result<()> {
         Command::Check(args) => {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             runtime.block_on(check::check(args, &mut std::io::stdout().lock()))
+        }
+        Command::Detach => {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+            runtime.block_on(detach::detach(&mut std::io::stdout().lock()))
         }
         Command::Run(args) => {
             let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;

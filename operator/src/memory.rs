@@ -6,11 +6,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use model::{Clock, JumpFilter, ShardId, ShardLoad, SystemClock};
-use operator_core::PodReply;
+use operator_core::{PodCheck, PodReply};
 use resources::Stream;
 
 const BACKOFF_MIN: Duration = Duration::from_millis(200);
 const BACKOFF_MAX: Duration = Duration::from_secs(60);
+/// The pause between two checks of a stream's pods, and the one after a check that found a failure.
+const CHECK_PAUSE: Duration = Duration::from_secs(20);
+const RECHECK_PAUSE: Duration = Duration::from_secs(2);
 
 /// By the streams' uids.
 #[derive(Debug, Default)]
@@ -28,9 +31,11 @@ struct Remembered {
     replies: BTreeMap<ShardId, PodReply>,
     is_requesting: bool,
     failures: u32,
-    /// The revision of the pods for which `io_uring_refused` is known.
-    checked_revision: Option<String>,
-    io_uring_refused: Vec<String>,
+    /// The incarnation of the pods that were checked last, and the result once there is one.
+    checked: String,
+    check: Option<PodCheck>,
+    /// `None` while a check is in progress.
+    next_check: Option<Instant>,
     /// The loads of the shards, and the time of the last request for them.
     loads: BTreeMap<ShardId, ShardLoad>,
     loads_requested: Option<Instant>,
@@ -94,25 +99,41 @@ impl ReconcileMemory {
         });
     }
 
-    pub(crate) fn io_uring_refused(&self, stream: &Stream) -> Vec<String> {
-        self.with(stream, |remembered| remembered.io_uring_refused.clone())
+    /// The result of the last check, if it was of this incarnation of the pods.
+    pub(crate) fn check(&self, stream: &Stream, incarnation: &str) -> Option<PodCheck> {
+        self.with(stream, |it| it.check.clone().filter(|_| it.checked == incarnation))
     }
 
-    /// Marks pods of this revision as being checked for io_uring. Returns false when they have been
-    /// already.
-    pub(crate) fn begin_io_uring_check(&self, stream: &Stream, revision: &str) -> bool {
+    /// Marks the pods as being checked, or returns the time until that is due.
+    pub(crate) fn begin_check(
+        &self,
+        stream: &Stream,
+        incarnation: &str,
+        now: Instant,
+    ) -> Result<(), Duration> {
         self.with(stream, |remembered| {
-            let is_new = remembered.checked_revision.as_deref() != Some(revision);
-            remembered.checked_revision = Some(revision.to_owned());
-            is_new
+            if remembered.checked != incarnation {
+                (remembered.checked, remembered.check) = (incarnation.to_owned(), None);
+            } else if remembered.next_check.is_none_or(|at| now < at) {
+                return Err(remembered.next_check.map_or(CHECK_PAUSE, |at| at - now));
+            }
+            remembered.next_check = None;
+            Ok(())
         })
     }
 
-    /// Stores the result of the check. `None` repeats it.
-    pub(crate) fn end_io_uring_check(&self, stream: &Stream, refused: Option<Vec<String>>) {
-        self.with(stream, |remembered| match refused {
-            Some(refused) => remembered.io_uring_refused = refused,
-            None => remembered.checked_revision = None,
+    pub(crate) fn end_check(
+        &self,
+        stream: &Stream,
+        incarnation: &str,
+        check: PodCheck,
+        now: Instant,
+    ) {
+        self.with(stream, |remembered| {
+            if remembered.checked == incarnation {
+                let pause = if check.failures.is_empty() { CHECK_PAUSE } else { RECHECK_PAUSE };
+                (remembered.check, remembered.next_check) = (Some(check), Some(now + pause));
+            }
         });
     }
 
@@ -198,6 +219,21 @@ mod tests {
         let begins = begins
             .map(|at| memory.begin_load_request(&stream, every, start + Duration::from_secs(at)));
         assert_eq!(begins, [true, false, true, false, true]);
+    }
+
+    #[test]
+    fn a_check_counts_only_for_the_pods_that_it_has_asked() {
+        let (memory, now) = (ReconcileMemory::default(), Instant::now());
+        let stream = Stream::new("clicks", resources::StreamSpec::default());
+        assert_eq!(memory.begin_check(&stream, "old", now), Ok(()));
+        assert!(memory.begin_check(&stream, "old", now + CHECK_PAUSE).is_err());
+        assert_eq!(memory.begin_check(&stream, "new", now), Ok(()));
+        memory.end_check(&stream, "old", PodCheck::default(), now);
+        assert_eq!((memory.check(&stream, "old"), memory.check(&stream, "new")), (None, None));
+        memory.end_check(&stream, "new", PodCheck::default(), now);
+        assert_eq!(memory.begin_check(&stream, "new", now), Err(CHECK_PAUSE));
+        assert_eq!(memory.begin_check(&stream, "new", now + CHECK_PAUSE), Ok(()));
+        assert_eq!(memory.check(&stream, "new"), Some(PodCheck::default()));
     }
 
     #[test]

@@ -1,15 +1,17 @@
 //! The state of the cluster: local copies of the resources and of their objects, which watches keep up to
 //! date, and a few direct reads from the API server.
 
+mod pods;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, Shared};
+use futures_util::future::{BoxFuture, Shared, try_join_all};
 use futures_util::stream::BoxStream;
 use futures_util::{FutureExt, StreamExt, TryStreamExt};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{
-    ConfigMap, PersistentVolumeClaim, Pod, Secret, Service, ServiceAccount,
+    ConfigMap, Event as KubeEvent, PersistentVolumeClaim, Pod, Secret, Service, ServiceAccount,
 };
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
@@ -22,13 +24,15 @@ use kube::runtime::watcher::{self, Event, watcher};
 use kube::runtime::{WatchStreamExt, reflector::store::Writer};
 use kube::{Client, Resource, ResourceExt};
 use operator_core::labels::{self, PodRole};
-use operator_core::{Observed, SHARDS_FIELDS, VolumeClaims, is_owner};
+use operator_core::manifests::secret_name;
+use operator_core::{Children, Observed, SHARDS_FIELDS, VolumeClaims, is_owner};
 use resource_rules::names;
 use resources::Stream;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use crate::memory::ReconcileMemory;
+use pods::{is_ready, rollout};
 
 /// A Stream, or the error if this version cannot parse it.
 pub(crate) type Guarded = DeserializeGuard<Stream>;
@@ -39,13 +43,15 @@ pub(crate) type Triggers = mpsc::Sender<ObjectRef<Guarded>>;
 pub(crate) const MANAGED: &str = "app.kubernetes.io/managed-by=leat-operator";
 const INSTANCE: &str = "app.kubernetes.io/instance";
 /// The operator does not label volume claims, because their labels can never change.
-const OURS: &str = "app.kubernetes.io/name=leat,app.kubernetes.io/component=stream";
+const OURS: &str = "app.kubernetes.io/name=leat,app.kubernetes.io/component in (stream,analytics)";
 /// Created by StatefulSets, not by the operator.
 const POD: &str = "Pod";
 const CLAIM: &str = "PersistentVolumeClaim";
+/// Only events of type Warning tell why a pod cannot be created or has no volume.
+const EVENT: &str = "Event";
 
 /// The kinds of objects that the operator creates, as `operator-core` names them.
-pub(crate) const KINDS: [&str; 9] = [
+const KINDS: [&str; 9] = [
     "ServiceAccount",
     "Role",
     "RoleBinding",
@@ -76,6 +82,23 @@ pub(crate) fn api_of(client: &Client, namespace: &str, kind: &str) -> Option<Api
     let mut all = kinds().into_iter().chain([ApiResource::erase::<Stream>(&())]);
     let resource = all.find(|resource| resource.kind == kind)?;
     Some(Api::namespaced_with(client.clone(), namespace, &resource))
+}
+
+/// The kinds and names of the objects of a StatefulSet.
+pub(crate) fn child_names(set: &str) -> impl Iterator<Item = (&'static str, String)> {
+    let name = |kind| if kind == "Secret" { secret_name(set) } else { set.to_owned() };
+    KINDS.map(|kind| (kind, name(kind))).into_iter()
+}
+
+/// An object as the API server has it now.
+pub(crate) async fn read(
+    client: &Client,
+    namespace: &str,
+    kind: &str,
+    name: &str,
+) -> kube::Result<Option<Value>> {
+    let Some(api) = api_of(client, namespace, kind) else { return Ok(None) };
+    Ok(api.get_opt(name).await?.map(|object| json!(object)))
 }
 
 /// Streams that wait for a reconcile caused by another object.
@@ -109,6 +132,7 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
     let of_sets = [
         (POD, ApiResource::erase::<Pod>(&())),
         (CLAIM, ApiResource::erase::<PersistentVolumeClaim>(&())),
+        (EVENT, ApiResource::erase::<KubeEvent>(&())),
     ];
     for (name, resource) in KINDS.into_iter().zip(kinds()).chain(of_sets) {
         let writer = Writer::new(resource.clone());
@@ -121,7 +145,8 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
     let filled = async move {
         // Waiting fails only when the watch has ended, and then the process ends too.
         let _ = all.wait_until_ready().await;
-        for (_, _, children) in &readers {
+        // Events only add to messages.
+        for (_, _, children) in readers.iter().filter(|(kind, ..)| *kind != EVENT) {
             let _ = children.wait_until_ready().await;
         }
     };
@@ -151,14 +176,33 @@ impl Caches {
         Some(value)
     }
 
+    /// The objects of a StatefulSet that are in no local copy, because they lack the operator's labels or are new.
+    pub(crate) async fn unlabelled(
+        &self,
+        client: &Client,
+        namespace: &str,
+        set: &str,
+    ) -> kube::Result<Children> {
+        let missing =
+            child_names(set).filter(|(kind, name)| self.object(kind, namespace, name).is_none());
+        let lookups = missing.map(|(kind, name)| async move {
+            Ok::<_, kube::Error>(
+                read(client, namespace, kind, &name).await?.map(|object| (kind, object)),
+            )
+        });
+        Ok(try_join_all(lookups).await?.into_iter().flatten().collect())
+    }
+
+    fn in_namespace(&self, kind: &str, namespace: &str) -> Vec<Arc<DynamicObject>> {
+        let copy = self.children.iter().find(|(known, ..)| *known == kind);
+        let is_here =
+            |object: &DynamicObject| object.meta().namespace.as_deref() == Some(namespace);
+        copy.map(|(.., objects)| objects.state_filter(is_here)).unwrap_or_default()
+    }
+
     fn claims(&self, namespace: &str, set: &str) -> VolumeClaims {
-        let belongs_to_set = |claim: &DynamicObject| {
-            claim.meta().namespace.as_deref() == Some(namespace)
-                && claim.labels().get(INSTANCE).is_some_and(|instance| instance == set)
-        };
-        let claims = self.children.iter().find(|(kind, ..)| *kind == CLAIM);
-        let claims =
-            claims.map(|(.., claims)| claims.state_filter(belongs_to_set)).unwrap_or_default();
+        let mut claims = self.in_namespace(CLAIM, namespace);
+        claims.retain(|claim| claim.labels().get(INSTANCE).is_some_and(|instance| instance == set));
         count(claims.iter().map(|claim| claim.meta()))
     }
 
@@ -189,16 +233,18 @@ impl Caches {
     ) -> Observed {
         let namespace = stream.namespace().unwrap_or_default();
         let set = names::stateful_set(stream);
-        let is_child = |kind: &&'static str| !["Secret", POD, CLAIM].contains(kind);
+        let is_child = |kind: &&'static str| !["Secret", POD, CLAIM, EVENT].contains(kind);
         let kinds = self.children.iter().map(|(kind, ..)| *kind).filter(is_child);
         let children: BTreeMap<&'static str, Value> =
             kinds.filter_map(|kind| Some((kind, self.child(kind, &namespace, &set)?))).collect();
-        let (pods, is_rolled_out) = children.get("StatefulSet").map(pods).unwrap_or_default();
+        let (pods, is_rolled_out) = children.get("StatefulSet").map(rollout).unwrap_or_default();
         let pods = (0..pods).map(|ordinal| names::pod(&set, ordinal));
-        let is_ready =
-            |pod: &String| self.object(POD, &namespace, pod).is_some_and(|pod| is_ready(&pod));
+        let pods_ready = pods.filter(|pod| self.ready_pod(&namespace, pod).is_some()).collect();
         Observed {
-            pods_ready: pods.filter(is_ready).collect(),
+            check: memory.check(stream, &self.incarnation(&namespace, &pods_ready)),
+            pods_ready,
+            obstacles: self.obstacles(children.get("StatefulSet")),
+            unlabelled: Children::new(),
             children,
             is_rolled_out,
             claims: self.claims(&namespace, &set),
@@ -207,7 +253,6 @@ impl Caches {
             namesake: self.older_namesake(stream),
             replies: memory.replies(stream),
             loads: memory.loads(stream),
-            io_uring_refused: memory.io_uring_refused(stream),
             clock_jump: memory.clock_jump(),
         }
     }
@@ -247,34 +292,21 @@ fn count<'a>(claims: impl Iterator<Item = &'a ObjectMeta>) -> VolumeClaims {
     })
 }
 
-/// The number of pods that a StatefulSet wants, and whether all have its newest template.
-fn pods(set: &Value) -> (u32, bool) {
-    let number = |path: &str| set.pointer(path).and_then(Value::as_u64).unwrap_or_default();
-    let revision = |name: &str| set["status"][name].as_str();
-    let is_seen = number("/metadata/generation") <= number("/status/observedGeneration");
-    let is_newest = revision("updateRevision") == revision("currentRevision");
-    let pods = u32::try_from(number("/spec/replicas")).unwrap_or(u32::MAX);
-    (pods, is_seen && is_newest && revision("updateRevision").is_some())
-}
-
-/// True when a pod is ready and not being deleted.
-fn is_ready(pod: &DynamicObject) -> bool {
-    let conditions = pod.data["status"]["conditions"].as_array().into_iter().flatten();
-    let mut ready = conditions.filter(|condition| condition["type"] == "Ready");
-    pod.meta().deletion_timestamp.is_none() && ready.any(|ready| ready["status"] == "True")
-}
-
-/// Keeps only the fields of a pod that [`is_ready`] reads, to save memory.
+/// Keeps only the fields that the operator reads, to save memory.
 fn shorten(kind: &str, object: &mut DynamicObject) {
     object.managed_fields_mut().clear();
-    if kind == POD {
-        object.annotations_mut().clear();
-        object.data = json!({"status": {"conditions": object.data["status"]["conditions"]}});
-    }
-    if kind == CLAIM {
-        object.annotations_mut().clear();
-        object.data = Value::Null;
-    }
+    let (data, status) = (&object.data, &object.data["status"]);
+    object.data = match kind {
+        POD if is_ready(object) => json!({"status": {"conditions": status["conditions"]}}),
+        POD => json!({"status": status}),
+        CLAIM => json!({"status": {"phase": status["phase"]}}),
+        EVENT => {
+            let about = json!({"uid": data["involvedObject"]["uid"]});
+            json!({"involvedObject": about, "reason": data["reason"], "message": data["message"]})
+        }
+        _ => return,
+    };
+    object.annotations_mut().clear();
 }
 
 fn is_neighbour(stream: &Stream, other: &Stream) -> bool {
@@ -313,14 +345,19 @@ async fn pump(
     streams: Store<Guarded>,
     triggers: Triggers,
 ) {
-    let labels = if kind == CLAIM { OURS } else { MANAGED };
-    let config = watcher::Config::default().labels(labels);
+    let config = match kind {
+        CLAIM => watcher::Config::default().labels(OURS),
+        EVENT => watcher::Config::default().fields("type=Warning"),
+        _ => watcher::Config::default().labels(MANAGED),
+    };
     let events = watcher(api, config).modify(move |object| shorten(kind, object));
     // The readiness of pods by name. Pods change often, but only their readiness matters here.
     let mut ready: BTreeMap<(Option<String>, String), bool> = BTreeMap::new();
     let mut events = std::pin::pin!(reflector(writer, events).default_backoff());
     while let Some(event) = events.next().await {
         let object = match event {
+            // A resource with missing pods is reconciled every few seconds anyway.
+            Ok(_) if kind == EVENT => continue,
             Ok(Event::Apply(object)) if kind == POD => {
                 let is = is_ready(&object);
                 if ready.insert((object.namespace(), object.name_any()), is) == Some(is) {

@@ -9,18 +9,19 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::{Clock, ShardId, ShardLoad, SystemClock};
 use node_config::WIRE_PORT;
-use operator_core::{PodReply, ShardAction, ShardRequest};
-use peer::{Connect, Connection, Peer, Pending, set_up_socket};
+use operator_core::{PodCheck, PodReply, ShardAction, ShardFailure, ShardRequest};
+use peer::{Connect, Connection, Peer, PeerError, Pending, set_up_socket};
 use rustls_pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
-use wire::{Call, Reply, ShardRef};
+use wire::{Call, Refusal, Reply, ShardRef};
 
 use crate::metrics::{Metrics, RequestLabels, RequestOutcome, RequestedAction};
 
 const REPLY_MAX: Duration = Duration::from_secs(10);
 const CONNECT_MAX: Duration = Duration::from_secs(5);
+const UNEXPECTED: &str = "the pod sent an unexpected reply; it may have another version";
 
 /// Identifies the shards of a stream: its uid, and the StatefulSet that stores them.
 pub(crate) struct StreamLocation {
@@ -62,23 +63,49 @@ pub(crate) async fn send_requests(
     join_all(calls).await.into_iter().collect()
 }
 
-/// The pods that cannot use io_uring; `None` when a pod does not reply.
-pub(crate) async fn io_uring_refused(
-    pods: Vec<String>,
+/// Asks the pods whether these shards would take records, and whether io_uring is denied.
+pub(crate) async fn check(
+    checked_shards: Vec<(ShardId, String)>,
     shards: &StreamLocation,
     tls: Arc<ClientConfig>,
-) -> Option<Vec<String>> {
-    let checks = pods.into_iter().map(|pod| {
+) -> PodCheck {
+    let mut by_pod: BTreeMap<String, Vec<ShardId>> = BTreeMap::new();
+    checked_shards.into_iter().for_each(|(shard, pod)| by_pod.entry(pod).or_default().push(shard));
+    let checks = by_pod.into_iter().map(|(pod, ids)| {
         let peer = shards.peer(&pod, &tls);
         async move {
-            match tokio::time::timeout(REPLY_MAX, peer.call(Call::GetNodeInfo)).await {
-                Ok(Ok(Reply::Node { is_io_uring_refused })) => Some((pod, is_io_uring_refused)),
-                _ => None,
-            }
+            let failures = join_all(ids.into_iter().map(async |shard| {
+                // Only the first progress is received.
+                let progress = peer.call(Call::Follow(ShardRef { stream: shards.stream, shard }));
+                Some((shard, failure(progress.await)?))
+            }));
+            let (node, failures) = tokio::join!(peer.call(Call::GetNodeInfo), failures);
+            let is_refused = matches!(node, Ok(Reply::Node { is_io_uring_refused: true }));
+            (is_refused.then_some(pod), failures)
         }
     });
-    let replies: Option<Vec<_>> = join_all(checks).await.into_iter().collect();
-    Some(replies?.into_iter().filter(|(_, refused)| *refused).map(|(pod, _)| pod).collect())
+    let mut check = PodCheck::default();
+    for (refused, failures) in join_all(checks).await {
+        check.io_uring_refused.extend(refused);
+        check.failures.extend(failures.into_iter().flatten());
+    }
+    check
+}
+
+fn failure(reply: Result<Reply, PeerError>) -> Option<ShardFailure> {
+    let refusal = match reply {
+        Ok(Reply::Progress(progress)) => progress.unavailable?,
+        Ok(Reply::Refused(refusal)) => refusal,
+        Ok(_) => return Some(ShardFailure::Other(UNEXPECTED.to_owned())),
+        Err(error) => return Some(ShardFailure::Other(error.to_string())),
+    };
+    Some(ShardFailure::Other(match refusal {
+        Refusal::Failed(why) => return Some(ShardFailure::Log(why)),
+        Refusal::DiskFull => "the disk is full".to_owned(),
+        Refusal::NotHere => "the pod has not opened the shard".to_owned(),
+        Refusal::NoKey(number) => format!("data key {number} of the stream is not available"),
+        other => format!("the pod refuses: {other:?}"),
+    }))
 }
 
 /// The loads of these shards. Shards whose pods do not reply are left out.
@@ -151,10 +178,7 @@ fn decode_reply(action: ShardAction, reply: Reply) -> (PodReply, RequestOutcome)
         (_, Reply::Refused(refusal)) => {
             (PodReply::Failed(format!("the pod refuses: {refusal:?}")), RequestOutcome::Refused)
         }
-        (_, _) => {
-            let why = "the pod sent an unexpected reply; it may have another version";
-            (PodReply::Failed(why.to_owned()), RequestOutcome::Refused)
-        }
+        (_, _) => (PodReply::Failed(UNEXPECTED.to_owned()), RequestOutcome::Refused),
     }
 }
 

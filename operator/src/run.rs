@@ -9,7 +9,6 @@ use kube::runtime::events::{Recorder, Reporter};
 use prometheus_client::registry::Registry;
 use resource_rules::names::FIELD_MANAGER;
 use telemetry::Readiness;
-use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::args::RunArgs;
@@ -37,8 +36,7 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<()> {
     let mut registry = Registry::default();
     let metrics = Metrics::register(&mut registry);
     let readiness = Readiness::default();
-    let listener = TcpListener::bind(args.listen);
-    let listener = listener.await.with_context(|| format!("listen on {}", args.listen))?;
+    let listener = peer::listen(args.listen).await?;
     let mut config = kube::Config::infer().await.context("find the cluster")?;
     config.connect_timeout = Some(CONNECT_MAX);
     let client = Client::try_from(config).context("find the cluster")?;

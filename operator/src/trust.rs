@@ -18,7 +18,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::Client;
-use kube::api::{Api, ListParams, Patch, PatchParams, PostParams};
+use kube::api::{Api, ListParams, Patch, PatchParams};
 use model::{Clock, SystemClock, UnixMillis};
 use operator_core::{
     ObjectChange, first_difference,
@@ -31,6 +31,7 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, crypto::ring};
 
+use crate::execute::post_params;
 use crate::observe::MANAGED;
 use crate::pki::{Authority, PkiError, Subject, is_current, new_authority};
 
@@ -223,7 +224,7 @@ async fn authority(api: &Api<Secret>, now: UnixMillis) -> Result<Authority, Trus
             let mut secret = own_secret(AUTHORITY, entries(&data));
             secret.type_ = Some("kubernetes.io/tls".to_owned());
             tracing::info!(secret = AUTHORITY, "creating a certificate authority");
-            api.create(&PostParams::default(), &secret).await.map_err(failed)?
+            api.create(&post_params(), &secret).await.map_err(failed)?
         }
     };
     let entry = |entry| {
@@ -252,7 +253,7 @@ async fn encryption_keys(
                 }),
             };
             let secret = own_secret(KEYS, entries(&[(KEYS_ENTRY, &keys)]));
-            api.create(&PostParams::default(), &secret).await.map_err(failed)?
+            api.create(&post_params(), &secret).await.map_err(failed)?
         }
     };
     let missing = TrustError::NoEntry { secret: KEYS, entry: KEYS_ENTRY };

@@ -480,6 +480,12 @@ spec:
                   when not set.
                 nullable: true
                 properties:
+                  affinity:
+                    description: |-
+                      The affinity, as in a Pod. That in the chart's values when not set. Without podAntiAffinity,
+                      the pods prefer different nodes.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   annotations:
                     additionalProperties:
                       type: string
@@ -493,6 +499,24 @@ spec:
                     minLength: 1
                     nullable: true
                     type: string
+                  imagePullSecrets:
+                    description: |-
+                      The Secrets with which nodes pull the image, in the namespace of the resource. Those in the
+                      chart's values when not set.
+                    items:
+                      description: A Secret in the namespace of the resource.
+                      properties:
+                        name:
+                          description: The name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 16
+                    nullable: true
+                    type: array
                   labels:
                     additionalProperties:
                       type: string
@@ -509,6 +533,12 @@ spec:
                     maxProperties: 64
                     nullable: true
                     type: object
+                  priorityClassName:
+                    description: The PriorityClass of the pods. That in the chart's values when not set.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    type: string
                   resources:
                     description: CPU and memory of each pod, as requests and limits of a container.
                     nullable: true
@@ -536,7 +566,7 @@ spec:
                     description: |-
                       The seccomp profile: RuntimeDefault, Unconfined, or Localhost/ followed by the path of a
                       profile in the kubelet's seccomp directory, as in Localhost/profiles/leat.json.
-                      RuntimeDefault when not set.
+                      When not set: the chart's profile for pods with logs if it is installed, or else RuntimeDefault.
                     maxLength: 512
                     nullable: true
                     pattern: ^(RuntimeDefault|Unconfined|Localhost/[^/].*)$
@@ -571,6 +601,15 @@ spec:
                       type: object
                     maxItems: 64
                     nullable: true
+                    type: array
+                  topologySpreadConstraints:
+                    description: |-
+                      How the pods are spread, as in a Pod. A constraint without labelSelector counts the pods of
+                      this resource. Those in the chart's values when not set, or else the pods prefer different zones.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 16
                     type: array
                 type: object
               pool:
@@ -1523,6 +1562,8 @@ spec:
             - message: 'storage is for runtime SQL: set checkpointing.s3 instead'
               rule: has(self.sql) || !has(self.storage)
           status:
+            default:
+              observedGeneration: 0
             description: The observed state of an application.
             nullable: true
             properties:
@@ -1906,9 +1947,17 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  isCodeInvalid:
+                    default: false
+                    description: True if the SQL does not compile. lastError says why.
+                    type: boolean
                   isRunning:
                     default: false
                     description: True while the application runs.
+                    type: boolean
+                  isStarting:
+                    default: false
+                    description: True until the application has read its state and its tables.
                     type: boolean
                   lastCheckpointTime:
                     description: When the newest checkpoint was taken, RFC 3339.
@@ -1924,6 +1973,11 @@ spec:
                     description: The number of rows that came too late for their window since the pod started.
                     format: uint64
                     minimum: 0.0
+                    type: integer
+                  observedGeneration:
+                    description: The generation of the spec that the pod carries out.
+                    format: int64
+                    nullable: true
                     type: integer
                   pod:
                     description: The pod that runs the application.

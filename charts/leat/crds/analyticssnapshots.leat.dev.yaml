@@ -136,6 +136,8 @@ spec:
             - message: 'snapshotName cannot be changed: create another AnalyticsSnapshot'
               rule: has(self.snapshotName) == has(oldSelf.snapshotName) && (!has(self.snapshotName) || self.snapshotName == oldSelf.snapshotName)
           status:
+            default:
+              observedGeneration: 0
             description: The observed state of a snapshot.
             nullable: true
             properties:
@@ -272,6 +274,11 @@ spec:
                 description: Why the snapshot has failed, or what it waits for.
                 nullable: true
                 type: string
+              observedGeneration:
+                description: The generation of the spec that this status reflects.
+                format: int64
+                nullable: true
+                type: integer
               phase:
                 default: CREATING
                 description: How far the snapshot is, as SnapshotStatus in the AWS API.

@@ -3003,6 +3003,12 @@ spec:
                 description: Settings of the pods.
                 nullable: true
                 properties:
+                  affinity:
+                    description: |-
+                      The affinity, as in a Pod. That in the chart's values when not set. Without podAntiAffinity,
+                      the pods prefer different nodes.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   annotations:
                     additionalProperties:
                       type: string
@@ -3016,6 +3022,24 @@ spec:
                     minLength: 1
                     nullable: true
                     type: string
+                  imagePullSecrets:
+                    description: |-
+                      The Secrets with which nodes pull the image, in the namespace of the resource. Those in the
+                      chart's values when not set.
+                    items:
+                      description: A Secret in the namespace of the resource.
+                      properties:
+                        name:
+                          description: The name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 16
+                    nullable: true
+                    type: array
                   labels:
                     additionalProperties:
                       type: string
@@ -3032,6 +3056,12 @@ spec:
                     maxProperties: 64
                     nullable: true
                     type: object
+                  priorityClassName:
+                    description: The PriorityClass of the pods. That in the chart's values when not set.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    type: string
                   resources:
                     description: CPU and memory of each pod, as requests and limits of a container.
                     nullable: true
@@ -3059,7 +3089,7 @@ spec:
                     description: |-
                       The seccomp profile: RuntimeDefault, Unconfined, or Localhost/ followed by the path of a
                       profile in the kubelet's seccomp directory, as in Localhost/profiles/leat.json.
-                      RuntimeDefault when not set.
+                      When not set: the chart's profile for pods with logs if it is installed, or else RuntimeDefault.
                     maxLength: 512
                     nullable: true
                     pattern: ^(RuntimeDefault|Unconfined|Localhost/[^/].*)$
@@ -3094,6 +3124,15 @@ spec:
                       type: object
                     maxItems: 64
                     nullable: true
+                    type: array
+                  topologySpreadConstraints:
+                    description: |-
+                      How the pods are spread, as in a Pod. A constraint without labelSelector counts the pods of
+                      this resource. Those in the chart's values when not set, or else the pods prefer different zones.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 16
                     type: array
                 type: object
               pool:
@@ -3533,6 +3572,8 @@ spec:
             - message: 'this destination can reject records permanently: set backup.s3 to keep them'
               rule: (has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.stream) || has(self.destination.kafka)
           status:
+            default:
+              observedGeneration: 0
             description: The observed state of a delivery stream.
             nullable: true
             properties:
@@ -3624,6 +3665,11 @@ spec:
                       description: The last error of the destination or the backup bucket. Not set while deliveries succeed.
                       nullable: true
                       type: string
+                    observedGeneration:
+                      description: The generation of the spec that the pod carries out.
+                      format: int64
+                      nullable: true
+                      type: integer
                     pod:
                       description: The name of the pod.
                       type: string

@@ -100,6 +100,12 @@ spec:
                 description: Settings of the stream's pods.
                 nullable: true
                 properties:
+                  affinity:
+                    description: |-
+                      The affinity, as in a Pod. That in the chart's values when not set. Without podAntiAffinity,
+                      the pods prefer different nodes.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   annotations:
                     additionalProperties:
                       type: string
@@ -113,6 +119,24 @@ spec:
                     minLength: 1
                     nullable: true
                     type: string
+                  imagePullSecrets:
+                    description: |-
+                      The Secrets with which nodes pull the image, in the namespace of the resource. Those in the
+                      chart's values when not set.
+                    items:
+                      description: A Secret in the namespace of the resource.
+                      properties:
+                        name:
+                          description: The name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 16
+                    nullable: true
+                    type: array
                   labels:
                     additionalProperties:
                       type: string
@@ -129,6 +153,12 @@ spec:
                     maxProperties: 64
                     nullable: true
                     type: object
+                  priorityClassName:
+                    description: The PriorityClass of the pods. That in the chart's values when not set.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    type: string
                   resources:
                     description: CPU and memory of each pod, as requests and limits of a container.
                     nullable: true
@@ -156,7 +186,7 @@ spec:
                     description: |-
                       The seccomp profile: RuntimeDefault, Unconfined, or Localhost/ followed by the path of a
                       profile in the kubelet's seccomp directory, as in Localhost/profiles/leat.json.
-                      RuntimeDefault when not set.
+                      When not set: the chart's profile for pods with logs if it is installed, or else RuntimeDefault.
                     maxLength: 512
                     nullable: true
                     pattern: ^(RuntimeDefault|Unconfined|Localhost/[^/].*)$
@@ -191,6 +221,15 @@ spec:
                       type: object
                     maxItems: 64
                     nullable: true
+                    type: array
+                  topologySpreadConstraints:
+                    description: |-
+                      How the pods are spread, as in a Pod. A constraint without labelSelector counts the pods of
+                      this resource. Those in the chart's values when not set, or else the pods prefer different zones.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 16
                     type: array
                 type: object
               pool:
@@ -366,6 +405,8 @@ spec:
             - message: 'storage.className, size and deletionPolicy belong to the pool: remove them, or remove pool'
               rule: '!has(self.pool) || !has(self.storage) || (!has(self.storage.className) && !has(self.storage.size) && !has(self.storage.deletionPolicy))'
           status:
+            default:
+              observedGeneration: 0
             description: The observed state of a stream.
             nullable: true
             properties:

@@ -25,10 +25,12 @@ app.kubernetes.io/instance: {{ $root.Release.Name }}
 {{/* As the PodSecurity level "restricted" requires. */}}
 {{- define "leat.podSecurity" -}}
 runAsNonRoot: true
+{{- if not .Values.clusterAssignsUserIds }}
 runAsUser: 65532
 runAsGroup: 65532
 # Only the group can read the mounted Secrets.
 fsGroup: 65532
+{{- end }}
 seccompProfile:
   type: RuntimeDefault
 {{- end }}

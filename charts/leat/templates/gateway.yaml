@@ -8,6 +8,11 @@ metadata:
 spec:
   {{- if not .Values.gateway.autoscaling.enabled }}
   replicas: {{ .Values.gateway.replicas }}
+  {{- else }}
+  {{- with (lookup "apps/v1" "Deployment" .Release.Namespace "leat-gateway").spec }}
+  # The current number. An upgrade that removed this field would reset it to one.
+  replicas: {{ .replicas }}
+  {{- end }}
   {{- end }}
   strategy:
     rollingUpdate:
@@ -53,7 +58,6 @@ spec:
         command:
         - leat
         - gateway
-        - --listen=0.0.0.0:4567
         - --region={{ .Values.region }}
         - --video-endpoint={{ .Values.gateway.videoEndpoint | default (include "leat.endpoint" .) }}
         {{- range .Values.gateway.turn.servers }}

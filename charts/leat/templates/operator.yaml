@@ -49,6 +49,21 @@ spec:
         # Settings for the pods of streams.
         - --image={{ include "leat.image" . }}
         - --image-pull-policy={{ .Values.image.pullPolicy }}
+        {{- $defaults := dict }}
+        {{- range $name, $value := .Values.pods }}
+        {{- if $value }}
+        {{- $_ := set $defaults $name $value }}
+        {{- end }}
+        {{- end }}
+        {{- with $defaults }}
+        - {{ printf "--pod-defaults=%s" (toJson .) | quote }}
+        {{- end }}
+        {{- if .Values.seccomp.installer.enabled }}
+        - --log-seccomp-profile=Localhost/leat.json
+        {{- end }}
+        {{- if .Values.clusterAssignsUserIds }}
+        - --cluster-assigns-user-ids
+        {{- end }}
         - --pool-shards-per-pod={{ .Values.operator.pools.shardsPerPod }}
         - --pool-volume-size={{ .Values.operator.pools.volumeSize }}
         - --region={{ .Values.region }}
@@ -68,7 +83,6 @@ spec:
         {{- end }}
         - --on-demand-interval={{ .Values.operator.onDemand.intervalSeconds }}
         - --on-demand-quiet={{ .Values.operator.onDemand.quietSeconds }}
-        - --listen=0.0.0.0:8080
         env:
         - name: POD_NAME
           valueFrom:

@@ -82,6 +82,10 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, delete]
+# To report why a pod cannot be created or has no volume.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list, watch]
 # To report events.
 - apiGroups: ["", events.k8s.io]
   resources: [events]

@@ -5,7 +5,7 @@
 //!  data-dir/analytics/UID.json, UID/                                  the progress and the state of each application
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -28,10 +28,10 @@ use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, ReferenceDataSource};
 use serde_json::json;
 use telemetry::Readiness;
-use tokio::net::TcpListener;
 
 use crate::admin;
 use crate::args::DeliveryArgs;
+use crate::budgets::{Budgets, available_bytes};
 use crate::host;
 use crate::roles::applications::{Applications, RunningApplications, StateMemory, list_snapshots};
 use crate::roles::groups::find_shard;
@@ -89,7 +89,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &args.pod.namespace));
     let parts = DeliveryParts {
         secrets: Arc::clone(&secrets) as _,
-        memory_mib: args.memory_delivery,
+        memory_mib: args.memory_delivery.unwrap_or(Budgets::of_pod().delivery),
         metrics: delivery::Metrics::register(&mut registry),
     };
     let own_streams = shared.streams(&account, Arc::clone(&own), None);
@@ -112,8 +112,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         account,
     };
     let readiness = Readiness::default();
-    let admin = TcpListener::bind((args.pod.listen, ADMIN_PORT)).await;
-    let admin = admin.with_context(|| format!("listen on port {ADMIN_PORT}"))?;
+    let admin = peer::listen((args.pod.listen, ADMIN_PORT)).await?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let directory = data_dir.join("analytics");
@@ -121,11 +120,12 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         stateful_set: config.stateful_set,
         applications: Applications::new(
             context,
-            StateMemory::Shared(host::memory_bytes() / 2),
+            StateMemory::Shared(available_bytes() / 2),
             &directory,
             RunningApplications::default(),
         ),
         reporter: StatusReporter::new(client, &args.pod.namespace, &args.pod.pod),
+        generations: HashMap::new(),
         directory,
         secrets,
         name: args.pod.pod,
@@ -166,11 +166,15 @@ struct Pod {
     directory: PathBuf,
     secrets: Arc<NamespaceSecrets>,
     reporter: StatusReporter<AnalyticsApp, AppProgress>,
+    /// Those of the resources as they run, by their names.
+    generations: HashMap<String, i64>,
 }
 
 impl Pod {
     /// Starts and stops applications to match the catalog, and reports their progress.
     async fn reconcile(&mut self, catalog: &ApplicationCache) {
+        // Read first, so that a report never names a newer generation than the one that runs.
+        self.generations = catalog.generations();
         let assigned = catalog.of_set(&self.stateful_set);
         let secrets: BTreeSet<String> =
             assigned.iter().flat_map(|(_, application)| secret_names(&application.spec)).collect();
@@ -196,7 +200,10 @@ impl Pod {
                 .map_or((None, None), |it| (Some(it.delivered_until), it.reset_time));
             let progress = AppProgress {
                 pod: self.name.clone(),
+                observed_generation: self.generations.get(resource).copied(),
                 is_running,
+                is_starting: is_running && !status.is_started,
+                is_code_invalid: status.is_code_invalid,
                 delivered_until,
                 reset_time,
                 behind_seconds: status.behind_ms / 1_000,
@@ -211,7 +218,14 @@ impl Pod {
             };
             let state = |it: &AppProgress| {
                 let began = it.delivered_until.as_ref().map(|_| it.reset_time.clone());
-                (it.is_running, began, it.last_error.clone(), it.snapshots.clone())
+                (
+                    it.observed_generation,
+                    it.is_running,
+                    it.is_starting,
+                    began,
+                    it.last_error.clone(),
+                    it.snapshots.clone(),
+                )
             };
             let patch = json!({ "progress": progress });
             self.reporter.report(resource, progress, state, patch).await;

@@ -23,11 +23,11 @@ use resources::delivery_stream::DeliveryPod;
 use serde_json::json;
 use streams_api::Shards;
 use telemetry::Readiness;
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::admin;
 use crate::args::DeliveryArgs;
+use crate::budgets::Budgets;
 use crate::host;
 use crate::roles::groups::{Groups, RunResult, find_shard};
 use crate::roles::route;
@@ -70,15 +70,14 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let account = names::account_id(&args.pod.namespace);
     let shared = Shared::for_clients_of_streams(shards.clone(), args.region.clone(), &mut registry);
     let readiness = Readiness::default();
-    let admin = TcpListener::bind((args.pod.listen, ADMIN_PORT)).await;
-    let admin = admin.with_context(|| format!("listen on port {ADMIN_PORT}"))?;
+    let admin = peer::listen((args.pod.listen, ADMIN_PORT)).await?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &args.pod.namespace));
     let own_streams = shared.streams(&account, Arc::clone(&own), None);
     let parts = DeliveryParts {
         secrets: Arc::clone(&secrets) as _,
-        memory_mib: args.memory_delivery,
+        memory_mib: args.memory_delivery.unwrap_or(Budgets::of_pod().delivery),
         metrics,
     };
     let context = shared.delivery(&account, own_streams, own, parts);
@@ -141,6 +140,8 @@ struct Pod {
 impl Pod {
     /// Starts and stops delivery streams to match the catalog, and reports their status.
     async fn reconcile(&mut self) {
+        // Read first, so that a report never names a newer generation than the one that runs.
+        let generations = self.deliveries.generations();
         let assigned: BTreeMap<String, Arc<DeliveryStream>> =
             self.deliveries.of_set(&self.stateful_set).into_iter().collect();
         let pods = assigned.values().map(|stream| stream.spec.replicas.unwrap_or(1)).max();
@@ -163,10 +164,15 @@ impl Pod {
         }
         let statuses = &self.context.statuses;
         let now = self.context.clock.now();
-        for (resource, stream) in &assigned {
+        for (resource, stream) in
+            assigned.iter().filter(|(_, it)| it.phase == DeliveryPhase::Active)
+        {
             let error = self.errors.get(&stream.uid).cloned();
             let status = pod_status(&self.name, &statuses.of(&stream.name), error, now);
-            let state = |it: &DeliveryPod| (it.shards, it.last_error.clone());
+            let status =
+                DeliveryPod { observed_generation: generations.get(resource).copied(), ..status };
+            let state =
+                |it: &DeliveryPod| (it.observed_generation, it.shards, it.last_error.clone());
             let patch = json!({ "pods": [status] });
             self.reporter.report(resource, status, state, patch).await;
         }
@@ -217,6 +223,7 @@ fn pod_status(pod: &str, status: &Status, error: Option<String>, now: UnixMillis
     let oldest = status.oldest();
     DeliveryPod {
         pod: pod.to_owned(),
+        observed_generation: None,
         shards: u32::try_from(status.shards()).unwrap_or(u32::MAX),
         backlog: status.backlog(),
         freshness_seconds: oldest.map_or(0, |oldest| now.since(oldest).as_secs()),

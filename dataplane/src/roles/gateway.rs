@@ -18,10 +18,10 @@ use catalog_kube::{DeliveryStreams, SignalingChannels, Streams, VideoStreams};
 use prometheus_client::registry::Registry;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
-use tokio::net::TcpListener;
 use video_api::SignalingRooms;
 
 use crate::args::GatewayArgs;
+use crate::budgets::Budgets;
 use crate::host;
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::route;
@@ -104,7 +104,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
             region: args.region.clone(),
             keys: Arc::clone(&keys),
             metrics: streams_api::Metrics::register(&mut registry),
-            event_bytes_max: args.memory_events << 20,
+            event_bytes_max: args.memory_events.unwrap_or(Budgets::of_pod().events) << 20,
             load_counters,
         },
         client: client.clone(),
@@ -112,15 +112,14 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     access_keys::start(client, Arc::clone(&accounts)).await?;
     signaling::disconnect_deleted(channels, rooms, args.region.clone());
     data_keys::start(streams, keys);
-    let listener = TcpListener::bind(args.listen);
-    let listener = listener.await.with_context(|| format!("listen on {}", args.listen))?;
+    let listener = peer::listen(args.listen).await?;
     let address = listener.local_addr()?;
     let readiness = Readiness::default();
     let server = Server::new(ServerOptions {
         accounts,
         local_clients: None,
         tls,
-        memory_bytes_max: args.memory_requests << 20,
+        memory_bytes_max: args.memory_requests.unwrap_or(Budgets::of_pod().requests) << 20,
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,

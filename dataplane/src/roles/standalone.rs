@@ -42,6 +42,7 @@ use video_catalog::{LocalChannelCatalog, LocalVideoCatalog};
 
 use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
+use crate::budgets::Budgets;
 use crate::host;
 #[cfg(feature = "analytics")]
 use crate::roles::applications::{Applications, RunningApplications};
@@ -124,8 +125,8 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         &EngineSettings {
             backend: args.backend,
             log_threads: args.log_threads,
-            tail_mib: args.memory_tail,
-            reads_mib: args.memory_reads,
+            tail_mib: args.memory_tail.unwrap_or(Budgets::of_standalone().tail),
+            reads_mib: args.memory_reads.unwrap_or(Budgets::of_standalone().reads),
         },
         &clock,
         &mut registry,
@@ -145,7 +146,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         region: args.region.clone(),
         keys: Arc::clone(&keys),
         metrics: streams_api::Metrics::register(&mut registry),
-        event_bytes_max: args.memory_events << 20,
+        event_bytes_max: args.memory_events.unwrap_or(Budgets::of_standalone().events) << 20,
         load_counters: load_counters.clone(),
     };
     let account = &args.account_id;
@@ -153,7 +154,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let source_streams = shared.streams(account, Arc::clone(&sources) as Arc<dyn Catalog>, None);
     let parts = DeliveryParts {
         secrets: Arc::new(wanted.secrets.with(Arc::clone(&deliveries))),
-        memory_mib: args.memory_delivery,
+        memory_mib: args.memory_delivery.unwrap_or(Budgets::of_standalone().delivery),
         metrics: delivery::Metrics::register(&mut registry),
     };
     let context =
@@ -289,7 +290,8 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let (applied, applications) = {
         let directory = args.data_dir.join("analytics");
         let lines = applications::apply(&*applications, wanted.applications, &directory).await?;
-        let bytes = args.memory_analytics.map_or(host::memory_bytes() / 4, |mib| mib << 20);
+        let bytes =
+            args.memory_analytics.map_or(crate::budgets::available_bytes() / 4, |mib| mib << 20);
         let memory = crate::roles::applications::StateMemory::ForEach(bytes);
         let running =
             Applications::new(analytics_context, memory, &directory, running_applications);
@@ -321,7 +323,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account_id.clone() }),
         local_clients: local_clients(&args),
         tls,
-        memory_bytes_max: args.memory_requests << 20,
+        memory_bytes_max: args.memory_requests.unwrap_or(Budgets::of_standalone().requests) << 20,
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 /// The shortest interval between two updates after a change of the state.
-const CHANGE_INTERVAL: Duration = Duration::from_secs(5);
+const CHANGE_INTERVAL: Duration = Duration::from_secs(2);
 /// The shortest interval otherwise. The progress changes all the time, so it is reported less often.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 /// The timeout for updating a status.

@@ -32,6 +32,7 @@ use wire::{Refusal, ShardRef};
 
 use crate::admin;
 use crate::args::StreamArgs;
+use crate::budgets::Budgets;
 use crate::host;
 use crate::roles::engine::{self, EngineSettings};
 use crate::roles::retention_clock::RetentionClock;
@@ -42,8 +43,6 @@ use crate::tls::{NodeTls, is_named};
 const CATALOG_WAIT_MAX: Duration = Duration::from_secs(5);
 /// The time for calls in progress to finish after a stop signal.
 const DRAIN: Duration = Duration::from_millis(500);
-/// The memory limit for calls in progress and unsent responses.
-const CALL_BYTES_MAX: usize = 128 << 20;
 /// The timeout for TLS handshakes.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
@@ -62,16 +61,16 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
 
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(data_dir), &mut registry);
+    let budgets = Budgets::of_pod();
     let settings = EngineSettings {
         backend: args.backend,
         log_threads: args.log_threads,
-        tail_mib: config.memory.tail,
-        reads_mib: config.memory.reads,
+        tail_mib: budgets.tail,
+        reads_mib: budgets.reads,
     };
     let (engine, is_io_uring_refused) = engine::start(&settings, &clock, &mut registry)?;
     let readiness = Readiness::default();
-    let admin = TcpListener::bind((args.pod.listen, ADMIN_PORT)).await;
-    let admin = admin.with_context(|| format!("listen on port {ADMIN_PORT}"))?;
+    let admin = peer::listen((args.pod.listen, ADMIN_PORT)).await?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let client = kube::Client::try_default().await.context("find the API server")?;
@@ -99,12 +98,11 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
             reconciling.reconcile().await;
         }
     });
-    let listener = TcpListener::bind((args.pod.listen, WIRE_PORT)).await;
-    let listener = listener.with_context(|| format!("listen on port {WIRE_PORT}"))?;
+    let listener = peer::listen((args.pod.listen, WIRE_PORT)).await?;
     let stopped = host::stop_signal()?;
     readiness.set(true);
     tracing::info!("serving shards of {} after {} ms", node.pod, started.elapsed().as_millis());
-    let options = ServeOptions::new(Arc::new(NodeHost(node)), CALL_BYTES_MAX);
+    let options = ServeOptions::new(Arc::new(NodeHost(node)), budgets.calls << 20);
     let delivering = delivery_host(&args.pod.namespace);
     tokio::select! {
         () = accept(listener, tls, options, delivering) => {}

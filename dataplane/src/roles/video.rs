@@ -22,11 +22,11 @@ use resources::VideoStream;
 use resources::video_stream::VideoAnalysisProgress;
 use serde_json::json;
 use telemetry::Readiness;
-use tokio::net::TcpListener;
 use video_analysis::Announce;
 
 use crate::admin;
 use crate::args::DeliveryArgs;
+use crate::budgets::Budgets;
 use crate::host;
 use crate::roles::route;
 use crate::roles::secrets::NamespaceSecrets;
@@ -67,14 +67,13 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &namespace));
     let parts = DeliveryParts {
         secrets: Arc::clone(&secrets) as _,
-        memory_mib: args.memory_delivery,
+        memory_mib: args.memory_delivery.unwrap_or(Budgets::of_pod().delivery),
         metrics: delivery::Metrics::register(&mut registry),
     };
     let own_streams = shared.streams(&account, Arc::clone(&own), None);
     let environment = shared.delivery(&account, own_streams, own, parts).environment();
     let readiness = Readiness::default();
-    let admin = TcpListener::bind((args.pod.listen, ADMIN_PORT)).await;
-    let admin = admin.with_context(|| format!("listen on port {ADMIN_PORT}"))?;
+    let admin = peer::listen((args.pod.listen, ADMIN_PORT)).await?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let buckets = Arc::new(BucketReader::of_stores(Arc::clone(&environment.stores)));
@@ -127,6 +126,8 @@ struct Pod {
 impl Pod {
     /// Starts and stops tasks to match the catalog, and reports their progress.
     async fn reconcile(&mut self, videos: &VideoStreams) {
+        // Read first, so that a report never names a newer generation than the one that runs.
+        let generations = videos.generations();
         let assigned = videos.of_set(&self.stateful_set);
         let secrets: BTreeSet<String> =
             assigned.iter().flat_map(|(_, stream)| secret_names(&stream.spec)).collect();
@@ -137,13 +138,15 @@ impl Pod {
             let Some(status) = self.tasks.status(stream.uid) else { continue };
             let progress = VideoAnalysisProgress {
                 pod: self.name.clone(),
+                observed_generation: generations.get(resource).copied(),
                 behind_seconds: status.behind_ms / 1_000,
                 fragments: status.fragments,
                 detections: status.detections,
                 last_error: status.error.map(|it| it.chars().take(ERROR_CHARS_MAX).collect()),
             };
             let patch = json!({ "analysis": progress });
-            let state = |it: &VideoAnalysisProgress| it.last_error.clone();
+            let state =
+                |it: &VideoAnalysisProgress| (it.observed_generation, it.last_error.clone());
             self.reporter.report(resource, progress, state, patch).await;
         }
         self.reporter.retain(|resource| assigned.iter().any(|(name, _)| name == resource));

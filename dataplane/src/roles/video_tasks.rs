@@ -9,7 +9,7 @@ use resources::video_stream::VideoStreamSpec;
 use video_analysis::{Analysis, Context, Status, forget_removed, is_analysed};
 use video_catalog::VideoStream;
 
-use crate::roles::cameras::{CameraStatus, Cameras};
+use crate::roles::cameras::Cameras;
 
 pub(crate) struct VideoTasks {
     context: Arc<Context>,
@@ -67,22 +67,16 @@ impl VideoTasks {
         }
     }
 
-    /// The state of a video stream's tasks. `None` if it has none.
+    /// The state of a video stream's tasks. `None` until the first attempt to connect to its camera has ended.
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code, reason = "only pods report it"))]
     pub(crate) fn status(&self, stream: StreamUid) -> Option<Status> {
-        let camera = self.cameras.status(stream);
         let analysis = self.analyses.get(&stream).map(|(_, analysis)| analysis.status());
-        let failure = |camera: CameraStatus| match camera.connected_since {
-            Some(_) => None,
-            None => camera.last_error.map(|error| format!("no media from the camera: {error}")),
-        };
-        match (camera, analysis) {
-            (None, analysis) => analysis,
-            (Some(camera), analysis) => {
-                let status = analysis.unwrap_or_default();
-                Some(Status { error: failure(camera).or(status.error), ..status })
-            }
+        let mut status = analysis.unwrap_or_default();
+        if let Some(camera) = self.cameras.status(stream).filter(|it| it.connected_since.is_none())
+        {
+            status.error = Some(format!("no media from the camera: {}", camera.last_error?));
         }
+        Some(status)
     }
 
     pub(crate) async fn stop(&mut self) {

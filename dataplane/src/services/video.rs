@@ -8,6 +8,7 @@ use resource_rules::names::account_id;
 use video_api::{Buckets, VideoOptions, VideoService};
 use video_catalog::SessionKey;
 
+use crate::budgets::Budgets;
 use crate::roles::groups::find_shard;
 use crate::services::Shared;
 
@@ -31,6 +32,7 @@ pub(crate) fn of_namespace(
         clock: Arc::clone(&shared.clock),
         identity: Identity { region: shared.region.clone(), account: account_id(namespace) },
         random: rand::random,
+        playback_kib: Budgets::of_pod().playback_kib(),
         endpoint: Arc::new(move || url.clone()),
         session_key: Arc::new(move |stream| {
             let purpose = format!("video sessions of {of}/{:016x}", stream.uid.0);

@@ -32,6 +32,7 @@ const SETS: [&str; 4] = [
             "serviceMonitor": {"enabled": true, "labels": {"release": "prometheus"}},
             "dashboard": {"enabled": true}
         },
+        "pods": {"imagePullSecrets": [{"name": "regcred"}], "priorityClassName": "high"},
         "seccomp": {"installer": {"enabled": true}},
         "tests": {"accessKey": {"create": true}}
     }"#,
@@ -78,7 +79,7 @@ fn rendered(values: &str) -> Vec<Value> {
 fn pods(objects: &[Value]) -> Vec<(String, &Value)> {
     let pod = |object: &Value| match object["kind"].as_str().unwrap() {
         "Pod" => "/spec",
-        "Deployment" | "DaemonSet" => "/spec/template/spec",
+        "Deployment" | "DaemonSet" | "Job" => "/spec/template/spec",
         _ => "/none",
     };
     let name = |object: &Value| {
@@ -189,6 +190,17 @@ fn the_gateway_uses_tls_if_it_has_a_certificate() {
     }
 }
 
+#[test]
+fn no_pod_names_a_user_if_the_cluster_assigns_them() {
+    let objects =
+        rendered(r#"{"clusterAssignsUserIds": true, "tests": {"accessKey": {"create": true}}}"#);
+    for (name, pod) in pods(&objects) {
+        let text = pod.to_string();
+        assert!(!text.contains("65532") && !text.contains("0.0.0.0"), "{name}: {text}");
+        assert_eq!(text.contains("--cluster-assigns-user-ids"), name == "Deployment leat-operator");
+    }
+}
+
 /// The error of `helm template` for invalid values.
 fn refusal(values: &str) -> String {
     let output = helm("template leat", values, &[]);
@@ -209,6 +221,7 @@ fn invalid_values_are_refused_with_an_explanation() {
             "tls.mode certManager requires tls.certManager.issuer.name",
         ),
         (r#"{"operator": {"pools": {"volumeSize": "big"}}}"#, "volumeSize"),
+        (r#"{"flink": null}"#, "--reset-then-reuse-values"),
     ] {
         let text = refusal(values);
         assert!(text.contains(name), "{values}: {text}");

@@ -2,6 +2,7 @@
 
 mod deliveries;
 mod flink;
+mod installation;
 
 use std::time::{Duration, Instant};
 

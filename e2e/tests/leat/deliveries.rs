@@ -236,7 +236,7 @@ mod smoke {
             )
         };
         site.apply("to-lake", &spec(&destination.replace("key: secret", "key: other")));
-        site.wait_for_ready("to-lake");
+        site.fixture.wait_for_condition("dstream/to-lake", "Ready", &["False DestinationFails"]);
         let runtime = tokio::runtime::Runtime::new().unwrap();
         runtime.block_on(site.fixture.wait_for_put("clicks"));
         wait("the error in the status", READY_MAX, || {
@@ -252,6 +252,7 @@ mod smoke {
             Ok((degraded == "False").then_some(()))
         })
         .unwrap();
+        site.wait_for_ready("to-lake");
         assert_eq!(site.field("to-lake", "{.status.destinationVersion}"), "2");
         // The AWS API lists only this Stream, not the internal one of the delivery stream.
         let names =

@@ -175,12 +175,7 @@ async fn io_uring_refused_falls_back() {
     let log = fixture.kubectl(&["logs", "clicks-stream-0"]);
     assert!(log.contains("using blocking calls instead"), "{log}");
     assert_eq!(read_all(&fixture.client, "clicks").await, ["probe:0"]);
-    let path = r#"jsonpath={.status.conditions[?(@.type=="Degraded")].reason}"#;
-    wait("the condition Degraded", READY_MAX, || {
-        let reason = fixture.kubectl(&["get", "stream", "clicks", "-o", path]);
-        Ok((reason == "IoUringRefused").then_some(()))
-    })
-    .unwrap();
+    fixture.wait_for_condition("stream/clicks", "Degraded", &["False IoUringRefused"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

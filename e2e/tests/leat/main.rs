@@ -9,9 +9,11 @@ mod alone;
 mod analytics;
 mod deliveries;
 mod faults;
+mod helm;
 mod load;
 mod manual;
 mod rights;
+mod status;
 mod streams;
 mod video;
 
@@ -41,20 +43,24 @@ fn installed() -> &'static Installed {
     static INSTALLED: OnceLock<Installed> = OnceLock::new();
     INSTALLED.get_or_init(|| {
         let cluster = Cluster::current().unwrap();
-        // Few shards in each pod of a pool, so that a test's pool has several pods, and short
-        // intervals for on-demand streams.
-        let values = [
-            &format!("operator.pools.shardsPerPod={}", pool_streams().div_ceil(3)),
-            "operator.onDemand.intervalSeconds=2",
-            "operator.onDemand.quietSeconds=10",
-            &format!("flink.image={}", e2e::cluster::flink::IMAGE),
-            // For the chart's own test.
-            "tests.accessKey.create=true",
-        ];
-        cluster.once_per_run("install", || leat::install_built(&cluster, &values)).unwrap();
+        cluster.once_per_run("install", || install(&cluster)).unwrap();
         let endpoint = leat::endpoint(&cluster).unwrap();
         Installed { cluster, endpoint }
     })
+}
+
+fn install(cluster: &Cluster) -> anyhow::Result<()> {
+    // Few shards in each pod of a pool, so that a test's pool has several pods, and short
+    // intervals for on-demand streams.
+    let values = [
+        &format!("operator.pools.shardsPerPod={}", pool_streams().div_ceil(3)),
+        "operator.onDemand.intervalSeconds=2",
+        "operator.onDemand.quietSeconds=10",
+        &format!("flink.image={}", e2e::cluster::flink::IMAGE),
+        // For the chart's own test.
+        "tests.accessKey.create=true",
+    ];
+    leat::install_built(cluster, &values)
 }
 
 /// The namespace of a test, with an access key that has all permissions in it.
@@ -108,6 +114,18 @@ impl Fixture {
             Ok((found == wanted).then_some(()))
         })
         .unwrap();
+    }
+
+    /// Waits until a condition, as `STATUS REASON: MESSAGE`, contains all these parts. Returns it.
+    fn wait_for_condition(&self, resource: &str, type_: &str, parts: &[&str]) -> String {
+        let of = format!(".status.conditions[?(@.type=='{type_}')]");
+        let path = format!("jsonpath={{{of}.status}} {{{of}.reason}}: {{{of}.message}}");
+        wait(&format!("{type_} of {resource} with {parts:?}"), READY_MAX, || {
+            let found = self.namespace.kubectl(&["get", resource, "-o", &path])?;
+            anyhow::ensure!(parts.iter().all(|part| found.contains(part)), "it is {found}");
+            Ok(Some(found))
+        })
+        .unwrap()
     }
 
     /// Waits until a put succeeds, which requires that the gateways know the access key.

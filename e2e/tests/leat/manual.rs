@@ -11,19 +11,28 @@ use crate::installed;
 
 /// Runs the `sh` blocks of the pages in the root of the repository, and returns their output. `options` are added to each
 /// call of kubectl and helm.
-fn run(namespace: &Namespace, options: &str, pages: &[&Page]) -> String {
+pub(crate) fn run(namespace: &Namespace, options: &str, pages: &[&Page]) -> String {
+    run_with(&leat::helm().unwrap(), namespace, options, pages)
+}
+
+pub(crate) fn run_with(
+    helm: &Path,
+    namespace: &Namespace,
+    options: &str,
+    pages: &[&Page],
+) -> String {
     let kubectl = installed().cluster.kubectl_command();
     let commands: Vec<&str> = pages.iter().flat_map(|page| page.code("sh")).collect();
     let script = format!(
         "set -euo pipefail
         trap 'for job in $(jobs -p); do kill $(pgrep --parent $job) $job || true; done' EXIT
-        kubectl() {{ '{}' --namespace {} \"$@\" {options}; }}
+        kubectl() {{ '{}' $([[ $* == *--all-namespaces* ]] || echo --namespace {}) \"$@\" {options}; }}
         helm() {{ '{}' \"$@\" {options}; }}
         aws() {{ '{}' \"$@\"; }}
         {}",
         kubectl.get_program().display(),
         namespace.name(),
-        leat::helm().unwrap().display(),
+        helm.display(),
         python_bin("aws").display(),
         commands.join("\n"),
     );
@@ -67,7 +76,10 @@ fn the_commands_for_kubernetes_work_as_pasted() {
         &operations.section("io_uring"),
     ];
     let printed = run(&namespace, "--dry-run=server", &changes);
-    assert!(printed.contains("clicks scaled") && printed.contains("clicks patched"), "{printed}");
+    assert!(
+        printed.contains("clicks scaled") && printed.contains("--log-seccomp-profile"),
+        "{printed}"
+    );
 }
 
 #[test]

@@ -90,11 +90,9 @@ async fn reconcile(app: &AnalyticsApp, ctx: &Context) -> Result<(Action, Outcome
     if app.status.as_ref().is_some_and(|it| it.flink.is_some() && it.stateful_set.is_none()) {
         flink::remove_pods(app, parts).await?;
     }
-    let observed = ApplicationObserved {
-        children: parts.children(&namespace, &name).await?,
-        members,
-        namesake,
-    };
+    let children = parts.children(&namespace, &name).await?;
+    let obstacles = parts.caches.obstacles(children.get("StatefulSet"));
+    let observed = ApplicationObserved { children, obstacles, members, namesake };
     let mut decided = decide_application(app, &parts.settings, &observed, now);
     let set = PodSet {
         role: PodRole::Analytics,
@@ -103,7 +101,9 @@ async fn reconcile(app: &AnalyticsApp, ctx: &Context) -> Result<(Action, Outcome
         owners: decided.owners,
     };
     let secret = observed.children.get("Secret");
-    parts.apply(KIND, set, secret, &mut decided.changes, now).await?;
+    parts.add_secret(set, secret, &mut decided.changes, now)?;
+    let conditions = (application_conditions(app), &mut decided.status.conditions);
+    parts.apply(KIND, &mut decided.changes, conditions, now).await?;
     let mut notes: Vec<_> = events::of_changes(&decided.changes).into_iter().collect();
     notes.extend(events::of_conditions(application_conditions(app), &decided.status.conditions));
     let patch = application_status_patch(app, &decided.status);

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt};
 use kube::ResourceExt;
-use kube::api::{Api, ListParams, Patch, PostParams};
+use kube::api::{Api, ListParams, Patch};
 use kube::core::DeserializeGuard;
 use kube::runtime::controller::{Action, Config, Controller, Error};
 use kube::runtime::watcher;
 use model::{Clock, SystemClock};
 use operator_core::{
     EndedTask, FlinkObserved, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure,
-    decide_snapshot, snapshot_source, snapshot_trigger,
+    decide_snapshot, is_orphaning, snapshot_source, snapshot_trigger,
 };
 use resource_rules::names;
 use resources::analytics_snapshot::SnapshotPhase;
@@ -90,6 +90,9 @@ impl Context {
             }
             return self.set_finalizer(snapshot, true).await;
         }
+        if is_deleted && is_orphaning(&snapshot.metadata) {
+            return self.set_finalizer(snapshot, false).await;
+        }
         let phase = snapshot.status.as_ref().map(|status| status.phase).unwrap_or_default();
         let applications = match is_deleted || phase == SnapshotPhase::Creating {
             true => self.applications(snapshot).await?,
@@ -109,7 +112,7 @@ impl Context {
         if stored.status.as_ref() != Some(&status) {
             stored.status = Some(status);
             let (api, name) = (self.api(snapshot), snapshot.name_any());
-            let written = api.replace_status(&name, &PostParams::default(), &stored).await;
+            let written = api.replace_status(&name, &execute::post_params(), &stored).await;
             stored = written.map_err(ExecuteError::Status)?;
             self.parts.count_write(KIND);
             outcome = Outcome::Changed;

@@ -16,7 +16,7 @@ use model::{Clock, SystemClock, UnixMillis};
 use operator_core::labels::PodRole;
 use operator_core::{
     DeliveryDecision, DeliveryObserved, decide_delivery, delivery_conditions, delivery_members,
-    delivery_namesake, has_named_source, status_patch,
+    delivery_namesake, has_named_source, is_orphaning, status_patch,
 };
 use resource_rules::{names, stream_uid, uid};
 use resources::{DeliveryStream, Stream, StreamShardState};
@@ -121,12 +121,15 @@ async fn reconcile(
     let now = SystemClock.now();
     let observed = observe(stream, ctx).await?;
     let parts = &ctx.parts;
-    let DeliveryDecision { mut changes, owners, status, next } =
+    let DeliveryDecision { mut changes, owners, mut status, next } =
         decide_delivery(stream, &parts.settings, &observed, now);
     let (name, namespace) = (names::delivery_set(stream), stream.namespace().unwrap_or_default());
     let set = PodSet { role: PodRole::Delivery, name: &name, namespace: &namespace, owners };
     let secret = observed.children.get("Secret");
-    parts.apply(KIND, set, secret, &mut changes, now).await?;
+    parts.add_secret(set, secret, &mut changes, now)?;
+    parts
+        .apply(KIND, &mut changes, (delivery_conditions(stream), &mut status.conditions), now)
+        .await?;
     let mut notes: Vec<_> = events::of_changes(&changes).into_iter().collect();
     notes.extend(events::of_conditions(delivery_conditions(stream), &status.conditions));
     let patch = status_patch(stream, &status);
@@ -144,6 +147,10 @@ async fn finish_deletion(
 ) -> Result<(Action, Outcome), ExecuteError> {
     if !has_finalizer(stream) {
         return Ok((Action::await_change(), Outcome::Unchanged));
+    }
+    if is_orphaning(&stream.metadata) {
+        set_finalizer(stream, false, ctx).await?;
+        return Ok((Action::await_change(), Outcome::Changed));
     }
     let deleted =
         stream.metadata.deletion_timestamp.as_ref().map_or(0, |time| time.0.as_millisecond());
@@ -252,5 +259,6 @@ async fn observe(stream: &DeliveryStream, ctx: &Context) -> Result<DeliveryObser
     let readable = all.iter().filter_map(|guarded| guarded.0.as_ref().ok());
     let members = delivery_members(stream, readable.clone());
     let namesake = delivery_namesake(stream, readable);
-    Ok(DeliveryObserved { children, source, members, namesake })
+    let obstacles = ctx.parts.caches.obstacles(children.get("StatefulSet"));
+    Ok(DeliveryObserved { children, obstacles, source, members, namesake })
 }

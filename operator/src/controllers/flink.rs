@@ -13,7 +13,7 @@ use model::{Clock, SystemClock};
 use operator_core::{
     FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, ProgramKey,
     application_conditions, application_status_patch, autoscales, choose_parallelism, decide_flink,
-    flink_config_maps, flink_job_record,
+    flink_config_maps, flink_job_record, is_ours,
 };
 use resource_rules::names;
 use resources::analytics_app::ChosenParallelism;
@@ -73,13 +73,10 @@ pub(super) async fn reconcile(
         observed.streams = streams(parts, &namespace).await?;
     }
     let settings = &parts.settings;
-    let decided = decide_flink(app, namesake.as_deref(), &key, settings, &children, &observed, now);
-
-    for change in &decided.changes {
-        tracing::info!(set = name, namespace, reason = change.reason, "applying an object");
-        execute::apply(&parts.client, change).await?;
-        parts.count_write(KIND);
-    }
+    let mut decided =
+        decide_flink(app, namesake.as_deref(), &key, settings, &children, &observed, now);
+    let conditions = (application_conditions(app), &mut decided.status.conditions);
+    parts.apply(KIND, &mut decided.changes, conditions, now).await?;
     let stateful_sets: Api<StatefulSet> = Api::namespaced(parts.client.clone(), &namespace);
     for set in &decided.removals {
         // In the foreground: it exists until its pods are gone.
@@ -112,7 +109,8 @@ pub(super) async fn remove_pods(
     let namespace = app.namespace().unwrap_or_default();
     let stateful_sets: Api<StatefulSet> = Api::namespaced(parts.client.clone(), &namespace);
     for set in [names::job_manager_set(app), names::task_manager_set(app)] {
-        if parts.child(&namespace, "StatefulSet", &set).await?.is_some() {
+        let live = parts.child(&namespace, "StatefulSet", &set).await?;
+        if live.is_some_and(|live| is_ours(&live, &names::flink_set(app), &[&app.metadata])) {
             execute::unless_gone(stateful_sets.delete(&set, &DeleteParams::foreground()).await)?;
         }
     }
@@ -203,6 +201,8 @@ async fn children(
     let set = async |name: &str| parts.child(namespace, "StatefulSet", name).await;
     children.job_manager = set(&names::job_manager_set(app)).await?;
     children.task_manager = set(&names::task_manager_set(app)).await?;
+    let sets = [&children.job_manager, &children.task_manager];
+    children.obstacles = sets.iter().flat_map(|set| parts.caches.obstacles(set.as_ref())).collect();
     Ok(children)
 }
 

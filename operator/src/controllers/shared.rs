@@ -7,23 +7,23 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use k8s_openapi::NamespaceResourceScope;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, OwnerReference};
 use kube::api::{Api, Patch};
 use kube::core::DeserializeGuard;
 use kube::runtime::controller::Action;
 use kube::runtime::events::Recorder;
 use kube::{Client, Resource, ResourceExt};
 use model::{Clock, SystemClock, UnixMillis};
-use operator_core::ObjectChange;
 use operator_core::labels::PodRole;
-use operator_core::manifests::{Settings, secret_name};
+use operator_core::manifests::Settings;
+use operator_core::{ObjectChange, report_rejection};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::execute::{self, ExecuteError};
 use crate::metrics::{KindLabels, Metrics, Outcome, ReconcileLabels, ReconciledKind};
-use crate::observe::{Caches, KINDS, api_of};
+use crate::observe::{Caches, child_names, read};
 use crate::trust::Trust;
 
 const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
@@ -104,13 +104,9 @@ impl ControllerParts {
         namespace: &str,
         set: &str,
     ) -> Result<BTreeMap<&'static str, Value>, ExecuteError> {
-        let secret = secret_name(set);
-        let lookups = KINDS.map(|kind| {
-            let name = if kind == "Secret" { secret.as_str() } else { set };
-            async move {
-                let object = self.child(namespace, kind, name).await?;
-                Ok::<_, ExecuteError>(object.map(|object| (kind, object)))
-            }
+        let lookups = child_names(set).map(|(kind, name)| async move {
+            let object = self.child(namespace, kind, &name).await?;
+            Ok::<_, ExecuteError>(object.map(|object| (kind, object)))
         });
         Ok(try_join_all(lookups).await?.into_iter().flatten().collect())
     }
@@ -127,15 +123,12 @@ impl ControllerParts {
         if cached.is_some() {
             return Ok(cached);
         }
-        let Some(api) = api_of(&self.client, namespace, kind) else { return Ok(None) };
-        let object = api.get_opt(name).await.map_err(ExecuteError::List)?;
-        Ok(object.and_then(|object| serde_json::to_value(object).ok()))
+        read(&self.client, namespace, kind, name).await.map_err(ExecuteError::List)
     }
 
-    /// Adds the Secret of the pods to `changes`, if it has to be written, and applies all.
-    pub(super) async fn apply(
+    /// Adds the Secret of the pods to `changes`, if it has to be written.
+    pub(super) fn add_secret(
         &self,
-        kind: ReconciledKind,
         set: PodSet<'_>,
         secret: Option<&Value>,
         changes: &mut Vec<ObjectChange>,
@@ -148,15 +141,27 @@ impl ControllerParts {
             // The Secret is applied first, so that the pods find it when they start.
             changes.splice(..0, secret);
         }
-        for change in changes {
-            tracing::info!(
-                ?kind,
-                set = name,
-                namespace,
-                reason = change.reason,
-                "applying an object"
-            );
-            execute::apply(&self.client, change).await?;
+        Ok(())
+    }
+
+    /// Applies changes. If the API server rejects one, it is removed with all later ones, and the decided conditions report
+    /// that.
+    pub(super) async fn apply(
+        &self,
+        kind: ReconciledKind,
+        changes: &mut Vec<ObjectChange>,
+        (before, decided): (&[Condition], &mut Vec<Condition>),
+        now: UnixMillis,
+    ) -> Result<(), ExecuteError> {
+        for at in 0..changes.len() {
+            let change = &changes[at];
+            let namespace = change.object["metadata"]["namespace"].as_str();
+            tracing::info!(?kind, namespace, reason = change.reason, "applying an object");
+            if let Err(error) = execute::apply(&self.client, change).await {
+                report_rejection(before, decided, error.refusal().ok_or(error)?, now);
+                changes.truncate(at);
+                break;
+            }
             self.count_write(kind);
         }
         Ok(())

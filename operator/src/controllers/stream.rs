@@ -14,11 +14,10 @@ use model::{Clock, ShardId, SystemClock, UnixMillis};
 use operator_core::manifests::{Settings, secret_name};
 use operator_core::{
     Decision, Finalizer, ObjectChange, Observed, PodReply, ShardRequest, decide, labels::PodRole,
-    not_accepted, owners,
+    owners, report_rejection,
 };
 use resource_rules::{names, stream_uid};
 use resources::Stream;
-use resources::conditions::reasons;
 use tokio::time::Instant;
 
 use crate::events::{self, Note};
@@ -201,7 +200,12 @@ async fn reconcile_stream(
 ) -> Result<(Action, metrics::Outcome), ExecuteError> {
     let now = SystemClock.now();
     let stream = ctx.memory.newest(cached);
-    let observed = ctx.caches.observe(&stream, &ctx.memory);
+    let mut observed = ctx.caches.observe(&stream, &ctx.memory);
+    let (namespace, set) = (stream.namespace().unwrap_or_default(), names::stateful_set(&stream));
+    if stream.metadata.deletion_timestamp.is_none() {
+        let unlabelled = ctx.caches.unlabelled(&ctx.client, &namespace, &set).await;
+        observed.unlabelled = unlabelled.map_err(ExecuteError::List)?;
+    }
     let decision = decide(&stream, &ctx.settings, &observed, now);
     let live = observed.children.get("StatefulSet");
     let removes_pods = decision.changes.iter().any(|change| execute::is_scale_down(change, live));
@@ -216,10 +220,9 @@ async fn reconcile_stream(
         return Ok((Action::await_change(), metrics::Outcome::Unchanged));
     };
     let (neighbours, is_partial) = (fresh.neighbours, fresh.is_partial);
-    let mut observed = ctx.caches.observe_with(&stream, neighbours, is_partial, &ctx.memory);
+    let again = ctx.caches.observe_with(&stream, neighbours, is_partial, &ctx.memory);
+    let mut observed = Observed { unlabelled: observed.unlabelled, ..again };
     if stream.metadata.deletion_timestamp.is_some() {
-        let (namespace, set) = (stream.namespace(), names::stateful_set(&stream));
-        let namespace = namespace.unwrap_or_default();
         let result = observe::fresh_set(&ctx.client, &namespace, &set, &mut observed).await;
         result.map_err(ExecuteError::List)?;
     }
@@ -246,6 +249,7 @@ async fn carry_out(
         mut changes,
         requests,
         measured_shards,
+        checked_shards,
         mut status,
         edit,
         finalizer,
@@ -272,7 +276,8 @@ async fn carry_out(
     // The Secret is applied before the pods. It is also renewed for an invalid stream, whose pods
     // are in service.
     let has_pods = observed.children.contains_key("StatefulSet") || !changes.is_empty();
-    if has_pods && stream.metadata.deletion_timestamp.is_none() {
+    let is_deleted = stream.metadata.deletion_timestamp.is_some();
+    if has_pods && !is_deleted && observed.foreign_object(stream).is_none() {
         let secret = secret_change(stream, observed, now, ctx)?;
         changes.splice(..0, secret);
     }
@@ -291,11 +296,11 @@ async fn carry_out(
             Err(error) => return Err(error),
         }
     }
+    let before = stream.status.as_ref().map_or(&[][..], |status| &status.conditions);
     if let Some(why) = refused.as_ref().and_then(ExecuteError::refusal) {
-        status = not_accepted(stream, status, reasons::REFUSED, why, now);
+        report_rejection(before, &mut status.conditions, why, now);
     }
     let mut notes: Vec<Note> = events::of_changes(&applied).into_iter().collect();
-    let before = stream.status.as_ref().map_or(&[][..], |status| &status.conditions);
     notes.extend(events::of_conditions(before, &status.conditions));
     let written = execute::set_status(&ctx.client, stream, status).await?;
     let edited = match edit.filter(|_| written.is_none() && refused.is_none()) {
@@ -314,10 +319,10 @@ async fn carry_out(
     events::publish(&ctx.recorder, stream, notes).await;
     if requests.is_empty() {
         ctx.memory.clear_answers(stream);
-        begin_io_uring_check(stream, observed, ctx);
     } else {
         begin_requests(stream, requests, ctx);
     }
+    let until_check = begin_check(stream, checked_shards, observed, ctx);
     if let Some(refused) = refused {
         return Err(refused);
     }
@@ -325,6 +330,7 @@ async fn carry_out(
         Some(pause) => pause.max(CHECK_PAUSE_MIN),
         None => INVALID_PAUSE,
     };
+    let pause = until_check.map_or(pause, |until_check| pause.min(until_check));
     let pause = if measured_shards.is_empty() { pause } else { pause.min(ctx.pace.every) };
     let pause = if applied.is_empty() { pause } else { pause.min(APPLIED_PAUSE) };
     begin_load_request(stream, measured_shards, ctx);
@@ -341,7 +347,7 @@ fn secret_change(
     let namespace = stream.namespace().unwrap_or_default();
     let set = names::stateful_set(stream);
     let live = ctx.caches.child("Secret", &namespace, &secret_name(&set));
-    let owners = owners(stream, &observed.neighbours);
+    let owners = owners(stream, observed);
     let material = ctx.trust.material();
     Ok(material.node_secret(PodRole::Stream, &set, &namespace, owners, live.as_ref(), now)?)
 }
@@ -405,29 +411,26 @@ fn begin_load_request(
     });
 }
 
-/// Requests from the pods whether io_uring is denied, once all pods are ready and have the same
-/// revision.
-fn begin_io_uring_check(stream: &Stream, observed: &Observed, ctx: &Arc<Context>) {
-    let (Some(uid), Some(set)) = (stream_uid(stream), observed.children.get("StatefulSet")) else {
-        return;
-    };
-    let pods = set["spec"]["replicas"].as_u64().and_then(|pods| u32::try_from(pods).ok());
-    let pods = pods.unwrap_or_default();
-    let revision = set["status"]["updateRevision"].as_str().unwrap_or_default();
-    let checked = format!("{revision} {pods}");
-    let is_whole = observed.is_rolled_out && pods as usize == observed.pods_ready.len();
-    if !is_whole || !ctx.memory.begin_io_uring_check(stream, &checked) {
-        return;
+/// Checks the pods of these shards in the background, which triggers a reconcile. If no check is due, returns the time
+/// until the next.
+fn begin_check(
+    stream: &Stream,
+    checked_shards: Vec<(ShardId, String)>,
+    observed: &Observed,
+    ctx: &Arc<Context>,
+) -> Option<Duration> {
+    let shards = location_of(stream, stream_uid(stream).filter(|_| !checked_shards.is_empty())?);
+    let incarnation = ctx.caches.incarnation(&shards.namespace, &observed.pods_ready);
+    if let Err(pause) = ctx.memory.begin_check(stream, &incarnation, std::time::Instant::now()) {
+        return Some(pause);
     }
-    let shards = location_of(stream, uid);
-    let pods = (0..pods).map(|ordinal| names::pod(&shards.stateful_set, ordinal)).collect();
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
-        let refused =
-            pod_requests::io_uring_refused(pods, &shards, ctx.trust.material().tls()).await;
-        ctx.memory.end_io_uring_check(&stream, refused);
+        let check = pod_requests::check(checked_shards, &shards, ctx.trust.material().tls()).await;
+        ctx.memory.end_check(&stream, &incarnation, check, std::time::Instant::now());
         trigger_reconcile(&stream, &ctx).await;
     });
+    None
 }
 
 fn count_write(ctx: &Context) {

@@ -79,9 +79,11 @@ async fn reconcile(
         found.is_ok_and(|it| it.namespace().as_ref() == Some(&namespace) && it.name_any() == media)
     });
     let all = context.all.state();
+    let children = parts.children(&namespace, &set).await?;
     let observed = VideoObserved {
         media: media.and_then(|media| media.0.as_ref().ok().cloned()),
-        children: parts.children(&namespace, &set).await?,
+        obstacles: parts.caches.obstacles(children.get("StatefulSet")),
+        children,
         members: video_members(stream, all.iter().filter_map(|guarded| guarded.0.as_ref().ok())),
     };
     let mut decided = decide_video(stream, &parts.settings, &observed, now);
@@ -93,10 +95,11 @@ async fn reconcile(
         owners: if needs_secret { decided.owners } else { Vec::new() },
     };
     let secret = observed.children.get("Secret");
-    parts.apply(KIND, pods, secret, &mut decided.changes, now).await?;
+    parts.add_secret(pods, secret, &mut decided.changes, now)?;
+    let before = stream.status.as_ref().map_or(&[][..], |status| &status.conditions);
+    parts.apply(KIND, &mut decided.changes, (before, &mut decided.status.conditions), now).await?;
     let patch = video_status_patch(stream, &decided.status);
     parts.patch_status(KIND, stream, patch.as_ref()).await?;
-    let before = stream.status.as_ref().map_or(&[][..], |status| &status.conditions);
     let mut notes: Vec<_> = events::of_changes(&decided.changes).into_iter().collect();
     notes.extend(events::of_conditions(before, &decided.status.conditions));
     events::publish(&parts.recorder, stream, notes).await;

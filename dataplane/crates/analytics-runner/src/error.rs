@@ -11,6 +11,9 @@ use crate::tables::TableError;
 pub(crate) enum RunError {
     #[error("{0}")]
     App(String),
+    /// The SQL does not compile.
+    #[error("{0}")]
+    Code(String),
     #[error(transparent)]
     Table(#[from] TableError),
     #[error("the progress file {0}, without which the application would begin anew: {1}")]

@@ -103,7 +103,7 @@ impl<'a> Runner<'a> {
         let (started, is_restart) = (point.started(), matches!(point, StartingPoint::Known(_)));
         let app = block_in_place(|| App::new(sql, started)).map_err(|errors| {
             let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
-            RunError::App(errors.join("; "))
+            RunError::Code(errors.join("; "))
         })?;
         let tables = Tables::read(context, sql, &app).await?;
         let progress = point.into_progress(settings, &app, tables.hash);

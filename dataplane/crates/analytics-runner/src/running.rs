@@ -117,6 +117,7 @@ async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
 
 fn report(RunParts { settings, status, .. }: &RunParts, error: &RunError) {
     status.set_started(false);
+    status.set_code_invalid(matches!(error, RunError::Code(_)));
     if status.set_error(Some(error.to_string())) {
         match error {
             RunError::Table(_) => {

@@ -13,6 +13,8 @@ use crate::progress::{rfc_3339, to_signed};
 pub struct Status {
     /// False while the application waits for something without which it cannot begin, such as a reference table.
     pub is_started: bool,
+    /// True if the SQL does not compile.
+    pub is_code_invalid: bool,
     /// All results until this time were delivered. This and the next two are in RFC 3339.
     pub delivered: Option<String>,
     /// No further row is expected before this time.
@@ -45,6 +47,7 @@ impl StatusReader {
 pub(crate) struct StatusReport {
     pub(crate) metrics: AppMetrics,
     is_started: AtomicBool,
+    is_code_invalid: AtomicBool,
     delivered: AtomicU64,
     watermark: AtomicI64,
     last_checkpoint: AtomicU64,
@@ -57,6 +60,7 @@ impl StatusReport {
         StatusReport {
             metrics,
             is_started: AtomicBool::new(false),
+            is_code_invalid: AtomicBool::new(false),
             delivered: AtomicU64::new(0),
             watermark: AtomicI64::new(i64::MIN),
             last_checkpoint: AtomicU64::new(0),
@@ -67,6 +71,10 @@ impl StatusReport {
 
     pub(crate) fn set_started(&self, is_started: bool) {
         self.is_started.store(is_started, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_code_invalid(&self, is_invalid: bool) {
+        self.is_code_invalid.store(is_invalid, Ordering::Relaxed);
     }
 
     /// Sets the error. Returns true if it is new.
@@ -101,6 +109,7 @@ impl StatusReport {
         };
         Status {
             is_started: self.is_started.load(Ordering::Relaxed),
+            is_code_invalid: self.is_code_invalid.load(Ordering::Relaxed),
             delivered: time(&self.delivered),
             watermark: rfc_3339(self.watermark.load(Ordering::Relaxed)),
             last_checkpoint: time(&self.last_checkpoint),

@@ -188,6 +188,14 @@ impl<K: CatalogResource> ResourceCache<K> {
         entries.collect()
     }
 
+    /// The generations of the resources, by their names. For a cache of one namespace.
+    #[must_use]
+    pub fn generations(&self) -> HashMap<String, i64> {
+        let read = self.read();
+        let resources = read.values().flat_map(BTreeMap::values).map(|entry| &entry.resource);
+        resources.filter_map(|it| Some((it.name_any(), it.meta().generation?))).collect()
+    }
+
     /// Notifies of every change.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {

@@ -20,10 +20,8 @@ use tokio::sync::watch;
 
 use crate::aws_only;
 use crate::cache::{CatalogResource, ResourceCache, ResourceEdit};
+use crate::namespace::write_params;
 use crate::namespace::{Namespace, refused};
-
-/// The field manager of the Secrets.
-const FIELD_MANAGER: &str = "leat-gateway";
 
 impl CatalogResource for DeliveryStream {
     type Value = CatalogDeliveryStream;
@@ -154,15 +152,11 @@ impl DeliveryNamespace {
             )));
         }
         let params =
-            PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
+            PatchParams { field_manager: write_params().field_manager, ..PatchParams::default() };
         let patched = api.patch(&secret_name, &params, &Patch::Merge(&secret)).await;
         match patched {
             Err(kube::Error::Api(status)) if status.code == 404 => {
-                let params = kube::api::PostParams {
-                    field_manager: Some(FIELD_MANAGER.to_owned()),
-                    ..kube::api::PostParams::default()
-                };
-                api.create(&params, &secret).await.map(drop)
+                api.create(&write_params(), &secret).await.map(drop)
             }
             patched => patched.map(drop),
         }

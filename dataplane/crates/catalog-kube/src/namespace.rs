@@ -56,7 +56,7 @@ impl<K: CatalogResource> Namespace<K> {
             return self.delete(&entry).await;
         }
         let ResourceEdit { status, rest } = entry.resource.edit(&entry.value, &wanted);
-        let (api, params) = (self.api(), PostParams::default());
+        let (api, params) = (self.api(), write_params());
         let mut stored = (*entry.resource).clone();
         if let Some(status) = status {
             let replaced = api.replace_status(&status.name_any(), &params, &status).await;
@@ -91,6 +91,11 @@ impl<K: CatalogResource> Namespace<K> {
             }
         }
     }
+}
+
+/// Names the gateway as the manager of the fields that it writes, so that a conflict tells users who changed them.
+pub(crate) fn write_params() -> PostParams {
+    PostParams { field_manager: Some("leat-gateway".to_owned()), ..PostParams::default() }
 }
 
 impl<K: CatalogResource> Entries<K::Value> for Namespace<K> {
@@ -136,7 +141,7 @@ impl<K: CatalogResource> Entries<K::Value> for Namespace<K> {
         Box::pin(async move {
             let name = new.name().clone();
             let resource = K::new_in(&self.namespace, &new);
-            match self.api().create(&PostParams::default(), &resource).await {
+            match self.api().create(&write_params(), &resource).await {
                 Ok(stored) => self.cache.insert(stored).ok_or(ChangeError::Missing(name)),
                 Err(Error::Api(status)) if status.code == 409 => Err(ChangeError::Exists(name)),
                 Err(error) => Err(refused(&name, error)),

@@ -11,14 +11,15 @@ use sound::Power;
 use crate::message::{self, Job, Reply};
 use crate::sandbox;
 
-/// Restricts this process, and decodes one fragment. The process must have no other thread.
+/// Restricts this process, and decodes one fragment. The process must have no other thread. `available_bytes` is the
+/// memory of its container or machine.
 ///
 /// # Errors
 /// The server has closed the connection.
-pub fn serve() -> io::Result<()> {
+pub fn serve(available_bytes: u64) -> io::Result<()> {
     // `Stdout` would search each picture for line ends.
     let mut output = BufWriter::new(File::from(io::stdout().as_fd().try_clone_to_owned()?));
-    sandbox::limit_resources()?;
+    sandbox::limit_resources(available_bytes)?;
     if let Err(why) = sandbox::restrict_system_calls(output.get_ref().as_fd()) {
         message::write(&mut output, &Reply::Unrestricted(why.to_string()))?;
     }

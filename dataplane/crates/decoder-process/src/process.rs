@@ -10,7 +10,7 @@ use std::sync::Once;
 use std::time::{Duration, Instant};
 
 use crate::message::{self, Job, REPLY_BYTES_MAX, Reply};
-use crate::sandbox::{MEMORY_BYTES_MAX, TIME_MAX};
+use crate::sandbox::TIME_MAX;
 
 /// The command of this program that calls [`serve`](crate::serve).
 pub const COMMAND: &str = "decode";
@@ -25,7 +25,7 @@ pub enum DecodeError {
     Start(io::Error),
     #[error("the decoder needed more than {} seconds", TIME_MAX.as_secs())]
     TooSlow,
-    #[error("the decoder's process has crashed, or needed more than {mib} MiB ({0})", mib = MEMORY_BYTES_MAX >> 20)]
+    #[error("the decoder's process has crashed, or needed too much memory ({0})")]
     Crashed(String),
     #[error("the decoder's output is invalid: {0}")]
     Invalid(io::Error),

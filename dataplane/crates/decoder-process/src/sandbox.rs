@@ -14,7 +14,7 @@ use seccompiler::{
 };
 
 /// The reference pictures of the largest video, with 10 bits, need half of it.
-pub(crate) const MEMORY_BYTES_MAX: u64 = 1 << 30;
+const MEMORY_BYTES_MAX: u64 = 1 << 30;
 /// The time for one fragment. It is three times the duration of the longest.
 pub(crate) const TIME_MAX: Duration = Duration::from_secs(60);
 
@@ -37,15 +37,18 @@ const HARMLESS_CALLS: [libc::c_long; 15] = [
     libc::SYS_sigaltstack,
 ];
 
-pub(crate) fn limit_resources() -> io::Result<()> {
+/// `available_bytes` is the memory of the container or the machine. A quarter stays for the server, because Kubernetes
+/// kills all processes of a container that exceeds its limit.
+pub(crate) fn limit_resources(available_bytes: u64) -> io::Result<()> {
     // If the machine runs out of memory, the kernel ends this process and not the server. Some containers hide the file.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     // A core dump would have the pictures.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
     // The server ends a slow process. The limit on processor time is for one whose server was killed.
-    for (resource, limit) in
-        [(Resource::Data, MEMORY_BYTES_MAX), (Resource::Cpu, TIME_MAX.as_secs())]
-    {
+    for (resource, limit) in [
+        (Resource::Data, MEMORY_BYTES_MAX.min(available_bytes / 4 * 3)),
+        (Resource::Cpu, TIME_MAX.as_secs()),
+    ] {
         let limit = getrlimit(resource).current.map_or(limit, |current| current.min(limit));
         setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) })?;
     }
@@ -98,7 +101,7 @@ mod tests {
         }
         let inherited = std::fs::File::open("/proc/self/status").unwrap();
         let parent = rustix::process::getppid().unwrap();
-        limit_resources().unwrap();
+        limit_resources(MEMORY_BYTES_MAX).unwrap();
         restrict_system_calls(io::stdout().as_fd()).unwrap();
         let is_refused = |error: io::Error| error.kind() == io::ErrorKind::PermissionDenied;
         let has_memory = |bytes: u64| Vec::<u8>::new().try_reserve(bytes as usize).is_ok();
@@ -108,7 +111,7 @@ mod tests {
             TcpListener::bind("127.0.0.1:0").is_err_and(is_refused),
             Command::new("/bin/true").spawn().is_err(),
             rustix::process::test_kill_process(parent).is_err_and(|it| is_refused(it.into())),
-            !has_memory(MEMORY_BYTES_MAX),
+            !has_memory(MEMORY_BYTES_MAX / 4 * 3),
             has_memory(MEMORY_BYTES_MAX / 2),
         ];
         io::Write::write_all(&mut io::stdout(), format!("{seen:?}\n").as_bytes()).unwrap();

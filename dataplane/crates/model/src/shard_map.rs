@@ -202,6 +202,36 @@ impl ShardMap {
         forgotten
     }
 
+    /// Begins to replace an open shard, whose log is lost, by a child with the same hash keys. A new log for the same
+    /// shard would repeat sequence numbers.
+    ///
+    /// # Panics
+    /// The shard is not open.
+    pub fn begin_replacement(&mut self, id: ShardId, now: UnixMillis) {
+        let (range, created) = self.start_closing(id);
+        self.add(range, Some(id), None, after(created, now));
+        self.index_owners();
+    }
+
+    /// The shards whose replacement has begun and not finished.
+    pub fn being_replaced(&self) -> impl Iterator<Item = ShardId> {
+        let pending = self.shards.iter().filter(|shard| shard.state == ShardState::Pending);
+        let parents = pending.filter_map(|child| Some((self.get(child.parent?)?, child)));
+        parents.filter(|(parent, child)| parent.range == child.range).map(|(parent, _)| parent.id)
+    }
+
+    /// Removes a closed shard whose log is lost. Its replacement becomes the child of its parents.
+    pub fn forget_lost(&mut self, id: ShardId) {
+        let is_closed = |shard: &&Shard| matches!(shard.state, ShardState::Closed { .. });
+        let Some(lost) = self.get(id).filter(is_closed).cloned() else { return };
+        self.shards.retain(|shard| shard.id != id);
+        let is_replacement = |it: &&mut Shard| it.parent == Some(id) && it.range == lost.range;
+        if let Some(replacement) = self.shards.iter_mut().find(is_replacement) {
+            (replacement.parent, replacement.adjacent_parent) = (lost.parent, lost.adjacent_parent);
+        }
+        self.index_owners();
+    }
+
     fn add(
         &mut self,
         range: HashKeyRange,

@@ -42,6 +42,7 @@ pub struct NodeConfig {
     pub tls_dir: String,
     /// The file with the master keys that encrypt data keys.
     pub encryption_key_file: String,
+    /// For pods of earlier versions, which require it. The budgets follow the limit of the container.
     pub memory: Memory,
 }
 

@@ -10,8 +10,10 @@
 
 mod client;
 mod connection;
+mod listener;
 
 pub use client::{CALL_TIMEOUT, Peer, PeerError};
 pub use connection::{
     Connect, Connection, Pending, READ_BYTES, invalid_data, next_frame, set_up_socket,
 };
+pub use listener::listen;

@@ -181,6 +181,8 @@ impl<S: Storage> Actor<S> {
             self.state.throttle.replace(throttle);
         }
         self.sealer = Sealer::new(&options.keyring);
+        let unavailable = self.state.progress.borrow().unavailable.clone();
+        self.publish(unavailable);
         self.next_trim = Instant::now();
     }
 
@@ -440,6 +442,7 @@ impl<S: Storage> Actor<S> {
                 progress.machine.clone_from(&self.machine);
             }
             progress.unavailable = unavailable;
+            progress.missing_key = self.sealer.as_ref().err().copied();
         });
     }
 }

@@ -50,6 +50,8 @@ pub struct Progress {
     pub machine: StateMachine,
     /// The reason why the shard refuses writes, if it does.
     pub unavailable: Option<Unavailable>,
+    /// The number of the data key that new records need, if it is not available.
+    pub missing_key: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

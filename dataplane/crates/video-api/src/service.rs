@@ -20,10 +20,6 @@ use crate::stream_state::StreamStates;
 
 /// The longest time that CreateStream waits until the stream accepts media. Producers send it at once.
 const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
-/// The memory for fragments that are converted for players, in KiB. It has room for the largest one and its copy.
-const PLAYBACK_KIB: usize = 256 << 10;
-/// The memory for fragments from warm storage that wait for a consumer, in KiB. Slow consumers must not stop players.
-const COPIES_KIB: usize = 256 << 10;
 /// The fragments that are decoded at a time for images.
 #[cfg(feature = "images")]
 const DECODING_MAX: usize = 2;
@@ -46,6 +42,9 @@ pub struct VideoOptions {
     /// The owner of the video streams.
     pub identity: Identity,
     pub random: fn() -> u64,
+    /// The memory for fragments that are converted for players, in KiB. A larger fragment takes all of it. Fragments from
+    /// warm storage that wait for a consumer have as much again, because slow consumers must not stop players.
+    pub playback_kib: u32,
     /// The URL of this service, without a slash at the end.
     pub endpoint: Arc<dyn Fn() -> String + Send + Sync>,
     /// The key that signs the session tokens of a video stream.
@@ -74,12 +73,13 @@ pub struct VideoService {
 impl VideoService {
     #[must_use]
     pub fn new(options: VideoOptions) -> VideoService {
+        let kib = options.playback_kib as usize;
         VideoService {
             options: Arc::new(options),
             states: Arc::default(),
             changes: Arc::new(Changes::new(VIDEO_STREAM)),
-            playback_memory: Arc::new(Semaphore::new(PLAYBACK_KIB)),
-            copies_memory: Arc::new(Semaphore::new(COPIES_KIB)),
+            playback_memory: Arc::new(Semaphore::new(kib)),
+            copies_memory: Arc::new(Semaphore::new(kib)),
             #[cfg(feature = "images")]
             decoding: Arc::new(Semaphore::new(DECODING_MAX)),
             producers: Arc::new(Semaphore::new(PRODUCERS_MAX)),
@@ -159,15 +159,14 @@ impl VideoService {
 
     /// Waits for the memory of a fragment and its converted copy.
     pub(crate) async fn reserve(&self, fragment_bytes: u64) -> OwnedSemaphorePermit {
-        let kib = usize::try_from(fragment_bytes / 512 + 1).unwrap_or(PLAYBACK_KIB);
-        let kib = u32::try_from(kib.min(PLAYBACK_KIB)).unwrap_or(u32::MAX);
+        let kib = (fragment_bytes / 512 + 1).min(self.options.playback_kib.into()) as u32;
         let reserved = Arc::clone(&self.playback_memory).acquire_many_owned(kib).await;
         reserved.expect("the budget is never closed")
     }
 
     /// Waits for the memory of a fragment from warm storage that is sent to a consumer.
     pub(crate) async fn reserve_copy(&self, fragment_bytes: u64) -> OwnedSemaphorePermit {
-        let kib = (fragment_bytes / 1024 + 1).min(COPIES_KIB as u64) as u32;
+        let kib = (fragment_bytes / 1024 + 1).min(self.options.playback_kib.into()) as u32;
         let reserved = Arc::clone(&self.copies_memory).acquire_many_owned(kib).await;
         reserved.expect("the budget is never closed")
     }

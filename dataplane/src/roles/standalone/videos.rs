@@ -21,6 +21,7 @@ use video_catalog::{
 
 use super::deliveries::master_key;
 use crate::args::StandaloneArgs;
+use crate::budgets::Budgets;
 use crate::roles::groups::find_shard;
 use crate::services::buckets::BucketReader;
 
@@ -76,6 +77,7 @@ impl Videos {
             clock: Arc::new(SystemClock),
             identity,
             random: rand::random,
+            playback_kib: Budgets::of_standalone().playback_kib(),
             endpoint: Arc::new(move || endpoint.0.get().cloned().unwrap_or_default()),
             session_key: Arc::new(|stream| stream.session_key),
             has_key: Arc::new(move |id: &str| keys.contains(id)),

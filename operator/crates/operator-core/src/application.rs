@@ -14,13 +14,18 @@ use resource_rules::{
 };
 use resources::AnalyticsApp;
 use resources::analytics_app::{AnalyticsAppStatus, AppState, FlinkStatus, Runtime};
-use resources::conditions::{self, ConditionState, reasons, types};
+use resources::conditions::{ConditionState, reasons, types};
 use serde_json::{Value, json};
 
-use crate::decide::{ObjectChange, differing, time};
+use crate::decide::{ObjectChange, differing};
 use crate::labels::PodRole;
-use crate::manifests::{NodeSet, Settings, manifests};
-use crate::pod_owners::{Children, foreign_object, owner, ready_pods, state};
+use crate::manifests::{NodeSet, Settings, manifests, scheduling};
+use crate::obstacles::Obstacles;
+use crate::pod_owners::{Children, foreign_object, owner};
+use crate::pod_states::{Pods, is_current};
+use crate::status::{
+    accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
+};
 
 /// The pause before the next check of an application that is not in its desired state. A change of its objects triggers a
 /// check at once.
@@ -34,6 +39,8 @@ const VOLUME_SIZE: &str = "1Gi";
 pub struct ApplicationObserved {
     /// The existing objects of the StatefulSet, by kind, including its Secret.
     pub children: Children,
+    /// Why pods of the StatefulSet do not run.
+    pub obstacles: Obstacles,
     /// All applications of the same pod, including this one.
     pub members: Vec<AnalyticsApp>,
     /// An older application in the namespace with the same name in the AWS API.
@@ -98,13 +105,11 @@ pub fn decide_application(
     let mut status = app.status.clone().unwrap_or_default();
     let generation = app.metadata.generation.unwrap_or_default();
     status.observed_generation = Some(generation);
-    let uids = observed.members.iter().filter_map(|member| member.metadata.uid.as_deref());
-    let uids: Vec<&str> = uids.collect();
-    let foreign = || {
-        foreign_object(&observed.children, PodRole::Analytics, &names::analytics_set(app), &uids)
-    };
+    let members: Vec<_> = observed.members.iter().map(|member| &member.metadata).collect();
+    let foreign = || foreign_object(&observed.children, &names::analytics_set(app), &members);
+    let pods = Pods::of(&observed.children, &observed.obstacles);
     if let Some(why) = refusal(app, observed.namesake.as_deref()).or_else(foreign) {
-        refused(&mut status, why, now);
+        refused(&mut status, why, pods.outage(), now);
         let (changes, owners) = (Vec::new(), Vec::new());
         return ApplicationDecision { changes, owners, status, next: LOOK_PAUSE };
     }
@@ -113,12 +118,12 @@ pub fn decide_application(
     let changes = differing(manifests(&set, settings).objects(), &observed.children);
 
     note_version(app, &mut status, now);
-    status.stateful_set = Some(set.name);
+    status.stateful_set = Some(set.name.clone());
     if let Some(flink) = &mut status.flink {
         end_flink_run(flink, now);
     }
-    let ready = ready_pods(&observed.children);
-    let is_running = 0 < ready && status.progress.as_ref().is_some_and(|it| it.is_running);
+    let pods = Pods { wanted: set.pods, ..pods };
+    let is_running = 0 < pods.ready && status.progress.as_ref().is_some_and(|it| it.is_running);
     let should_run = app.spec.state != Some(AppState::Stopped);
     let phase = match (should_run, is_running) {
         (true, true) => "RUNNING",
@@ -127,8 +132,8 @@ pub fn decide_application(
         (false, false) => "READY",
     };
     status.phase = Some(phase.to_owned());
-    let states = condition_states(&status, phase, (ready, set.pods), !changes.is_empty());
-    status.conditions = conditions::update(&status.conditions, &states, generation, &time(now));
+    let states = condition_states(&status, should_run, (&set, pods), !changes.is_empty());
+    status.conditions = report(&status.conditions, &states, generation, now);
     let is_settled = changes.is_empty() && should_run == is_running;
     let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
     ApplicationDecision { changes, owners, status, next }
@@ -152,14 +157,15 @@ pub(crate) fn note_version(app: &AnalyticsApp, status: &mut AnalyticsAppStatus, 
     status.application_digest = Some(application_version_hash(&app.spec));
 }
 
-/// Reports that the spec is refused. The other conditions stay, because the pods continue with the previous settings.
-pub(crate) fn refused(status: &mut AnalyticsAppStatus, why: String, now: UnixMillis) {
-    let states = [state(types::ACCEPTED, false, reasons::INVALID, why)];
-    let generation = status.observed_generation.unwrap_or_default();
-    let mut updated = conditions::update(&status.conditions, &states, generation, &time(now));
-    let others = std::mem::take(&mut status.conditions);
-    updated.extend(others.into_iter().filter(|it| it.type_ != types::ACCEPTED));
-    status.conditions = updated;
+/// Reports that the spec is refused. `outage` is the state of Ready if the pods do not continue with the previous settings.
+pub(crate) fn refused(
+    status: &mut AnalyticsAppStatus,
+    why: String,
+    outage: Option<ConditionState>,
+    now: UnixMillis,
+) {
+    let (before, generation) = (&status.conditions, status.observed_generation.unwrap_or_default());
+    status.conditions = report_refusal((before, before), invalid(why), outage, generation, now);
 }
 
 /// Why the spec cannot be accepted.
@@ -167,6 +173,9 @@ pub(crate) fn refusal(app: &AnalyticsApp, namesake: Option<&str>) -> Option<Stri
     if let Err(errors) = validate_analytics_app(app) {
         let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
         return Some(errors.join("; "));
+    }
+    if let Some(error) = scheduling::spec_error(app.spec.pods.as_ref()) {
+        return Some(error);
     }
     let (other, name) = (namesake?, app.application_name());
     Some(format!(
@@ -203,27 +212,30 @@ fn node_set(app: &AnalyticsApp, observed: &ApplicationObserved) -> NodeSet {
 
 fn condition_states(
     status: &AnalyticsAppStatus,
-    phase: &str,
-    (ready, pods): (u32, u32),
+    should_run: bool,
+    (set, pods): (&NodeSet, Pods<'_>),
     is_applying: bool,
-) -> Vec<ConditionState> {
-    let are_ready = format!("{ready} of {pods} pods are ready");
-    let error = status.progress.as_ref().and_then(|progress| progress.last_error.clone());
-    let is_ready = match phase {
-        "RUNNING" => state(types::READY, true, reasons::RUNNING, String::new()),
-        "READY" => state(types::READY, false, reasons::STOPPED, "state is Stopped".to_owned()),
-        _ => state(types::READY, false, reasons::PODS_NOT_READY, are_ready.clone()),
+) -> [ConditionState; 4] {
+    let generation = status.observed_generation.unwrap_or_default();
+    let progress = status.progress.as_ref().filter(|_| should_run);
+    let progress = progress.filter(|it| is_current(it.observed_generation, generation));
+    let error = progress.and_then(|progress| progress.last_error.clone());
+    let ready = match (progress, error.clone()) {
+        _ if !should_run => not_ready(reasons::STOPPED, "state is Stopped".to_owned()),
+        _ if let Some(outage) = pods.outage() => outage,
+        (None, _) => unconfirmed(),
+        (Some(it), Some(error)) if it.is_code_invalid => not_ready(reasons::INVALID_CODE, error),
+        (Some(_), Some(error)) => not_ready(reasons::APPLICATION_WAITS, error),
+        (Some(it), None) if it.is_starting || !it.is_running => {
+            not_ready(reasons::STARTING, "reading the state and the tables".to_owned())
+        }
+        (Some(_), None) => state(types::READY, true, reasons::RUNNING, String::new()),
     };
-    let progressing = match is_applying || ready != pods {
-        true => state(types::PROGRESSING, true, reasons::ROLLING_OUT, are_ready),
-        false => state(types::PROGRESSING, false, reasons::UP_TO_DATE, String::new()),
+    let health = match error {
+        Some(error) => degraded(reasons::APPLICATION_WAITS, error),
+        None => pods.health(set.role, &set.settings),
     };
-    let degraded = match error.filter(|_| 0 < pods) {
-        Some(error) => state(types::DEGRADED, true, reasons::APPLICATION_WAITS, error),
-        None => state(types::DEGRADED, false, reasons::HEALTHY, String::new()),
-    };
-    let accepted = state(types::ACCEPTED, true, reasons::VALID, String::new());
-    vec![accepted, is_ready, progressing, degraded]
+    [accepted(), ready, pods.progressing(is_applying), health]
 }
 
 /// The operator's part of a status as a merge patch; `None` when the status is current. The pod writes `progress` itself.
@@ -288,7 +300,7 @@ mod tests {
             endpoint: "http://leat.leat-system:4567".into(),
             endpoint_ca: None,
             flink_image: "flink:VERSION".into(),
-            flink_storage: None,
+            ..Settings::default()
         }
     }
 
@@ -320,7 +332,7 @@ mod tests {
                 object["status"]["readyReplicas"] = object["spec"]["replicas"].clone();
                 observed.children.insert(change.kind, object);
             }
-            pods += ready_pods(&observed.children);
+            pods += Pods::of(&observed.children, &observed.obstacles).ready;
             let progress = AppProgress { is_running: 0 < pods, ..AppProgress::default() };
             app.status.as_mut().unwrap().progress = Some(progress);
         }

@@ -12,6 +12,7 @@
 
 mod budget;
 mod condition_states;
+mod lost_shards;
 mod plan;
 mod removal;
 mod shard_count;
@@ -19,17 +20,20 @@ mod shard_count;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{OwnerReference, Time};
-use model::{Offset, ShardId, ShardLoad, UnixMillis};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use model::{Offset, ShardId, ShardLoad, ShardState, UnixMillis};
 use resource_rules::{Topology, ValidStream, names, validate};
-use resources::conditions::{self, ConditionState, reasons, types};
+use resources::conditions::{ConditionState, reasons, types};
 use resources::{DeletionPolicy, Stream, StreamSpec, StreamStatus};
 use serde_json::Value;
 
 use crate::difference::first_difference;
 use crate::labels::{PodRole, autoscaler_selector};
-use crate::manifests::{NodeSet, Settings, manifests};
-use condition_states::condition_states;
+use crate::manifests::{NodeSet, Settings, manifests, scheduling};
+use crate::obstacles::Obstacles;
+use crate::pod_owners::{Children, foreign_object, is_owned_by, owner};
+use crate::status::{invalid, report, report_refusal, state};
+use condition_states::{condition_states, outage};
 use plan::{Plan, continue_reshard};
 pub use removal::Removal;
 use removal::{delete, former_objects};
@@ -45,7 +49,11 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 #[derive(Clone, Debug, Default)]
 pub struct Observed {
     /// The existing objects for the stream's StatefulSet, by kind.
-    pub children: BTreeMap<&'static str, Value>,
+    pub children: Children,
+    /// The objects with the same names that lack the operator's labels, including the Secret.
+    pub unlabelled: Children,
+    /// Why pods of the set do not run.
+    pub obstacles: Obstacles,
     /// The names of the set's pods that are ready.
     pub pods_ready: BTreeSet<String>,
     /// True when all pods of the set have its newest template.
@@ -62,10 +70,42 @@ pub struct Observed {
     pub replies: BTreeMap<ShardId, PodReply>,
     /// The last known load of each shard, for streams in mode OnDemand.
     pub loads: BTreeMap<ShardId, ShardLoad>,
-    /// The pods that cannot use io_uring.
-    pub io_uring_refused: Vec<String>,
+    /// The last check of the pods that are ready; `None` if they have changed since.
+    pub check: Option<PodCheck>,
     /// A recent jump of the operator's clock, which does not make closed shards expire yet.
     pub clock_jump: Duration,
+}
+
+impl Observed {
+    /// An object of somebody else with a name that the stream needs, as an error message.
+    #[must_use]
+    pub fn foreign_object(&self, stream: &Stream) -> Option<String> {
+        let members = std::iter::once(stream).chain(&self.neighbours);
+        let members: Vec<_> = members.map(|member| &member.metadata).collect();
+        foreign_object(&self.unlabelled, &names::stateful_set(stream), &members)
+    }
+
+    fn failure(&self, shard: ShardId) -> Option<&ShardFailure> {
+        self.check.as_ref()?.failures.get(&shard)
+    }
+}
+
+/// What the pods of a stream report when the operator asks them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PodCheck {
+    /// The pods that cannot use io_uring.
+    pub io_uring_refused: Vec<String>,
+    /// The shards that would refuse records.
+    pub failures: BTreeMap<ShardId, ShardFailure>,
+}
+
+/// Why a shard would refuse records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ShardFailure {
+    /// Its log is missing or damaged.
+    Log(String),
+    /// Its records are not at fault, as with a full disk or a pod that does not answer.
+    Other(String),
 }
 
 /// The volume claims of a set.
@@ -133,6 +173,8 @@ pub struct Decision {
     pub requests: Vec<ShardRequest>,
     /// The shards whose load the operator measures at intervals, with their pods.
     pub measured_shards: Vec<(ShardId, String)>,
+    /// The other shards with a log, with their pods, if these are ready. The operator checks them at intervals.
+    pub checked_shards: Vec<(ShardId, String)>,
     /// The new status. The operator stores it only if the stream has not changed since it was read.
     pub status: StreamStatus,
     /// A change of the spec. The operator writes it together with the finalizer, or when there is
@@ -181,13 +223,15 @@ pub fn decide(
     let stream = without_count.as_ref().unwrap_or(stream);
     let topology = match topology {
         Ok(topology) => topology,
-        Err(error) => return refuse(stream, status, vec![error.to_string()], None, observed, now),
+        Err(error) => {
+            return refuse(stream, status, invalid(error.to_string()), None, observed, now);
+        }
     };
     let valid = match validate(stream) {
         Ok(valid) => valid,
         Err(errors) => {
-            let errors = errors.iter().map(ToString::to_string).collect();
-            return refuse(stream, status, errors, topology, observed, now);
+            let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
+            return refuse(stream, status, invalid(errors.join("; ")), topology, observed, now);
         }
     };
     if let Some(other) = &observed.namesake {
@@ -195,7 +239,16 @@ pub fn decide(
             "spec.streamName: Stream {other} has the name {} in the AWS API already; delete one of them",
             valid.name
         );
-        return refuse(stream, status, vec![why], topology, observed, now);
+        return refuse(stream, status, invalid(why), topology, observed, now);
+    }
+    if let Some(why) = scheduling::spec_error(stream.spec.pods.as_ref()) {
+        return refuse(stream, status, invalid(why), topology, observed, now);
+    }
+    if let Some(why) = observed.foreign_object(stream) {
+        let refusal = state(types::ACCEPTED, false, reasons::REFUSED, why);
+        // No watch reports the deletion of that object.
+        let refused = refuse(stream, status, refusal, topology, observed, now);
+        return Decision { next: Some(RETRY_PAUSE), ..refused };
     }
     let finalizers = stream.metadata.finalizers.iter().flatten();
     if !finalizers.into_iter().any(|name| name == names::FINALIZER) {
@@ -222,7 +275,8 @@ pub fn decide(
     status.selector = Some(autoscaler_selector(&set_name, has_shard_per_pod));
     plan.write_to(&mut status);
     let (is_applying, data_keys) = (!changes.is_empty(), &status.data_keys);
-    let states = condition_states(&plan, &set, observed, is_applying, former.as_deref(), data_keys);
+    let states =
+        condition_states(stream, &plan, &set, observed, is_applying, former.as_deref(), data_keys);
     finish_status(stream, &mut status, &states, now);
     let measured_shards = plan.measured_shards();
     let is_status_current = status == before;
@@ -230,18 +284,28 @@ pub fn decide(
         true => Some(shard_count::release(stream)),
         false => shard_count::missing(stream, &plan),
     };
+    let is_done = lost_shards::is_annotation_done(stream, &plan.topology, observed);
+    let edit = edit.or(is_done.then_some(SpecEdit::ClearAbandonedShards));
+    let checked_shards = checked_shards(&plan.topology, observed);
     let requests = plan.pending.requests;
     let settled = requests.is_empty() && is_status_current && changes.is_empty() && all_ready;
     Decision {
         changes,
         requests,
         measured_shards,
+        checked_shards,
         status,
         finalizer: Finalizer::Keep,
         edit: edit.filter(|_| is_status_current),
         removal: None,
         next: Some(if settled { EXPIRY_PAUSE } else { RETRY_PAUSE }),
     }
+}
+
+fn checked_shards(topology: &Topology, observed: &Observed) -> Vec<(ShardId, String)> {
+    let shards = topology.shards.shards().iter().filter(|shard| shard.state != ShardState::Pending);
+    let placed = shards.filter_map(|shard| Some((shard.id, topology.pods.get(&shard.id)?.clone())));
+    placed.filter(|(_, pod)| observed.pods_ready.contains(pod)).collect()
 }
 
 fn node_set(
@@ -257,7 +321,7 @@ fn node_set(
         role: PodRole::Stream,
         name,
         namespace: stream.metadata.namespace.clone().unwrap_or_default(),
-        owners: owners(stream, &observed.neighbours),
+        owners: owners(stream, observed),
         pods: plan.pods(),
         class_name: if valid.pool { None } else { storage.class_name },
         volume_size: match (valid.pool, storage.size) {
@@ -275,23 +339,17 @@ fn node_set(
 /// The owners of all objects for a stream's set: the stream, or all streams of its pool. So
 /// Kubernetes deletes the objects of a pool together with its last stream.
 #[must_use]
-pub fn owners(stream: &Stream, neighbours: &[Stream]) -> Vec<OwnerReference> {
-    let is_own = stream.spec.pool.is_none();
-    let members = std::iter::once(stream).chain(neighbours);
-    let mut owners: Vec<_> = members.filter_map(|member| owner(member, is_own)).collect();
+pub fn owners(stream: &Stream, observed: &Observed) -> Vec<OwnerReference> {
+    let set = observed.children.get("StatefulSet");
+    // A stream that is deleted with `--cascade=orphan` must not become an owner again.
+    let neighbours = observed.neighbours.iter().map(|other| &other.metadata).filter(|other| {
+        other.deletion_timestamp.is_none() || set.is_some_and(|set| is_owned_by(set, other))
+    });
+    let members = std::iter::once(&stream.metadata).chain(neighbours);
+    let mut owners: Vec<_> =
+        members.map(|member| owner("Stream", member, stream.spec.pool.is_none())).collect();
     owners.sort_by(|left, right| left.uid.cmp(&right.uid));
     owners
-}
-
-fn owner(stream: &Stream, is_controller: bool) -> Option<OwnerReference> {
-    Some(OwnerReference {
-        api_version: resources::API_VERSION.to_owned(),
-        kind: "Stream".to_owned(),
-        name: stream.metadata.name.clone()?,
-        uid: stream.metadata.uid.clone()?,
-        controller: Some(is_controller),
-        block_owner_deletion: Some(is_controller),
-    })
 }
 
 /// The annotation with the hash of an object as it was applied.
@@ -345,7 +403,7 @@ fn finish_status(
 ) {
     let generation = stream.metadata.generation.unwrap_or_default();
     status.observed_generation = Some(generation);
-    status.conditions = conditions::update(&status.conditions, states, generation, &time(now));
+    status.conditions = report(&status.conditions, states, generation, now);
 }
 
 /// Reports the errors of a stream without changing anything that runs. A reshard in progress is
@@ -353,45 +411,22 @@ fn finish_status(
 fn refuse(
     stream: &Stream,
     mut status: StreamStatus,
-    errors: Vec<String>,
-    topology: Option<Topology>,
+    refusal: ConditionState,
+    mut topology: Option<Topology>,
     observed: &Observed,
     now: UnixMillis,
 ) -> Decision {
     let mut decision = Decision::default();
-    let is_changing = |topology: &Topology| topology.shards.is_changing();
-    if let Some(mut topology) = topology.filter(is_changing) {
-        decision.requests = continue_reshard(&mut topology, observed).requests;
+    if let Some(topology) = topology.as_mut().filter(|topology| topology.shards.is_changing()) {
+        let abandoned = lost_shards::abandoned(stream, topology, observed);
+        decision.requests = continue_reshard(topology, &abandoned, observed).requests;
         decision.next = Some(RETRY_PAUSE);
         topology.write_to(&mut status);
     }
-    decision.status = not_accepted(stream, status, reasons::INVALID, errors.join("; "), now);
-    decision
-}
-
-/// The status with condition Accepted set to False, for this reason. The other conditions stay.
-#[must_use]
-pub fn not_accepted(
-    stream: &Stream,
-    mut status: StreamStatus,
-    reason: &'static str,
-    message: String,
-    now: UnixMillis,
-) -> StreamStatus {
-    let states = [ConditionState { condition: types::ACCEPTED, holds: false, reason, message }];
-    let before = stream.status.as_ref().map_or(&[][..], |status| &status.conditions);
-    let generation = stream.metadata.generation.unwrap_or_default();
-    let mut updated = conditions::update(before, &states, generation, &time(now));
-    let others = std::mem::take(&mut status.conditions).into_iter();
-    updated.extend(others.filter(|condition| condition.type_ != types::ACCEPTED));
-    status.conditions = updated;
+    let outage = topology.as_ref().and_then(|topology| outage(stream, topology, observed));
+    decision.checked_shards = topology.iter().flat_map(|it| checked_shards(it, observed)).collect();
+    let (before, generation) = (&status.conditions, stream.metadata.generation.unwrap_or_default());
+    status.conditions = report_refusal((before, before), refusal, outage, generation, now);
     status.observed_generation = Some(generation);
-    status
-}
-
-/// A time in whole seconds, as the API server stores it.
-pub(crate) fn time(now: UnixMillis) -> Time {
-    let seconds = i64::try_from(now.0 / 1000).unwrap_or(i64::MAX);
-    let timestamp = k8s_openapi::jiff::Timestamp::from_second(seconds);
-    Time(timestamp.unwrap_or(k8s_openapi::jiff::Timestamp::MAX))
+    Decision { status, ..decision }
 }

@@ -15,15 +15,21 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, OwnerReference};
 use model::UnixMillis;
 use resource_rules::delivery::{SourceSettings, destination_version, destination_version_hash};
 use resource_rules::{names, secret_names, validate_delivery_stream};
-use resources::conditions::{self, ConditionState, reasons, types};
+use resources::conditions::{ConditionState, reasons, types};
 use resources::delivery_stream::{DeliveryPod, DeliveryStreamStatus};
+use resources::pods::PodSettings;
 use resources::{DeliveryStream, Stream};
 use serde_json::{Map, Value, json};
 
-use crate::decide::{ObjectChange, differing, time};
+use crate::decide::{ObjectChange, differing};
 use crate::labels::PodRole;
-use crate::manifests::{NodeSet, Settings, manifests};
-use crate::pod_owners::{Children, foreign_object, owner, ready_pods, state};
+use crate::manifests::{NodeSet, Settings, manifests, scheduling};
+use crate::obstacles::Obstacles;
+use crate::pod_owners::{Children, foreign_object, foreign_stream, owner};
+use crate::pod_states::{Pods, is_current, stream_outage};
+use crate::status::{
+    accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
+};
 
 /// The pause before the next check of a delivery stream that is not in its desired state. A change
 /// of its objects triggers a check at once.
@@ -39,6 +45,8 @@ pub struct DeliveryObserved {
     /// The existing objects with the names of the StatefulSet's objects, by kind, including its
     /// Secret.
     pub children: Children,
+    /// Why pods of the StatefulSet do not run.
+    pub obstacles: Obstacles,
     /// The source Stream: the one in the spec, or the one that stores the records of producers.
     pub source: Option<Stream>,
     /// All delivery streams of the same pods, including this one.
@@ -117,18 +125,17 @@ pub fn decide_delivery(
     status.observed_generation = Some(generation);
     let spec_errors = spec_errors(stream);
     let is_invalid = spec_errors.is_some();
-    if let Some(why) = spec_errors.or_else(|| name_conflict(stream, observed)) {
-        let states = [state(types::ACCEPTED, false, reasons::INVALID, why)];
-        // The other conditions stay, because the pods continue with the previous settings.
-        let mut updated = conditions::update(&status.conditions, &states, generation, &time(now));
-        updated.extend(status.conditions.into_iter().filter(|it| it.type_ != types::ACCEPTED));
-        status.conditions = updated;
+    let pods = Pods::of(&observed.children, &observed.obstacles);
+    if let Some(refusal) = spec_errors.map(invalid).or_else(|| name_conflict(stream, observed)) {
+        let before = &status.conditions;
+        status.conditions =
+            report_refusal((before, before), refusal, pods.outage(), generation, now);
         // A conflict with another object may be resolved soon.
         let next = if is_invalid { LOOK_PAUSE } else { RETRY_PAUSE };
         return DeliveryDecision { changes: Vec::new(), owners: Vec::new(), status, next };
     }
     let set = node_set(stream, observed);
-    let pods = set.pods;
+    let pods = Pods { wanted: set.pods, ..pods };
     let owners = set.owners.clone();
     let mut changes = source_change(stream, observed).into_iter().collect::<Vec<_>>();
     changes.extend(differing(manifests(&set, settings).objects(), &observed.children));
@@ -140,9 +147,8 @@ pub fn decide_delivery(
     status.destination_version = Some(version);
     status.destination_digest = Some(destination_version_hash(&stream.spec));
     status.destination = stream.spec.destination.names().first().map(|name| (*name).to_owned());
-    status.pods.retain(|pod| names::ordinal(&set.name, &pod.pod).is_some_and(|at| at < pods));
-    status.stateful_set = Some(set.name);
-    let ready = ready_pods(&observed.children);
+    status.pods.retain(|pod| names::ordinal(&set.name, &pod.pod).is_some_and(|at| at < set.pods));
+    status.stateful_set = Some(set.name.clone());
     let has_source = observed.source.as_ref().is_some_and(is_in_service);
     // A delivery stream with a named source is in service at once: nothing is created for it, and
     // its source may come and go.
@@ -151,44 +157,44 @@ pub fn decide_delivery(
     } else {
         status.phase.get_or_insert_with(|| "CREATING".to_owned());
     }
-    let states =
-        condition_states(stream, observed, &status.pods, (ready, pods), !changes.is_empty());
-    status.conditions = conditions::update(&status.conditions, &states, generation, &time(now));
-    let is_settled = changes.is_empty() && has_source && ready == pods;
+    let error = last_error(&status.pods, generation);
+    let states = [
+        accepted(),
+        ready(stream, observed, &status.pods, pods, error.clone()),
+        pods.progressing(!changes.is_empty()),
+        match error {
+            Some(error) => degraded(reasons::DESTINATION_FAILS, error),
+            None => pods.health(set.role, &set.settings),
+        },
+    ];
+    status.conditions = report(&status.conditions, &states, generation, now);
+    let is_settled = changes.is_empty() && has_source && pods.ready == pods.wanted;
     let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
     DeliveryDecision { changes, owners, status, next }
 }
 
 fn spec_errors(stream: &DeliveryStream) -> Option<String> {
-    let errors = validate_delivery_stream(stream).err()?;
+    let Err(errors) = validate_delivery_stream(stream) else {
+        return scheduling::spec_error(stream.spec.pods.as_ref());
+    };
     let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
     Some(errors.join("; "))
 }
 
-/// A name that another resource or object already has, as an error message.
-fn name_conflict(stream: &DeliveryStream, observed: &DeliveryObserved) -> Option<String> {
+/// The state of Accepted if another resource or object has a name that the delivery stream needs.
+fn name_conflict(stream: &DeliveryStream, observed: &DeliveryObserved) -> Option<ConditionState> {
     if let Some(other) = &observed.namesake {
         let name = stream.delivery_stream_name();
-        return Some(format!(
+        return Some(invalid(format!(
             "spec.deliveryStreamName: DeliveryStream {other} has the name {name} in the AWS API already; delete one of them"
-        ));
+        )));
     }
-    let uids = observed.members.iter().filter_map(|member| member.metadata.uid.as_deref());
-    let (uids, set) = (uids.collect::<Vec<&str>>(), names::delivery_set(stream));
-    if let Some(why) = foreign_object(&observed.children, PodRole::Delivery, &set, &uids) {
-        return Some(why);
+    let members: Vec<_> = observed.members.iter().map(|member| &member.metadata).collect();
+    if let Some(why) = foreign_object(&observed.children, &names::delivery_set(stream), &members) {
+        return Some(invalid(why));
     }
     let source = observed.source.as_ref().filter(|_| named_source(stream).is_none())?;
-    let is_ours = source
-        .metadata
-        .owner_references
-        .iter()
-        .flatten()
-        .any(|owner| Some(&owner.uid) == stream.metadata.uid.as_ref());
-    let name = source.metadata.name.as_deref().unwrap_or_default();
-    (!is_ours).then(|| {
-        format!("Stream {name} already exists and does not belong to this DeliveryStream: delete it, or choose another name")
-    })
+    foreign_stream(source, "DeliveryStream", &stream.metadata)
 }
 
 /// The name of the source Stream in the spec; `None` for DirectPut.
@@ -247,6 +253,13 @@ fn source_change(stream: &DeliveryStream, observed: &DeliveryObserved) -> Option
     if let Some(storage) = &stream.spec.storage {
         spec.insert("storage".to_owned(), json!(storage));
     }
+    // The other settings could move existing pods away from their volumes.
+    let PodSettings { image_pull_secrets, priority_class_name, .. } =
+        stream.spec.pods.clone().unwrap_or_default();
+    let pods = PodSettings { image_pull_secrets, priority_class_name, ..PodSettings::default() };
+    if pods != PodSettings::default() && stream.spec.pool.is_none() {
+        spec.insert("pods".to_owned(), json!(pods));
+    }
     let name = names::source_stream(stream.metadata.name.as_deref().unwrap_or_default());
     let object = json!({
         "apiVersion": resources::API_VERSION,
@@ -262,57 +275,38 @@ fn source_change(stream: &DeliveryStream, observed: &DeliveryObserved) -> Option
     differing(vec![("Stream", object)], &existing.into_iter().collect()).pop()
 }
 
-/// The condition of a source that refuses writes, because it cannot encrypt them yet.
-fn missing_data_key(source: &Stream) -> Option<ConditionState> {
-    let mut conditions = source.status.as_ref()?.conditions.iter();
-    let ready = conditions.find(|condition| condition.type_ == types::READY)?;
-    let is_missing = ready.status == "False" && ready.reason == reasons::DATA_KEY_MISSING;
-    is_missing.then(|| state(types::READY, false, reasons::DATA_KEY_MISSING, ready.message.clone()))
+/// The first error that a pod reports for this generation.
+fn last_error(progress: &[DeliveryPod], generation: i64) -> Option<String> {
+    let mut current = progress.iter().filter(|pod| is_current(pod.observed_generation, generation));
+    let (pod, error) = current.find_map(|pod| Some((&pod.pod, pod.last_error.as_ref()?)))?;
+    Some(format!("{pod}: {}", error.chars().take(FAILURE_CHARS_MAX).collect::<String>()))
 }
 
-fn condition_states(
+/// True when the source is ready, and a pod delivers without an error.
+fn ready(
     stream: &DeliveryStream,
     observed: &DeliveryObserved,
     progress: &[DeliveryPod],
-    (ready, pods): (u32, u32),
-    is_applying: bool,
-) -> Vec<ConditionState> {
-    let are_ready = format!("{ready} of {pods} pods are ready");
-    let is_ready = match &observed.source {
-        Some(source) if let Some(ready) = missing_data_key(source) => ready,
-        Some(source) if is_in_service(source) && 0 < ready => {
-            state(types::READY, true, reasons::DELIVERING, are_ready.clone())
-        }
-        Some(source) if is_in_service(source) => {
-            state(types::READY, false, reasons::PODS_NOT_READY, are_ready.clone())
-        }
-        source => {
-            let own = || names::source_stream(stream.metadata.name.as_deref().unwrap_or_default());
-            let name = named_source(stream).map_or_else(own, str::to_owned);
-            let how = if source.is_some() { "is not in service yet" } else { "does not exist" };
-            let why = format!("Stream {name} {how}");
-            state(types::READY, false, reasons::SOURCE_NOT_READY, why)
-        }
-    };
-    let progressing = match is_applying || ready < pods {
-        true => state(types::PROGRESSING, true, reasons::ROLLING_OUT, are_ready),
-        false => state(types::PROGRESSING, false, reasons::UP_TO_DATE, String::new()),
-    };
-    let failing = progress.iter().find_map(|pod| Some((&pod.pod, pod.last_error.as_ref()?)));
-    let degraded = match failing {
-        Some((pod, error)) => {
-            let error: String = error.chars().take(FAILURE_CHARS_MAX).collect();
-            let why = format!("{pod}: {error}");
-            state(types::DEGRADED, true, reasons::DESTINATION_FAILS, why)
-        }
-        None => state(types::DEGRADED, false, reasons::HEALTHY, String::new()),
-    };
-    vec![
-        state(types::ACCEPTED, true, reasons::VALID, String::new()),
-        is_ready,
-        progressing,
-        degraded,
-    ]
+    pods: Pods<'_>,
+    error: Option<String>,
+) -> ConditionState {
+    let source = observed.source.as_ref();
+    if let Some(outage) = source.and_then(|it| stream_outage(it, reasons::SOURCE_NOT_READY)) {
+        return outage;
+    }
+    if !source.is_some_and(is_in_service) {
+        let own = || names::source_stream(stream.metadata.name.as_deref().unwrap_or_default());
+        let name = named_source(stream).map_or_else(own, str::to_owned);
+        let how = if source.is_some() { "is not in service yet" } else { "does not exist" };
+        return not_ready(reasons::SOURCE_NOT_READY, format!("Stream {name} {how}"));
+    }
+    let generation = stream.metadata.generation.unwrap_or_default();
+    let is_confirmed = progress.iter().any(|pod| is_current(pod.observed_generation, generation));
+    pods.outage().unwrap_or_else(|| match error {
+        Some(error) => not_ready(reasons::DESTINATION_FAILS, error),
+        None if is_confirmed => state(types::READY, true, reasons::DELIVERING, pods.message()),
+        None => unconfirmed(),
+    })
 }
 
 /// The operator's part of a status as a merge patch; `None` when the status is current. The pods

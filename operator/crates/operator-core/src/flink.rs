@@ -34,7 +34,7 @@ use model::UnixMillis;
 use resource_rules::names;
 use resources::AnalyticsApp;
 use resources::analytics_app::{AnalyticsAppStatus, FlinkRun, FlinkStatus};
-use resources::conditions::{self, ConditionState, reasons, types};
+use resources::conditions::{ConditionState, reasons, types};
 use serde_json::Value;
 
 pub use access::NamedStream;
@@ -47,10 +47,12 @@ pub use snapshot::{
 };
 
 use crate::application::{note_version, refused};
-use crate::decide::{ObjectChange, differing, time as condition_time};
+use crate::decide::{ObjectChange, differing};
 use crate::difference::quantity;
 use crate::manifests::Settings;
-use crate::pod_owners::{Children, state};
+use crate::obstacles::Obstacles;
+use crate::pod_owners::{Children, foreign_object, is_ours};
+use crate::status::{accepted, not_ready, report, state};
 
 const JOB_MANAGER_MEMORY: &str = "1600m";
 const KPU_MEMORY: &str = "4Gi";
@@ -68,6 +70,17 @@ pub struct FlinkChildren {
     pub task_manager: Option<Value>,
     /// The StatefulSet in which the application ran with runtime SQL, unless other applications use it.
     pub sql_set: Option<Value>,
+    /// Why pods of the JobManager and the TaskManagers do not run.
+    pub obstacles: Obstacles,
+}
+
+impl FlinkChildren {
+    /// An object of somebody else with a name that the application needs, as an error message.
+    fn foreign(&self, app: &AnalyticsApp) -> Option<String> {
+        let sets = self.job_manager.iter().chain(&self.task_manager);
+        let all = self.shared.iter().chain(sets.map(|set| (&"StatefulSet", set)));
+        foreign_object(all, &names::flink_set(app), &[&app.metadata])
+    }
 }
 
 /// An AWS access key for an application.
@@ -121,8 +134,12 @@ pub fn decide_flink(
 ) -> FlinkDecision {
     let mut status = app.status.clone().unwrap_or_default();
     status.observed_generation = app.metadata.generation;
-    if let Some(why) = refusal(app, settings, namesake) {
-        refused(&mut status, why, now);
+    if let Some(why) = refusal(app, settings, namesake).or_else(|| children.foreign(app)) {
+        let is_down =
+            run(app).is_some() && !observed.job.as_ref().is_some_and(JobObserved::is_running);
+        let outage =
+            is_down.then(|| not_ready(reasons::PODS_NOT_READY, "the job does not run".to_owned()));
+        refused(&mut status, why, outage, now);
         let (changes, removals) = (Vec::new(), Vec::new());
         return FlinkDecision { changes, removals, status, request: None, next: LOOK_PAUSE };
     }
@@ -144,8 +161,10 @@ pub fn decide_flink(
         None => (Vec::new(), sets.into_iter().flatten().filter_map(name).collect()),
     };
     // Its volume stays, so that the application can return to that runtime.
-    removals.extend(children.sql_set.iter().filter_map(name));
-    status.stateful_set.take_if(|_| children.sql_set.is_none());
+    let is_own = |set: &&Value| name(set).is_some_and(|it| is_ours(set, &it, &[&app.metadata]));
+    let sql_set = children.sql_set.as_ref().filter(is_own);
+    removals.extend(sql_set.and_then(name));
+    status.stateful_set.take_if(|_| sql_set.is_none());
     let mut flink = status.flink.take().unwrap_or_default();
     if let Some(chosen) = &observed.parallelism {
         flink.autoscaling = Some(chosen.clone());
@@ -164,10 +183,10 @@ pub fn decide_flink(
     status.last_snapshot_name = snapshot.map(|snapshot| snapshot.name.clone());
     status.last_snapshot_time = snapshot.map(|snapshot| snapshot.created.clone());
     status.phase = Some(step.phase.to_owned());
-    let states = condition_states(&step.flink, step.phase, observed);
+    let states =
+        condition_states(&step.flink, step.phase, observed, children.obstacles.values().next());
     let generation = app.metadata.generation.unwrap_or_default();
-    status.conditions =
-        conditions::update(&status.conditions, &states, generation, &condition_time(now));
+    status.conditions = report(&status.conditions, &states, generation, now);
     let is_settled = changes.is_empty()
         && step.flink.pending_snapshot.is_none()
         && (matches!(step.phase, "READY" | "RUNNING"));
@@ -269,11 +288,13 @@ fn condition_states(
     flink: &FlinkStatus,
     phase: &str,
     observed: &FlinkObserved,
+    obstacle: Option<&String>,
 ) -> Vec<ConditionState> {
     let job = observed.job.clone().unwrap_or_default();
     let is_running = job.state == "RUNNING" && job.is_every_task_running;
     let doing = match (&flink.pending_snapshot, &flink.run, &observed.job) {
         (Some(snapshot), ..) => format!("taking the snapshot {}", snapshot.name),
+        (None, Some(_), _) if let Some(obstacle) = obstacle => obstacle.clone(),
         (None, Some(_), None) => "the JobManager does not answer yet".to_owned(),
         (None, Some(_), Some(_)) if job.state == "RUNNING" && !is_running => {
             "the tasks of the job are starting".to_owned()
@@ -305,8 +326,10 @@ fn condition_states(
         (None, None, Some(why)) if !is_running => {
             state(types::DEGRADED, true, reasons::APPLICATION_WAITS, why)
         }
+        _ if let Some(obstacle) = obstacle => {
+            state(types::DEGRADED, true, reasons::PODS_MISSING, obstacle.clone())
+        }
         _ => state(types::DEGRADED, false, reasons::HEALTHY, String::new()),
     };
-    let accepted = state(types::ACCEPTED, true, reasons::VALID, String::new());
-    vec![accepted, ready, progressing, degraded]
+    vec![accepted(), ready, progressing, degraded]
 }

@@ -29,6 +29,14 @@ impl PodRole {
         }
     }
 
+    /// The lowest memory limit within which the budgets of the role fit.
+    pub(crate) fn memory_mib_min(self) -> u32 {
+        match self {
+            PodRole::Stream | PodRole::Delivery | PodRole::Analytics => 128,
+            PodRole::Video => 256,
+        }
+    }
+
     /// True for pods with a persistent volume.
     #[must_use]
     pub fn has_volume(self) -> bool {

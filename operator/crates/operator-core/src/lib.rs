@@ -8,9 +8,12 @@ mod difference;
 mod flink;
 pub mod labels;
 pub mod manifests;
+mod obstacles;
 mod placement;
 mod pod_owners;
-mod unreadable;
+mod pod_states;
+mod status;
+mod unreconciled;
 mod video;
 
 pub use application::{
@@ -18,8 +21,8 @@ pub use application::{
     application_namesake, application_status_patch, decide_application,
 };
 pub use decide::{
-    Decision, Finalizer, ObjectChange, Observed, PodReply, Removal, SHARDS_FIELDS, ShardAction,
-    ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, not_accepted, owners,
+    Decision, Finalizer, ObjectChange, Observed, PodCheck, PodReply, Removal, SHARDS_FIELDS,
+    ShardAction, ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, owners,
 };
 pub use delivery::{
     DeliveryDecision, DeliveryObserved, decide_delivery, delivery_conditions, delivery_members,
@@ -33,5 +36,8 @@ pub use flink::{
     decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
     snapshot_trigger,
 };
-pub use unreadable::unreadable;
+pub use obstacles::{Obstacles, UnreadyPod};
+pub use pod_owners::{Children, is_orphaning, is_ours};
+pub use status::report_rejection;
+pub use unreconciled::{uninstalled, unreadable};
 pub use video::{VideoDecision, VideoObserved, decide_video, video_members, video_status_patch};

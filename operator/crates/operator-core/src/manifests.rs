@@ -3,6 +3,7 @@
 
 mod access;
 mod network;
+pub(crate) mod scheduling;
 mod stateful_set;
 
 use std::collections::BTreeSet;
@@ -21,14 +22,21 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::labels::{self, PodRole};
+pub use scheduling::scheduling_error;
 
 /// The operator's settings for all objects that it creates.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Settings {
     /// The default image of the pods.
     pub image: String,
     /// The `imagePullPolicy` of the pods.
     pub image_pull_policy: String,
+    /// The pull secrets and the scheduling of pods whose resource has none.
+    pub pod_defaults: PodSettings,
+    /// The seccomp profile of pods with logs whose resource names none.
+    pub log_seccomp_profile: Option<String>,
+    /// True if pods name no user and no group, as OpenShift requires.
+    pub cluster_assigns_user_ids: bool,
     /// The namespace of the operator and the gateway.
     pub namespace: String,
     /// The number of open shards on each pod of a pool.

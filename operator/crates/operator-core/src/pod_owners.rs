@@ -1,15 +1,17 @@
-//! The objects of pods that several resources can share: those of delivery streams and of applications.
+//! Which objects belong to a resource.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use resources::conditions::ConditionState;
+use resource_rules::names::FIELD_MANAGER;
+use resources::Stream;
+use resources::conditions::{ConditionState, reasons, types};
 use serde_json::Value;
 
-use crate::labels::{PodRole, labels};
+use crate::status::state;
 
 /// The existing objects of a StatefulSet, by kind, including its Secret.
-pub(crate) type Children = BTreeMap<&'static str, Value>;
+pub type Children = BTreeMap<&'static str, Value>;
 
 /// The reference to a resource for which an object exists.
 pub(crate) fn owner(kind: &str, metadata: &ObjectMeta, is_controller: bool) -> OwnerReference {
@@ -23,38 +25,59 @@ pub(crate) fn owner(kind: &str, metadata: &ObjectMeta, is_controller: bool) -> O
     }
 }
 
-/// An existing object with a name that the operator needs, but with neither its labels nor its owners, as an error message.
-pub(crate) fn foreign_object(
-    children: &Children,
-    role: PodRole,
+pub(crate) fn is_owned_by(object: &Value, owner: &ObjectMeta) -> bool {
+    let mut owners = object["metadata"]["ownerReferences"].as_array().into_iter().flatten();
+    owners.any(|reference| owner.uid.as_deref().is_some_and(|uid| reference["uid"] == uid))
+}
+
+/// True for an object that the operator has created for the instance `set`, or that has one of these owners.
+#[must_use]
+pub fn is_ours(object: &Value, set: &str, owners: &[&ObjectMeta]) -> bool {
+    let label = |name: &str| &object["metadata"]["labels"][format!("app.kubernetes.io/{name}")];
+    label("managed-by") == FIELD_MANAGER && label("instance") == set
+        || owners.iter().any(|owner| is_owned_by(object, owner))
+}
+
+/// An existing object with a name that the operator needs, but that is not its own, as an error message.
+pub(crate) fn foreign_object<'a>(
+    children: impl IntoIterator<Item = (&'a &'static str, &'a Value)>,
     set: &str,
-    owner_uids: &[&str],
+    owners: &[&ObjectMeta],
 ) -> Option<String> {
-    let wanted = labels(role, set);
-    let is_owner = |owner: &Value| owner_uids.iter().any(|uid| owner["uid"] == **uid);
-    let is_ours = |metadata: &Value| {
-        wanted.iter().all(|(name, text)| metadata["labels"][name] == **text)
-            || metadata["ownerReferences"].as_array().into_iter().flatten().any(is_owner)
-    };
-    let mut foreign = children.iter().filter(|(_, child)| !is_ours(&child["metadata"]));
-    let (kind, child) = foreign.next()?;
+    let (kind, child) = children.into_iter().find(|(_, child)| !is_ours(child, set, owners))?;
     let name = child["metadata"]["name"].as_str().unwrap_or("?");
     Some(format!(
         "{kind} {name} already exists and does not belong to this resource: delete it, or choose another name"
     ))
 }
 
-pub(crate) fn ready_pods(children: &Children) -> u32 {
-    let set = children.get("StatefulSet");
-    let ready = set.and_then(|set| set["status"]["readyReplicas"].as_u64());
-    u32::try_from(ready.unwrap_or_default()).unwrap_or(u32::MAX)
+/// The state of Accepted for a resource of this kind, if the Stream that should store its records is not its own.
+pub(crate) fn foreign_stream(
+    storage: &Stream,
+    kind: &str,
+    resource: &ObjectMeta,
+) -> Option<ConditionState> {
+    let owners = storage.metadata.owner_references.as_deref().unwrap_or_default();
+    if owners.iter().any(|owner| Some(&owner.uid) == resource.uid.as_ref()) {
+        return None;
+    }
+    let name = storage.metadata.name.as_deref().unwrap_or_default();
+    let is_former =
+        |it: &OwnerReference| it.kind == kind && Some(&it.name) == resource.name.as_ref();
+    let (reason, message) = match owners.iter().any(is_former) {
+        true => (reasons::FORMER_PODS, format!("waiting for the deletion of Stream {name}")),
+        false => (
+            reasons::INVALID,
+            format!(
+                "Stream {name} already exists and does not belong to this {kind}: delete it, or choose another name"
+            ),
+        ),
+    };
+    Some(state(types::ACCEPTED, false, reason, message))
 }
 
-pub(crate) fn state(
-    condition: &'static str,
-    holds: bool,
-    reason: &'static str,
-    message: String,
-) -> ConditionState {
-    ConditionState { condition, holds, reason, message }
+/// True while a resource is deleted with `--cascade=orphan`, until Kubernetes has removed it from the owners of its objects.
+#[must_use]
+pub fn is_orphaning(resource: &ObjectMeta) -> bool {
+    resource.finalizers.iter().flatten().any(|finalizer| finalizer == "orphan")
 }

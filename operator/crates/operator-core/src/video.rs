@@ -9,15 +9,20 @@ use std::time::Duration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use model::UnixMillis;
 use resource_rules::{names, secret_names, unsupported_video_fields, validate_video_stream};
-use resources::conditions::{self, ConditionState, reasons, types};
+use resources::conditions::{ConditionState, reasons, types};
 use resources::video_stream::{VideoStreamSpec, VideoStreamStatus};
 use resources::{Stream, VideoStream};
 use serde_json::{Map, Value, json};
 
-use crate::decide::{ObjectChange, differing, time};
+use crate::decide::{ObjectChange, differing};
 use crate::labels::PodRole;
-use crate::manifests::{NodeSet, Settings, manifests};
-use crate::pod_owners::{Children, foreign_object, owner, ready_pods, state};
+use crate::manifests::{NodeSet, Settings, manifests, scheduling};
+use crate::obstacles::Obstacles;
+use crate::pod_owners::{Children, foreign_object, foreign_stream, owner};
+use crate::pod_states::{Pods, is_current, stream_outage};
+use crate::status::{
+    accepted, degraded, find, invalid, not_ready, report, report_refusal, state, unconfirmed,
+};
 
 /// One shard for the media of fragments, and one for their index.
 const SHARDS: u32 = 2;
@@ -34,6 +39,8 @@ pub struct VideoObserved {
     pub media: Option<Stream>,
     /// The existing objects of the StatefulSet, by kind, including its Secret.
     pub children: Children,
+    /// Why pods of the StatefulSet do not run.
+    pub obstacles: Obstacles,
     /// All video streams that need the same pod.
     pub members: Vec<VideoStream>,
 }
@@ -90,26 +97,26 @@ pub fn decide_video(
     let mut status = stream.status.clone().unwrap_or_default();
     let generation = stream.metadata.generation.unwrap_or_default();
     status.observed_generation = Some(generation);
-    let foreign = || {
-        let uids = observed.members.iter().filter_map(|member| member.metadata.uid.as_deref());
-        let uids: Vec<&str> = uids.collect();
-        let set = names::video_set(stream);
-        foreign_object(&observed.children, PodRole::Video, &set, &uids)
-            .filter(|_| needs_pod(&stream.spec))
-    };
-    if let Some(why) = refusal(stream, media).or_else(foreign) {
-        let states = [state(types::ACCEPTED, false, reasons::INVALID, why)];
-        let mut updated = conditions::update(&status.conditions, &states, generation, &time(now));
-        updated.extend(status.conditions.into_iter().filter(|it| it.type_ != types::ACCEPTED));
-        status.conditions = updated;
+    let members: Vec<_> = observed.members.iter().map(|member| &member.metadata).collect();
+    let foreign = foreign_object(&observed.children, &names::video_set(stream), &members);
+    let pods = Pods::of(&observed.children, &observed.obstacles);
+    let pod_refusal = foreign.clone().filter(|_| needs_pod(&stream.spec));
+    let refusal = refusal(stream).or(pod_refusal).map(invalid);
+    if let Some(refusal) =
+        refusal.or_else(|| foreign_stream(media?, "VideoStream", &stream.metadata))
+    {
+        let outage = media.and_then(|media| stream_outage(media, reasons::PODS_NOT_READY));
+        let (before, outage) = (&status.conditions, outage.or_else(|| pods.outage()));
+        status.conditions = report_refusal((before, before), refusal, outage, generation, now);
         let (changes, owners) = (Vec::new(), Vec::new());
         return VideoDecision { changes, owners, status, next: RETRY_PAUSE };
     }
     let existing = media.map(|media| ("Stream", json!(media))).into_iter().collect();
     let mut changes = differing(vec![("Stream", media_stream(stream))], &existing);
     let set = node_set(stream, observed);
-    let (pods, owners) = (set.pods, set.owners.clone());
-    if 0 < pods || observed.children.contains_key("StatefulSet") {
+    let mut owners = Vec::new();
+    if foreign.is_none() && (0 < set.pods || observed.children.contains_key("StatefulSet")) {
+        owners.clone_from(&set.owners);
         changes.extend(differing(manifests(&set, settings).objects(), &observed.children));
     }
     if !needs_pod(&stream.spec) {
@@ -118,10 +125,13 @@ pub fn decide_video(
     let phase = media.and_then(|media| media.status.as_ref()?.phase.clone());
     let is_active = matches!(phase.as_deref(), Some("ACTIVE" | "UPDATING"));
     status.phase = Some(if is_active { "ACTIVE" } else { "CREATING" }.to_owned());
-    let ready = ready_pods(&observed.children);
-    let states = condition_states(stream, &status, media, is_active, (ready, pods));
-    status.conditions = conditions::update(&status.conditions, &states, generation, &time(now));
-    let is_settled = is_active && changes.is_empty() && ready == pods;
+    let pods = match needs_pod(&stream.spec) {
+        true => Pods { wanted: set.pods, ..pods },
+        false => Pods { ready: 0, wanted: 0, obstacle: None },
+    };
+    let states = condition_states(stream, &status, media, (&set, pods), !changes.is_empty());
+    status.conditions = report(&status.conditions, &states, generation, now);
+    let is_settled = is_active && changes.is_empty() && pods.ready == pods.wanted;
     let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
     VideoDecision { changes, owners, status, next }
 }
@@ -149,7 +159,7 @@ fn node_set(stream: &VideoStream, observed: &VideoObserved) -> NodeSet {
     }
 }
 
-fn refusal(stream: &VideoStream, media: Option<&Stream>) -> Option<String> {
+fn refusal(stream: &VideoStream) -> Option<String> {
     if let Err(errors) = validate_video_stream(stream) {
         let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
         return Some(errors.join("; "));
@@ -163,12 +173,7 @@ fn refusal(stream: &VideoStream, media: Option<&Stream>) -> Option<String> {
             "spec.warmStorage.s3.credentials: set an access key for the bucket".to_owned(),
         );
     }
-    let owners = media?.metadata.owner_references.iter().flatten();
-    let is_ours = owners.into_iter().any(|owner| Some(&owner.uid) == stream.metadata.uid.as_ref());
-    let name = media?.metadata.name.as_deref().unwrap_or_default();
-    (!is_ours).then(|| {
-        format!("Stream {name} already exists and does not belong to this VideoStream: delete it, or choose another name")
-    })
+    scheduling::spec_error(stream.spec.pods.as_ref())
 }
 
 fn media_stream(stream: &VideoStream) -> Value {
@@ -204,42 +209,40 @@ fn media_stream(stream: &VideoStream) -> Value {
     })
 }
 
-/// The video stream is ready when its storage and, if it needs one, its pod are.
+/// The video stream is ready when its storage is, and its pod, if it needs one, works without an error.
 fn condition_states(
     stream: &VideoStream,
     status: &VideoStreamStatus,
     media: Option<&Stream>,
-    is_active: bool,
-    (ready, pods): (u32, u32),
-) -> Vec<ConditionState> {
-    let conditions = media.and_then(|media| Some(&media.status.as_ref()?.conditions));
-    let storage = conditions.into_iter().flatten().find(|it| it.type_ == types::READY);
-    let is_waiting = needs_pod(&stream.spec) && ready < pods;
-    let ready = match storage {
-        Some(storage) if storage.status == "True" && is_active && !is_waiting => {
-            state(types::READY, true, reasons::SERVING, String::new())
-        }
-        Some(storage) if storage.status == "True" && is_active => {
-            let message = format!("{ready} of {pods} pods for cameras and detectors are ready");
-            state(types::READY, false, reasons::PODS_NOT_READY, message)
-        }
-        Some(storage) => {
-            state(types::READY, false, reasons::PODS_NOT_READY, storage.message.clone())
-        }
-        None => {
-            let message = "the storage is being created".to_owned();
-            state(types::READY, false, reasons::PODS_NOT_READY, message)
-        }
-    };
-    let error = status.analysis.as_ref().and_then(|analysis| analysis.last_error.clone());
-    let degraded = if let Some(error) = error {
-        state(types::DEGRADED, true, reasons::DESTINATION_FAILS, error)
+    (set, pods): (&NodeSet, Pods<'_>),
+    is_applying: bool,
+) -> [ConditionState; 4] {
+    let generation = stream.metadata.generation.unwrap_or_default();
+    let analysis = status.analysis.as_ref();
+    let analysis = analysis.filter(|it| is_current(it.observed_generation, generation));
+    let error = analysis.and_then(|analysis| analysis.last_error.clone());
+    let storage = media.and_then(|media| media.status.as_ref());
+    let of_storage = |type_| storage.and_then(|status| find(&status.conditions, type_));
+    let is_created =
+        status.phase.as_deref() == Some("ACTIVE") && of_storage(types::READY).is_some();
+    let creating = || not_ready(reasons::PODS_NOT_READY, "the storage is being created".to_owned());
+    let outage = media.and_then(|media| stream_outage(media, reasons::PODS_NOT_READY));
+    let outage = outage.or_else(|| (!is_created).then(creating)).or_else(|| pods.outage());
+    let ready = outage.unwrap_or_else(|| match &error {
+        Some(error) => not_ready(reasons::DESTINATION_FAILS, error.clone()),
+        None if 0 < pods.wanted && analysis.is_none() => unconfirmed(),
+        None => state(types::READY, true, reasons::SERVING, String::new()),
+    });
+    let is_storage_changing = of_storage(types::RECONCILING).is_some()
+        || media.map(|it| it.metadata.generation) != storage.map(|it| it.observed_generation);
+    let health = if let Some(error) = error {
+        degraded(reasons::DESTINATION_FAILS, error)
     } else if let Some(unsupported) = unsupported_video_fields(&stream.spec).first() {
-        state(types::DEGRADED, true, reasons::NOT_IMPLEMENTED, unsupported.to_string())
+        degraded(reasons::NOT_IMPLEMENTED, unsupported.to_string())
     } else {
-        state(types::DEGRADED, false, reasons::HEALTHY, String::new())
+        pods.health(set.role, &set.settings)
     };
-    vec![state(types::ACCEPTED, true, reasons::VALID, String::new()), ready, degraded]
+    [accepted(), ready, pods.progressing(is_applying || is_storage_changing), health]
 }
 
 /// The operator's part of a status as a merge patch; `None` when the status is current. The pod writes `analysis`; the patch
@@ -291,7 +294,7 @@ mod tests {
             endpoint: "http://leat.leat-system:4567".into(),
             endpoint_ca: None,
             flink_image: "flink:VERSION".into(),
-            flink_storage: None,
+            ..Settings::default()
         }
     }
 
@@ -299,7 +302,7 @@ mod tests {
         let observed = VideoObserved {
             media: media.cloned(),
             members: video_members(stream, std::iter::empty()),
-            children: Children::default(),
+            ..VideoObserved::default()
         };
         decide_video(stream, &settings(), &observed, NOW)
     }

@@ -10,6 +10,8 @@ pub const SHARDS_MANAGER: &str = "leat-operator-shards";
 pub const AWS_ONLY: &str = "leat.dev/aws-only";
 /// The finalizer of resources whose deletion needs work by the operator.
 pub const FINALIZER: &str = "leat.dev/finalizer";
+/// The annotation of a Stream with the numbers of shards whose records a user gives up.
+pub const ABANDON_SHARDS: &str = "leat.dev/abandon-shards";
 
 /// The maximum length of a StatefulSet's name. Kubernetes appends a hash to the name and stores the
 /// result in a label of the pods, which can have 63 characters.

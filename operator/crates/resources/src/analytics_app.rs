@@ -386,9 +386,21 @@ pub struct AppProgress {
     /// The pod that runs the application.
     pub pod: String,
 
+    /// The generation of the spec that the pod carries out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
+
     /// True while the application runs.
     #[serde(default)]
     pub is_running: bool,
+
+    /// True until the application has read its state and its tables.
+    #[serde(default)]
+    pub is_starting: bool,
+
+    /// True if the SQL does not compile. lastError says why.
+    #[serde(default)]
+    pub is_code_invalid: bool,
 
     /// The time until which all results were delivered, RFC 3339.
     #[schemars(extend("format" = "date-time"))]

@@ -119,6 +119,10 @@ pub struct SnapshotExport {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AnalyticsSnapshotStatus {
+    /// The generation of the spec that this status reflects.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
+
     /// How far the snapshot is, as SnapshotStatus in the AWS API.
     #[serde(default)]
     pub phase: SnapshotPhase,

@@ -6,12 +6,16 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 pub mod types {
     /// True when the spec is valid. The message lists all errors.
     pub const ACCEPTED: &str = "Accepted";
-    /// True when the resource is in service.
+    /// True when the resource does its job now.
     pub const READY: &str = "Ready";
     /// True while the operator carries out a change.
     pub const PROGRESSING: &str = "Progressing";
     /// True when the service is impaired: slower, or with pods missing.
     pub const DEGRADED: &str = "Degraded";
+    /// For Helm, Flux and other users of kstatus: present while the spec has not taken effect.
+    pub const RECONCILING: &str = "Reconciling";
+    /// For the same tools: present while the spec cannot take effect without a change by a user.
+    pub const STALLED: &str = "Stalled";
 }
 
 /// The reasons of conditions. Events use the same ones.
@@ -22,8 +26,7 @@ pub mod reasons {
     pub const INVALID: &str = "Invalid";
     /// Accepted is False: this version of the operator cannot parse the resource.
     pub const UNREADABLE: &str = "Unreadable";
-    /// Accepted is False: the API server rejects an object that the operator creates for the
-    /// resource.
+    /// Accepted is False: an object that the operator needs for the resource cannot be created.
     pub const REFUSED: &str = "Refused";
     /// Accepted is False: the status has no room for the shards that a reshard would create and
     /// close.
@@ -38,6 +41,16 @@ pub mod reasons {
     pub const FORMER_PODS: &str = "FormerPods";
     /// Ready is False: the pods have not opened the shards yet.
     pub const SHARDS_NOT_OPEN: &str = "ShardsNotOpen";
+    /// Ready is False, or Degraded is True: shards refuse requests, or their pod does not answer.
+    pub const SHARDS_UNAVAILABLE: &str = "ShardsUnavailable";
+    /// Ready is False: the pods are ready, but have not reported on the current spec yet.
+    pub const UNCONFIRMED: &str = "Unconfirmed";
+    /// Ready is False: the application is reading its state and its tables.
+    pub const STARTING: &str = "Starting";
+    /// Ready is False: the SQL of the application does not compile.
+    pub const INVALID_CODE: &str = "InvalidCode";
+    /// Ready is False: Leat was uninstalled.
+    pub const UNINSTALLED: &str = "Uninstalled";
     /// Ready is False, or Progressing is True: no gateway has created a data key under the master
     /// key in the spec yet.
     pub const DATA_KEY_MISSING: &str = "DataKeyMissing";
@@ -63,13 +76,15 @@ pub mod reasons {
     pub const ROLLING_OUT: &str = "RollingOut";
     /// Progressing is False: no change is pending.
     pub const UP_TO_DATE: &str = "UpToDate";
-    /// Degraded is True: the kernel or the seccomp profile of a pod denies io_uring.
+    /// Degraded is False, with a note: the kernel or the seccomp profile of a pod denies io_uring.
     pub const IO_URING_REFUSED: &str = "IoUringRefused";
-    /// Degraded is True: a pod that stores records of the stream is not ready.
+    /// Degraded is True: the memory limit of the pods is too low for their budgets.
+    pub const MEMORY_LOW: &str = "MemoryLow";
+    /// Degraded is True: a pod that stores records of the stream is not ready, or a pod cannot start.
     pub const PODS_MISSING: &str = "PodsMissing";
-    /// Degraded is True: the destination or the backup bucket returns errors.
+    /// Ready is False and Degraded is True: the destination or the backup bucket returns errors.
     pub const DESTINATION_FAILS: &str = "DestinationFails";
-    /// Degraded is True: the application cannot go on at the moment.
+    /// Ready is False and Degraded is True: the application cannot go on at the moment.
     pub const APPLICATION_WAITS: &str = "ApplicationWaits";
     /// Degraded is True: a new version of the application could not start, so the previous one runs
     /// again.

@@ -414,6 +414,10 @@ pub struct DeliveryPod {
     /// The name of the pod.
     pub pod: String,
 
+    /// The generation of the spec that the pod carries out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
+
     /// The number of shards that the pod reads.
     #[serde(default)]
     pub shards: u32,

@@ -16,7 +16,9 @@ mod signaling_channel;
 mod stream;
 pub mod video_stream;
 
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
+    CustomResourceDefinition, JSON,
+};
 use kube_core::CustomResourceExt;
 
 pub use analytics_app::{AnalyticsApp, AnalyticsAppSpec, AnalyticsAppStatus};
@@ -35,14 +37,27 @@ pub const API_VERSION: &str = "leat.dev/v1alpha1";
 /// All custom resource definitions.
 #[must_use]
 pub fn definitions() -> Vec<CustomResourceDefinition> {
-    vec![
+    let all = [
         Stream::crd(),
         DeliveryStream::crd(),
         AnalyticsApp::crd(),
         AnalyticsSnapshot::crd(),
         VideoStream::crd(),
         SignalingChannel::crd(),
-    ]
+    ];
+    all.map(with_default_status).into()
+}
+
+/// Helm and Flux take a resource without a status for ready. With this default, they wait for the operator.
+fn with_default_status(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
+    let statuses = definition.spec.versions.iter_mut().filter_map(|version| {
+        let schema = version.schema.as_mut()?.open_api_v3_schema.as_mut()?;
+        schema.properties.as_mut()?.get_mut("status")
+    });
+    for status in statuses {
+        status.default = Some(JSON(serde_json::json!({"observedGeneration": 0})));
+    }
+    definition
 }
 
 /// The custom resource definitions as YAML, each with the name of its file in `crds/`.

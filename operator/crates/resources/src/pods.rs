@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::{ResourceRequirements, Toleration};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::schemas;
 
@@ -34,9 +35,33 @@ pub struct PodSettings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tolerations: Option<Vec<Toleration>>,
 
+    /// The Secrets with which nodes pull the image, in the namespace of the resource. Those in the
+    /// chart's values when not set.
+    #[schemars(length(max = 16))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub image_pull_secrets: Option<Vec<SecretName>>,
+
+    /// The PriorityClass of the pods. That in the chart's values when not set.
+    #[schemars(length(min = 1, max = 253))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub priority_class_name: Option<String>,
+
+    /// The affinity, as in a Pod. That in the chart's values when not set. Without podAntiAffinity,
+    /// the pods prefer different nodes.
+    // Not in the type of Kubernetes: a mistake in it must not make the whole resource unreadable.
+    #[schemars(schema_with = "schemas::any_object")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub affinity: Option<Value>,
+
+    /// How the pods are spread, as in a Pod. A constraint without labelSelector counts the pods of
+    /// this resource. Those in the chart's values when not set, or else the pods prefer different zones.
+    #[schemars(schema_with = "schemas::any_objects")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topology_spread_constraints: Option<Vec<Value>>,
+
     /// The seccomp profile: RuntimeDefault, Unconfined, or Localhost/ followed by the path of a
     /// profile in the kubelet's seccomp directory, as in Localhost/profiles/leat.json.
-    /// RuntimeDefault when not set.
+    /// When not set: the chart's profile for pods with logs if it is installed, or else RuntimeDefault.
     #[schemars(
         length(max = 512),
         extend("pattern" = "^(RuntimeDefault|Unconfined|Localhost/[^/].*)$")
@@ -59,6 +84,15 @@ pub struct PodSettings {
     #[schemars(extend("maxProperties" = 64))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service_account_annotations: Option<BTreeMap<String, String>>,
+}
+
+/// A Secret in the namespace of the resource.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SecretName {
+    /// The name of the Secret.
+    #[schemars(length(min = 1, max = 253))]
+    pub name: String,
 }
 
 /// The persistent volume of each pod.

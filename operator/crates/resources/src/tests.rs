@@ -132,3 +132,13 @@ fn validation_rules_refer_to_existing_fields_and_have_a_message() {
         })
     });
 }
+
+#[test]
+fn a_resource_that_the_operator_has_not_seen_has_an_old_generation_in_its_status() {
+    check(|path, node| {
+        let is_status = path.split_once('.').is_some_and(|(_, field)| field == "status");
+        let is_old = node.get("default").is_some_and(|status| status["observedGeneration"] == 0)
+            && node["properties"].get("observedGeneration").is_some();
+        (is_status && !is_old).then(|| "has no default for observedGeneration".to_owned())
+    });
+}

@@ -351,6 +351,9 @@ pub struct VideoStreamStatus {
 pub struct VideoAnalysisProgress {
     /// The name of the pod.
     pub pod: String,
+    /// The generation of the spec that the pod carries out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
     /// The age of the oldest complete fragment that is not analysed, in seconds.
     pub behind_seconds: u64,
     /// The number of analysed fragments.

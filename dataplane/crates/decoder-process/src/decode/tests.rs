@@ -43,7 +43,7 @@ fn check_failure(script: &str, want: &str) {
 
 #[test]
 fn a_crash_keeps_the_pictures_before_it() {
-    check_failure("kill -SEGV $$", "has crashed, or needed more than 1024 MiB (signal: 11");
+    check_failure("kill -SEGV $$", "has crashed, or needed too much memory (signal: 11");
     check_failure(&picture(40, 64), "has crashed");
     check_failure(&send(&Reply::End(Err("two\nlines".to_owned()))), "two lines");
 }

@@ -470,9 +470,11 @@ fn encrypted_records_are_read_with_their_key_only() {
         let handle = fixture.open_with("a", with(&[2], Some(1))).await;
         assert_eq!(read(&handle, 0).await.unwrap_err(), ReadError::NoKey(1));
         assert_eq!(handle.append(records(&["x"])).await, Err(AppendError::NoKey(1)));
+        let missing_key = handle.progress().missing_key;
         handle.configure(with(&[1, 2], Some(2))).await.unwrap();
         assert_eq!(texts(&handle).await, "plain secret one two open again");
         handle.append(records(&["back"])).await.unwrap();
+        assert_eq!((missing_key, handle.progress().missing_key), (Some(1), None));
     });
 }
 

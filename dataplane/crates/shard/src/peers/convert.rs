@@ -118,17 +118,22 @@ pub(super) fn progress_to_wire(progress: &Progress) -> wire::Progress {
         commit_end: progress.commit_end,
         tip_timestamp: progress.tip_timestamp,
         closed_at: progress.machine.closed_at(),
-        unavailable: progress.unavailable.clone().map(refusal),
+        unavailable: progress
+            .unavailable
+            .clone()
+            .map(refusal)
+            .or(progress.missing_key.map(Refusal::NoKey)),
     }
 }
 
-/// Checkpoints are not part of the protocol's progress.
+/// Checkpoints are not part of the protocol's progress, and a missing key is a reason like any other.
 pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
     Progress {
         commit_end: progress.commit_end,
         tip_timestamp: progress.tip_timestamp,
         machine: StateMachine::closed(progress.closed_at),
         unavailable: progress.unavailable.map(unavailable),
+        missing_key: None,
     }
 }
 

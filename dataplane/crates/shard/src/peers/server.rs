@@ -56,17 +56,26 @@ pub struct ServeOptions {
     call_memory: Arc<Semaphore>,
     /// One permit for each KiB of replies that have not been written.
     reply_memory: Arc<Semaphore>,
+    /// The size of each of the two budgets.
+    kib_max: usize,
     /// True when callers may create, close and delete shards.
     may_manage: bool,
 }
 
 impl ServeOptions {
     /// Creates the options for serving the shards of `host`. Calls and replies may each use `bytes_max` of
-    /// memory.
+    /// memory. A larger one runs alone.
     #[must_use]
     pub fn new(host: Arc<dyn Host>, bytes_max: usize) -> ServeOptions {
-        let memory = || Arc::new(Semaphore::new(bytes_max.max(2 * FRAME_BYTES_MAX) / 1024));
-        ServeOptions { host, call_memory: memory(), reply_memory: memory(), may_manage: true }
+        let kib_max = bytes_max.div_ceil(1024).max(1);
+        let memory = || Arc::new(Semaphore::new(kib_max));
+        ServeOptions {
+            host,
+            call_memory: memory(),
+            reply_memory: memory(),
+            kib_max,
+            may_manage: true,
+        }
     }
 
     /// Restricts the callers to reading, writing and storing checkpoints.
@@ -137,7 +146,8 @@ impl Served {
                 self.follows.spawn(async move { follow(&options, shard, id, &replies).await });
                 continue;
             }
-            let memory = reserve(&self.options.call_memory, call_bytes(&call)).await;
+            let memory =
+                reserve(&self.options.call_memory, call_bytes(&call), self.options.kib_max).await;
             while CALLS_MAX <= self.calls.len() {
                 self.calls.join_next().await;
             }
@@ -160,8 +170,8 @@ fn call_bytes(call: &Call) -> usize {
     }
 }
 
-async fn reserve(memory: &Arc<Semaphore>, bytes: usize) -> OwnedSemaphorePermit {
-    let kib = u32::try_from(bytes.div_ceil(1024)).expect("frames are bounded");
+async fn reserve(memory: &Arc<Semaphore>, bytes: usize, kib_max: usize) -> OwnedSemaphorePermit {
+    let kib = u32::try_from(bytes.div_ceil(1024).min(kib_max)).expect("frames are bounded");
     Arc::clone(memory).acquire_many_owned(kib).await.expect("the budget is never closed")
 }
 
@@ -283,7 +293,7 @@ async fn read_records(
 ) -> (Reply, Option<OwnedSemaphorePermit>) {
     // A reply may exceed its limit by one record, and batches are sent as a whole.
     let most = (read.bytes_max as usize).saturating_mul(2).clamp(1 << 20, FRAME_BYTES_MAX);
-    let allowed = reserve(&options.reply_memory, most).await;
+    let allowed = reserve(&options.reply_memory, most, options.kib_max).await;
     let request = ReadRequest {
         from: read.from,
         bytes_max: read.bytes_max as usize,

@@ -139,3 +139,16 @@ fn a_resource_that_the_files_have_twice_is_warned_of() {
     assert_ne!(warnings(&stream, &resource("Stream", "name: b", "spec: {streamName: a}")), "");
     assert_eq!(warnings(&stream, &resource("VideoStream", "name: a", "spec: {}")), "");
 }
+
+#[cfg(all(feature = "analytics", feature = "vision"))]
+#[test]
+fn each_example_is_accepted_or_its_first_line_says_why_not() {
+    let examples = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../crds/examples");
+    for file in std::fs::read_dir(examples).unwrap() {
+        let file = file.unwrap().path();
+        let is_excused =
+            std::fs::read_to_string(&file).unwrap().starts_with("# Only for Kubernetes: ");
+        let error = read(std::slice::from_ref(&file)).err();
+        assert_eq!(error.is_some(), is_excused, "{}: {error:?}", file.display());
+    }
+}

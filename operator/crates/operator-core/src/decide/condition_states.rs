@@ -2,12 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use resources::StreamDataKey;
+use model::{ShardId, ShardState};
+use resource_rules::Topology;
 use resources::conditions::{ConditionState, reasons, types};
+use resources::{Stream, StreamDataKey};
 
-use super::Observed;
 use super::plan::Plan;
+use super::{Observed, ShardFailure, lost_shards};
 use crate::manifests::NodeSet;
+use crate::pod_states::{Pods, low_memory};
+use crate::status::{self, healthy, not_ready, state, unconfirmed};
 
 /// The maximum number of failures in a message. With all of them, it could exceed the size limit of
 /// the status.
@@ -15,6 +19,7 @@ const FAILURES_MAX: usize = 5;
 
 /// The conditions of a stream with a valid spec.
 pub(super) fn condition_states(
+    stream: &Stream,
     plan: &Plan<'_>,
     set: &NodeSet,
     observed: &Observed,
@@ -22,14 +27,15 @@ pub(super) fn condition_states(
     former: Option<&str>,
     data_keys: &[StreamDataKey],
 ) -> Vec<ConditionState> {
-    let degraded = degraded(plan, observed);
-    let mut ready = ready(plan, observed, former);
-    let mut progressing = progressing(plan, set, observed, is_applying, degraded.holds);
+    let degraded = degraded(stream, plan, set, observed);
+    let mut ready = ready(stream, plan, observed, former);
+    let is_pod_missing = degraded.reason == reasons::PODS_MISSING;
+    let mut progressing = progressing(plan, set, observed, is_applying, is_pod_missing);
     if let Some(why) = missing_data_key(plan, data_keys) {
         // Writes continue if the stream has an earlier data key.
-        if ready.holds && data_keys.is_empty() {
-            let why = format!("writes are refused: {why}");
-            ready = state(types::READY, false, reasons::DATA_KEY_MISSING, why);
+        let has_pods = [reasons::SERVING, reasons::UNCONFIRMED, reasons::SHARDS_UNAVAILABLE];
+        if has_pods.contains(&ready.reason) && data_keys.is_empty() {
+            ready = not_ready(reasons::DATA_KEY_MISSING, format!("writes are refused: {why}"));
         }
         if !progressing.holds {
             progressing = state(types::PROGRESSING, true, reasons::DATA_KEY_MISSING, why);
@@ -47,39 +53,67 @@ fn missing_data_key(plan: &Plan<'_>, data_keys: &[StreamDataKey]) -> Option<Stri
     })
 }
 
-fn state(
-    condition: &'static str,
-    holds: bool,
-    reason: &'static str,
-    message: String,
-) -> ConditionState {
-    ConditionState { condition, holds, reason, message }
-}
-
 fn accepted(plan: &Plan<'_>) -> ConditionState {
     match &plan.no_room {
         Some(why) => state(types::ACCEPTED, false, reasons::STATUS_FULL, why.clone()),
-        None => state(types::ACCEPTED, true, reasons::VALID, String::new()),
+        None => status::accepted(),
     }
 }
 
-/// True when every pod that takes records of the stream is ready. New pods without shards do not
-/// count.
-fn ready(plan: &Plan<'_>, observed: &Observed, former: Option<&str>) -> ConditionState {
+/// True when every shard that takes records does so. New pods without shards do not count.
+fn ready(
+    stream: &Stream,
+    plan: &Plan<'_>,
+    observed: &Observed,
+    former: Option<&str>,
+) -> ConditionState {
     if let Some(objects) = former {
-        let message = format!("waiting for the deletion of {objects}");
-        return state(types::READY, false, reasons::FORMER_PODS, message);
+        return not_ready(reasons::FORMER_PODS, format!("waiting for the deletion of {objects}"));
     }
-    let (there, pods) = counted(&plan.writable(), observed);
-    let are_ready = format!("{there} of {pods} pods are ready");
-    if there < pods {
-        return state(types::READY, false, reasons::PODS_NOT_READY, are_ready);
+    if let Some(outage) = outage(stream, &plan.topology, observed) {
+        return outage;
     }
     if plan.phase == "CREATING" {
-        return state(types::READY, false, reasons::SHARDS_NOT_OPEN, join_first(&plan.failures));
+        return not_ready(reasons::SHARDS_NOT_OPEN, join_first(&plan.failures));
     }
-    let open = plan.topology.shards.owners().len();
-    state(types::READY, true, reasons::SERVING, format!("{open} shards; {are_ready}"))
+    if observed.check.is_none() {
+        return unconfirmed();
+    }
+    let shards = writable(&plan.topology);
+    let pods = pods_of(&plan.topology, &shards, observed).message();
+    state(types::READY, true, reasons::SERVING, format!("{} shards; {pods}", shards.len()))
+}
+
+/// The state of Ready if the stream is known to refuse records.
+pub(super) fn outage(
+    stream: &Stream,
+    topology: &Topology,
+    observed: &Observed,
+) -> Option<ConditionState> {
+    let shards = writable(topology);
+    let pods = pods_of(topology, &shards, observed);
+    if pods.ready < pods.wanted {
+        return Some(not_ready(reasons::PODS_NOT_READY, pods.message()));
+    }
+    let has_failed = shards.iter().any(|shard| observed.failure(*shard).is_some());
+    let failures = failures(stream, topology, observed).filter(|_| has_failed)?;
+    Some(not_ready(reasons::SHARDS_UNAVAILABLE, failures))
+}
+
+/// The shards that have failed, with one cause and what to do.
+fn failures(stream: &Stream, topology: &Topology, observed: &Observed) -> Option<String> {
+    let shards = topology.pods.iter();
+    let failed: Vec<_> =
+        shards.filter_map(|(id, pod)| Some((*id, pod, observed.failure(*id)?))).collect();
+    let (id, pod, ShardFailure::Log(why) | ShardFailure::Other(why)) = failed.first()?;
+    let (count, all) = (failed.len(), topology.pods.len());
+    let message = format!("{count} of {all} shards are unavailable; {id} on pod {pod}: {why}");
+    let lost = failed.iter().filter(|(.., failure)| matches!(failure, ShardFailure::Log(_)));
+    let lost: Vec<ShardId> = lost.map(|(id, ..)| *id).collect();
+    Some(match lost.is_empty() {
+        true => message,
+        false => format!("{message}. {}", lost_shards::advice(stream, &lost)),
+    })
 }
 
 fn progressing(
@@ -87,49 +121,84 @@ fn progressing(
     set: &NodeSet,
     observed: &Observed,
     is_applying: bool,
-    is_degraded: bool,
+    is_pod_missing: bool,
 ) -> ConditionState {
     let is_resharding = plan.topology.shards.is_changing() || plan.phase == "UPDATING";
-    if is_resharding {
+    if is_resharding && plan.phase != "CREATING" {
         let (open, wanted) = (plan.topology.shards.owners().len(), plan.desired.starting().len());
         let mut why = join_first(&plan.failures);
         if why.is_empty() {
             why = format!("{open} open shards, {wanted} wanted");
         }
         if !plan.pending.unready_pods.is_empty() {
-            let pods: Vec<String> = plan.pending.unready_pods.iter().cloned().collect();
-            why = format!("{why}; not ready: {}", join_first(&pods));
+            let pods = plan.pending.unready_pods.iter();
+            let pods = pods.map(|pod| observed.obstacles.get(pod).unwrap_or(pod).clone());
+            why = format!("{why}; not ready: {}", join_first(&pods.collect::<Vec<_>>()));
         }
         return state(types::PROGRESSING, true, reasons::RESHARDING, why);
     }
-    let ready = observed.pods_ready.len();
-    let is_starting = ready < set.pods as usize && !is_degraded;
+    let pods = all_pods(set, observed);
+    let is_starting = plan.phase == "CREATING" || pods.ready < pods.wanted && !is_pod_missing;
     if is_applying || !observed.is_rolled_out || is_starting {
-        let pods = format!("{ready} of {} pods are ready", set.pods);
-        return state(types::PROGRESSING, true, reasons::ROLLING_OUT, pods);
+        return state(types::PROGRESSING, true, reasons::ROLLING_OUT, pods.message());
     }
     state(types::PROGRESSING, false, reasons::UP_TO_DATE, String::new())
 }
 
-/// True when a pod that may store records of the stream is not ready, or when io_uring is denied.
-fn degraded(plan: &Plan<'_>, observed: &Observed) -> ConditionState {
-    let (there, pods) = counted(&plan.readable(), observed);
-    if there < pods {
-        let what = format!("{there} of {pods} pods are ready");
-        return state(types::DEGRADED, true, reasons::PODS_MISSING, what);
+/// True when records of the stream cannot be read, or when a pod cannot start or has too little memory.
+fn degraded(
+    stream: &Stream,
+    plan: &Plan<'_>,
+    set: &NodeSet,
+    observed: &Observed,
+) -> ConditionState {
+    let topology = &plan.topology;
+    let readable = shards_in(topology, |state| state != ShardState::Pending);
+    let (readable, all) = (pods_of(topology, &readable, observed), all_pods(set, observed));
+    if readable.ready < readable.wanted {
+        return status::degraded(reasons::PODS_MISSING, readable.message());
     }
-    if let Some(pod) = observed.io_uring_refused.first() {
-        let message = "the seccomp profile or the kernel denies io_uring, so writes are slower but as \
-                       durable; set pods.seccompProfile to a profile that allows it: ";
-        return state(types::DEGRADED, true, reasons::IO_URING_REFUSED, format!("{message}{pod}"));
+    if let Some(failures) = failures(stream, topology, observed) {
+        return status::degraded(reasons::SHARDS_UNAVAILABLE, failures);
     }
-    state(types::DEGRADED, false, reasons::HEALTHY, String::new())
+    if all.obstacle.is_some() {
+        return status::degraded(reasons::PODS_MISSING, all.message());
+    }
+    let note = observed.check.as_ref().and_then(|check| check.io_uring_refused.first()).map(|pod| {
+        let message = format!(
+            "the seccomp profile or the kernel of pod {pod} denies io_uring, so writes are slower but as \
+             durable; set seccomp.installer.enabled in the values of the chart"
+        );
+        state(types::DEGRADED, false, reasons::IO_URING_REFUSED, message)
+    });
+    low_memory(set.role, &set.settings).or(note).unwrap_or_else(healthy)
 }
 
-/// The number of these pods that are ready, and the number of all.
-fn counted(pods: &BTreeSet<&str>, observed: &Observed) -> (usize, usize) {
-    let there = pods.iter().filter(|pod| observed.pods_ready.contains(**pod)).count();
-    (there, pods.len())
+/// The shards that take records. For a new stream, those that will take them.
+fn writable(topology: &Topology) -> Vec<ShardId> {
+    let is_new = topology.shards.owners().len() == 0;
+    shards_in(topology, |state| is_new || matches!(state, ShardState::Open | ShardState::Closing))
+}
+
+fn shards_in(topology: &Topology, is_relevant: impl Fn(ShardState) -> bool) -> Vec<ShardId> {
+    let shards = topology.shards.shards().iter().filter(|shard| is_relevant(shard.state));
+    shards.map(|shard| shard.id).collect()
+}
+
+fn pods_of<'a>(topology: &Topology, shards: &[ShardId], observed: &'a Observed) -> Pods<'a> {
+    let pods: BTreeSet<&String> = shards.iter().filter_map(|id| topology.pods.get(id)).collect();
+    let ready = pods.iter().filter(|pod| observed.pods_ready.contains(**pod)).count();
+    let obstacle = pods.iter().find_map(|pod| observed.obstacles.get(*pod));
+    Pods { ready: count(ready), wanted: count(pods.len()), obstacle }
+}
+
+fn all_pods<'a>(set: &NodeSet, observed: &'a Observed) -> Pods<'a> {
+    let obstacle = observed.obstacles.values().next();
+    Pods { ready: count(observed.pods_ready.len()), wanted: set.pods, obstacle }
+}
+
+fn count(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
 }
 
 /// Joins the first texts and adds the number of the others.

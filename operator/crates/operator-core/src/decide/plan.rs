@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use model::{Boundaries, LogState, ReshardStep, ScaleLimits, ShardId, ShardState, UnixMillis};
+use model::{
+    Boundaries, LogState, Offset, ReshardStep, ScaleLimits, ShardId, ShardState, UnixMillis,
+};
 use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
 use resources::{Stream, StreamStatus};
 
-use super::budget;
 use super::{Observed, PodReply, ShardAction, ShardRequest};
+use super::{budget, lost_shards};
 use crate::manifests::Settings;
 use crate::placement::{ShardCounts, pods_for};
 
@@ -111,8 +113,13 @@ impl<'a> Plan<'a> {
             return;
         }
         self.remove_expired(now.saturating_sub(observed.clock_jump));
+        let abandoned = lost_shards::abandoned(stream, &self.topology, observed);
         if self.topology.shards.is_changing() {
-            self.continue_reshard(observed);
+            self.continue_reshard(&abandoned, observed);
+            return;
+        }
+        if !abandoned.is_empty() {
+            self.abandon(&abandoned, now);
             return;
         }
         let wave = model::plan(&self.topology.shards, &self.desired);
@@ -125,6 +132,18 @@ impl<'a> Plan<'a> {
             self.phase = "UPDATING";
             self.place();
         }
+    }
+
+    /// Removes the closed ones of these shards, and begins to replace the others.
+    fn abandon(&mut self, shards: &BTreeSet<ShardId>, now: UnixMillis) {
+        forget_lost(&mut self.topology, shards);
+        for id in self.topology.shards.in_state(ShardState::Open) {
+            if shards.contains(&id) {
+                self.topology.shards.begin_replacement(id, now);
+                self.phase = "UPDATING";
+            }
+        }
+        self.place();
     }
 
     /// Returns true when the status has room for the result of the reshard. If not, the current
@@ -140,13 +159,13 @@ impl<'a> Plan<'a> {
     }
 
     /// Continues a reshard in progress.
-    fn continue_reshard(&mut self, observed: &Observed) {
+    fn continue_reshard(&mut self, abandoned: &BTreeSet<ShardId>, observed: &Observed) {
         let failed = observed.replies.iter().filter_map(|(shard, reply)| match reply {
             PodReply::Failed(why) => Some(format!("{shard}: {why}")),
             _ => None,
         });
         self.failures.extend(failed);
-        self.pending = continue_reshard(&mut self.topology, observed);
+        self.pending = continue_reshard(&mut self.topology, abandoned, observed);
         if !self.pending.is_done() {
             return;
         }
@@ -193,22 +212,6 @@ impl<'a> Plan<'a> {
         open.filter_map(pods).collect()
     }
 
-    /// The pods that take records of the stream. For a new stream, those that will take them.
-    pub(super) fn writable(&self) -> BTreeSet<&str> {
-        let is_new = self.topology.shards.owners().len() == 0;
-        self.pods_of(|state| is_new || matches!(state, ShardState::Open | ShardState::Closing))
-    }
-
-    /// The pods that may store records of the stream.
-    pub(super) fn readable(&self) -> BTreeSet<&str> {
-        self.pods_of(|state| state != ShardState::Pending)
-    }
-
-    fn pods_of(&self, is_relevant: impl Fn(ShardState) -> bool) -> BTreeSet<&str> {
-        let shards = self.topology.shards.shards().iter().filter(|shard| is_relevant(shard.state));
-        shards.filter_map(|shard| self.topology.pods.get(&shard.id).map(String::as_str)).collect()
-    }
-
     pub(super) fn pods(&self) -> u32 {
         self.held().pods(self.desired_open(), self.per_pod)
     }
@@ -241,18 +244,25 @@ fn others(neighbours: &[Stream], set_name: &str) -> (ShardCounts, u32) {
 }
 
 /// Takes the next step of a reshard in progress, or returns the requests that must succeed first.
-pub(super) fn continue_reshard(topology: &mut Topology, observed: &Observed) -> PendingRequests {
+pub(super) fn continue_reshard(
+    topology: &mut Topology,
+    abandoned: &BTreeSet<ShardId>,
+    observed: &Observed,
+) -> PendingRequests {
     let log_state = |(shard, reply): (&ShardId, &PodReply)| match reply {
         PodReply::Opened => Some((*shard, LogState::Open)),
         PodReply::Closed { end, at } => Some((*shard, LogState::Closed { end: *end, at: *at })),
         PodReply::Removed | PodReply::Failed(_) => None,
     };
-    let logs = observed.replies.iter().filter_map(log_state).collect();
+    // No pod can close a log that is lost.
+    let lost =
+        abandoned.iter().map(|id| (*id, LogState::Closed { end: Offset(0), at: UnixMillis(0) }));
+    let logs = observed.replies.iter().filter_map(log_state).chain(lost).collect();
     let requests = |shards: &[ShardId], action: ShardAction| -> Vec<ShardRequest> {
         let pod = |shard: &ShardId| topology.pods.get(shard).cloned();
         let request =
             |shard: &ShardId| Some(ShardRequest { pod: pod(shard)?, shard: *shard, action });
-        shards.iter().filter_map(request).collect()
+        shards.iter().filter(|shard| !abandoned.contains(shard)).filter_map(request).collect()
     };
     match topology.shards.next_step(&logs) {
         ReshardStep::OpenChildren(children) => {
@@ -268,9 +278,16 @@ pub(super) fn continue_reshard(topology: &mut Topology, observed: &Observed) -> 
         }
         ReshardStep::Finish(shards) => {
             topology.shards = shards;
+            forget_lost(topology, abandoned);
             PendingRequests::default()
         }
     }
+}
+
+/// Removes the closed ones of these shards.
+fn forget_lost(topology: &mut Topology, shards: &BTreeSet<ShardId>) {
+    shards.iter().for_each(|id| topology.shards.forget_lost(*id));
+    topology.pods.retain(|id, _| topology.shards.get(*id).is_some());
 }
 
 /// The number of shards of a new stream in mode OnDemand, as on AWS.

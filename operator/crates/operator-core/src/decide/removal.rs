@@ -5,6 +5,8 @@
 //!  other streams stay in the pool        the stream's logs on its pods ─────────────────────────► finalizer
 //! ```
 //!
+//! With `--cascade=orphan`, only the finalizer is removed.
+//!
 //! The order matters, because a deleted claim exists until the last pod that uses it is gone. If a
 //! new stream took over the StatefulSet too early, its pods would write to volumes that are about
 //! to disappear.
@@ -18,6 +20,7 @@ use serde_json::Value;
 use super::{
     Decision, Finalizer, Observed, PodReply, RETRY_PAUSE, ShardAction, ShardRequest, finish_status,
 };
+use crate::pod_owners::{is_orphaning, is_owned_by};
 
 /// Objects to delete. The operator looks them up in the API server, because its local copies may be
 /// old.
@@ -80,6 +83,9 @@ fn remaining_work(
     topology: Option<Topology>,
     observed: &Observed,
 ) -> RemainingWork {
+    if is_orphaned(stream, observed) {
+        return RemainingWork::Nothing;
+    }
     let storage = stream.spec.storage.as_ref();
     let retains = storage.and_then(|s| s.deletion_policy) == Some(DeletionPolicy::Retain);
     // If all streams of a pool are deleted, as with their namespace, there may be no pods left to
@@ -118,6 +124,13 @@ fn remaining_work(
         }
         None => RemainingWork::Nothing,
     }
+}
+
+/// True if the stream is deleted without its objects. Kubernetes may have finished its part before the operator looks.
+fn is_orphaned(stream: &Stream, observed: &Observed) -> bool {
+    let is_released = |child: &Value| !is_owned_by(child, &stream.metadata);
+    let (set, mut others) = (observed.children.get("StatefulSet"), observed.children.values());
+    is_orphaning(&stream.metadata) || set.or_else(|| others.next()).is_some_and(is_released)
 }
 
 /// The objects of a deleted stream or pool with the same name. The pods of this stream are created

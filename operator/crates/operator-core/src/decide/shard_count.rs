@@ -13,7 +13,7 @@ use resources::{Mode, Stream};
 
 use super::plan::Plan;
 
-/// A change of the shard fields in a stream's spec.
+/// A change of the fields of a stream that decide on its shards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SpecEdit {
     /// Write the number of shards, and their boundaries if they are not uniform.
@@ -28,6 +28,8 @@ pub enum SpecEdit {
         /// True to remove `spec.shardBoundaries` as well.
         shard_boundaries: bool,
     },
+    /// Remove the annotation that names abandoned shards.
+    ClearAbandonedShards,
 }
 
 /// True when a number that the operator wrote contradicts later settings of a user.

@@ -16,7 +16,7 @@ fn settings() -> Settings {
         endpoint: "http://leat.leat-system:4567".into(),
         endpoint_ca: None,
         flink_image: "flink:VERSION".into(),
-        flink_storage: None,
+        ..Settings::default()
     }
 }
 
@@ -56,6 +56,9 @@ fn settle(stream: &mut DeliveryStream, observed: &mut DeliveryObserved) -> Vec<S
                 let mut object = change.object;
                 object["status"]["readyReplicas"] = object["spec"]["replicas"].clone();
                 observed.children.insert(change.kind, object);
+                let pods = &mut stream.status.as_mut().unwrap().pods;
+                *pods =
+                    vec![DeliveryPod { pod: "to-lake-delivery-0".into(), ..Default::default() }];
             }
         }
     }
@@ -247,7 +250,7 @@ fn a_source_that_cannot_encrypt_records_is_reported() {
         reason: reasons::DATA_KEY_MISSING,
         message: "no data key".to_owned(),
     };
-    source.conditions = conditions::update(&[], &[missing], 1, &time(NOW));
+    source.conditions = report(&[], &[missing], 1, NOW);
     settle(&mut stream, &mut observed);
     assert_eq!(condition(&stream, "Ready"), "False DataKeyMissing no data key");
 }

@@ -11,11 +11,12 @@ use super::access;
 use super::files::{PYTHON_DIR, START, config_maps, files, jars};
 use super::run::{ANY, S3_KEY_ID, S3_SECRET_KEY, job_id};
 use super::{Cluster, JOB_MANAGER_MEMORY};
-use crate::labels;
+use crate::manifests::scheduling::placed_pod;
 use crate::pod_owners::owner;
+use crate::{difference, labels};
 
 /// The user id in Flink's own image.
-const USER: u32 = 9999;
+const USER: i64 = 9999;
 /// On Secrets with access keys: the service account whose rights the key has.
 const SERVICE_ACCOUNT: &str = "leat.dev/service-account";
 const FILES_DIR: &str = "/etc/leat/flink";
@@ -70,8 +71,7 @@ pub(super) fn job_manager(cluster: &Cluster<'_>) -> Value {
     let configuration = flink.configuration.clone().unwrap_or_default();
     let memory = configuration.get("jobmanager.memory.process.size");
     let memory = quantity(memory.map_or(JOB_MANAGER_MEMORY, String::as_str));
-    let resources =
-        json!({"requests": {"cpu": "100m", "memory": memory}, "limits": {"memory": memory}});
+    let resources = fixed_resources(cluster, "100m", &memory, &memory);
     let ports =
         json!([port("rpc", 6123), port("blob", 6124), port("rest", 8081), port("metrics", 9249)]);
     let is_up = |failures| json!({"tcpSocket": {"port": 8081}, "periodSeconds": 2, "failureThreshold": failures});
@@ -82,6 +82,18 @@ pub(super) fn job_manager(cluster: &Cluster<'_>) -> Value {
     });
     let name = names::job_manager_set(cluster.app);
     stateful_set(cluster, JOB_MANAGER, &name, 1, Container { args, resources, ports, probes })
+}
+
+/// The resources of a container that is no TaskManager. A ResourceQuota refuses a pod in which one container lacks a
+/// request or a limit, so the container has a limit on CPU if the TaskManagers have one.
+fn fixed_resources(cluster: &Cluster<'_>, cpu: &str, memory: &str, memory_max: &str) -> Value {
+    let mut resources =
+        json!({"requests": {"cpu": cpu, "memory": memory}, "limits": {"memory": memory_max}});
+    if let Some(limit) = cluster.resources().limits.and_then(|mut limits| limits.remove("cpu")) {
+        let is_enough = difference::quantity(cpu) <= difference::quantity(&limit.0);
+        resources["limits"]["cpu"] = if is_enough { limit.0.into() } else { cpu.into() };
+    }
+    resources
 }
 
 /// The path of the program's file in the pods. `name` is that of a downloaded one.
@@ -169,13 +181,15 @@ fn stateful_set(
     if let (Some(flink), Value::Object(probes)) = (flink.as_object_mut(), probes) {
         flink.extend(probes);
     }
-    let leat = |name: &str, args: Value| {
+    let leat = |name: &str, args: Value, resources: Value| {
         json!({
             "name": name,
             "image": cluster.settings.image,
             "imagePullPolicy": pull_policy,
             "args": args,
             "env": download_environment(cluster),
+            "resources": resources,
+            "terminationMessagePolicy": "FallbackToLogsOnError",
             "volumeMounts": [
                 {"name": "files", "mountPath": FILES_DIR, "readOnly": true},
                 {"name": "work", "mountPath": "/work"},
@@ -188,31 +202,22 @@ fn stateful_set(
     let aws_names = cluster.aws_names();
     if !aws_names.is_empty() {
         let endpoint = format!("--endpoint={}", cluster.settings.endpoint);
-        containers
-            .push(leat("aws-names", json!(["aws-names", "--directory=/work/names", endpoint])));
+        let args = json!(["aws-names", "--directory=/work/names", endpoint]);
+        containers.push(leat("aws-names", args, fixed_resources(cluster, "10m", "16Mi", "256Mi")));
     }
-    let mut pod = json!({
-        "serviceAccountName": cluster.name,
-        "terminationGracePeriodSeconds": 30,
-        "securityContext": {
-            "runAsNonRoot": true, "runAsUser": USER, "runAsGroup": USER, "fsGroup": USER,
-            "seccompProfile": {"type": "RuntimeDefault"},
-        },
-        "initContainers": [leat("files", json!(["flink-files", config, "--target=/work"]))],
-        "containers": containers,
-        "volumes": volumes,
-    });
+    let mut pod = json!(placed_pod(pods, cluster.settings, selector.clone(), USER));
+    pod["serviceAccountName"] = json!(cluster.name);
+    pod["terminationGracePeriodSeconds"] = 30.into();
+    pod["securityContext"]["seccompProfile"] = json!({"type": "RuntimeDefault"});
+    // It ends before the others begin, so its resources add nothing to those of the pod.
+    let files = leat("files", json!(["flink-files", config, "--target=/work"]), resources);
+    pod["initContainers"] = json!([files]);
+    (pod["containers"], pod["volumes"]) = (containers.into(), volumes.into());
     if !aws_names.is_empty() {
         pod["hostAliases"] = json!([{"ip": "127.0.0.1", "hostnames": aws_names}]);
         // So that the container can listen on port 443.
         let sysctl = json!([{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]);
         pod["securityContext"]["sysctls"] = sysctl;
-    }
-    if let Some(node_selector) = &pods.node_selector {
-        pod["nodeSelector"] = json!(node_selector);
-    }
-    if let Some(tolerations) = &pods.tolerations {
-        pod["tolerations"] = json!(tolerations);
     }
     let mut set = object(
         cluster,

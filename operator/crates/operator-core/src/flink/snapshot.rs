@@ -15,16 +15,15 @@ use resources::analytics_app::{AppState, FlinkRun, PendingSnapshot, Runtime};
 use resources::analytics_snapshot::{
     BucketDirectory, ExportStatus, SnapshotApplication, SnapshotExport, SnapshotPhase,
 };
-use resources::conditions::{self, reasons, types};
+use resources::conditions::{reasons, types};
 use resources::{AnalyticsApp, AnalyticsSnapshot, AnalyticsSnapshotStatus};
 
 use super::lifecycle::{FlinkObserved, JobRequest, SnapshotProgress};
 use super::run::RunSettings;
 use super::time::{seconds_since, text};
 use super::{LOOK_PAUSE, STEP_PAUSE};
-use crate::decide::time as condition_time;
 use crate::manifests::{FlinkStorage, Settings};
-use crate::pod_owners::state;
+use crate::status::{report, state};
 
 const NO_STORAGE: &str = "the operator has no bucket: set flink.storage in the values of the chart";
 const WRITING: &str = "Flink is writing the savepoint";
@@ -110,8 +109,8 @@ pub fn decide_snapshot(
     let message = status.message.clone().unwrap_or_default();
     let states = [state(types::READY, status.phase == SnapshotPhase::Ready, reason, message)];
     let generation = snapshot.metadata.generation.unwrap_or_default();
-    status.conditions =
-        conditions::update(&status.conditions, &states, generation, &condition_time(now));
+    status.conditions = report(&status.conditions, &states, generation, now);
+    status.observed_generation = Some(generation);
     (status, step)
 }
 

@@ -38,7 +38,7 @@ pub(super) fn settings() -> Settings {
         endpoint: "http://leat.leat-system:4567".into(),
         endpoint_ca: None,
         flink_image: "flink:VERSION-java17".into(),
-        flink_storage: None,
+        ..Settings::default()
     }
 }
 
@@ -164,7 +164,8 @@ fn the_code_of_an_sql_application_runs_when_its_pod_is_gone() {
     let mut world = world();
     world.app.spec.flink = None;
     world.app.spec.sql = serde_json::from_value(json!({"dialect": "Flink", "code": "x"})).unwrap();
-    world.children.sql_set = Some(json!({"metadata": {"name": "fraud-analytics"}}));
+    world.children.sql_set =
+        Some(json!({"metadata": {"name": "fraud-analytics", "ownerReferences": [{"uid": "one"}]}}));
     world.observed.pods = 1;
     world.step();
     assert_eq!((&world.children.sql_set, &world.flink().run), (&None, &None));

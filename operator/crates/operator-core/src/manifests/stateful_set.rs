@@ -10,18 +10,18 @@ use k8s_openapi::api::apps::v1::{
     StatefulSetSpec, StatefulSetUpdateStrategy,
 };
 use k8s_openapi::api::core::v1::{
-    Affinity, Capabilities, ConfigMapVolumeSource, Container, ContainerPort, EmptyDirVolumeSource,
-    EnvVar, EnvVarSource, HTTPGetAction, ObjectFieldSelector, PersistentVolumeClaim,
-    PersistentVolumeClaimSpec, PodAffinityTerm, PodAntiAffinity, PodSecurityContext, PodSpec,
-    PodTemplateSpec, Probe, ResourceRequirements, SeccompProfile, SecretVolumeSource,
-    SecurityContext, TopologySpreadConstraint, Volume, VolumeMount, VolumeResourceRequirements,
-    WeightedPodAffinityTerm,
+    Capabilities, ConfigMapVolumeSource, Container, ContainerPort, EmptyDirVolumeSource, EnvVar,
+    EnvVarSource, HTTPGetAction, ObjectFieldSelector, PersistentVolumeClaim,
+    PersistentVolumeClaimSpec, PodSecurityContext, PodSpec, PodTemplateSpec, Probe,
+    ResourceRequirements, SeccompProfile, SecretVolumeSource, SecurityContext, Volume, VolumeMount,
+    VolumeResourceRequirements,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use node_config::{ADMIN_PORT, FILE};
 
+use super::scheduling::placed_pod;
 use super::{NodeSet, Settings, metadata, secret_name};
 use crate::labels::{self, PodRole};
 
@@ -32,7 +32,6 @@ const CONFIG_DIR: &str = "/etc/leat/node";
 const USER: i64 = 65532;
 /// Longer than the process needs to finish requests in progress.
 const GRACE_SECONDS: i64 = 30;
-const HOSTNAME: &str = "kubernetes.io/hostname";
 
 pub(super) fn stateful_set(set: &NodeSet, settings: &Settings) -> StatefulSet {
     let when_scaled = if set.retains_volumes { "Retain" } else { "Delete" };
@@ -102,32 +101,19 @@ fn volume_claim(set: &NodeSet) -> PersistentVolumeClaim {
 }
 
 fn pod(set: &NodeSet, settings: &Settings) -> PodSpec {
+    let placed = placed_pod(&set.settings, settings, labels::selector(set.role, &set.name), USER);
     PodSpec {
         service_account_name: Some(set.name.clone()),
         termination_grace_period_seconds: Some(GRACE_SECONDS),
         security_context: Some(PodSecurityContext {
-            run_as_non_root: Some(true),
-            run_as_user: Some(USER),
-            run_as_group: Some(USER),
-            fs_group: Some(USER),
             // Changing the group of all segment files at every start would be slow.
             fs_group_change_policy: Some("OnRootMismatch".to_owned()),
-            seccomp_profile: Some(seccomp(set)),
-            ..PodSecurityContext::default()
+            seccomp_profile: Some(seccomp(set, settings)),
+            ..placed.security_context.clone().unwrap_or_default()
         }),
-        node_selector: set.settings.node_selector.clone(),
-        tolerations: set.settings.tolerations.clone(),
-        affinity: Some(anti_affinity(set)),
-        topology_spread_constraints: Some(vec![TopologySpreadConstraint {
-            max_skew: 1,
-            topology_key: "topology.kubernetes.io/zone".to_owned(),
-            when_unsatisfiable: "ScheduleAnyway".to_owned(),
-            label_selector: Some(selector(set)),
-            ..TopologySpreadConstraint::default()
-        }]),
         containers: vec![container(set, settings)],
         volumes: Some(volumes(set)),
-        ..PodSpec::default()
+        ..placed
     }
 }
 
@@ -163,33 +149,17 @@ fn volumes(set: &NodeSet) -> Vec<Volume> {
 }
 
 /// The default profile of the container runtime may deny io_uring. Then the pod reports that, and
-/// the stream is Degraded.
-fn seccomp(set: &NodeSet) -> SeccompProfile {
+/// the status of the stream has a note.
+fn seccomp(set: &NodeSet, settings: &Settings) -> SeccompProfile {
     let profile = |type_: &str, file: Option<&str>| SeccompProfile {
         type_: type_.to_owned(),
         localhost_profile: file.map(str::to_owned),
     };
-    match set.settings.seccomp_profile.as_deref() {
+    let for_logs = settings.log_seccomp_profile.as_deref().filter(|_| set.role == PodRole::Stream);
+    match set.settings.seccomp_profile.as_deref().or(for_logs) {
         None | Some("RuntimeDefault") => profile("RuntimeDefault", None),
         Some("Unconfined") => profile("Unconfined", None),
         Some(file) => profile("Localhost", Some(file.trim_start_matches("Localhost/"))),
-    }
-}
-
-/// Prefers a different node for each pod.
-fn anti_affinity(set: &NodeSet) -> Affinity {
-    let term = PodAffinityTerm {
-        label_selector: Some(selector(set)),
-        topology_key: HOSTNAME.to_owned(),
-        ..PodAffinityTerm::default()
-    };
-    let preferred = WeightedPodAffinityTerm { weight: 100, pod_affinity_term: term };
-    Affinity {
-        pod_anti_affinity: Some(PodAntiAffinity {
-            preferred_during_scheduling_ignored_during_execution: Some(vec![preferred]),
-            ..PodAntiAffinity::default()
-        }),
-        ..Affinity::default()
     }
 }
 
@@ -222,6 +192,8 @@ fn container(set: &NodeSet, settings: &Settings) -> Container {
             mount("config", CONFIG_DIR, true),
             mount("secret", SECRET_DIR, true),
         ]),
+        // The status of the resource quotes the last error.
+        termination_message_policy: Some("FallbackToLogsOnError".to_owned()),
         startup_probe: Some(probe("/livez", 2, 60)),
         liveness_probe: Some(probe("/livez", 10, 6)),
         readiness_probe: Some(probe("/readyz", 2, 2)),

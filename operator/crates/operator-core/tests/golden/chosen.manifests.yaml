@@ -224,7 +224,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    leat.dev/applied: acac0a4b
+    leat.dev/applied: 3a0902b4
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: orders-stream
@@ -326,6 +326,7 @@ spec:
             port: 8080
           periodSeconds: 2
           timeoutSeconds: 2
+        terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
         - mountPath: /data
           name: data

@@ -223,7 +223,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    leat.dev/applied: a1f06c0b
+    leat.dev/applied: 0bae7382
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: clicks-stream
@@ -324,6 +324,7 @@ spec:
             port: 8080
           periodSeconds: 2
           timeoutSeconds: 2
+        terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
         - mountPath: /data
           name: data

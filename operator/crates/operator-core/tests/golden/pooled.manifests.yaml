@@ -223,7 +223,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    leat.dev/applied: b5813666
+    leat.dev/applied: f3262af7
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: small-pool
@@ -324,6 +324,7 @@ spec:
             port: 8080
           periodSeconds: 2
           timeoutSeconds: 2
+        terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
         - mountPath: /data
           name: data

@@ -6,6 +6,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+mod kinds;
+mod outages;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
@@ -13,8 +16,8 @@ use std::time::Duration;
 use model::{HashKey, Offset, ShardId, ShardLoad, ShardState, UnixMillis};
 use operator_core::manifests::Settings;
 use operator_core::{
-    Decision, Finalizer, Observed, PodReply, Removal, ShardAction, ShardRequest, SpecEdit,
-    VolumeClaims, decide,
+    Decision, Finalizer, Observed, PodCheck, PodReply, Removal, ShardAction, ShardRequest,
+    SpecEdit, VolumeClaims, decide,
 };
 use proptest::option::of;
 use proptest::prelude::*;
@@ -33,7 +36,7 @@ fn settings() -> Settings {
         endpoint: "http://leat.leat-system:4567".into(),
         endpoint_ca: None,
         flink_image: "flink:VERSION".into(),
-        flink_storage: None,
+        ..Settings::default()
     }
 }
 
@@ -49,7 +52,8 @@ struct Cluster {
     clock_jump: Duration,
     /// Pods that are not ready.
     away: BTreeSet<String>,
-    io_uring_refused: Vec<String>,
+    /// `None` while the pods have not been checked.
+    check: Option<PodCheck>,
     claims: VolumeClaims,
     /// The end offset of closed shards.
     ends: Offset,
@@ -76,7 +80,7 @@ impl Cluster {
             now: UnixMillis(1_700_000_000_000),
             clock_jump: Duration::ZERO,
             away: BTreeSet::new(),
-            io_uring_refused: Vec::new(),
+            check: Some(PodCheck::default()),
             claims: VolumeClaims::default(),
             ends: Offset(7),
             removed: Vec::new(),
@@ -104,8 +108,9 @@ impl Cluster {
             namesake: self.namesake.clone(),
             replies: self.replies.clone(),
             loads: self.loads.clone(),
-            io_uring_refused: self.io_uring_refused.clone(),
+            check: self.check.clone(),
             clock_jump: self.clock_jump,
+            ..Observed::default()
         }
     }
 
@@ -170,6 +175,10 @@ impl Cluster {
         let Some(edit) = edit else { return };
         let written = self.stream.status.clone();
         let (count, boundaries, fields) = match edit.clone() {
+            SpecEdit::ClearAbandonedShards => {
+                self.stream.metadata.annotations = None;
+                return;
+            }
             SpecEdit::Write { shard_count, shard_boundaries: None } => {
                 (Some(shard_count), None, serde_json::json!({"f:shardCount": {}}))
             }
@@ -745,7 +754,7 @@ fn no_requests_are_sent_to_pods_that_are_not_ready() {
     assert_eq!(cluster.requested, [], "however long it takes");
     assert_eq!(cluster.condition("Ready"), "False PodsNotReady: 0 of 1 pods are ready");
     let why = cluster.condition("Progressing");
-    assert_eq!(why, "True Resharding: 0 open shards, 2 wanted; not ready: clicks-stream-0");
+    assert_eq!(why, "True RollingOut: 0 of 1 pods are ready");
     cluster.away.clear();
     cluster.settle();
     assert_eq!(cluster.requested.len(), 2);
@@ -754,9 +763,10 @@ fn no_requests_are_sent_to_pods_that_are_not_ready() {
 #[test]
 fn a_scale_up_waits_for_its_pods_although_the_stream_is_degraded() {
     let mut cluster = Cluster::new(StreamSpec { shards_per_pod: Some(2), ..shards(2) });
-    cluster.io_uring_refused = vec!["clicks-stream-0".to_owned()];
+    let small = serde_json::json!({"resources": {"limits": {"memory": "64Mi"}}});
+    cluster.stream.spec.pods = serde_json::from_value(small).unwrap();
     cluster.settle();
-    assert!(cluster.condition("Degraded").starts_with("True IoUringRefused"));
+    assert!(cluster.condition("Degraded").starts_with("True MemoryLow"));
     cluster.now.0 += 3_600_000;
     cluster.requested.clear();
     cluster.away = ["clicks-stream-1".to_owned()].into();

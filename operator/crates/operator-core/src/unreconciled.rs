@@ -1,39 +1,48 @@
-//! The status of a resource that this version cannot parse, as when a newer version added fields.
+//! Conditions of resources that the operator does not reconcile: it cannot parse them, or it is uninstalled.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
 use resources::conditions::{self, ConditionState, reasons, types};
 use serde_json::{Value, json};
 
-use crate::decide::time;
+use crate::status::{not_ready, stalled, state, time};
 
-/// The change of the status as a merge patch; `None` when the status reports the error already. All
-/// other parts of the status stay as they are.
+/// The merge patch for a resource that this version cannot parse, as when a newer version added fields.
 #[must_use]
 pub fn unreadable(object: &Value, error: &str, now: UnixMillis) -> Option<Value> {
-    let current = object["status"]["conditions"].as_array().map_or(&[][..], Vec::as_slice);
-    let (ours, mut others): (Vec<Value>, Vec<Value>) =
-        current.iter().cloned().partition(|condition| condition["type"] == types::ACCEPTED);
-    let before: Vec<Condition> =
-        ours.iter().filter_map(|ours| serde_json::from_value(ours.clone()).ok()).collect();
     let message =
         format!("this version of the operator cannot parse the resource and ignores it: {error}");
-    let states = [ConditionState {
-        condition: types::ACCEPTED,
-        holds: false,
-        reason: reasons::UNREADABLE,
-        message,
-    }];
+    let mut states = vec![state(types::ACCEPTED, false, reasons::UNREADABLE, message)];
+    states.extend(stalled(&states));
+    patch(object, &states, now)
+}
+
+/// The merge patch for a resource that outlives the installation.
+#[must_use]
+pub fn uninstalled(object: &Value, now: UnixMillis) -> Option<Value> {
+    let message = "Leat is uninstalled, so clients have no endpoint. Install it again to go on";
+    patch(object, &[not_ready(reasons::UNINSTALLED, message.to_owned())], now)
+}
+
+/// `None` when the status has these states already. Its other parts stay as they are, except Reconciling.
+fn patch(object: &Value, states: &[ConditionState], now: UnixMillis) -> Option<Value> {
+    let current = object["status"]["conditions"].as_array().map_or(&[][..], Vec::as_slice);
+    let is_ours = |condition: &Value| {
+        condition["type"] == types::RECONCILING
+            || states.iter().any(|state| condition["type"] == state.condition)
+    };
+    let (ours, others): (Vec<Value>, Vec<Value>) = current.iter().cloned().partition(is_ours);
+    let before: Vec<Condition> =
+        ours.iter().filter_map(|ours| serde_json::from_value(ours.clone()).ok()).collect();
     let generation = object["metadata"]["generation"].as_i64().unwrap_or_default();
-    let after = conditions::update(&before, &states, generation, &time(now));
-    if before == after {
-        return None;
-    }
-    others.insert(0, json!(after[0]));
-    Some(json!({
-        "metadata": {"resourceVersion": object["metadata"]["resourceVersion"]},
-        "status": {"conditions": others},
-    }))
+    let after = conditions::update(&before, states, generation, &time(now));
+    let all: Vec<Value> = after.iter().map(|condition| json!(condition)).chain(others).collect();
+    (before != after).then(|| {
+        json!({
+            "metadata": {"resourceVersion": object["metadata"]["resourceVersion"]},
+            "status": {"observedGeneration": generation, "conditions": all},
+        })
+    })
 }
 
 #[cfg(test)]
@@ -62,9 +71,11 @@ mod tests {
             "observedGeneration": 3,
             "lastTransitionTime": "2023-11-14T22:13:20Z",
         });
+        let mut stalled = accepted.clone();
+        (stalled["type"], stalled["status"]) = ("Stalled".into(), "True".into());
         let wanted = json!({
             "metadata": {"resourceVersion": "7"},
-            "status": {"conditions": [accepted, ready]},
+            "status": {"observedGeneration": 3, "conditions": [accepted, stalled, ready]},
         });
         assert_eq!(patch, wanted);
         object["status"]["conditions"] = patch["status"]["conditions"].clone();

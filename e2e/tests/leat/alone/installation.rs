@@ -1,0 +1,187 @@
+//! Changes of the installation itself: its values, its removal, and upgrades from released charts.
+
+use std::time::Duration;
+
+use e2e::cluster::leat::{self, NAMESPACE};
+use e2e::cluster::wait;
+use e2e::manual::Page;
+
+use crate::helm::helm_4;
+use crate::load::read_all;
+use crate::{Fixture, READY_MAX, client, config, install, installed, manual};
+
+fn helm(arguments: &[&str]) -> String {
+    installed().cluster.helm(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
+}
+
+fn kubectl(arguments: &[&str]) -> String {
+    installed().cluster.kubectl(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
+}
+
+fn upgrade(values: &[&str]) {
+    let (chart, values) = (leat::chart(), values.join(","));
+    helm(&[
+        "upgrade",
+        "leat",
+        chart.to_str().unwrap(),
+        "--reset-then-reuse-values",
+        "--wait",
+        "--set",
+        &values,
+    ]);
+}
+
+/// The Service `leat` as it can be created again: all tests use its address.
+struct Endpoint(String);
+
+impl Endpoint {
+    fn keep() -> Endpoint {
+        Endpoint(kubectl(&["get", "service", "leat", "-o", "json"]))
+    }
+}
+
+impl Drop for Endpoint {
+    /// Restores the installation for the next test.
+    fn drop(&mut self) {
+        let cluster = &installed().cluster;
+        let _ = cluster.helm(&["uninstall", "leat", "-n", NAMESPACE, "--no-hooks", "--wait"]);
+        let mut service: serde_json::Value = serde_json::from_str(&self.0).unwrap();
+        service["metadata"]["resourceVersion"].take();
+        cluster.apply(&service.to_string()).unwrap();
+        install(cluster).unwrap();
+    }
+}
+
+/// Gives the fixture a client for the address that the Service has now.
+fn reconnect(fixture: &mut Fixture) {
+    let endpoint = leat::endpoint(&installed().cluster).unwrap();
+    fixture.client = aws_sdk_kinesis::Client::from_conf(config(&fixture.key, &endpoint).build());
+}
+
+fn image_tag() -> String {
+    let image = kubectl(&["get", "deployment", "leat-operator", "-o", "jsonpath={..image}"]);
+    image.rsplit_once(':').unwrap().1.to_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn values_of_the_chart_reach_streams_of_the_api_and_never_shrink_the_endpoint() {
+    let cluster = &installed().cluster;
+    // The nodes have different directories, so the installer cannot reach them.
+    let directory = tempfile::tempdir().unwrap();
+    let profile =
+        std::fs::read_to_string(leat::chart().join("files/seccomp-io-uring.json")).unwrap();
+    cluster.install_seccomp("leat.json", &profile).unwrap();
+    upgrade(&[
+        "seccomp.installer.enabled=true",
+        "seccomp.installer.pauseImage=leat.dev/pause:1",
+        &format!("seccomp.installer.kubeletDir={}", directory.path().display()),
+        "pods.imagePullSecrets[0].name=registry",
+        "gateway.autoscaling.enabled=true",
+    ]);
+    let scaled =
+        kubectl(&["get", "events", "--field-selector=reason=SuccessfulRescale", "-o", "name"]);
+    let replicas =
+        kubectl(&["get", "deployment", "leat-gateway", "-o", "jsonpath={.spec.replicas}"]);
+    let fixture = Fixture::new("values");
+    // The gateways need a moment to learn the access key.
+    let create =
+        || client(&fixture.key).create_stream().stream_name("clicks").shard_count(1).send();
+    for _ in 0..100 {
+        if create().await.is_ok() {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+    // The previous operator can have created the first pod.
+    let path = "jsonpath={..localhostProfile} {.spec.imagePullSecrets[*].name}";
+    wait("a pod with the defaults", READY_MAX, || {
+        let used = fixture.namespace.kubectl(&["get", "pod", "clicks-stream-0", "-o", path])?;
+        Ok((used == "leat.json registry").then_some(()))
+    })
+    .unwrap();
+    fixture.wait_for_put("clicks").await;
+    fixture.wait_for_condition("stream/clicks", "Ready", &["True"]);
+    fixture.wait_for_condition("stream/clicks", "Degraded", &["False Healthy"]);
+    helm(&["rollback", "leat", "--wait"]);
+    assert_eq!((&*scaled, &*replicas), ("", "2"));
+    assert!(directory.path().join("seccomp/leat.json").exists());
+}
+
+mod releases {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn leat_is_uninstalled_and_installed_again_with_all_records() {
+        let spec = "{encryption: {keyId: alias/aws/kinesis}}";
+        let mut fixture = Fixture::with_clicks("again", 1, spec).await;
+        let doomed = Fixture::with_clicks("doomed", 1, "{}").await;
+        let (tag, _endpoint) = (image_tag(), Endpoint::keep());
+        // Helm prints the output of hooks on standard error.
+        let page = Page::read("docs/kubernetes.md")
+            .replace("helm uninstall leat", "2>&1 helm uninstall leat");
+        let printed = manual::run(&fixture.namespace, "", &[&page.section("Keep the records")
+            .replace("--set image.tag=0.1.0", &format!("--set image.tag={tag} --wait"))
+            .replace("helm install", &format!(
+                "kubectl get streams -o wide; kubectl delete namespace {} --timeout=120s; helm install",
+                doomed.namespace.name()
+            ))]);
+        let stream = format!("Stream {}/clicks", fixture.namespace.name());
+        for part in [&stream, "install Leat again", "False   Uninstalled"] {
+            assert!(printed.contains(part), "{part} is not in {printed}");
+        }
+        reconnect(&mut fixture);
+        fixture.wait_for_condition("stream/clicks", "Ready", &["True"]);
+        fixture.wait_for_put("clicks").await;
+        assert_eq!(read_all(&fixture.client, "clicks").await, ["probe:0"; 2]);
+
+        let printed = manual::run(&fixture.namespace, "", &[&page.section("Remove everything")]);
+        assert!(!printed.contains("still exist"), "{printed}");
+        assert_eq!(
+            installed().cluster.kubectl(&["get", "crd,pvc", "-A", "-o", "name"]).unwrap(),
+            ""
+        );
+        installed().cluster.kubectl(&["create", "namespace", NAMESPACE]).unwrap();
+    }
+
+    /// The charts run the current image, so this shows the commands and the values, and not the data of old programs.
+    #[tokio::test(flavor = "multi_thread")]
+    async fn the_commands_of_the_manual_upgrade_the_released_charts() {
+        let (tag, _endpoint) = (image_tag(), Endpoint::keep());
+        let upgrades = Page::read("docs/operations.md")
+            .section("Upgrades")
+            .replace("NEW", &format!("{tag} --wait"));
+        for (commit, program) in [("9501694", leat::helm().unwrap()), ("2d267fc8", helm_4())] {
+            installed().cluster.kubectl(&["delete", "leat", "--all", "--all-namespaces"]).unwrap();
+            helm(&["uninstall", "leat", "--wait"]);
+            kubectl(&["delete", "-f", leat::chart().join("crds").to_str().unwrap()]);
+            let chart = tempfile::tempdir().unwrap();
+            let archive = format!("{}/released/{commit}/chart.tar.zst", env!("CARGO_MANIFEST_DIR"));
+            let archive = zstd::Decoder::new(std::fs::File::open(archive).unwrap()).unwrap();
+            tar::Archive::new(archive).unpack(chart.path()).unwrap();
+            let installed = std::process::Command::new(&program)
+                .args([
+                    "install",
+                    "leat",
+                    "-n",
+                    NAMESPACE,
+                    "--set",
+                    &format!("image.tag={tag},gateway.replicas=1"),
+                ])
+                .arg(chart.path().join("leat"))
+                .env("KUBECONFIG", installed().cluster.kubeconfig())
+                .status();
+            assert!(installed.unwrap().success());
+            let mut fixture = Fixture::new("upgrade");
+            fixture.apply("clicks", "{}");
+
+            manual::run_with(&program, &fixture.namespace, "", &[&upgrades]);
+            assert_eq!(
+                kubectl(&["get", "deployment", "leat-gateway", "-o", "jsonpath={.spec.replicas}"]),
+                "1"
+            );
+            reconnect(&mut fixture);
+            fixture.wait_for_condition("stream/clicks", "Ready", &["True"]);
+            fixture.wait_for_put("clicks").await;
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! `leat-operator detach`: prepares the resources that stay when Leat is uninstalled.
+//!
+//! Without an operator, its finalizer would block the deletion of a resource and of its namespace, and Ready would stay True.
+
+use std::io::Write;
+
+use anyhow::Context;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch};
+use kube::{Client, ResourceExt};
+use model::{Clock, SystemClock};
+use operator_core::uninstalled;
+use resource_rules::names::FINALIZER;
+use resources::{AnalyticsApp, AnalyticsSnapshot, DeliveryStream, Stream, VideoStream};
+use serde_json::json;
+
+use crate::execute::params;
+
+const CONCURRENCY: usize = 16;
+/// Pods still write to the status of their resources.
+const ATTEMPTS_MAX: usize = 10;
+/// The most resources that are listed by name.
+const LISTED_MAX: usize = 20;
+const ADVICE: &str = "Their pods keep running and their records stay, but clients have no endpoint.
+  To go on with all records: install Leat again in the same namespace. Keep that namespace until then: its Secret
+    leat-encryption-keys has the master keys.
+  To remove them: kubectl delete leat --all --all-namespaces. Their volumes stay until you delete them:
+    kubectl delete pvc --all-namespaces -l app.kubernetes.io/name=leat";
+
+/// Detaches all resources, and tells the user about them.
+///
+/// # Errors
+/// The API server failed or refused a request.
+pub(crate) async fn detach(out: &mut impl Write) -> anyhow::Result<()> {
+    let client = Client::try_default().await.context("find the cluster")?;
+    let mut names = Vec::new();
+    for kind in [
+        ApiResource::erase::<Stream>(&()),
+        ApiResource::erase::<DeliveryStream>(&()),
+        ApiResource::erase::<AnalyticsApp>(&()),
+        ApiResource::erase::<AnalyticsSnapshot>(&()),
+        ApiResource::erase::<VideoStream>(&()),
+    ] {
+        let api: Api<DynamicObject> = Api::all_with(client.clone(), &kind);
+        let all = match api.list_metadata(&ListParams::default()).await {
+            // The definition was deleted first.
+            Err(kube::Error::Api(status)) if status.is_not_found() => continue,
+            all => all.with_context(|| format!("list {}", kind.plural))?,
+        };
+        let detached = stream::iter(all).map(async |resource| {
+            let (namespace, name) = (resource.namespace().unwrap_or_default(), resource.name_any());
+            let described = format!("{} {namespace}/{name}", kind.kind);
+            let api = Api::namespaced_with(client.clone(), &namespace, &kind);
+            let mut detached = detach_one(&api, &name).await;
+            for _ in 1..ATTEMPTS_MAX {
+                if matches!(&detached, Err(kube::Error::Api(it)) if it.is_conflict() || it.is_not_found()) {
+                    detached = detach_one(&api, &name).await;
+                }
+            }
+            detached.with_context(|| format!("change {described}")).map(|()| described)
+        });
+        names.extend(detached.buffered(CONCURRENCY).try_collect::<Vec<_>>().await?);
+    }
+    if !names.is_empty() {
+        writeln!(out, "Leat is uninstalled, but {} of its resources still exist:", names.len())?;
+        names.iter().take(LISTED_MAX).try_for_each(|name| writeln!(out, "  {name}"))?;
+        writeln!(out, "{ADVICE}")?;
+    }
+    Ok(())
+}
+
+async fn detach_one(api: &Api<DynamicObject>, name: &str) -> kube::Result<()> {
+    let Some(mut resource) = api.get_opt(name).await? else { return Ok(()) };
+    if let Some(patch) = uninstalled(&json!(resource), SystemClock.now()) {
+        resource = api.patch_status(name, &params(), &Patch::Merge(patch)).await?;
+    }
+    let others: Vec<&String> = resource.finalizers().iter().filter(|it| *it != FINALIZER).collect();
+    if others.len() < resource.finalizers().len() {
+        let metadata =
+            json!({"resourceVersion": resource.resource_version(), "finalizers": others});
+        api.patch(name, &params(), &Patch::Merge(json!({"metadata": metadata}))).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,65 @@
+//! The pods of a StatefulSet in the local copies: which are ready, and why the others are not.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use kube::api::DynamicObject;
+use kube::{Resource, ResourceExt};
+use operator_core::{Obstacles, UnreadyPod};
+use resource_rules::names;
+use serde_json::{Value, json};
+
+use super::{CLAIM, Caches, EVENT, POD};
+
+impl Caches {
+    /// Why pods of a StatefulSet do not run.
+    pub(crate) fn obstacles(&self, set: Option<&Value>) -> Obstacles {
+        let Some(set) = set else { return Obstacles::new() };
+        let [namespace, name] =
+            ["namespace", "name"].map(|field| set["metadata"][field].as_str().unwrap_or_default());
+        let names = (0..rollout(set).0).map(|ordinal| names::pod(name, ordinal));
+        let unready: Vec<String> =
+            names.filter(|pod| self.ready_pod(namespace, pod).is_none()).collect();
+        if unready.is_empty() {
+            return Obstacles::new();
+        }
+        let warnings: Vec<Value> =
+            self.in_namespace(EVENT, namespace).iter().map(|it| json!(**it)).collect();
+        let obstacle = |name: String| {
+            let pod = self.child(POD, namespace, &name);
+            let claim = self.child(CLAIM, namespace, &format!("data-{name}"));
+            let (pod, claim, warnings) = (pod.as_ref(), claim.as_ref(), &warnings[..]);
+            let obstacle = UnreadyPod { name: &name, set, pod, claim, warnings }.obstacle()?;
+            Some((name, obstacle))
+        };
+        unready.into_iter().filter_map(obstacle).collect()
+    }
+
+    pub(super) fn ready_pod(&self, namespace: &str, name: &str) -> Option<Arc<DynamicObject>> {
+        self.object(POD, namespace, name).filter(|pod| is_ready(pod))
+    }
+
+    /// A text that changes whenever one of these pods is replaced or becomes ready again.
+    pub(crate) fn incarnation(&self, namespace: &str, pods: &BTreeSet<String>) -> String {
+        let pods = pods.iter().filter_map(|pod| self.ready_pod(namespace, pod));
+        let parts = pods.map(|pod| json!([pod.uid(), pod.data["status"]["conditions"]]));
+        names::hash(&Value::from_iter(parts).to_string())
+    }
+}
+
+/// The number of pods that a StatefulSet wants, and whether all have its newest template.
+pub(super) fn rollout(set: &Value) -> (u32, bool) {
+    let number = |path: &str| set.pointer(path).and_then(Value::as_u64).unwrap_or_default();
+    let revision = |name: &str| set["status"][name].as_str();
+    let is_seen = number("/metadata/generation") <= number("/status/observedGeneration");
+    let is_newest = revision("updateRevision") == revision("currentRevision");
+    let pods = u32::try_from(number("/spec/replicas")).unwrap_or(u32::MAX);
+    (pods, is_seen && is_newest && revision("updateRevision").is_some())
+}
+
+/// True when a pod is ready and not being deleted.
+pub(super) fn is_ready(pod: &DynamicObject) -> bool {
+    let conditions = pod.data["status"]["conditions"].as_array().into_iter().flatten();
+    let mut ready = conditions.filter(|condition| condition["type"] == "Ready");
+    pod.meta().deletion_timestamp.is_none() && ready.any(|ready| ready["status"] == "True")
+}
