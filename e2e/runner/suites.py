@@ -60,7 +60,7 @@ ALONE = modules("leat", "alone")
 PRODUCER_SDK = modules("leat", "video::java")
 ON_FLINK = modules("leat", "flink")
 LOCAL_FLINK = modules("leat", "flink::local")
-ON_HELM_4 = modules("leat", "helm", "installation")
+HELM = modules("leat", "helm", "installation")
 PODS_WITH_S3 = named("deliveries::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 
 
@@ -149,7 +149,7 @@ SUITES = [
 # Requirements of single tests, in addition to those of their steps.
 TEST_REQUIREMENTS = {
     needs.LONG_RUN: modules("leat", "flink::tables", "installation::releases"),
-    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::leat) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {ON_HELM_4}",
+    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::leat) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}",
     needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync"),
     needs.IO_URING: named(
         "_on_io_uring",

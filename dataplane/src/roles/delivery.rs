@@ -17,7 +17,7 @@ use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use model::{StreamName, UnixMillis};
 use node_config::{ADMIN_PORT, NodeConfig};
 use prometheus_client::registry::Registry;
-use resource_rules::{names, secret_names, validate_delivery_stream};
+use resource_rules::{names, secret_entries, secret_names, validate_delivery_stream};
 use resources::DeliveryStream as DeliveryStreamResource;
 use resources::delivery_stream::DeliveryPod;
 use serde_json::json;
@@ -167,7 +167,9 @@ impl Pod {
         for (resource, stream) in
             assigned.iter().filter(|(_, it)| it.phase == DeliveryPhase::Active)
         {
-            let error = self.errors.get(&stream.uid).cloned();
+            // Deliveries would find a missing entry only with the first records.
+            let missing = || self.secrets.missing(&secret_entries(&stream.spec));
+            let error = self.errors.get(&stream.uid).cloned().or_else(missing);
             let status = pod_status(&self.name, &statuses.of(&stream.name), error, now);
             let status =
                 DeliveryPod { observed_generation: generations.get(resource).copied(), ..status };

@@ -91,6 +91,11 @@ impl NamespaceSecrets {
         })
     }
 
+    /// Returns the error for the first of these entries that does not exist.
+    pub(super) fn missing(&self, entries: &[SecretRef]) -> Option<String> {
+        entries.iter().find_map(|entry| Some(self.get(entry).err()?.to_string()))
+    }
+
     fn write(&self) -> RwLockWriteGuard<'_, HashMap<String, Result<Entries, String>>> {
         self.cache.write().unwrap_or_else(PoisonError::into_inner)
     }

@@ -219,8 +219,10 @@ fn a_stream_gets_its_objects_and_further_reconciles_write_nothing() {
         setup.get("secret", shared).unwrap();
     }
     assert_eq!(setup.condition("stream", "clicks", "Accepted", "Valid"), "True Valid: ");
-    let ready = setup.condition("stream", "clicks", "Ready", "PodsNotReady");
-    assert_eq!(ready, "False PodsNotReady: 0 of 1 pods are ready");
+    // The message changes until the kubelet has found that the image is missing.
+    let last = "False PodsNotReady: 0 of 1 pods are ready; pod clicks-stream-0 cannot start: ErrImageNeverPull";
+    let ready = || setup.condition("stream", "clicks", "Ready", "PodsNotReady");
+    wait("the cause in the status", SOON, || Ok(ready().starts_with(last).then_some(()))).unwrap();
     // The operator writes this condition when the StatefulSet's controller has reported its revision.
     setup.condition("stream", "clicks", "Progressing", "UpToDate");
 

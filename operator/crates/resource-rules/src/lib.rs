@@ -14,7 +14,7 @@ pub use application::{
     application_version, application_version_hash, versioned_spec, with_version,
 };
 pub use manifest::{Manifest, ManifestError, parse_manifests};
-pub use references::{config_map_names, secret_names};
+pub use references::{config_map_names, secret_entries, secret_names};
 pub use topology::{
     Topology, TopologyError, decode_boundaries, encode_boundaries, stream_uid, uid,
 };

@@ -2,42 +2,54 @@
 
 use std::collections::BTreeSet;
 
+use resources::pods::SecretRef;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// The names of all Secrets in the spec of a resource. Fields that refer to an entry of a Secret end with `Ref`.
+/// The entries of Secrets in the spec of a resource. Fields that refer to one end with `Ref`.
+#[must_use]
+pub fn secret_entries(spec: &impl Serialize) -> Vec<SecretRef> {
+    references(spec, |field| field.ends_with("Ref"))
+        .map(|(name, key)| SecretRef { name, key })
+        .collect()
+}
+
+/// The names of all Secrets in the spec of a resource.
 #[must_use]
 pub fn secret_names(spec: &impl Serialize) -> BTreeSet<String> {
-    names_in(spec, |field| field.ends_with("Ref"))
+    secret_entries(spec).into_iter().map(|entry| entry.name).collect()
 }
 
 /// The names of all ConfigMaps in the spec of a resource.
 #[must_use]
 pub fn config_map_names(spec: &impl Serialize) -> BTreeSet<String> {
-    names_in(spec, |field| field == "configMap")
+    references(spec, |field| field == "configMap").map(|(name, _)| name).collect()
 }
 
-fn names_in(spec: &impl Serialize, is_reference: fn(&str) -> bool) -> BTreeSet<String> {
-    let mut names = BTreeSet::new();
-    collect_names(&json!(spec), is_reference, &mut names);
-    names
+/// The name and the key in each of these fields.
+fn references(
+    spec: &impl Serialize,
+    is_reference: fn(&str) -> bool,
+) -> impl Iterator<Item = (String, String)> {
+    let mut found = Vec::new();
+    collect(&json!(spec), is_reference, &mut found);
+    found.into_iter()
 }
 
-fn collect_names(value: &Value, is_reference: fn(&str) -> bool, names: &mut BTreeSet<String>) {
+fn collect(value: &Value, is_reference: fn(&str) -> bool, found: &mut Vec<(String, String)>) {
     match value {
         Value::Object(fields) => {
             for (field, value) in fields {
                 match value.get("name").and_then(Value::as_str) {
                     Some(name) if is_reference(field) => {
-                        names.insert(name.to_owned());
+                        let key = value["key"].as_str().unwrap_or_default();
+                        found.push((name.to_owned(), key.to_owned()));
                     }
-                    _ => collect_names(value, is_reference, names),
+                    _ => collect(value, is_reference, found),
                 }
             }
         }
-        Value::Array(values) => {
-            values.iter().for_each(|value| collect_names(value, is_reference, names));
-        }
+        Value::Array(values) => values.iter().for_each(|value| collect(value, is_reference, found)),
         _ => {}
     }
 }
