@@ -44,7 +44,6 @@ SERVERS = [
     Setup("servers", "e2e/packages.sh postgresql unzip && e2e/destinations/install.sh"),
 ]
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
-WITH_HELM_4 = [*BASE, HELM_4, CLUSTER]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
 
 LIBRARIES = modules("it", "clients::sdks", "clients::consumers")
@@ -117,9 +116,9 @@ SUITES = [
         [
             Script("killed-cluster", "e2e/kubernetes/test-replacement.sh", [*RUST, CLUSTER], [needs.LONG_RUN, *NODES]),
             RustTests("nodes", f"binary_id(e2e::cluster) - {OPERATOR}", [CLUSTER], NODES),
-            RustTests("pods", f"binary_id(e2e::leat) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", WITH_HELM_4, NODES),
+            RustTests("pods", f"binary_id(e2e::leat) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", [*BASE, CLUSTER], NODES),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),
-            RustTests("outages", f"{ALONE} - {ON_FLINK}", WITH_HELM_4, NODES, threads=1),
+            RustTests("outages", f"{ALONE} - {ON_FLINK}", [*BASE, HELM_4, CLUSTER], NODES, threads=1),
         ],
     ),
     Suite(

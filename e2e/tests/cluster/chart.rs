@@ -196,8 +196,15 @@ fn no_pod_names_a_user_if_the_cluster_assigns_them() {
         rendered(r#"{"clusterAssignsUserIds": true, "tests": {"accessKey": {"create": true}}}"#);
     for (name, pod) in pods(&objects) {
         let text = pod.to_string();
-        assert!(!text.contains("65532") && !text.contains("0.0.0.0"), "{name}: {text}");
+        assert!(!text.contains("65532"), "{name}: {text}");
         assert_eq!(text.contains("--cluster-assigns-user-ids"), name == "Deployment leat-operator");
+    }
+}
+
+#[test]
+fn no_pod_listens_only_on_ipv4() {
+    for (name, pod) in pods(&rendered("{}")) {
+        assert!(!pod.to_string().contains("0.0.0.0"), "{name}: {pod}");
     }
 }
 

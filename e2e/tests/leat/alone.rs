@@ -2,7 +2,9 @@
 
 mod deliveries;
 mod flink;
+mod helm;
 mod installation;
+mod storage;
 
 use std::time::{Duration, Instant};
 

@@ -9,7 +9,6 @@ mod alone;
 mod analytics;
 mod deliveries;
 mod faults;
-mod helm;
 mod load;
 mod manual;
 mod rights;

@@ -113,6 +113,22 @@ fn the_status_quotes_why_a_pod_does_not_run() {
     fixture.wait_for_condition("dstream/copy", "Ready", &["False PodsNotReady", "node affinity"]);
 }
 
+#[test]
+fn a_quota_admits_the_pods_of_flink() {
+    let fixture = Fixture::new("quota");
+    let amounts = "--hard=requests.cpu=99,limits.cpu=99,requests.memory=99Gi,limits.memory=99Gi";
+    fixture.kubectl(&["create", "quota", "all", amounts]);
+    // Until then, the quota has no effect.
+    fixture.kubectl(&["wait", "quota/all", "--for=jsonpath={.status.used}", "--timeout=300s"]);
+    let application = "apiVersion: leat.dev/v1alpha1\nkind: AnalyticsApp\nmetadata: {name: a}\n\
+        spec: {runtime: Flink, flink: {sql: x, awsNames: true}, checkpointing: {enabled: false}, \
+        pods: {nodeSelector: {none: none}, resources: {limits: {cpu: '1', memory: 2Gi}}}}";
+    fixture.namespace.apply(application).unwrap();
+    for pod in ["a-flink-jobmanager-0", "a-flink-taskmanager-0"] {
+        wait(pod, READY_MAX, || fixture.namespace.kubectl(&["get", "pod", pod]).map(Some)).unwrap();
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_pod_stays_within_a_small_memory_limit_under_load() {
     let spec = "{shardCount: 4, pods: {resources: {limits: {memory: 128Mi}}}}";

@@ -4,14 +4,11 @@ mod jar;
 mod local;
 mod tables;
 
-use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use e2e::cluster::{flink, wait};
-use e2e::destinations::{ACCESS_KEY, SECRET_KEY};
 
-use crate::deliveries::{Site, python};
+use crate::deliveries::Site;
 use crate::installed;
 
 /// The time limit for a change of an application, which includes a start of Flink.
@@ -32,24 +29,6 @@ fn site(name: &str) -> Site {
     let cluster = &installed().cluster;
     cluster.once_per_run("flink-image", || flink::load_image(cluster)).unwrap();
     Site::new(name)
-}
-
-fn upload(site: &Site, file: &Path, key: &str) {
-    bucket(site, &["upload", file.to_str().unwrap(), key]);
-}
-
-/// Runs `bucket.py` with the S3 server of the site, and returns its output.
-fn bucket(site: &Site, arguments: &[&str]) -> String {
-    let mut command = python(&site.fixture, "bucket.py");
-    command.args(arguments).env("AWS_ENDPOINT_URL", site.s3.endpoint());
-    output(command.envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)]))
-}
-
-fn output(command: &mut Command) -> String {
-    let output = command.output().unwrap();
-    let arguments: Vec<_> = command.get_args().collect();
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }
 
 /// Changes the application of a site, which has the name `views`.

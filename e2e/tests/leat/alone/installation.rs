@@ -6,11 +6,11 @@ use e2e::cluster::leat::{self, NAMESPACE};
 use e2e::cluster::wait;
 use e2e::manual::Page;
 
-use crate::helm::helm_4;
+use super::helm::helm_4;
 use crate::load::read_all;
 use crate::{Fixture, READY_MAX, client, config, install, installed, manual};
 
-fn helm(arguments: &[&str]) -> String {
+pub(super) fn helm(arguments: &[&str]) -> String {
     installed().cluster.helm(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 
@@ -18,7 +18,7 @@ fn kubectl(arguments: &[&str]) -> String {
     installed().cluster.kubectl(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 
-fn upgrade(values: &[&str]) {
+pub(super) fn upgrade(values: &[&str]) {
     let (chart, values) = (leat::chart(), values.join(","));
     helm(&[
         "upgrade",

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use aws_sdk_kinesis::Client;
 use aws_sdk_kinesis::config::retry::RetryConfig;
 use aws_sdk_kinesis::primitives::Blob;
-use e2e::cluster::{NAMESPACE, flink, leat};
-use e2e::destinations::{ACCESS_KEY, SECRET_KEY};
+use e2e::cluster::{NAMESPACE, flink};
 use model::{Clock, SystemClock};
 use serde_json::Value;
 
-use super::{SETTINGS, bucket, field, output, patch, site, upload, wait_for, wait_until};
+use super::{SETTINGS, field, patch, site, wait_for, wait_until};
+use crate::alone::storage::{bucket, configure_storage, output, upload};
 use crate::deliveries::{Site, python};
 use crate::load::read_all;
 use crate::{config, installed};
@@ -50,25 +50,6 @@ async fn put_views(client: Client, stop: Arc<AtomicBool>) -> Views {
         tokio::time::sleep(PUT_PAUSE).await;
     }
     views
-}
-
-/// Gives the operator a bucket for the state of applications.
-fn configure_storage(site: &Site) {
-    let cluster = &installed().cluster;
-    let literal = |key: &str, value: &str| format!("--from-literal={key}={value}");
-    let (id, secret) =
-        (literal("access_key_id", ACCESS_KEY), literal("secret_access_key", SECRET_KEY));
-    let create = ["create", "secret", "generic", "flink-storage", "-n", NAMESPACE, &id, &secret];
-    // An earlier run of the test may have created it.
-    let _ = cluster.kubectl(&create);
-    let chart = leat::chart();
-    let endpoint = format!("flink.storage.endpoint={}", site.s3.endpoint());
-    let upgrade =
-        ["upgrade", "leat", chart.to_str().unwrap(), "-n", NAMESPACE, "--reuse-values", "--wait"];
-    let storage =
-        ["flink.storage.bucket=lake", "flink.storage.secretName=flink-storage", &endpoint];
-    let values = storage.iter().flat_map(|value| ["--set", *value]);
-    cluster.helm(&upgrade.into_iter().chain(values).collect::<Vec<&str>>()).unwrap();
 }
 
 fn boto3(site: &Site, arguments: &[&str]) {

@@ -6,7 +6,8 @@ use aws_sdk_kinesis::primitives::Blob;
 use e2e::cluster::flink;
 use serde_json::{Value, json};
 
-use super::{CHANGE_MAX, SETTINGS, bucket, field, patch, site, upload, wait_for};
+use super::{CHANGE_MAX, SETTINGS, field, patch, site, wait_for};
+use crate::alone::storage::{bucket, upload};
 use crate::deliveries::Site;
 use crate::load::read_all;
 

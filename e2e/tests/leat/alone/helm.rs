@@ -6,6 +6,9 @@ use std::process::Command;
 use aws_sdk_kinesis::types::ScalingType;
 use e2e::manual::Page;
 
+use super::installation::helm;
+use super::storage::{configure_storage, upload};
+use crate::deliveries::Site;
 use crate::load::read_all;
 use crate::{Fixture, installed, stream};
 
@@ -25,7 +28,7 @@ spec:
       - {name: out, stream: {name: results}, format: CSV}
 "#;
 
-pub(crate) fn helm_4() -> PathBuf {
+pub(super) fn helm_4() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/helm-4/bin/helm")
 }
 
@@ -56,16 +59,22 @@ fn release(fixture: &Fixture, manifests: &[&str], timeout: &str) -> Result<(), S
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_is_installed_when_all_kinds_work_and_keeps_the_shards_of_the_api() {
-    let fixture = Fixture::new("chart");
+    let site = Site::new("chart");
+    let fixture = &site.fixture;
+    configure_storage(&site);
+    // An import copies the files of a savepoint without reading them.
+    upload(&site, Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")), "old/_metadata");
+    let snapshot = resource("AnalyticsSnapshot", "{importFrom: {bucket: lake, prefix: old}}");
     let page = Page::read("docs/gitops.md").section("Shards that something else decides");
     let delivery = resource("DeliveryStream", "{destination: {stream: {name: results}}}");
     let video =
         resource("VideoStream", "{retentionHours: 24, notifications: {stream: {name: results}}}");
     let (results, channel) = (stream("results", "{}"), resource("SignalingChannel", "{}"));
-    let all = [page.code("yaml").next().unwrap(), &results, &delivery, SQL, &video, &channel];
-    release(&fixture, &all, "300s").unwrap();
+    let clicks = page.code("yaml").next().unwrap();
+    let all = [clicks, &results, &delivery, SQL, &snapshot, &video, &channel];
+    release(fixture, &all, "300s").unwrap();
     let ready = "jsonpath={.items[*].status.conditions[?(@.type=='Ready')].status}";
-    assert_eq!(fixture.kubectl(&["get", "leat", "-o", ready]), ["True"; 7].join(" "));
+    assert_eq!(fixture.kubectl(&["get", "leat", "-o", ready]), ["True"; 8].join(" "));
 
     fixture.wait_for_put("clicks").await;
     let update = fixture.client.update_shard_count().stream_name("clicks").target_shard_count(2);
@@ -75,7 +84,7 @@ async fn a_chart_is_installed_when_all_kinds_work_and_keeps_the_shards_of_the_ap
         fixture.kubectl(&["get", "stream", "clicks", "--show-managed-fields", "-o", path])
     };
     let shards = get("jsonpath={.status.shards}");
-    release(&fixture, &all, "300s").unwrap();
+    release(fixture, &all, "300s").unwrap();
     assert_eq!(get("jsonpath={.status.shards}"), shards);
     assert_eq!(read_all(&fixture.client, "clicks").await, ["probe:0"]);
     let managers = get("jsonpath={.metadata.managedFields[*].manager}");
@@ -83,11 +92,14 @@ async fn a_chart_is_installed_when_all_kinds_work_and_keeps_the_shards_of_the_ap
 
     let broken = SQL.replace(r#"STREAM "text" FROM"#, r#"STREAM "none" FROM"#);
     let error =
-        release(&fixture, &all.map(|it| if it == SQL { &broken } else { it }), "300s").unwrap_err();
+        release(fixture, &all.map(|it| if it == SQL { &broken } else { it }), "300s").unwrap_err();
     assert!(
         error.contains("Failed") && error.contains("none") && !error.contains("deadline"),
         "{error}"
     );
+    // Its deletion needs the bucket.
+    fixture.kubectl(&["delete", "analyticssnapshot", "it"]);
+    helm(&["rollback", "leat", "--wait"]);
 }
 
 #[test]
@@ -101,8 +113,7 @@ fn a_chart_fails_if_a_resource_cannot_work() {
     let error = error.unwrap_err();
     assert!(error.contains("huge not ready. status: InProgress"), "{error}");
     fixture.wait_for_condition("stream/huge", "Reconciling", &["True", "Insufficient memory"]);
-    // The installation has no bucket for snapshots.
     let error = release(&fixture, &[&resource("AnalyticsSnapshot", "{application: none}")], "300s")
         .unwrap_err();
-    assert!(error.contains("the operator has no bucket") && !error.contains("deadline"), "{error}");
+    assert!(error.contains("Failed") && !error.contains("deadline"), "{error}");
 }
