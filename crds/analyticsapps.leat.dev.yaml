@@ -642,7 +642,9 @@ spec:
                 nullable: true
                 properties:
                   countMax:
-                    description: The number of snapshots to keep. The oldest is deleted first. 10 when not set.
+                    description: |-
+                      The number of snapshots to keep. The oldest is deleted first. With runtime Flink, snapshots
+                      that take has named do not count, and stay. 10 when not set.
                     format: uint32
                     maximum: 1000.0
                     minimum: 1.0
@@ -669,8 +671,8 @@ spec:
                     type: integer
                   restore:
                     description: |-
-                      The state with which the application starts. With runtime SQL, the application returns to
-                      snapshotName whenever that or requestTime changes.
+                      The state with which the application starts. It is restored once, and again whenever type,
+                      snapshotName or requestTime changes.
                     nullable: true
                     properties:
                       allowNonRestoredState:
@@ -681,8 +683,8 @@ spec:
                         type: boolean
                       requestTime:
                         description: |-
-                          Any time, as in 2026-12-24T08:00:00Z. Change it to return to the same snapshot again, for
-                          runtime SQL.
+                          Any time, as in 2026-12-24T08:00:00Z. Change it to repeat the restore, or to start a job of
+                          Flink that has ended.
                         format: date-time
                         maxLength: 64
                         nullable: true
@@ -1758,6 +1760,12 @@ spec:
                       digest:
                         description: The hash of the settings.
                         type: string
+                      endState:
+                        description: |-
+                          The state in which the job has ended by itself, as in FINISHED. The run stays until the
+                          application is stopped or changed.
+                        nullable: true
+                        type: string
                       hasWorked:
                         default: false
                         description: True since all tasks have run and a checkpoint was completed.
@@ -1812,6 +1820,12 @@ spec:
                         type: string
                       digest:
                         description: The hash of the settings.
+                        type: string
+                      endState:
+                        description: |-
+                          The state in which the job has ended by itself, as in FINISHED. The run stays until the
+                          application is stopped or changed.
+                        nullable: true
                         type: string
                       hasWorked:
                         default: false

@@ -128,10 +128,12 @@ flink:
     bucket: ""
     # The start of object keys.
     prefix: ""
+    # The region of this bucket, and of those with code, imports and exports. us-east-1 when empty.
+    region: ""
     # The URL of the server, for servers other than AWS.
     endpoint: ""
     # A Secret in the namespace of the release, with the entries access_key_id and secret_access_key. The programs of
-    # users can read this key. Without it, pods use the identity that a cloud gives them.
+    # users can read this key. Without it, pods use their web identity or the role of their node (docs/analytics/flink.md).
     secretName: ""
 
 rbac:

@@ -1,7 +1,9 @@
 """An application on Apache Flink through boto3, as AWS's guides create it: from a JAR in a bucket.
 
   boto3_flink.py create SOURCE_ARN SINK_ARN     creates it
-  boto3_flink.py start [SNAPSHOT]               starts it from a snapshot with this name or ARN, and waits until it runs
+  boto3_flink.py start-empty                    starts it without state
+  boto3_flink.py repeat                         waits until its job has finished, and lets it run once more
+  boto3_flink.py start SNAPSHOT                 starts it from a snapshot with this name or ARN, and waits until it runs
   boto3_flink.py snapshot NAME                  takes a snapshot
   boto3_flink.py update                         changes its parallelism to 1
   boto3_flink.py stop                           looks at its dashboard and versions, and stops it
@@ -22,6 +24,7 @@ import boto3
 
 analytics = boto3.client("kinesisanalyticsv2")
 NAME = "views"
+SKIP = {"ApplicationRestoreType": "SKIP_RESTORE_FROM_SNAPSHOT"}
 SNAPSHOTS = {"SnapshotsEnabled": True, "SnapshotMode": "ENHANCED_SNAPSHOTS"}
 
 
@@ -92,20 +95,41 @@ def check_settings_without_effect() -> None:
     wait("the window", lambda: described().get("ApplicationMaintenanceConfigurationDescription") == window)
 
 
-def start(snapshot: str = "") -> None:
-    restore = {"ApplicationRestoreType": "RESTORE_FROM_CUSTOM_SNAPSHOT" if snapshot else "RESTORE_FROM_LATEST_SNAPSHOT"}
-    if snapshot:
-        restore["SnapshotArn" if snapshot.startswith("arn:") else "SnapshotName"] = snapshot
-    analytics.start_application(ApplicationName=NAME, RunConfiguration={"ApplicationRestoreConfiguration": restore})
-    wait("the application to run", is_in("RUNNING"))
+def run_configuration() -> tuple[dict[str, str], bool]:
     run = described()["ApplicationConfigurationDescription"]["RunConfigurationDescription"]
-    assert run["ApplicationRestoreConfigurationDescription"] == restore, run
+    return run["ApplicationRestoreConfigurationDescription"], run["FlinkRunConfigurationDescription"]["AllowNonRestoredState"]
+
+
+def start_with(restore: dict[str, str], allows_unused_state: bool = False) -> None:
+    flink = {"FlinkRunConfiguration": {"AllowNonRestoredState": True}} if allows_unused_state else {}
+    analytics.start_application(ApplicationName=NAME, RunConfiguration={"ApplicationRestoreConfiguration": restore, **flink})
+    wait("the application to run", is_in("RUNNING"))
+    assert run_configuration() == (restore, allows_unused_state), run_configuration()
+
+
+def start_empty() -> None:
+    start_with(SKIP, allows_unused_state=True)
+
+
+def start(snapshot: str) -> None:
+    member = "SnapshotArn" if snapshot.startswith("arn:") else "SnapshotName"
+    start_with({"ApplicationRestoreType": "RESTORE_FROM_CUSTOM_SNAPSHOT", member: snapshot})
+
+
+def repeat() -> None:
+    """The job has started without state, and does so again, although the request is the same."""
+    wait("the job to finish", is_in("READY"))
+    analytics.start_application(ApplicationName=NAME, RunConfiguration={"ApplicationRestoreConfiguration": SKIP})
+    assert described()["ApplicationStatus"] == "STARTING", described()
+    wait("the job to finish again", is_in("READY"))
 
 
 def update() -> None:
     parallelism = {"ParallelismConfigurationUpdate": {"ParallelismUpdate": 1}}
     analytics.update_application(ApplicationName=NAME, CurrentApplicationVersionId=described()["ApplicationVersionId"],
                                  ApplicationConfigurationUpdate={"FlinkApplicationConfigurationUpdate": parallelism})
+    # What the start has asked for does not apply again.
+    assert run_configuration() == ({"ApplicationRestoreType": "RESTORE_FROM_LATEST_SNAPSHOT"}, False), run_configuration()
 
 
 def look_at_dashboard() -> None:
@@ -185,6 +209,7 @@ def delete() -> None:
 
 
 COMMANDS: dict[str, Callable[..., None]] = {
-    "create": create, "start": start, "snapshot": take_snapshot, "update": update, "stop": stop,
+    "create": create, "start": start, "start-empty": start_empty, "repeat": repeat,
+    "snapshot": take_snapshot, "update": update, "stop": stop,
     "force-stop": force_stop, "delete": delete}
 COMMANDS[sys.argv[1]](*sys.argv[2:])

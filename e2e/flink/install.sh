@@ -35,6 +35,12 @@ if [ ! -e "$target/java" ]; then
         --add-options="-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-PrintWarnings"
     "$target/java/bin/java" -Xshare:dump >/dev/null
 fi
+if [ ! -e "$target/libjemalloc.so.2" ]; then
+    # As in Flink's own image.
+    e2e/packages.sh libjemalloc2
+    rm -f "$target/image.tar"
+    cp "/usr/lib/$HOSTTYPE-linux-gnu/libjemalloc.so.2" "$target/"
+fi
 for project in operator/flink e2e/flink; do
     sources=$(find "$project/pom.xml" "$project/src" -type f -exec sha256sum {} + | sort)
     if [ "$sources" != "$(cat "$project/target/built" 2>/dev/null || true)" ]; then

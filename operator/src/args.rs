@@ -113,6 +113,10 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "PREFIX", requires = "flink_bucket")]
     flink_prefix: Option<String>,
 
+    /// The region of --flink-bucket, and of the buckets with code and exports. us-east-1 when not set.
+    #[arg(long, value_name = "REGION", requires = "flink_bucket")]
+    flink_bucket_region: Option<String>,
+
     /// The URL of the server of --flink-bucket, for servers other than AWS.
     #[arg(long, value_name = "URL", requires = "flink_bucket")]
     flink_bucket_endpoint: Option<String>,
@@ -199,7 +203,7 @@ impl RunArgs {
                 location: S3Location {
                     bucket,
                     prefix: self.flink_prefix.clone(),
-                    region: None,
+                    region: self.flink_bucket_region.clone(),
                     endpoint: self.flink_bucket_endpoint.clone(),
                     credentials: None,
                 },

@@ -80,7 +80,8 @@ impl Job {
         let completed = &checkpoints["latest"]["completed"]["external_path"];
         let restored = &checkpoints["latest"]["restored"]["external_path"];
         let (_, failures) = self.call(Method::GET, &format!("{path}/exceptions"), None).await?;
-        let newest = &failures["exceptionHistory"]["entries"][0]["stacktrace"];
+        let entries = &failures["exceptionHistory"]["entries"];
+        let newest = &entries[0]["stacktrace"];
         let failure = newest.as_str().or_else(|| failures["root-exception"].as_str());
         Ok(JobObserved {
             state: job["state"].as_str().unwrap_or_default().to_owned(),
@@ -88,6 +89,7 @@ impl Job {
             checkpoint: completed.as_str().map(str::to_owned),
             restored: restored.as_str().map(str::to_owned),
             failure: failure.map(shorten),
+            failures: entries.as_array().map_or(0, Vec::len).try_into().unwrap_or(u32::MAX),
         })
     }
 

@@ -96,7 +96,7 @@ impl Directory {
         while let Some(file) = files.try_next().await? {
             let is_copy =
                 self.bucket == target.bucket && file.location.prefix_matches(&target.path);
-            if !is_copy && file.location != metadata.location {
+            if !is_copy && file.location != metadata.location && file.location != self.path {
                 self.copy_file(&file, target).await?;
                 bytes += file.size;
             }
@@ -112,7 +112,11 @@ impl Directory {
         if target.store.head(&path).await.is_ok_and(|copy| copy.size == file.size) {
             return Ok(());
         }
-        let mut chunks = self.store.get(&file.location).await?.into_stream();
+        let mut chunks = match self.store.get(&file.location).await {
+            // A folder object. The client has dropped the slash at the end of its name.
+            Err(object_store::Error::NotFound { .. }) if file.size == 0 => return Ok(()),
+            found => found?.into_stream(),
+        };
         let mut writer = BufWriter::with_capacity(Arc::clone(&target.store), path, PART_BYTES)
             .with_max_concurrency(1);
         let written = async {
@@ -169,6 +173,26 @@ mod tests {
         store.head(&"a/copy/copy-2/other".into()).await.unwrap();
         copy.delete().await.unwrap();
         assert_eq!(source.size().await.unwrap(), bytes);
+    }
+
+    #[tokio::test]
+    async fn a_folder_object_is_no_file_of_a_savepoint() {
+        let store: Arc<dyn ObjectStore> = Arc::new(InMemory::new());
+        let directory = |path: &str| Directory {
+            store: Arc::clone(&store),
+            bucket: String::new(),
+            path: path.into(),
+        };
+        store.put(&"a/empty".into(), "".into()).await.unwrap();
+        let empty = store.head(&"a/empty".into()).await.unwrap();
+        // The client lists the object `a/folder/` under a name that no object has.
+        let folder = ObjectMeta { location: Path::parse("a/folder/").unwrap(), ..empty.clone() };
+        let (source, copy) = (directory("a"), directory("b"));
+        source.copy_file(&folder, &copy).await.unwrap();
+        source.copy_file(&empty, &copy).await.unwrap();
+        let copied = store.list(Some(&copy.path)).map_ok(|file| file.location.to_string());
+        assert_eq!(copied.try_collect::<Vec<_>>().await.unwrap(), ["b/empty"]);
+        source.copy_file(&ObjectMeta { size: 1, ..folder }, &copy).await.unwrap_err();
     }
 
     #[tokio::test]

@@ -76,6 +76,9 @@ spec:
         {{- if .bucket }}
         - --flink-bucket={{ .bucket }}
         - --flink-prefix={{ .prefix }}
+        {{- with .region }}
+        - --flink-bucket-region={{ . }}
+        {{- end }}
         {{- with .endpoint }}
         - --flink-bucket-endpoint={{ . }}
         {{- end }}

@@ -136,7 +136,8 @@ impl Dashboards {
 /// False for the GET requests with which Flink stops a job, `/jobs/ID/yarn-cancel` and `/jobs/ID/yarn-stop`. The dashboard
 /// needs no escaped characters in paths, which could hide them.
 fn is_read_only(path: &str) -> bool {
-    !path.contains('%') && !path.to_ascii_lowercase().contains("yarn")
+    let stops_job = |part: &str| matches!(part, "yarn-cancel" | "yarn-stop");
+    !path.contains('%') && !path.to_ascii_lowercase().split('/').any(stops_job)
 }
 
 async fn forward(host: &str, path: &str) -> anyhow::Result<Response<ReplyBody>> {
@@ -173,12 +174,15 @@ mod tests {
 
     #[test]
     fn requests_that_stop_a_job_are_refused() {
-        for path in ["", "main.js", "jobs/overview", "taskmanagers/a-0/logs/x.log"] {
+        for path in
+            ["", "main.js", "jobs/overview", "taskmanagers/yarn-flink-taskmanager-0/logs/x.log"]
+        {
             assert!(is_read_only(path), "{path}");
         }
         for path in [
             "jobs/1/yarn-cancel",
             "jobs/1/yarn-stop",
+            "jobs//1/yarn-stop/",
             "jobs/1/%79arn-cancel",
             "v1/jobs/1/Yarn-cancel",
         ] {

@@ -63,6 +63,8 @@ pub fn load_image(cluster: &Cluster) -> anyhow::Result<()> {
                 entries.push(Entry::file(Path::new(&path), &path, 0o755));
             }
         }
+        let jemalloc = format!("/usr/lib/{}-linux-gnu/libjemalloc.so.2", std::env::consts::ARCH);
+        entries.push(Entry::file(&parts.join("libjemalloc.so.2"), &jemalloc, 0o755));
         let mut config = Config::new(TAG, "/bin/bash");
         let env = ["PATH=/opt/java/bin:/bin", "JAVA_HOME=/opt/java", "PYTHONHOME=/usr"];
         config.env = env.map(str::to_owned).into();
@@ -111,6 +113,8 @@ pub fn sql_program() -> Command {
     let path =
         format!("{}:{}:{}/home/lib/*", library.display(), connectors().display(), flink.display());
     let mut command = Command::new(flink.join("java/bin/java"));
+    // Savepoints of the Kinesis source need it.
+    command.arg("--add-opens=java.base/java.util=ALL-UNNAMED");
     command.args(["-cp", &path, "dev.leat.flink.SqlProgram"]);
     command
 }

@@ -202,6 +202,14 @@ fn no_pod_names_a_user_if_the_cluster_assigns_them() {
 }
 
 #[test]
+fn the_bucket_for_flink_can_be_in_any_region() {
+    let objects = rendered(r#"{"flink": {"storage": {"bucket": "state", "region": "eu-west-1"}}}"#);
+    let has_region =
+        |(_, pod): (_, &Value)| pod.to_string().contains("--flink-bucket-region=eu-west-1");
+    assert!(pods(&objects).into_iter().any(has_region));
+}
+
+#[test]
 fn no_pod_listens_only_on_ipv4() {
     for (name, pod) in pods(&rendered("{}")) {
         assert!(!pod.to_string().contains("0.0.0.0"), "{name}: {pod}");

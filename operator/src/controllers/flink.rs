@@ -61,9 +61,16 @@ pub(super) async fn reconcile(
         let records: Api<ConfigMap> = Api::namespaced(parts.client.clone(), &namespace);
         if records.get_opt(&record).await.map_err(ExecuteError::List)?.is_none() {
             // A JobManager that starts after the end of its job does not know the job any more.
-            found.state = "FINISHED".to_owned();
+            found.state = JobObserved::ENDED.to_owned();
         }
     }
+    observed.restarts = sets[..2]
+        .iter()
+        .copied()
+        .flatten()
+        .map(|set| parts.caches.restarts(set))
+        .max()
+        .unwrap_or(0);
     // A job that starts again or has ended has no load.
     let is_running = observed.job.as_ref().is_some_and(JobObserved::is_running);
     if let Some(job) = job.as_ref().filter(|_| autoscales(app) && is_running) {

@@ -15,11 +15,7 @@ impl Caches {
     /// Why pods of a StatefulSet do not run.
     pub(crate) fn obstacles(&self, set: Option<&Value>) -> Obstacles {
         let Some(set) = set else { return Obstacles::new() };
-        let [namespace, name] =
-            ["namespace", "name"].map(|field| set["metadata"][field].as_str().unwrap_or_default());
-        let names = (0..rollout(set).0).map(|ordinal| names::pod(name, ordinal));
-        let unready: Vec<String> =
-            names.filter(|pod| self.ready_pod(namespace, pod).is_none()).collect();
+        let (namespace, unready) = self.unready_pods(set);
         if unready.is_empty() {
             return Obstacles::new();
         }
@@ -33,6 +29,26 @@ impl Caches {
             Some((name, obstacle))
         };
         unready.into_iter().filter_map(obstacle).collect()
+    }
+
+    /// The most restarts of a container in the pods of a StatefulSet that are not ready.
+    pub(crate) fn restarts(&self, set: &Value) -> u32 {
+        let (namespace, unready) = self.unready_pods(set);
+        let of_pod = |pod: Value| {
+            let lists = ["initContainerStatuses", "containerStatuses"]
+                .map(|list| pod["status"][list].as_array());
+            lists.into_iter().flatten().flatten().filter_map(|it| it["restartCount"].as_u64()).max()
+        };
+        let pods = unready.iter().filter_map(|name| self.child(POD, namespace, name));
+        pods.filter_map(of_pod).max().unwrap_or(0).try_into().unwrap_or(u32::MAX)
+    }
+
+    /// The namespace of a StatefulSet, and the names of its pods that are not ready.
+    fn unready_pods<'a>(&self, set: &'a Value) -> (&'a str, Vec<String>) {
+        let [namespace, name] =
+            ["namespace", "name"].map(|field| set["metadata"][field].as_str().unwrap_or_default());
+        let names = (0..rollout(set).0).map(|ordinal| names::pod(name, ordinal));
+        (namespace, names.filter(|pod| self.ready_pod(namespace, pod).is_none()).collect())
     }
 
     pub(super) fn ready_pod(&self, namespace: &str, name: &str) -> Option<Arc<DynamicObject>> {

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, Within, shapes};
 use aws_service::invalid_argument;
+use resource_rules::pending_restore;
 use resources::analytics_app::{
     AnalyticsAppSpec, Autoscaling, FlinkApp, FlinkJar, FlinkStatus, LogLevel, MetricsLevel,
-    Restore, Snapshots,
+    Restore, RestoreType, Snapshots,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -330,6 +332,28 @@ impl Run {
         Ok(())
     }
 
+    /// Writes the members of a start or an update on Apache Flink. As on AWS, they apply to this request alone.
+    pub(crate) fn apply_to_flink(
+        &self,
+        service: &AnalyticsService,
+        application: &mut Application,
+    ) -> Result<(), ApiError> {
+        let state = service.flink_state(application);
+        let spec = &mut application.spec;
+        reset_restore(spec, &state);
+        if self.ApplicationRestoreConfiguration.is_none() && self.FlinkRunConfiguration.is_none() {
+            return Ok(());
+        }
+        self.apply(service, spec)?;
+        let restore = spec.snapshots.as_mut().and_then(|it| it.restore.as_mut());
+        if let Some(restore) =
+            restore.filter(|it| self.ApplicationRestoreConfiguration.is_some() && !continues(it))
+        {
+            restore.request_time = Some(service.now_as_text());
+        }
+        Ok(())
+    }
+
     pub(crate) fn describe(service: &AnalyticsService, snapshots: &Snapshots) -> Run {
         let restore = snapshots.restore.clone().unwrap_or_default();
         let type_ = restore.type_.and_then(|type_| json!(type_).as_str().map(str::to_owned));
@@ -345,5 +369,51 @@ impl Run {
                 SnapshotArn: arn,
             }),
         }
+    }
+}
+
+/// True if a restore means the newest snapshot.
+fn continues(restore: &Restore) -> bool {
+    matches!(restore.type_, None | Some(RestoreType::RestoreFromLatestSnapshot))
+}
+
+/// Removes what an earlier request has set. A restore stays until its run has worked or was rolled back: no snapshot has its
+/// state before.
+fn reset_restore(spec: &mut AnalyticsAppSpec, state: &FlinkStatus) {
+    let is_pending =
+        state.failed_digest.is_none() && pending_restore(spec, state.last_working_run()).is_some();
+    let Some(snapshots) = &mut spec.snapshots else { return };
+    let kept = snapshots.restore.take().filter(|restore| is_pending || continues(restore));
+    let kept = kept.map(|restore| Restore { allow_non_restored_state: None, ..restore });
+    snapshots.restore = kept.filter(|restore| *restore != Restore::default());
+}
+
+#[cfg(test)]
+mod tests {
+    use resources::analytics_app::FlinkRun;
+    use serde_json::Value;
+
+    use super::*;
+
+    #[test]
+    fn a_restore_is_removed_only_when_it_is_over() {
+        let skip = json!({"type": "SKIP_RESTORE_FROM_SNAPSHOT"});
+        let both = json!({"type": "SKIP_RESTORE_FROM_SNAPSHOT", "allowNonRestoredState": true});
+        let after = |has_worked, failed_digest: Option<&str>| {
+            let spec = json!({"runtime": "Flink", "snapshots": {"restore": both}});
+            let mut spec: AnalyticsAppSpec = serde_json::from_value(spec).unwrap();
+            let run =
+                FlinkRun { has_worked, settings: json!({"restore": both}), ..FlinkRun::default() };
+            let failed_digest = failed_digest.map(str::to_owned);
+            reset_restore(
+                &mut spec,
+                &FlinkStatus { run: Some(run), failed_digest, ..FlinkStatus::default() },
+            );
+            json!(spec.snapshots.unwrap().restore)
+        };
+        assert_eq!(
+            [after(false, None), after(true, None), after(false, Some("x"))],
+            [skip, Value::Null, Value::Null]
+        );
     }
 }

@@ -118,6 +118,19 @@ impl AnalyticsService {
         self.options.flink.as_ref().map(|state| state(application)).unwrap_or_default()
     }
 
+    /// True if the job of an application on Apache Flink has ended by itself. The application then counts as stopped.
+    pub(crate) fn has_ended(&self, application: &Application) -> bool {
+        application.spec.runtime == Runtime::Flink
+            && application.should_run()
+            && (self.options.status)(application) == "READY"
+    }
+
+    /// The time as in `requestTime`.
+    pub(crate) fn now_as_text(&self) -> String {
+        let now = i64::try_from(self.now().0).unwrap_or(i64::MAX);
+        jiff::Timestamp::from_millisecond(now).unwrap_or(jiff::Timestamp::MAX).to_string()
+    }
+
     /// Gives the next operation of an application on Apache Flink an id. The operator finds it in the resource.
     pub(crate) fn assign_operation(&self, application: &mut Application) {
         if application.spec.runtime == Runtime::Flink {

@@ -91,6 +91,18 @@ impl ResourceCache<AnalyticsApp> {
         read.get(namespace)?.get(name)?.resource.status.as_ref()?.phase.clone()
     }
 
+    /// True if the job of an application on Apache Flink has ended by itself, and the spec has not changed since.
+    #[must_use]
+    pub fn has_ended(&self, namespace: &str, name: &StreamName) -> bool {
+        let read = self.read();
+        let Some(found) = read.get(namespace).and_then(|all| all.get(name)) else { return false };
+        found.resource.status.as_ref().is_some_and(|status| {
+            status.phase.as_deref() == Some("READY")
+                && status.observed_generation == found.resource.metadata.generation
+                && status.flink.as_ref().is_some_and(|flink| flink.run.is_some())
+        })
+    }
+
     /// The progress that the pod of an SQL application has reported.
     #[must_use]
     pub fn sql_progress(&self, namespace: &str, name: &StreamName) -> Option<AppProgress> {

@@ -58,7 +58,7 @@ struct File {
 struct S3 {
     endpoint: Option<String>,
     region: Option<String>,
-    /// The access key is in the environment variables `S3_ACCESS_KEY_ID` and `S3_SECRET_ACCESS_KEY`.
+    /// The access key is in the environment variables `S3_ACCESS_KEY_ID`, `S3_SECRET_ACCESS_KEY` and `S3_SESSION_TOKEN`.
     #[serde(default)]
     has_key: bool,
 }
@@ -186,6 +186,9 @@ fn open_bucket(bucket: &str, s3: &S3) -> anyhow::Result<AmazonS3> {
         let id = std::env::var("S3_ACCESS_KEY_ID").context("read S3_ACCESS_KEY_ID")?;
         let secret = std::env::var("S3_SECRET_ACCESS_KEY").context("read S3_SECRET_ACCESS_KEY")?;
         builder = builder.with_access_key_id(id).with_secret_access_key(secret);
+        if let Ok(token) = std::env::var("S3_SESSION_TOKEN") {
+            builder = builder.with_token(token);
+        }
     }
     Ok(builder.build()?)
 }

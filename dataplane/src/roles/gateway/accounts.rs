@@ -178,6 +178,7 @@ impl Namespaces {
                     (true, Some("UPDATING")) => "UPDATING",
                     (true, Some("ROLLING_BACK")) => "ROLLING_BACK",
                     (true, Some("AUTOSCALING")) => "AUTOSCALING",
+                    (true, _) if cache.has_ended(&of, &application.name) => "READY",
                     (true, _) => "STARTING",
                     (false, Some("FORCE_STOPPING")) => "FORCE_STOPPING",
                     (false, Some("READY") | None) => "READY",

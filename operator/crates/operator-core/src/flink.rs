@@ -115,6 +115,8 @@ struct Cluster<'a> {
     /// The state from which the run starts.
     state: Option<&'a str>,
     allows_non_restored_state: bool,
+    /// True if the job has ended by itself.
+    has_ended: bool,
     key: &'a ProgramKey,
     settings: &'a Settings,
     /// Those of the namespace, if the access key covers only some.
@@ -169,7 +171,8 @@ pub fn decide_flink(
     if let Some(chosen) = &observed.parallelism {
         flink.autoscaling = Some(chosen.clone());
     }
-    let mut step = lifecycle::advance(app, settings, flink, observed, now);
+    let obstacle = children.obstacles.values().next();
+    let mut step = lifecycle::advance(app, settings, flink, observed, obstacle, now);
     let version = status.application_version.unwrap_or_default();
     history::note_version(app, &mut step.flink, version, now);
     let change = history::Change {
@@ -183,8 +186,7 @@ pub fn decide_flink(
     status.last_snapshot_name = snapshot.map(|snapshot| snapshot.name.clone());
     status.last_snapshot_time = snapshot.map(|snapshot| snapshot.created.clone());
     status.phase = Some(step.phase.to_owned());
-    let states =
-        condition_states(&step.flink, step.phase, observed, children.obstacles.values().next());
+    let states = condition_states(&step.flink, step.phase, observed, obstacle);
     let generation = app.metadata.generation.unwrap_or_default();
     status.conditions = report(&status.conditions, &states, generation, now);
     let is_settled = changes.is_empty()
@@ -223,6 +225,7 @@ fn cluster<'a>(
         run: RunSettings::of_run(run),
         state: run.state.as_deref(),
         allows_non_restored_state: run.allows_non_restored_state,
+        has_ended: run.end_state.is_some(),
         key,
         settings,
         streams,
@@ -239,7 +242,8 @@ pub fn flink_job_id(app: &AnalyticsApp) -> Option<String> {
 /// job has ended.
 #[must_use]
 pub fn flink_job_record(app: &AnalyticsApp) -> Option<String> {
-    run(app)?.checkpoint.as_ref()?;
+    let run = run(app).filter(|run| run.checkpoint.is_some())?;
+    RunSettings::of_run(run).directory(app)?;
     flink_config_maps(app).pop()
 }
 
@@ -303,8 +307,23 @@ fn condition_states(
         (None, None, _) if observed.pods != 0 => "removing the pods of the last run".to_owned(),
         _ => String::new(),
     };
-    let ready = match phase {
-        "READY" => state(types::READY, false, reasons::STOPPED, "state is Stopped".to_owned()),
+    let end_state = flink.run.as_ref().and_then(|run| run.end_state.as_deref());
+    let why = flink.last_failure.clone();
+    let ready = match (phase, end_state) {
+        ("READY", None) => not_ready(reasons::STOPPED, "state is Stopped".to_owned()),
+        ("READY", Some(JobObserved::FINISHED)) => {
+            not_ready(reasons::STOPPED, "the job has finished".to_owned())
+        }
+        ("READY", Some(end)) => {
+            not_ready(reasons::FAILED, format!("the job is {end}: {}", why.unwrap_or_default()))
+        }
+        ("STARTING", _)
+            if flink.run.is_none()
+                && observed.pods == 0
+                && let Some(why) = why =>
+        {
+            not_ready(reasons::FAILED, why)
+        }
         _ if is_running => state(types::READY, true, reasons::RUNNING, String::new()),
         _ => state(types::READY, false, reasons::PODS_NOT_READY, doing.clone()),
     };
@@ -323,7 +342,7 @@ fn condition_states(
         (None, Some(why), _) => {
             state(types::DEGRADED, true, reasons::APPLICATION_WAITS, why.clone())
         }
-        (None, None, Some(why)) if !is_running => {
+        (None, None, Some(why)) if !is_running && end_state.is_none() => {
             state(types::DEGRADED, true, reasons::APPLICATION_WAITS, why)
         }
         _ if let Some(obstacle) = obstacle => {

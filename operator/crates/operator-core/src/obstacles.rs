@@ -86,8 +86,14 @@ impl UnreadyPod<'_> {
                 limit.unwrap_or("none")
             ));
         }
-        // The message is the end of the log. An error has its causes on the following lines.
-        let log = text(&end["message"]).trim();
+        // The message is the end of the log. An error has its causes on the following lines, in Java between stack frames.
+        let is_frame = |line: &&str| line.starts_with("\tat ") || line.starts_with("\t... ");
+        let log = text(&end["message"])
+            .lines()
+            .filter(|line| !is_frame(line))
+            .collect::<Vec<_>>()
+            .join("\n");
+        let log = log.trim();
         let last = log.rfind("Error: ").or_else(|| log.rfind('\n')).map_or(log, |at| &log[at..]);
         let last = last.split_whitespace().collect::<Vec<_>>().join(" ");
         let last = if last.is_empty() { format!("see the log of container {name}") } else { last };
@@ -179,6 +185,11 @@ mod tests {
         assert_eq!(
             ended(json!({"exitCode": 1, "message": log})),
             "pod p ends with exit code 1: Error: read keys Caused by: denied"
+        );
+        let trace = "a.B: one\n\tat c\nCaused by: d.NotFound: Main\n\tat e\n\t... 4 more\n";
+        assert_eq!(
+            ended(json!({"exitCode": 1, "message": trace})),
+            "pod p ends with exit code 1: Caused by: d.NotFound: Main"
         );
         assert_eq!(
             ended(json!({"exitCode": 2})),

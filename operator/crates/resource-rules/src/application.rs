@@ -1,9 +1,9 @@
-//! The version of an analytics application in the AWS API.
+//! The version of an analytics application in the AWS API, and the requests in its spec that are carried out once.
 
 use std::collections::BTreeMap;
 
 use resources::AnalyticsApp;
-use resources::analytics_app::{AnalyticsAppSpec, Snapshots};
+use resources::analytics_app::{AnalyticsAppSpec, FlinkRun, Restore, Snapshots};
 
 use crate::names;
 
@@ -43,6 +43,25 @@ fn without_requests(snapshots: &Snapshots) -> Snapshots {
         roll_back: None,
         ..snapshots.clone()
     }
+}
+
+/// The field `snapshots.restore` with which a run was started.
+#[must_use]
+pub fn restore_of_run(run: &FlinkRun) -> Option<Restore> {
+    serde_json::from_value(run.settings["restore"].clone()).ok()
+}
+
+/// The restore in the spec of an application on Flink, unless `worked`, the last run that has worked, was started with it.
+/// `allowNonRestoredState` does not make another request.
+#[must_use]
+pub fn pending_restore<'a>(
+    spec: &'a AnalyticsAppSpec,
+    worked: Option<&FlinkRun>,
+) -> Option<&'a Restore> {
+    let request = |restore: Restore| Restore { allow_non_restored_state: None, ..restore };
+    let done = worked.and_then(restore_of_run).map(request);
+    let wanted = spec.snapshots.as_ref()?.restore.as_ref()?;
+    (done != Some(request(wanted.clone()))).then_some(wanted)
 }
 
 /// The spec of an application that returns to an earlier version, which [`versioned_spec`] made.

@@ -229,13 +229,14 @@ pub struct Snapshots {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interval_seconds: Option<u32>,
 
-    /// The number of snapshots to keep. The oldest is deleted first. 10 when not set.
+    /// The number of snapshots to keep. The oldest is deleted first. With runtime Flink, snapshots
+    /// that take has named do not count, and stay. 10 when not set.
     #[schemars(range(min = 1, max = 1000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count_max: Option<u32>,
 
-    /// The state with which the application starts. With runtime SQL, the application returns to
-    /// snapshotName whenever that or requestTime changes.
+    /// The state with which the application starts. It is restored once, and again whenever type,
+    /// snapshotName or requestTime changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
 
@@ -270,8 +271,8 @@ pub struct Restore {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_name: Option<String>,
 
-    /// Any time, as in 2026-12-24T08:00:00Z. Change it to return to the same snapshot again, for
-    /// runtime SQL.
+    /// Any time, as in 2026-12-24T08:00:00Z. Change it to repeat the restore, or to start a job of
+    /// Flink that has ended.
     #[schemars(length(max = 64), extend("format" = "date-time"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request_time: Option<String>,

@@ -6,7 +6,7 @@ use application_catalog::Application;
 use aws_protocol::shapes::shapes;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
-use resources::analytics_app::Runtime;
+use resources::analytics_app::FlinkSnapshot;
 use serde_json::{Value, json};
 
 use super::{check_request, snapshots};
@@ -40,18 +40,24 @@ pub(crate) async fn run(
         let message = format!("Application {} already has a snapshot {name}.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }
-    if !application.should_run() {
+    if !application.should_run() || service.has_ended(&application) {
         let message = format!("Application {} does not run.", application.name);
         return Err(ApiError::new(ErrorCode::InvalidApplicationConfigurationException, message));
     }
-    // The spec has room for one name.
+    let flink = service.flink_state(&application);
+    let named = flink.snapshots.iter().filter(|snapshot| snapshot.is_named()).count();
+    if FlinkSnapshot::NAMED_MAX <= named {
+        let message =
+            format!("Application {} has {named} named snapshots; delete some.", application.name);
+        return Err(ApiError::new(ErrorCode::LimitExceededException, message));
+    }
+    // The spec has room for one name, until the operator has stored that name in the status.
     let pending = application.spec.snapshots.as_ref().and_then(|settings| settings.take.as_ref());
     let is_pending = |name: &&String| {
-        snapshots::find(service, &application, name).is_ok_and(|it| it.is_creating())
+        flink.pending_snapshot.as_ref().is_none_or(|begun| begun.name != **name)
+            && snapshots::find(service, &application, name).is_ok_and(|it| it.is_creating())
     };
-    if let Some(pending) =
-        pending.filter(|_| application.spec.runtime == Runtime::Sql).filter(is_pending)
-    {
+    if let Some(pending) = pending.filter(is_pending) {
         let message =
             format!("Application {} is still taking the snapshot {pending}.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));

@@ -6,7 +6,7 @@ use application_catalog::Application;
 use aws_protocol::shapes::{Within, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission, invalid_argument};
-use resource_rules::with_version;
+use resource_rules::{restore_of_run, with_version};
 use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus};
 
 use super::update_application::Output;
@@ -60,9 +60,11 @@ pub(crate) async fn run(
     let decide = |draft: &mut Draft<'_>| {
         let spec = with_version(&draft.application.spec, earlier.settings.clone());
         draft.application.spec = spec;
-        if let Some(snapshot) = &earlier.snapshot {
-            let snapshots = draft.application.spec.snapshots.get_or_insert_default();
-            snapshots.roll_back = Some(snapshot.clone());
+        let snapshots = draft.application.spec.snapshots.get_or_insert_default();
+        match &earlier.snapshot {
+            Some(snapshot) => snapshots.roll_back = Some(snapshot.clone()),
+            // The restore of the change that has failed is undone too.
+            None => snapshots.restore = state.run.as_ref().and_then(restore_of_run),
         }
         Ok(())
     };

@@ -6,7 +6,6 @@ use application_catalog::Application;
 use aws_protocol::shapes::{Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
-use jiff::Timestamp;
 use resources::analytics_app::{AppState, InputStartingPosition, RestoreType, Runtime};
 use serde_json::Value;
 
@@ -63,7 +62,8 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     let start = |application: &mut Application| {
-        if application.spec.state != Some(AppState::Stopped) {
+        let has_ended = service.has_ended(application);
+        if application.spec.state != Some(AppState::Stopped) && !has_ended {
             let message = format!("Application {} is already running.", application.name);
             return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
         }
@@ -78,17 +78,21 @@ pub(crate) async fn run(
             snapshots.restore = None;
         }
         let run = request.RunConfiguration.as_ref();
-        if let Some(run) =
-            run.filter(|run| !is_sql || run.ApplicationRestoreConfiguration.is_some())
-        {
-            let run = Run {
-                FlinkRunConfiguration: run.FlinkRunConfiguration.clone(),
-                ApplicationRestoreConfiguration: run.ApplicationRestoreConfiguration.clone(),
-            };
+        let run = Run {
+            FlinkRunConfiguration: run.and_then(|it| it.FlinkRunConfiguration.clone()),
+            ApplicationRestoreConfiguration: run
+                .and_then(|it| it.ApplicationRestoreConfiguration.clone()),
+        };
+        if !is_sql {
+            run.apply_to_flink(service, application)?;
+        } else if run.ApplicationRestoreConfiguration.is_some() {
             run.apply(service, &mut application.spec)?;
         }
-        let now = i64::try_from(service.now().0).unwrap_or(i64::MAX);
-        let now = Timestamp::from_millisecond(now).unwrap_or(Timestamp::MAX).to_string();
+        let now = service.now_as_text();
+        if has_ended {
+            let snapshots = application.spec.snapshots.get_or_insert_default();
+            snapshots.restore.get_or_insert_default().request_time = Some(now.clone());
+        }
         let restore = application.spec.snapshots.as_mut().and_then(|it| it.restore.as_mut());
         let mut begins_anew = false;
         if let Some(restore) = restore.filter(|_| is_sql) {

@@ -6,7 +6,7 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Checks, Each, Nested, Shape, Within, shapes};
 use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
-use resources::analytics_app::Runtime;
+use resources::analytics_app::{AppState, Runtime};
 use serde::Serialize;
 
 use super::create_application::CodeConfiguration;
@@ -186,8 +186,11 @@ impl Request {
                 ));
             }
         }
-        if let Some(run) = &self.RunConfigurationUpdate {
-            run.apply(service, spec)?;
+        let run = self.RunConfigurationUpdate.clone().unwrap_or_default();
+        run.apply_to_flink(service, draft.application)?;
+        // The change would start the job again.
+        if service.has_ended(draft.application) {
+            draft.application.spec.state = Some(AppState::Stopped);
         }
         configuration.map_or(Ok(()), |it| it.flink().apply(draft))
     }

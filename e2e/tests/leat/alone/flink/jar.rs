@@ -11,11 +11,11 @@ use aws_sdk_kinesis::config::retry::RetryConfig;
 use aws_sdk_kinesis::primitives::Blob;
 use e2e::cluster::{NAMESPACE, flink};
 use model::{Clock, SystemClock};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{SETTINGS, field, patch, site, wait_for, wait_until};
-use crate::alone::storage::{bucket, configure_storage, output, upload};
-use crate::deliveries::{Site, python};
+use crate::alone::storage::{bucket, configure_storage, upload};
+use crate::deliveries::Site;
 use crate::load::read_all;
 use crate::{config, installed};
 
@@ -53,13 +53,11 @@ async fn put_views(client: Client, stop: Arc<AtomicBool>) -> Views {
 }
 
 fn boto3(site: &Site, arguments: &[&str]) {
-    let mut command = python(&site.fixture, "boto3_flink.py");
-    output(command.args(arguments).env("AWS_ENDPOINT_URL", &installed().endpoint));
+    super::boto3(site, "boto3_flink.py", arguments);
 }
 
 fn enhanced_snapshots(site: &Site, step: &str) -> String {
-    let mut command = python(&site.fixture, "boto3_snapshots.py");
-    output(command.arg(step).env("AWS_ENDPOINT_URL", &installed().endpoint))
+    super::boto3(site, "boto3_snapshots.py", &[step])
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,11 +81,7 @@ async fn an_application_on_flink_counts_right_although_everything_is_killed() {
     tokio::time::sleep(Duration::from_millis(1700)).await;
     site.fixture.delete_pod("views-flink-jobmanager-0");
     wait_for(&site, RUN, "2 true");
-    // Settings that cannot start are given up for the previous ones.
-    patch(&site, r#"{"spec": {"flink": {"propertyGroups": {"InputStream0": {"fail": "now"}}}}}"#);
-    wait_for(&site, RUN, "4 true");
-    let why = field(&site, "{.status.conditions[?(@.type=='Degraded')].message}");
-    assert!(why.contains("the property fail is set"), "{why}");
+    roll_back_bad_updates(&site);
 
     stop.store(true, Ordering::Relaxed);
     let mut views = putting.await.unwrap();
@@ -134,7 +128,23 @@ async fn start(site: &Site) {
     };
     boto3(site, &["create", &arn("views").await, &arn("counts").await]);
     patch(site, SETTINGS);
-    boto3(site, &["start"]);
+    boto3(site, &["start-empty"]);
+}
+
+/// Settings that cannot start are given up for the previous ones.
+fn roll_back_bad_updates(site: &Site) {
+    let jar = |name: &str| json!({"url": format!("s3://lake/{name}")});
+    let throws = json!({"InputStream0": {"fail": "now"}});
+    for (run, flink, cause) in [
+        (4, json!({"jar": jar("none.jar")}), "fetch s3://lake/none.jar"),
+        (6, json!({"jar": jar("page-views.jar"), "entryClass": "no.Such"}), "no.Such"),
+        (8, json!({"entryClass": null, "propertyGroups": throws}), "the property fail is set"),
+    ] {
+        patch(site, &json!({"spec": {"flink": flink}}).to_string());
+        wait_for(site, RUN, &format!("{run} true"));
+        let why = field(site, "{.status.conditions[?(@.type=='Degraded')].message}");
+        assert!(why.contains(cause), "{why}");
+    }
 }
 
 /// Deletes ten TaskManagers and four JobManagers, and restarts Leat. The long run lets the job recover after each round. The

@@ -4,33 +4,12 @@ use std::time::{Duration, Instant};
 
 use aws_sdk_kinesis::primitives::Blob;
 use e2e::cluster::flink;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{CHANGE_MAX, SETTINGS, field, patch, site, wait_for};
+use super::{CHANGE_MAX, SETTINGS, create, field, patch, site_with_streams, wait_for};
 use crate::alone::storage::{bucket, upload};
 use crate::deliveries::Site;
 use crate::load::read_all;
-
-/// A site with the streams `views` and `results`, in one pod.
-fn site_with_streams(name: &str) -> Site {
-    let site = site(name);
-    for stream in ["views", "results"] {
-        site.fixture.apply(stream, "{shardCount: 1, pool: small}");
-    }
-    site.fixture.kubectl(&["wait", "--for=condition=Ready", "stream", "--all", "--timeout=300s"]);
-    site
-}
-
-/// Creates the application `views`, stopped and with checkpoints in the bucket of the site.
-fn create(site: &Site, mut spec: Value) {
-    let entry = |key: &str| json!({"name": "s3", "key": key});
-    let credentials = json!({"accessKeyIdRef": entry("id"), "secretAccessKeyRef": entry("secret")});
-    let s3 = json!({"bucket": "lake", "endpoint": site.s3.endpoint(), "credentials": credentials});
-    spec["checkpointing"] = json!({"intervalSeconds": 3, "s3": s3});
-    spec["state"] = "Stopped".into();
-    let app = json!({"apiVersion": "leat.dev/v1alpha1", "kind": "AnalyticsApp", "metadata": {"name": "views"}, "spec": spec});
-    site.fixture.namespace.apply(&app.to_string()).unwrap();
-}
 
 /// Puts views of a page until `results` has the page in upper case.
 async fn wait_for_result(site: &Site, page: &str) {
@@ -114,4 +93,50 @@ async fn an_application_in_python_runs_without_checkpoints() {
         r#"{"spec": {"state": "Running", "checkpointing": {"enabled": false, "intervalSeconds": null}}}"#,
     );
     wait_for_result(&site, "in python").await;
+}
+
+#[test]
+fn a_task_that_throws_is_rolled_back_and_a_failed_job_continues_from_its_checkpoint() {
+    let site = super::site("flink-throws");
+    let program = |value: &str| {
+        format!(
+            "CREATE TABLE numbers (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '10');
+            CREATE TABLE nowhere (n INT) WITH ('connector' = 'blackhole');
+            INSERT INTO nowhere SELECT {value} FROM numbers;"
+        )
+    };
+    let wait_for_run = |number: u32| {
+        wait_for(
+            &site,
+            "{.status.flink.run.number} {.status.flink.run.hasWorked}",
+            &format!("{number} true"),
+        );
+    };
+    create(&site, json!({"runtime": "Flink", "flink": {"sql": program("n")}}));
+    patch(&site, SETTINGS);
+    patch(&site, r#"{"spec": {"state": "Running"}}"#);
+    wait_for_run(1);
+    assert!(field(&site, "{.status.flink.run.checkpoint}").starts_with("s3a://lake/"));
+
+    let restore = json!({"type": "SKIP_RESTORE_FROM_SNAPSHOT"});
+    let flink = json!({"sql": program("CAST('x' || CAST(n AS STRING) AS INT)")});
+    patch(&site, &json!({"spec": {"flink": flink, "snapshots": {"restore": restore}}}).to_string());
+    wait_for_run(3);
+    site.fixture.wait_for_condition(
+        "aapp/views",
+        "Degraded",
+        &["RolledBack", "NumberFormatException"],
+    );
+
+    let flink = json!({"sql": program("n"), "configuration": {"restart-strategy.type": "disable"}});
+    patch(&site, &json!({"spec": {"flink": flink, "snapshots": null}}).to_string());
+    wait_for_run(4);
+    site.fixture.delete_pod("views-flink-taskmanager-0");
+    site.fixture.wait_for_condition("aapp/views", "Ready", &["False Failed: the job is FAILED"]);
+    patch(
+        &site,
+        r#"{"spec": {"snapshots": {"restore": {"requestTime": "2026-01-01T00:00:00Z"}}}}"#,
+    );
+    wait_for_run(5);
+    assert!(field(&site, "{.status.flink.snapshots[-1].location}").contains("/chk-"));
 }

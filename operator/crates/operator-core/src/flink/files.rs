@@ -15,6 +15,13 @@ pub(super) const START: &str = "start.sh";
 const START_SCRIPT: &str = include_str!("start.sh");
 /// Flink limits the parallelism to this number for as long as the state exists.
 const PARALLELISM_MAX: u32 = 720;
+/// The names of settings since Flink 1.20, and before.
+const RENAMED: [(&str, &str); 4] = [
+    ("execution.checkpointing.dir", "state.checkpoints.dir"),
+    ("execution.checkpointing.savepoint-dir", "state.savepoints.dir"),
+    ("execution.checkpointing.incremental", "state.backend.incremental"),
+    ("execution.checkpointing.data-inline-threshold", "state.storage.fs.memory-threshold"),
+];
 
 /// Where pods unpack a program in Python.
 pub(super) const PYTHON_DIR: &str = "/work/app/code";
@@ -35,6 +42,22 @@ pub(super) fn files(cluster: &Cluster<'_>) -> BTreeMap<String, ByteString> {
 
 /// Flink's configuration file. Settings of the user replace the defaults, except those that `resource_rules` refuses.
 fn configuration(cluster: &Cluster<'_>) -> String {
+    let own = cluster.run.flink.configuration.clone().unwrap_or_default();
+    let mut all = defaults(cluster);
+    // Both names, because `pods.image` can have any version.
+    for (name, old_name) in RENAMED {
+        // The operator looks for state in its own directories.
+        let of_user = own.get(name).or(own.get(old_name)).filter(|_| !name.ends_with("dir"));
+        if let Some(value) = of_user.or(all.get(name)).cloned() {
+            all.extend([(name, value.clone()), (old_name, value)]);
+        }
+    }
+    all.extend(own.iter().map(|(key, value)| (key.as_str(), value.clone())));
+    // A JSON string is also one in YAML.
+    all.iter().map(|(key, value)| format!("{}: {}\n", json!(key), json!(value))).collect()
+}
+
+fn defaults<'a>(cluster: &Cluster<'_>) -> BTreeMap<&'a str, String> {
     let run = &cluster.run;
     let checkpointing = &run.checkpointing;
     let parallelism = run.parallelism();
@@ -60,7 +83,10 @@ fn configuration(cluster: &Cluster<'_>) -> String {
     set("taskmanager.numberOfTaskSlots", &run.slots().to_string());
     set("taskmanager.memory.process.size", &format!("{memory:.0}b"));
     set("parallelism.default", &parallelism.to_string());
-    set("pipeline.max-parallelism", &PARALLELISM_MAX.max(parallelism).to_string());
+    // Flink refuses state with another value, and takes that of the state if none is set.
+    if cluster.state.is_none() {
+        set("pipeline.max-parallelism", &PARALLELISM_MAX.max(parallelism).to_string());
+    }
     set("metrics.reporter.prom.port", "9249");
     let reporter = "org.apache.flink.metrics.prometheus.PrometheusReporterFactory";
     set("metrics.reporter.prom.factory.class", reporter);
@@ -122,10 +148,7 @@ fn configuration(cluster: &Cluster<'_>) -> String {
             set("s3.path.style.access", "true");
         }
     }
-    let own = run.flink.configuration.iter().flatten();
-    all.extend(own.map(|(key, value)| (key.as_str(), value.clone())));
-    // A JSON string is also one in YAML.
-    all.iter().map(|(key, value)| format!("{key}: {}\n", json!(value))).collect()
+    all
 }
 
 fn logging(cluster: &Cluster<'_>) -> String {

@@ -19,6 +19,7 @@ const ERROR_CHARS_MAX: usize = 512;
 
 const IN_PROGRESS: &str = "IN_PROGRESS";
 const SUCCESSFUL: &str = "SUCCESSFUL";
+const START: &str = "StartApplication";
 const UPDATE: &str = "UpdateApplication";
 const ROLLBACK: &str = "RollbackApplication";
 
@@ -76,10 +77,14 @@ pub(super) fn note_operations(
     let mut is_part = false;
     if let Some(current) = current {
         // The pods of a change start after those before have ended.
-        is_part = next == Some("StartApplication") && current.operation != "StopApplication"
+        is_part = next == Some(START) && current.operation != "StopApplication"
             || next == Some(&*current.operation);
         let has_failed = change.phase == "STARTING" && error.is_some();
+        // The previous run has gone on, because the new one could not have started.
+        let is_refused =
+            flink.failed_digest.is_some() && [START, UPDATE].contains(&&*current.operation);
         let status = match next {
+            _ if is_settled && is_refused => Some("FAILED"),
             _ if is_settled => Some(SUCCESSFUL),
             _ if has_failed => Some("FAILED"),
             Some(ROLLBACK) if !is_part && error.is_some() => {
@@ -129,7 +134,7 @@ pub(super) fn note_operations(
 /// The name of the operation during which an application has this phase.
 fn operation(phase: &str) -> Option<&'static str> {
     match phase {
-        "STARTING" => Some("StartApplication"),
+        "STARTING" => Some(START),
         "STOPPING" | "FORCE_STOPPING" => Some("StopApplication"),
         "UPDATING" => Some(UPDATE),
         "ROLLING_BACK" => Some(ROLLBACK),

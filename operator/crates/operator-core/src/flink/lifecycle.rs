@@ -7,14 +7,15 @@
 //! Each step is stored in the status before it is carried out, and can be repeated: an operator that starts in between reads
 //! the status and continues.
 
+mod failures;
+mod next_run;
+mod retention;
+
 use model::UnixMillis;
-use resource_rules::application_version;
 use resources::AnalyticsApp;
 use resources::analytics_app::{
-    AppState, ChosenParallelism, FlinkRun, FlinkSnapshot, FlinkStatus, PendingSnapshot,
-    RestoreType, Snapshots,
+    AppState, ChosenParallelism, FlinkRun, FlinkSnapshot, FlinkStatus, PendingSnapshot, Snapshots,
 };
-use serde_json::json;
 
 use super::access::NamedStream;
 use super::autoscaling;
@@ -24,16 +25,14 @@ use crate::manifests::Settings;
 
 /// The time after which the newest state in the bucket is used if the JobManager does not answer.
 const UNREACHABLE_SECONDS_MAX: i64 = 300;
-/// The time for the first checkpoint of a run whose parallelism autoscaling has chosen. The cluster may have no room for its
-/// pods, and the application must not wait for that.
-const SCALED_START_SECONDS_MAX: i64 = 600;
-const SNAPSHOTS_MAX: u32 = 10;
 
 /// The state of an application's pods and of its job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FlinkObserved {
     /// The number of pods that exist.
     pub pods: u32,
+    /// The most restarts that a container of these pods has had.
+    pub restarts: u32,
     /// `None` if the JobManager does not answer.
     pub job: Option<JobObserved>,
     /// The progress of the pending snapshot in the status.
@@ -56,6 +55,8 @@ pub struct JobObserved {
     pub restored: Option<String>,
     /// The cause of the last failure.
     pub failure: Option<String>,
+    /// The number of failures, as far as Flink remembers them.
+    pub failures: u32,
 }
 
 /// How far Flink is with a snapshot.
@@ -98,11 +99,18 @@ struct DesiredState<'a> {
     app: &'a AnalyticsApp,
     settings: RunSettings,
     digest: String,
+    /// The chart's image of Flink, with VERSION in place of the version.
+    image: &'a str,
     is_stopped: bool,
     now: UnixMillis,
 }
 
 impl JobObserved {
+    /// In place of a state that a JobManager has forgotten: the job has failed or finished.
+    pub const ENDED: &str = "ENDED";
+    /// Flink deletes the checkpoints of a job in this state.
+    pub(super) const FINISHED: &str = "FINISHED";
+
     /// True if all tasks of the job run.
     #[must_use]
     pub fn is_running(&self) -> bool {
@@ -111,7 +119,7 @@ impl JobObserved {
 
     /// True if Flink does not start the job again by itself.
     pub(super) fn has_ended(&self) -> bool {
-        matches!(self.state.as_str(), "FAILED" | "CANCELED" | "FINISHED")
+        matches!(self.state.as_str(), "FAILED" | "CANCELED" | Self::FINISHED | Self::ENDED)
     }
 }
 
@@ -120,14 +128,16 @@ pub(super) fn advance(
     settings: &Settings,
     mut flink: FlinkStatus,
     observed: &FlinkObserved,
+    obstacle: Option<&String>,
     now: UnixMillis,
 ) -> Transition {
+    let image = &settings.flink_image;
     let settings = autoscaling::scaled(RunSettings::of(app, settings), app, &flink);
     let digest = settings.digest();
     let is_stopped = app.spec.state == Some(AppState::Stopped);
-    let wanted = DesiredState { app, settings, digest, is_stopped, now };
+    let wanted = DesiredState { app, settings, digest, image, is_stopped, now };
     match flink.run.take() {
-        Some(run) => continue_run(&wanted, run, flink, observed),
+        Some(run) => continue_run(&wanted, run, flink, observed, obstacle),
         None => begin_run(&wanted, flink, observed),
     }
 }
@@ -148,7 +158,7 @@ fn begin_run(
         (false, _) => wanted.starting(&flink),
     };
     if !wanted.is_stopped && observed.pods == 0 {
-        flink.run = start(wanted, &mut flink);
+        flink.run = next_run::start(wanted, &mut flink);
     }
     Transition { flink, phase, request: None }
 }
@@ -158,6 +168,7 @@ fn continue_run(
     mut run: FlinkRun,
     mut flink: FlinkStatus,
     observed: &FlinkObserved,
+    obstacle: Option<&String>,
 ) -> Transition {
     let job = observed.job.clone().unwrap_or_default();
     flink.job_state = Some(job.state.clone()).filter(|state| !state.is_empty());
@@ -167,18 +178,22 @@ fn continue_run(
     if run.has_worked && has_wanted_settings {
         flink.failed_digest = None;
     }
-    if run.has_worked && flink.failed_digest.is_none() {
+    let is_current = has_wanted_settings || flink.failed_digest.as_ref() == Some(&wanted.digest);
+    let must_end = wanted.is_stopped || !is_current;
+    if run.has_worked && flink.failed_digest.is_none() && (must_end || run.end_state.is_none()) {
         flink.last_failure = None;
     }
+    if !must_end && flink.pending_snapshot.is_none() {
+        failures::note_end(&mut run, &job, &mut flink);
+    }
 
-    let is_current = has_wanted_settings || flink.failed_digest.as_ref() == Some(&wanted.digest);
     let mut phase = match (wanted.is_stopped, is_current) {
         (true, _) => wanted.stopping(),
         (false, false) => wanted.changing(&run, &flink),
+        (false, true) if run.end_state.is_some() => "READY",
         (false, true) if run.has_worked || job.is_running() => "RUNNING",
         (false, true) => wanted.starting(&flink),
     };
-    let must_end = wanted.is_stopped || !is_current;
     if must_end && wanted.skips_snapshot(&run) {
         flink.pending_snapshot = None;
     }
@@ -190,23 +205,26 @@ fn continue_run(
         }
         follow_snapshot(wanted, pending, run, &mut flink, observed)
     } else if must_end {
-        match state_of_next(wanted, &flink, Some(&run), false) {
+        match next_run::state(wanted, &flink, Some(&run)) {
             // The application goes on, because it could not start again.
             Err(why) if !wanted.is_stopped && run.has_worked => {
                 flink.last_failure = Some(why);
+                if !wanted.rolls_back(&RunSettings::of_run(&run)) {
+                    flink.failed_digest = Some(wanted.digest.clone());
+                }
                 Some(run)
             }
             _ => end(wanted, run, &mut flink, observed),
         }
-    } else if run.has_worked || flink.previous_run.is_none() {
+    } else if run.has_worked {
         if job.is_running() {
-            request = keep_snapshots(wanted, &run, &mut flink);
-        } else if !run.has_worked && job.has_ended() {
-            flink.last_failure = Some(job.failure.unwrap_or(job.state));
+            request = retention::keep_snapshots(wanted, &run, &mut flink);
         }
         Some(run)
+    } else if let Some(why) = failures::of_start(&run, observed, obstacle, wanted.now) {
+        failures::give_up(wanted, run, &mut flink, &job, why)
     } else {
-        give_up(wanted, run, &mut flink, job)
+        Some(run)
     };
     if flink.run.is_none() {
         flink.was_stopped = wanted.is_stopped;
@@ -215,34 +233,6 @@ fn continue_run(
         }
     }
     Transition { flink, phase, request }
-}
-
-/// Ends a run that has not worked yet if its settings cannot start. The next run has the previous ones.
-fn give_up(
-    wanted: &DesiredState<'_>,
-    run: FlinkRun,
-    flink: &mut FlinkStatus,
-    job: JobObserved,
-) -> Option<FlinkRun> {
-    let before = flink.previous_run.as_ref().map(RunSettings::of_run).unwrap_or_default();
-    let settings = RunSettings::of_run(&run);
-    let is_scaled = autoscaling::chosen(wanted.app, flink).is_some()
-        && autoscaling::differ_only_in_parallelism(&before, &settings)
-        && before.parallelism() != settings.parallelism();
-    let is_late = SCALED_START_SECONDS_MAX < seconds_since(Some(&run.started), wanted.now);
-    let has_failed = job.has_ended() || is_scaled && is_late && !job.is_running();
-    if !has_failed {
-        return Some(run);
-    }
-    flink.last_failure = Some(job.failure.unwrap_or(job.state));
-    if is_scaled && let Some(chosen) = &mut flink.autoscaling {
-        chosen.failed = Some(chosen.parallelism);
-        chosen.parallelism = before.parallelism();
-        chosen.changed = text(wanted.now);
-    } else {
-        flink.failed_digest = Some(wanted.digest.clone());
-    }
-    None
 }
 
 impl DesiredState<'_> {
@@ -264,6 +254,8 @@ impl DesiredState<'_> {
         let before = RunSettings::of_run(run);
         if self.rolls_back(&before) {
             "ROLLING_BACK"
+        } else if run.end_state.is_some() {
+            "STARTING"
         } else if autoscaling::chosen(self.app, flink).is_some()
             && autoscaling::differ_only_in_parallelism(&before, &self.settings)
         {
@@ -311,85 +303,6 @@ fn note_origin(run: &FlinkRun, job: &JobObserved, flink: &mut FlinkStatus) {
     }
 }
 
-/// The next run. `None` if the state that it should start from does not exist.
-fn start(wanted: &DesiredState<'_>, flink: &mut FlinkStatus) -> Option<FlinkRun> {
-    let has_failed = flink.failed_digest.as_ref() == Some(&wanted.digest);
-    let returns_to = flink.previous_run.as_ref().filter(|_| has_failed).cloned();
-    let state = if returns_to.is_some() {
-        flink.snapshots.last().map(|snapshot| snapshot.location.clone())
-    } else {
-        match state_of_next(wanted, flink, flink.previous_run.as_ref(), flink.was_stopped) {
-            Ok(state) => state,
-            Err(why) => {
-                flink.last_failure = Some(why);
-                return None;
-            }
-        }
-    };
-    if returns_to.is_none() {
-        flink.failed_digest = None;
-        flink.last_failure = None;
-    }
-    flink.runs += 1;
-    let restore = wanted.settings.restore.clone().unwrap_or_default();
-    let run = FlinkRun {
-        number: flink.runs,
-        application_version: application_version(wanted.app),
-        digest: wanted.digest.clone(),
-        settings: json!(wanted.settings),
-        state,
-        allows_non_restored_state: restore.allow_non_restored_state == Some(true),
-        started: text(wanted.now),
-        ..FlinkRun::default()
-    };
-    Some(match returns_to {
-        None => run,
-        Some(FlinkRun { application_version, digest, mut settings, .. }) => {
-            // Later changes must not return to this snapshot again.
-            if let Some(name) = &wanted.settings.roll_back {
-                settings["rollBack"] = json!(name);
-            }
-            FlinkRun { application_version, digest, settings, ..run }
-        }
-    })
-}
-
-/// The state from which the run after `previous` starts; `None` for empty state. Fails if it does not exist.
-fn state_of_next(
-    wanted: &DesiredState<'_>,
-    flink: &FlinkStatus,
-    previous: Option<&FlinkRun>,
-    was_stopped: bool,
-) -> Result<Option<String>, String> {
-    let find = |name: &str| {
-        let found = flink.snapshots.iter().find(|snapshot| snapshot.name == name);
-        found.map(|snapshot| snapshot.location.clone())
-    };
-    let previous = previous.map(RunSettings::of_run);
-    if previous.as_ref().is_some_and(|previous| wanted.rolls_back(previous)) {
-        let name = wanted.settings.roll_back.clone().unwrap_or_default();
-        let missing = || format!("spec.snapshots.rollBack: there is no snapshot {name}");
-        return find(&name).map(Some).ok_or_else(missing);
-    }
-    let is_same_restore =
-        previous.is_some_and(|previous| previous.restore == wanted.settings.restore);
-    let continues = is_same_restore && !was_stopped;
-    let restore = wanted.settings.restore.clone().filter(|_| !continues).unwrap_or_default();
-    match restore.type_ {
-        None | Some(RestoreType::RestoreFromLatestSnapshot) => {
-            Ok(flink.snapshots.last().map(|snapshot| snapshot.location.clone()))
-        }
-        Some(RestoreType::SkipRestoreFromSnapshot) => Ok(None),
-        Some(RestoreType::RestoreFromCustomSnapshot) => {
-            let name = restore.snapshot_name.unwrap_or_default();
-            // A URL is the directory of a savepoint that another Flink wrote.
-            let found = find(&name).or_else(|| name.contains("://").then(|| name.clone()));
-            let field = "spec.snapshots.restore.snapshotName";
-            found.map(Some).ok_or_else(|| format!("{field}: there is no snapshot {name}"))
-        }
-    }
-}
-
 /// Ends a run: with a snapshot if the job can take one, else at its newest checkpoint. Returns the run until it has ended.
 fn end(
     wanted: &DesiredState<'_>,
@@ -401,7 +314,11 @@ fn end(
         // The next run starts where this one did.
         return None;
     }
-    let skips_snapshot = wanted.skips_snapshot(&run);
+    if run.end_state.as_deref() == Some(JobObserved::FINISHED) {
+        flink.previous_run = Some(run);
+        return None;
+    }
+    let skips_snapshot = wanted.skips_snapshot(&run) || run.end_state.is_some();
     let takes_snapshot = !skips_snapshot
         && wanted.snapshots().enabled != Some(false)
         && snapshot_directory(wanted.app, &run).is_some();
@@ -475,35 +392,6 @@ fn follow_snapshot(
         }
     }
     Some(run)
-}
-
-/// Takes the snapshots that the spec asks for, and deletes the oldest ones above the limit.
-fn keep_snapshots(
-    wanted: &DesiredState<'_>,
-    run: &FlinkRun,
-    flink: &mut FlinkStatus,
-) -> Option<JobRequest> {
-    if !run.has_worked || snapshot_directory(wanted.app, run).is_none() {
-        return None;
-    }
-    let settings = wanted.snapshots();
-    let asked = settings.take.clone();
-    let asked = asked.filter(|name| !flink.snapshots.iter().any(|it| it.name == *name));
-    let newest = flink.snapshots.last().map_or(&run.started, |snapshot| &snapshot.created);
-    let age = seconds_since(Some(newest), wanted.now);
-    let is_due = settings.interval_seconds.is_some_and(|interval| i64::from(interval) <= age);
-    let name = asked.or_else(|| is_due.then(|| text(wanted.now)));
-    if let Some(name) = name {
-        flink.pending_snapshot = Some(pending(run, name, false, wanted.now));
-        return None;
-    }
-    let count_max = settings.count_max.unwrap_or(SNAPSHOTS_MAX) as usize;
-    let unwanted = settings.delete.unwrap_or_default();
-    let at = flink.snapshots.iter().position(|snapshot| unwanted.contains(&snapshot.name));
-    let at = at.or_else(|| (count_max < flink.snapshots.len()).then_some(0))?;
-    let location = flink.snapshots.remove(at).location;
-    // Flink can delete only a directory whose name is known.
-    (!location.contains(ANY)).then_some(JobRequest::DeleteSnapshot(location))
 }
 
 fn pending(run: &FlinkRun, name: String, stops_job: bool, now: UnixMillis) -> PendingSnapshot {

@@ -116,7 +116,9 @@ pub(super) fn task_manager(cluster: &Cluster<'_>) -> Value {
         probes,
     };
     let name = names::task_manager_set(cluster.app);
-    stateful_set(cluster, TASK_MANAGER, &name, cluster.run.task_managers(), container)
+    // The JobManager stays after the end of the job, for its log and its dashboard.
+    let replicas = if cluster.has_ended { 0 } else { cluster.run.task_managers() };
+    stateful_set(cluster, TASK_MANAGER, &name, replicas, container)
 }
 
 /// The parts in which the two kinds of pods differ.
@@ -171,9 +173,10 @@ fn stateful_set(
         "image": image,
         "imagePullPolicy": pull_policy,
         "command": ["bash", format!("{FILES_DIR}/{START}")],
-        "args": args,
+        "args": args.iter().map(|arg| literal(arg)).collect::<Vec<String>>(),
         "env": environment(cluster, component),
         "ports": ports,
+        "terminationMessagePolicy": "FallbackToLogsOnError",
         "resources": resources,
         "volumeMounts": mounts,
         "securityContext": security,
@@ -277,11 +280,13 @@ fn environment(cluster: &Cluster<'_>, component: &str) -> Vec<EnvVar> {
         secret_variable("AWS_ACCESS_KEY_ID", &own("aws_access_key_id")),
         secret_variable("AWS_SECRET_ACCESS_KEY", &own("aws_secret_access_key")),
         variable("AWS_REGION", &cluster.settings.region),
-        variable("AWS_EC2_METADATA_DISABLED", "true"),
         variable("AWS_ENDPOINT_URL_KINESIS", endpoint),
         variable("AWS_ENDPOINT_URL_FIREHOSE", endpoint),
     ];
-    all.extend(s3_environment(cluster));
+    let s3_key = s3_environment(cluster);
+    // Without a key, the role of the instance can be the one for buckets.
+    all.extend((!s3_key.is_empty()).then(|| variable("AWS_EC2_METADATA_DISABLED", "true")));
+    all.extend(s3_key);
     if let Some((options, program)) = cluster.run.python().zip(cluster.run.flink.jar.as_ref()) {
         all.push(variable("PYTHON_PROGRAM", &program_path(program, "app.zip")));
         all.extend(options.get("jarfile").map(|path| variable("PYTHON_JARFILE", path)));
@@ -313,14 +318,23 @@ fn download_environment(cluster: &Cluster<'_>) -> Vec<EnvVar> {
 fn s3_environment(cluster: &Cluster<'_>) -> Vec<EnvVar> {
     let s3 = cluster.run.checkpointing.s3.as_ref();
     let Some(credentials) = s3.and_then(|s3| s3.credentials.as_ref()) else { return Vec::new() };
-    vec![
+    let mut all = vec![
         secret_variable("S3_ACCESS_KEY_ID", &credentials.access_key_id_ref),
         secret_variable("S3_SECRET_ACCESS_KEY", &credentials.secret_access_key_ref),
-    ]
+    ];
+    all.extend(
+        credentials.session_token_ref.iter().map(|of| secret_variable("S3_SESSION_TOKEN", of)),
+    );
+    all
 }
 
 fn variable(name: &str, value: &str) -> EnvVar {
-    EnvVar { name: name.to_owned(), value: Some(value.to_owned()), ..EnvVar::default() }
+    EnvVar { name: name.to_owned(), value: Some(literal(value)), ..EnvVar::default() }
+}
+
+/// Kubernetes would replace `$(NAME)` and `$$` in an argument or a variable.
+fn literal(text: &str) -> String {
+    text.replace('$', "$$")
 }
 
 fn secret_variable(name: &str, of: &SecretRef) -> EnvVar {

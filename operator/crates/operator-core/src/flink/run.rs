@@ -29,7 +29,7 @@ pub struct RunSettings {
     pub checkpointing: Checkpointing,
     #[serde(default)]
     pub pods: PodSettings,
-    /// A change of this field starts the application again, from that snapshot.
+    /// A change of this field starts the application again. Each request in it is carried out once.
     #[serde(default)]
     pub restore: Option<Restore>,
     /// As `restore`, but without a snapshot of the run before.

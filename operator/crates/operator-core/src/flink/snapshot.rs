@@ -10,8 +10,8 @@
 use std::time::Duration;
 
 use model::UnixMillis;
-use resource_rules::{names, validate_analytics_snapshot};
-use resources::analytics_app::{AppState, FlinkRun, PendingSnapshot, Runtime};
+use resource_rules::{names, pending_restore, validate_analytics_snapshot};
+use resources::analytics_app::{AppState, FlinkRun, FlinkStatus, PendingSnapshot, Runtime};
 use resources::analytics_snapshot::{
     BucketDirectory, ExportStatus, SnapshotApplication, SnapshotExport, SnapshotPhase,
 };
@@ -362,16 +362,20 @@ fn starts_from(app: &AnalyticsApp, savepoint: &BucketDirectory) -> bool {
     let is_it = |url: Option<&String>| {
         url.and_then(|url| BucketDirectory::of_url(url)).is_some_and(|it| it == *savepoint)
     };
-    let (run, wanted) = (super::run(app), app.spec.snapshots.clone().and_then(|it| it.restore));
+    let flink = app.status.as_ref().and_then(|status| status.flink.as_ref());
+    let restore = pending_restore(&app.spec, flink.and_then(FlinkStatus::last_working_run));
     let is_next = app.spec.state != Some(AppState::Stopped)
-        && is_it(wanted.as_ref().and_then(|restore| restore.snapshot_name.as_ref()))
-        && run.is_none_or(|run| RunSettings::of_run(run).restore != wanted);
+        && is_it(restore.and_then(|restore| restore.snapshot_name.as_ref()));
+    let run = super::run(app);
     is_next || run.is_some_and(|run| run.checkpoint.is_none() && is_it(run.state.as_ref()))
 }
 
 /// True if no other run of an application is about to begin.
 fn is_settled(app: &AnalyticsApp) -> bool {
-    app.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("RUNNING")
+    matches!(
+        app.status.as_ref().and_then(|status| status.phase.as_deref()),
+        Some("RUNNING" | "READY")
+    )
 }
 
 fn can_write_to(storage: &FlinkStorage, run: &FlinkRun) -> bool {

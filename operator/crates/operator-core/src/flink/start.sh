@@ -9,12 +9,24 @@ shift
 
 mkdir -p $work/conf $work/tmp $work/plugins
 cat $files/log4j.properties >$work/conf/log4j.properties
-{
-    cat $files/config.yaml
-    if [ -n "${S3_ACCESS_KEY_ID:-}" ]; then
-        printf 's3.access-key: "%s"\ns3.secret-key: "%s"\n' "$S3_ACCESS_KEY_ID" "$S3_SECRET_ACCESS_KEY"
-    fi
-} >$work/conf/config.yaml
+cat $files/config.yaml >$work/conf/config.yaml
+# add KEY VALUE: adds a setting, unless the value is empty or the user has set the key.
+add() {
+    local value=${2//$'\n'/}
+    [[ -z $value || $(<$files/config.yaml) == *\"$1\":* ]] || echo "$1: '${value//\'/\'\'}'" >>$work/conf/config.yaml
+}
+if [ -n "${S3_ACCESS_KEY_ID:-}" ]; then
+    add s3.access-key "$S3_ACCESS_KEY_ID"
+    add s3.secret-key "$S3_SECRET_ACCESS_KEY"
+    add s3.session.token "${S3_SESSION_TOKEN:-}"
+elif [[ $(<$files/config.yaml) != *.aws.credentials.provider\":* ]]; then
+    # By default, the plugin would send AWS_ACCESS_KEY_ID, which is the key for Leat. The provider for a web identity fails
+    # all requests if the pod has none.
+    s3a=org.apache.hadoop.fs.s3a
+    identity=$s3a.auth.IAMInstanceCredentialsProvider
+    [ -z "${AWS_WEB_IDENTITY_TOKEN_FILE:-}" ] || identity=com.amazonaws.auth.WebIdentityTokenCredentialsProvider
+    add s3.aws.credentials.provider $s3a.TemporaryAWSCredentialsProvider,$s3a.SimpleAWSCredentialsProvider,$identity
+fi
 
 # Flink's image has the plugin for S3 beside the others, which are in use.
 for plugin in "$home"/plugins/*; do
@@ -66,7 +78,7 @@ jobmanager)
     sizes=GET_JM_RESOURCE_PARAMS
     # With high availability, the leader publishes its own address. Otherwise, all pods use the name of the Service.
     address=()
-    [[ $(<$files/config.yaml) == *jobmanager.rpc.address:* ]] || address=(-D "jobmanager.rpc.address=$POD_IP")
+    [[ $(<$files/config.yaml) == *\"jobmanager.rpc.address\":* ]] || address=(-D "jobmanager.rpc.address=$POD_IP")
     # The newest state of the last run, which the container before this one has found.
     if [ -s $work/state ]; then
         set -- --fromSavepoint "$(cat $work/state)" "$@"
@@ -88,6 +100,12 @@ done < <("${java}java" -XX:TieredStopAtLevel=1 -cp "$home/bin/bash-java-utils.ja
 if [ ${#memory[@]} = 0 ]; then
     echo "Flink cannot divide the memory of the process; the reason is above." >&2
     exit 1
+fi
+
+# With the allocator of glibc, the memory of RocksDB grows until the pod is killed (FLINK-19125).
+jemalloc=/usr/lib/$HOSTTYPE-linux-gnu/libjemalloc.so.2
+if [ -e "$jemalloc" ] && [ "${DISABLE_JEMALLOC:-false}" = false ]; then
+    export LD_PRELOAD=${LD_PRELOAD:+$LD_PRELOAD:}$jemalloc
 fi
 
 # shellcheck disable=SC2086  # Several words each.

@@ -1,9 +1,14 @@
 //! The life of an application against a simulated Flink.
 
+mod failures;
+mod pods;
+mod start_script;
+mod state;
+
 use resource_rules::{Manifest, parse_manifests};
 use resources::analytics_app::{
-    AppState, Autoscaling, ChosenParallelism, FlinkApp, FlinkOperation, Restore, RestoreType,
-    S3Location,
+    AppState, Autoscaling, ChosenParallelism, FlinkApp, FlinkOperation, FlinkSnapshot, Restore,
+    RestoreType, S3Location,
 };
 use serde_json::json;
 
@@ -17,8 +22,8 @@ struct World {
     observed: FlinkObserved,
     /// The number of the next snapshot.
     snapshots: u32,
-    /// Settings with this argument fail.
-    fails_with: &'static str,
+    /// The number of a run, and what the operator sees of it in place of a job that works.
+    fault: Option<(u32, (FlinkObserved, Obstacles))>,
     /// True if the cluster has room for all pods.
     has_room: bool,
     /// True if the JobManager is lost after each snapshot.
@@ -52,7 +57,7 @@ fn world() -> World {
         children: FlinkChildren::default(),
         observed: FlinkObserved::default(),
         snapshots: 0,
-        fails_with: "fail",
+        fault: None,
         has_room: true,
         forgets_snapshots: false,
         now: UnixMillis(1_700_000_000_000),
@@ -94,11 +99,16 @@ impl World {
         if self.children.job_manager.is_none() {
             return;
         }
-        let fails = run.settings["flink"]["args"] == json!([self.fails_with]);
+        if let Some(fault) = self.fault.clone().filter(|(number, _)| *number == run.number) {
+            (self.observed, self.children.obstacles) = fault.1;
+            return;
+        }
+        let fails = run.settings["flink"]["args"] == json!(["fail"]);
         let job = self.observed.job.get_or_insert_default();
         job.state = if fails { "FAILED" } else { "RUNNING" }.to_owned();
         job.is_every_task_running = !fails && self.has_room;
         job.failure = fails.then(|| "it fails".to_owned());
+        job.failure = job.failure.take().or((!self.has_room).then(|| "no slots".to_owned()));
         let has_checkpoint = !fails && self.has_room;
         let id = names::hash("one");
         let directory = format!("{id}/checkpoints/{id}{id}{:016x}", run.number);
@@ -143,6 +153,31 @@ impl World {
         (run.number, run.state.as_deref())
     }
 
+    /// A condition, as `STATUS REASON: MESSAGE`.
+    fn condition(&self, type_: &str) -> String {
+        let found = crate::status::find(&self.app.status.as_ref().unwrap().conditions, type_);
+        found.map(|it| format!("{} {}: {}", it.status, it.reason, it.message)).unwrap_or_default()
+    }
+
+    /// An entry of the application's Secret.
+    fn file(&self, name: &str) -> String {
+        let data = self.children.shared["Secret"]["data"][name].clone();
+        String::from_utf8(serde_json::from_value::<k8s_openapi::ByteString>(data).unwrap().0)
+            .unwrap()
+    }
+
+    fn set_restore(&mut self, restore: Value) {
+        self.app.spec.snapshots.get_or_insert_default().restore =
+            serde_json::from_value(restore).unwrap();
+    }
+
+    fn stop_and_start(&mut self) -> String {
+        self.app.spec.state = Some(AppState::Stopped);
+        self.settle();
+        self.app.spec.state = None;
+        self.settle()
+    }
+
     fn set_argument(&mut self, argument: &str) {
         self.app.spec.flink.as_mut().unwrap().args = Some(vec![argument.to_owned()]);
     }
@@ -182,99 +217,6 @@ fn a_return_to_runtime_sql_cancels_the_operation_in_progress() {
     assert_eq!(flink.operations[0].status, "IN_PROGRESS");
     crate::application::end_flink_run(&mut flink, world.now);
     assert_eq!((&flink.run, &*flink.operations[0].status), (&None, "CANCELLED"));
-}
-
-#[test]
-fn default_resources_fit_those_in_the_spec() {
-    let check = |own: Value, [cpu, request, limit]: [Option<&str>; 3]| {
-        let mut world = world();
-        world.app.spec.pods = serde_json::from_value(json!({ "resources": own })).unwrap();
-        world.settle();
-        let set = world.children.task_manager.unwrap();
-        let found = &set["spec"]["template"]["spec"]["containers"][0]["resources"];
-        let (requests, limits) = (&found["requests"], &found["limits"]);
-        let found = [&requests["cpu"], &requests["memory"], &limits["memory"]].map(Value::as_str);
-        assert_eq!(found, [cpu, request, limit], "{own}");
-    };
-    check(json!({}), ["1", "4Gi", "4Gi"].map(Some));
-    check(json!({"limits": {"memory": "2Gi"}}), ["1", "2Gi", "2Gi"].map(Some));
-    check(json!({"limits": {"memory": "8Gi"}}), ["1", "4Gi", "8Gi"].map(Some));
-    check(json!({"limits": {"cpu": "500m"}}), ["500m", "4Gi", "4Gi"].map(Some));
-    check(json!({"requests": {"memory": "8Gi"}}), [None, Some("8Gi"), Some("8Gi")]);
-}
-
-#[test]
-fn settings_that_cannot_start_are_given_up() {
-    let mut world = world();
-    world.settle();
-    world.set_argument("fail");
-    assert_eq!(world.settle(), "UPDATING ROLLING_BACK RUNNING");
-    assert_eq!(world.run(), (3, Some("snapshot-1")));
-    let conditions = &world.app.status.as_ref().unwrap().conditions;
-    let degraded = conditions.iter().find(|it| it.type_ == types::DEGRADED).unwrap();
-    assert_eq!((degraded.reason.as_str(), degraded.status.as_str()), ("RolledBack", "True"));
-    assert!(degraded.message.ends_with("it fails"));
-    // Corrected settings are tried, and the earlier failure is forgotten.
-    world.set_argument("good");
-    assert_eq!(world.settle(), "UPDATING RUNNING");
-    assert_eq!((world.run(), &world.flink().failed_digest), ((4, Some("snapshot-2")), &None));
-}
-
-#[test]
-fn a_first_start_that_fails_waits_for_other_settings() {
-    let mut world = world();
-    world.set_argument("fail");
-    assert_eq!(world.settle(), "STARTING");
-    world.set_argument("good");
-    world.settle();
-    assert_eq!(world.run(), (2, None));
-}
-
-#[test]
-fn a_stopped_application_starts_from_the_snapshot_that_the_spec_names() {
-    let mut world = world();
-    world.settle();
-    for (restore, wanted) in [
-        (None, Some("snapshot-1")),
-        (Some((RestoreType::SkipRestoreFromSnapshot, None)), None),
-        (Some((RestoreType::RestoreFromCustomSnapshot, Some("0"))), Some("snapshot-1")),
-        (Some((RestoreType::RestoreFromCustomSnapshot, Some("s3://b/s"))), Some("s3://b/s")),
-    ] {
-        world.app.spec.state = Some(AppState::Stopped);
-        assert_eq!(world.settle(), "STOPPING READY");
-        assert_eq!((&world.flink().run, world.observed.pods), (&None, 0));
-        let first = world.flink().snapshots[0].name.clone();
-        let name = |name: &str| if name == "0" { first.clone() } else { name.to_owned() };
-        world.app.spec.snapshots.get_or_insert_default().restore =
-            restore.map(|(type_, snapshot)| Restore {
-                type_: Some(type_),
-                snapshot_name: snapshot.map(name),
-                ..Restore::default()
-            });
-        world.app.spec.state = None;
-        assert_eq!(world.settle(), "STARTING RUNNING");
-        assert_eq!(world.run().1, wanted);
-    }
-}
-
-#[test]
-fn snapshots_are_taken_when_asked_and_the_oldest_are_deleted() {
-    let mut world = world();
-    world.settle();
-    for name in ["one", "two", "three"] {
-        let snapshots = world.app.spec.snapshots.get_or_insert_default();
-        (snapshots.take, snapshots.count_max) = (Some(name.to_owned()), Some(2));
-        assert_eq!(world.settle(), "RUNNING");
-    }
-    let names = |world: &World| {
-        let snapshots = world.flink().snapshots.iter();
-        snapshots.map(|it| it.name.clone()).collect::<Vec<_>>().join(" ")
-    };
-    assert_eq!((names(&world).as_str(), world.run()), ("two three", (1, None)));
-    let snapshots = world.app.spec.snapshots.get_or_insert_default();
-    snapshots.delete = Some(vec!["two".to_owned(), "unknown".to_owned()]);
-    world.settle();
-    assert_eq!(names(&world), "three");
 }
 
 #[test]
@@ -436,98 +378,6 @@ fn the_history_has_a_limited_size() {
     let flink = world.flink();
     assert_eq!((flink.operations.len(), flink.versions.len()), (50, 16));
     assert_eq!(flink.versions.last().unwrap().version, 60);
-}
-
-#[test]
-fn programs_find_leat_and_have_no_right_to_create_pods() {
-    let mut world = world();
-    world.settle();
-    let secret = &world.children.shared["Secret"];
-    let entry = |name: &str| {
-        let data: k8s_openapi::ByteString =
-            serde_json::from_value(secret["data"][name].clone()).unwrap();
-        String::from_utf8(data.0).unwrap()
-    };
-    let properties: Value = serde_json::from_str(&entry("application_properties.json")).unwrap();
-    let endpoint =
-        json!({"aws.region": "us-east-1", "aws.endpoint": "http://leat.leat-system:4567"});
-    let wanted = json!([
-        {"PropertyGroupId": "In", "PropertyMap": endpoint},
-        {"PropertyGroupId": "Other", "PropertyMap": {"a": "b"}},
-    ]);
-    assert_eq!(properties, wanted);
-    let configuration = entry("config.yaml");
-    for line in ["taskmanager.numberOfTaskSlots: \"2\"", "high-availability.type: \"kubernetes\""] {
-        assert!(configuration.contains(line), "{configuration}");
-    }
-    let role = world.children.shared["Role"]["rules"].to_string();
-    assert!(!role.contains("pods") && !role.contains("secrets"), "{role}");
-    assert_eq!(world.children.task_manager.as_ref().unwrap()["spec"]["replicas"], 2);
-}
-
-#[test]
-fn an_access_key_covers_only_the_streams_that_a_program_names() {
-    let mut world = world();
-    let stream = |name: &str, resource: &str, is_delivery_stream| NamedStream {
-        is_delivery_stream,
-        name: name.to_owned(),
-        resource: resource.to_owned(),
-    };
-    world.observed.streams = vec![
-        stream("clicks", "clicks", false),
-        stream("Orders", "orders-1", false),
-        stream("other", "other", false),
-        stream("lake", "lake", true),
-        stream("archive", "archive", true),
-    ];
-    let properties = [
-        ("stream.arn", "arn:aws:kinesis:us-east-1:000000000000:stream/clicks"),
-        ("firehose", "arn:aws:firehose:us-east-1:000000000000:deliverystream/lake"),
-    ];
-    let properties = properties.map(|(key, value)| (key.to_owned(), value.to_owned()));
-    let rules = |world: &World, flink: FlinkApp| {
-        let rules = access::rules(&flink, &world.observed.streams);
-        let text = |rule: &Value| format!("{}: {}", rule["resources"][0], rule["resourceNames"]);
-        rules.iter().map(text).collect::<Vec<String>>().join(", ").replace('"', "")
-    };
-    let mut flink = FlinkApp {
-        property_groups: Some([("In".to_owned(), properties.into())].into()),
-        sql: Some("CREATE TABLE a (b INT) WITH ('stream' = 'Orders')".to_owned()),
-        ..FlinkApp::default()
-    };
-    assert!(rules(&world, flink.clone()).contains("streams: null, deliverystreams: null"));
-    flink.streams = Some(Vec::new());
-    let wanted = "streams: [clicks,orders-1], streams/records: [clicks,orders-1], \
-                  streams/consumers: [clicks,orders-1], deliverystreams: [lake], deliverystreams/records: [lake]";
-    assert_eq!(rules(&world, flink), wanted);
-    let named = FlinkApp { streams: Some(vec!["archive".to_owned()]), ..FlinkApp::default() };
-    assert_eq!(
-        rules(&world, named),
-        "deliverystreams: [archive], deliverystreams/records: [archive]"
-    );
-    let none = FlinkApp { streams: Some(Vec::new()), ..FlinkApp::default() };
-    assert_eq!(rules(&world, none), "");
-}
-
-#[test]
-fn a_program_in_python_is_a_zip_file_with_the_options_of_aws() {
-    let mut world = world();
-    let options = [("python", "main.py"), ("jarfile", "lib/k.jar"), ("pyFiles", "a.py, b")];
-    let options = options.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
-    let flink = world.app.spec.flink.as_mut().unwrap();
-    let groups = flink.property_groups.as_mut().unwrap();
-    groups.insert("kinesis.analytics.flink.run.options".to_owned(), options);
-    world.settle();
-    let set = world.children.job_manager.as_ref().unwrap().to_string();
-    for part in [
-        r#""--job-classname","org.apache.flink.client.python.PythonDriver""#,
-        r#""--python","/work/app/code/main.py""#,
-        r#"{"name":"PYTHON_JARFILE","value":"lib/k.jar"}"#,
-        r#"{"name":"PYTHON_PROGRAM","value":"/work/app/app.zip"}"#,
-    ] {
-        assert!(set.contains(part), "{part}: {set}");
-    }
-    assert!(!set.contains("--jars"));
 }
 
 #[test]

@@ -60,6 +60,14 @@ pub struct FlinkStatus {
     pub versions: Vec<FlinkVersion>,
 }
 
+impl FlinkStatus {
+    /// The last run that has worked.
+    #[must_use]
+    pub fn last_working_run(&self) -> Option<&FlinkRun> {
+        self.run.as_ref().filter(|run| run.has_worked).or(self.previous_run.as_ref())
+    }
+}
+
 /// One start of Flink.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -97,6 +105,11 @@ pub struct FlinkRun {
     /// The newest checkpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint: Option<String>,
+
+    /// The state in which the job has ended by itself, as in FINISHED. The run stays until the
+    /// application is stopped or changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub end_state: Option<String>,
 
     /// Since when the JobManager has not answered, RFC 3339.
     #[schemars(extend("format" = "date-time"))]
@@ -136,6 +149,17 @@ pub struct FlinkSnapshot {
 
     /// The version of the application in the AWS API that wrote it.
     pub application_version: u64,
+}
+
+impl FlinkSnapshot {
+    /// The limit on named snapshots of an application. Kubernetes limits the size of the status.
+    pub const NAMED_MAX: usize = 1000;
+
+    /// True if a user has named the snapshot. The names of the others are times, and no user's name has a colon.
+    #[must_use]
+    pub fn is_named(&self) -> bool {
+        !self.name.contains(':')
+    }
 }
 
 /// The parallelism that autoscaling has chosen.

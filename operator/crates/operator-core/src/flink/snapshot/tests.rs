@@ -216,5 +216,6 @@ fn a_deletion_waits_for_the_first_checkpoint_of_an_application_that_starts_from_
     world.run().settings["restore"] = restore;
     assert_eq!(world.step(), SnapshotStep::Wait(LOOK_PAUSE));
     world.run().checkpoint = Some("s3a://state/chk-1".into());
+    world.run().has_worked = true;
     assert_eq!(world.end_task(Ok(0)).1, SnapshotStep::Release);
 }
