@@ -64,13 +64,8 @@ pub(super) async fn reconcile(
             found.state = JobObserved::ENDED.to_owned();
         }
     }
-    observed.restarts = sets[..2]
-        .iter()
-        .copied()
-        .flatten()
-        .map(|set| parts.caches.restarts(set))
-        .max()
-        .unwrap_or(0);
+    let flink_sets = children.job_manager.iter().chain(&children.task_manager);
+    observed.restarts = flink_sets.map(|set| parts.caches.restarts(set)).max().unwrap_or(0);
     // A job that starts again or has ended has no load.
     let is_running = observed.job.as_ref().is_some_and(JobObserved::is_running);
     if let Some(job) = job.as_ref().filter(|_| autoscales(app) && is_running) {

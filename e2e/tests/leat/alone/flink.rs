@@ -23,8 +23,8 @@ const SETTINGS: &str = r#"{"spec": {
         "jobmanager.memory.process.size": "832m",
         "taskmanager.memory.managed.size": "128m",
         "restart-strategy.fixed-delay.delay": "1s",
-        "heartbeat.interval": "2s",
-        "heartbeat.timeout": "20s"}},
+        "heartbeat.interval": "2000",
+        "heartbeat.timeout": "20000"}},
     "pods": {"resources": {"requests": {"cpu": "50m", "memory": "1152Mi"}, "limits": {"memory": "1152Mi"}}}}}"#;
 
 /// A namespace and a bucket, on a cluster that has the image with Flink.

@@ -66,7 +66,11 @@ pub(super) fn note_operations(
         _ => false,
     };
     let next = operation(change.phase);
-    let is_begun = next.is_some() && change.phase_before.and_then(operation) != next;
+    let versions = change.version_before.filter(|before| *before != change.version);
+    // A correction after a failure can leave the phase as it is.
+    let is_retry =
+        versions.is_some() && flink.operations.last().is_some_and(|it| it.status == "FAILED");
+    let is_begun = next.is_some() && (is_retry || change.phase_before.and_then(operation) != next);
     let error = flink.last_failure.clone();
     let error = error.map(|error| error.chars().take(ERROR_CHARS_MAX).collect::<String>());
     let id = requested_id(app).filter(|id| !flink.operations.iter().any(|it| it.id == *id));
@@ -100,7 +104,6 @@ pub(super) fn note_operations(
             current.error = error.filter(|_| status == "FAILED");
         }
     }
-    let versions = change.version_before.filter(|before| *before != change.version);
     let mut begin = |operation: &str, status: &str| {
         let is_change = [UPDATE, ROLLBACK].contains(&operation);
         let run = flink.run.as_ref().or(flink.previous_run.as_ref());

@@ -3,7 +3,7 @@
 use model::UnixMillis;
 use resources::analytics_app::{FlinkRun, FlinkStatus};
 
-use super::{DesiredState, FlinkObserved, JobObserved};
+use super::{DesiredState, FlinkObserved, JobObserved, UNREACHABLE_SECONDS_MAX};
 use crate::flink::autoscaling;
 use crate::flink::run::RunSettings;
 use crate::flink::time::{seconds_since, text};
@@ -37,9 +37,12 @@ pub(super) fn of_start(
 ) -> Option<String> {
     let job = observed.job.clone().unwrap_or_default();
     let has_crashed = obstacle.is_some() && ATTEMPTS_MAX <= observed.restarts + 1;
-    // Tasks can take long to read large state.
-    let is_reading = job.state == "RUNNING" && job.failure.is_none() && obstacle.is_none();
-    let is_late = START_SECONDS_MAX < seconds_since(Some(&run.started), now) && !is_reading;
+    // Tasks can take long to read large state, and a JobManager can miss a request.
+    let needs_time = match &run.unreachable_since {
+        Some(since) => seconds_since(Some(since), now) < UNREACHABLE_SECONDS_MAX,
+        None => job.state == "RUNNING" && job.failure.is_none() && obstacle.is_none(),
+    };
+    let is_late = START_SECONDS_MAX < seconds_since(Some(&run.started), now) && !needs_time;
     let has_failed = job.has_ended() || has_crashed || ATTEMPTS_MAX <= job.failures || is_late;
     if job.is_running() || !has_failed {
         return None;

@@ -88,6 +88,9 @@ fn tasks_may_take_long_to_read_their_state() {
     let mut world = updated(with_job("RUNNING", 0));
     world.settle();
     assert_eq!((&*wait_ten_minutes(&mut world), world.run().0), ("UPDATING", 2));
+    // The JobManager misses one request.
+    world.observed.job = None;
+    assert_eq!((&*world.settle(), world.run().0), ("UPDATING", 2));
 }
 
 #[test]
@@ -118,6 +121,7 @@ fn a_version_that_cannot_start_is_named_at_once() {
     }
     assert!(operations(&world)[0].starts_with("StartApplication FAILED: spec.flink.version"));
     assert_eq!(set_version(&mut world, "1.19"), "STARTING RUNNING");
+    assert_eq!(operations(&world).pop().unwrap(), "StartApplication SUCCESSFUL");
     // The job is not stopped for it.
     assert_eq!((&*set_version(&mut world, "1.18"), world.run().0), ("UPDATING RUNNING", 1));
     assert!(operations(&world).pop().unwrap().starts_with("UpdateApplication FAILED"));
