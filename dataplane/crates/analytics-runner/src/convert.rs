@@ -1,6 +1,8 @@
 //! Converts the records of a step to rows, on several threads.
 
-use analytics::{Record, Rows};
+use std::collections::BTreeMap;
+
+use analytics::{Record, Rows, SourceEvent};
 use bytes::Bytes;
 use model::UnixMillis;
 use rayon::prelude::*;
@@ -17,6 +19,8 @@ const CHUNK_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Default)]
 pub(crate) struct InputRows {
+    /// The shards that the rows are from.
+    pub(crate) shards: Vec<SourceEvent>,
     /// The rows with the positions of their streams in the application.
     pub(crate) rows: Vec<(usize, Rows)>,
     pub(crate) refused: Vec<RefusedRecord>,
@@ -55,9 +59,15 @@ pub(crate) fn convert(app: &App, inputs: Vec<InputRecords>, reached: UnixMillis)
             let converter =
                 Converter { input, target, reads_record_ids: app.reads_record_ids, reached };
             let own = runs.iter().filter(|run| run.shard.0 as usize % input.targets.len() == at);
+            let shards: BTreeMap<_, _> = own.clone().map(|it| (it.shard, it.shard_range)).collect();
+            all.shards.extend(shards.into_iter().map(|(shard, range)| SourceEvent::Shard {
+                input: target,
+                name: shard.to_string(),
+                keys: range.starting().0..=range.ending().0,
+            }));
             let chunks: Vec<InputRows> =
                 chunks(own).par_iter().map(|parts| converter.convert(parts)).collect();
-            for InputRows { rows, refused } in chunks {
+            for InputRows { rows, refused, .. } in chunks {
                 all.rows.extend(rows);
                 all.refused.extend(refused);
             }

@@ -217,7 +217,7 @@ fn restore(
     checkpoint: &StoredCheckpoint,
 ) -> Result<(), StateError> {
     working.adopt(&checkpoint.directory, &checkpoint.manifest.files)?;
-    engine.restore(&checkpoint.read_engine()?)
+    engine.restore(&checkpoint.read_engine()?, checkpoint.manifest.format)
 }
 
 /// True if another attempt with the same checkpoint would fail, too.

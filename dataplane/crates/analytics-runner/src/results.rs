@@ -36,6 +36,7 @@ impl Results {
     ) -> Result<Results, StateError> {
         let mut refused = Vec::new();
         for part in parts {
+            part.shards.iter().for_each(|shard| engine.observe(shard));
             part.rows.into_iter().for_each(|(stream, rows)| engine.push(stream, rows));
             refused.extend(part.refused);
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use catalog::{Catalog, StreamUid};
 use delivery::FindShard;
 use futures_util::future::{select_all, try_join_all};
-use model::{Offset, SequenceNumber, ShardId, ShardState, StreamName, UnixMillis};
+use model::{HashKeyRange, Offset, SequenceNumber, ShardId, ShardState, StreamName, UnixMillis};
 use shard::{AppendError, OwnedRecord, ReadError, ReadRequest, ShardHandle};
 
 use crate::progress::Position;
@@ -47,6 +47,7 @@ pub(crate) struct Resume {
 struct InputShard {
     handle: ShardHandle,
     created: UnixMillis,
+    range: HashKeyRange,
     next: Offset,
     /// Records from this one on are new, and not before this time. Their own time is earlier if a clock was set back.
     first_new: (Offset, UnixMillis),
@@ -73,6 +74,7 @@ pub(crate) enum InputSource {
 pub(crate) struct RecordRun {
     pub(crate) shard: ShardId,
     shard_created: UnixMillis,
+    pub(crate) shard_range: HashKeyRange,
     /// The time of the rows.
     pub(crate) time: UnixMillis,
     pub(crate) records: Vec<OwnedRecord>,
@@ -168,6 +170,7 @@ impl InputReader {
                 let reader = InputShard {
                     handle,
                     created: shard.created,
+                    range: shard.range,
                     next,
                     first_new,
                     waiting: VecDeque::new(),
@@ -192,7 +195,8 @@ impl InputReader {
         for (id, shard) in &mut self.shards {
             while let Some((time, records)) = shard.waiting.pop_front_if(|it| it.0 < bound) {
                 shard.waiting_bytes -= records.iter().map(size_in_memory).sum::<usize>();
-                taken.push(RecordRun { shard: *id, shard_created: shard.created, time, records });
+                let (shard_created, shard_range) = (shard.created, shard.range);
+                taken.push(RecordRun { shard: *id, shard_created, shard_range, time, records });
             }
         }
         // The sort is stable: the order of the shards decides between records of the same time.

@@ -163,6 +163,30 @@ impl Aggregator {
     }
 
     pub(crate) fn add(&self, state: &mut State, values: &Values, row: usize) {
+        if let Values::Distinct(array, encoded) = values
+            && array.is_valid(row)
+        {
+            let (seen, value) =
+                (state.seen.get_or_insert_default(), Key::from(encoded.row(row).data()));
+            let bytes = 2 * size_of::<Key>() + value.heap_bytes();
+            if !seen.values.insert(value) {
+                return;
+            }
+            seen.memory_bytes += bytes;
+        }
+        self.accumulate(state, values, row);
+    }
+
+    /// As [`add`](Self::add), but does not keep the value for `DISTINCT`. Only a state of an earlier format has values then.
+    pub(crate) fn add_unseen(&self, state: &mut State, values: &Values, row: usize) {
+        match (values, &state.seen) {
+            (Values::Distinct(_, encoded), Some(seen))
+                if seen.values.contains(&encoded.row(row).data().into()) => {}
+            _ => self.accumulate(state, values, row),
+        }
+    }
+
+    fn accumulate(&self, state: &mut State, values: &Values, row: usize) {
         let array = values.array();
         let function = self.call.function;
         let is_positional = matches!(function, Aggregate::First | Aggregate::Last);
@@ -171,15 +195,6 @@ impl Aggregator {
             && (!is_positional || self.call.ignores_nulls)
         {
             return;
-        }
-        if let Values::Distinct(_, encoded) = values {
-            let (seen, value) =
-                (state.seen.get_or_insert_default(), Key::from(encoded.row(row).data()));
-            let bytes = 2 * size_of::<Key>() + value.heap_bytes();
-            if !seen.values.insert(value) {
-                return;
-            }
-            seen.memory_bytes += bytes;
         }
         if matches!(function, Aggregate::CountAll | Aggregate::Count) {
             state.count += 1;
@@ -348,7 +363,8 @@ impl Aggregator {
 /// state from each of them to the last of the older rows. When none is left, the newer rows become the older ones.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Sliding {
-    /// The last one is that of the oldest row.
+    /// The last one is that of the oldest row. An empty value stands for that of the next state, so that a long text which is
+    /// the result for many rows is stored once.
     older: Vec<State>,
     newer: Vec<State>,
     all_newer: State,
@@ -365,15 +381,21 @@ impl Sliding {
     /// Removes the oldest row.
     pub(crate) fn pop(&mut self, aggregator: &Aggregator) {
         if self.older.is_empty() {
-            let mut after = State::default();
             while let Some(mut row) = self.newer.pop() {
-                aggregator.merge(&mut row, &after);
-                after.clone_from(&row);
+                if let Some(after) = self.older.last_mut() {
+                    aggregator.merge(&mut row, after);
+                    if row.value.is_some() && row.value == after.value {
+                        after.value = Some(Box::default());
+                    }
+                }
                 self.older.push(row);
             }
             self.all_newer = State::default();
         }
-        self.older.pop();
+        let removed = self.older.pop().and_then(|oldest| oldest.value);
+        if let Some(next) = self.older.last_mut().filter(|it| it.value.as_deref() == Some(&[])) {
+            next.value = removed;
+        }
     }
 
     pub(crate) fn result(&self, aggregator: &Aggregator) -> Result<Scalar, Fault> {

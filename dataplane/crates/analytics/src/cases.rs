@@ -2,12 +2,15 @@
 
 mod compare;
 
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 use serde_yaml::Value;
 
 use crate::engine::{Engine, ErrorRow, Progress};
 use crate::error::SqlError;
 use crate::input::{Format, InputColumn, InputSchema, Record};
+use crate::operator::SourceEvent;
 use crate::plan::{Application, FlinkApplication, plan, plan_flink};
 use crate::rows::Rows;
 use crate::state::{StateError, StateStorage};
@@ -162,6 +165,17 @@ struct Prepared<'a> {
 }
 
 impl Prepared<'_> {
+    fn engine(&self, storage: &StateStorage) -> Result<Engine, CaseError> {
+        let engine = Engine::new(&self.application, &self.tables, storage.clone());
+        let mut engine = engine.map_err(CaseError)?;
+        for (input, (stream, _)) in self.inputs.iter().enumerate() {
+            let own = self.records.iter().filter(|(name, _)| name.is_none_or(|it| it == stream));
+            let shards = own.map(|(_, record)| record.shard).collect();
+            shard_events(input, shards).for_each(|event| engine.observe(&event));
+        }
+        Ok(engine)
+    }
+
     /// Gives records to the engine. Returns the positions of those that were refused, with the reasons.
     fn push(
         &self,
@@ -180,6 +194,15 @@ impl Prepared<'_> {
         }
         refused
     }
+}
+
+/// A stream has the shards that its records name, side by side.
+fn shard_events(input: usize, shards: BTreeSet<&str>) -> impl Iterator<Item = SourceEvent> {
+    let count = shards.len() as u128;
+    shards.into_iter().zip(0..).map(move |(name, key)| {
+        let last = if key + 1 == count { u128::MAX } else { key };
+        SourceEvent::Shard { input, name: name.to_owned(), keys: key..=last }
+    })
 }
 
 /// The output of an application.
@@ -226,8 +249,7 @@ impl Case {
             }
             (Err(error), None) => return Ok(Outcome::Failed(self.refusal(&error))),
         };
-        let mut engine = Engine::new(&prepared.application, &prepared.tables, storage.clone())
-            .map_err(CaseError)?;
+        let mut engine = prepared.engine(storage)?;
         let mut found = Found::default();
         for (number, records) in prepared.records.chunks(batch).enumerate() {
             let refused = prepared.push(&mut engine, records).into_iter();
@@ -236,6 +258,7 @@ impl Case {
             engine = between(&prepared, engine);
         }
         if let Some(clock) = &self.input.clock {
+            engine.observe(&SourceEvent::End);
             found.add(engine.advance(moment(clock)?)?)?;
         }
         Ok(self.compare(&prepared.application, &found))

@@ -5,8 +5,10 @@ mod pump;
 mod stream;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod watermark_tests;
 
-use crate::operator::RowFault;
+use crate::operator::{RowFault, SourceEvent};
 use crate::plan::Application;
 use crate::rows::Rows;
 use crate::state::{Checkpoint, Loader, RowQueue, StateError, StatePart, StateStorage};
@@ -15,9 +17,9 @@ use pump::{Pump, Tables};
 use stream::{PumpResults, Stream};
 
 /// The version of checkpoints. It must change when the same code gets other operators, or an operator other state.
-pub const STATE_FORMAT: u32 = 2;
-/// Format 1 differs only in that it has no partial values.
-pub const READABLE_STATE_FORMATS: [u32; 2] = [1, STATE_FORMAT];
+pub const STATE_FORMAT: u32 = 3;
+/// Format 1 has no partial values. Formats 1 and 2 have a watermark for each shard, and the values of `DISTINCT` in each window.
+pub const READABLE_STATE_FORMATS: [u32; 3] = [1, 2, STATE_FORMAT];
 
 /// A running application.
 pub struct Engine {
@@ -121,6 +123,12 @@ impl Engine {
         self.pumps.iter().filter_map(Pump::watermark).min()
     }
 
+    /// Learns something about an input. A restored engine must learn it again.
+    pub fn observe(&mut self, event: &SourceEvent) {
+        let operators = self.pumps.iter_mut().flat_map(Pump::operators);
+        operators.for_each(|it| it.operator.observe(event));
+    }
+
     /// Adds rows of an input. They are processed with the next [`advance`](Self::advance). Their times must not be before the
     /// last bound, nor before those of earlier rows of the same input.
     pub fn push(&mut self, input: usize, rows: Rows) {
@@ -182,9 +190,9 @@ impl Engine {
     ///
     /// # Errors
     /// The checkpoint is damaged, or one of its files cannot be read.
-    pub fn restore(&mut self, checkpoint: &[u8]) -> Result<(), StateError> {
+    pub fn restore(&mut self, checkpoint: &[u8], format: u32) -> Result<(), StateError> {
         let files = self.storage.files.clone();
-        let mut loader = Loader::new(checkpoint, &*files);
+        let mut loader = Loader::new(checkpoint, format, &*files);
         self.state().into_iter().try_for_each(|part| part.restore(&mut loader))?;
         let other =
             || StateError::Damaged("the checkpoint is that of another application".to_owned());

@@ -21,10 +21,13 @@ use arrow_select::interleave::interleave;
 use arrow_select::take;
 use serde::{Deserialize, Serialize};
 
-use crate::rows::{Rows, Scalar, array, scalar};
+use crate::rows::{BATCH, Rows, Scalar, array, array_bytes, scalar};
 use crate::types::Type;
 use arguments::Arguments;
 use convert::{Conversion, convert};
+
+const ROW_BYTES_MAX: usize = 64 << 20;
+const QUOTED_LENGTH_MAX: usize = 64;
 
 /// An expression with its type.
 #[derive(Clone, Debug, PartialEq)]
@@ -199,7 +202,11 @@ impl Expression {
     /// # Errors
     /// There is no value for at least one of the rows.
     pub(crate) fn array(&self, rows: &Rows) -> Result<ArrayRef, Fault> {
-        Ok(self.evaluate(rows)?.into_array(rows.len()))
+        let value = self.evaluate(rows)?;
+        if let Value::Constant(one) = &value {
+            check_size(array_bytes(one) * rows.len(), rows.len())?;
+        }
+        Ok(value.into_array(rows.len()))
     }
 
     /// The value of an expression without columns and times. `None` if it fails.
@@ -286,6 +293,33 @@ impl Expression {
             | Node::Window(_) => self.node.clone(),
         };
         Expression { node, kind: self.kind.clone() }
+    }
+}
+
+/// The values of expressions for each row.
+pub(crate) fn arrays(expressions: &[Expression], rows: &Rows) -> Result<Vec<ArrayRef>, Fault> {
+    let mut bytes = 0;
+    let array = |expression: &Expression| {
+        let array = expression.array(rows)?;
+        bytes += array_bytes(&array);
+        check_size(bytes, rows.len()).map(|()| array)
+    };
+    expressions.iter().map(array).collect()
+}
+
+/// Fails if the results for this number of rows are too large. Operators then try fewer rows.
+pub(crate) fn check_size(bytes: usize, rows: usize) -> Result<(), Fault> {
+    match bytes <= if rows == 1 { ROW_BYTES_MAX } else { 4 * BATCH.bytes } {
+        true => Ok(()),
+        false => Err(Fault::new("the row would have more than 64 MiB")),
+    }
+}
+
+/// A text in quotes, for a message. Many errors with a long text would fill the memory.
+pub(crate) fn quoted(text: &str) -> String {
+    match text.char_indices().nth(QUOTED_LENGTH_MAX) {
+        Some((end, _)) => format!("{:?}…", &text[..end]),
+        None => format!("{text:?}"),
     }
 }
 

@@ -41,6 +41,7 @@ pub use error::SqlError;
 pub use input::{
     Format, InputColumn, InputSchema, Record, SchemaError, discover, discover_for_query,
 };
+pub use operator::SourceEvent;
 pub use output::{ERROR_STREAM, OutputFormat, RefusedRow, error_rows, error_stream};
 pub use plan::{
     Application, FlinkApplication, ParseTypeError, RESULT, SinkConnector, TableSink, TableSource,

@@ -1,6 +1,7 @@
 //! The operators of a running query. Each receives batches of rows, and passes others to the next one.
 
 pub(crate) mod distinct;
+pub(crate) mod distinct_values;
 mod event_time;
 pub(crate) mod forest;
 pub(crate) mod group;
@@ -29,9 +30,20 @@ pub(crate) mod window;
 pub(crate) mod window_group;
 pub(crate) mod windows;
 
+use std::ops::RangeInclusive;
+
 use crate::expression::Fault;
-use crate::rows::Rows;
+use crate::rows::{BATCH, Rows};
 use crate::state::{StatePart, StateResult};
+
+/// What an engine must know about its inputs besides their rows. Checkpoints do not have it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SourceEvent {
+    /// The hash keys of a shard, before its rows. Otherwise the shard counts as the only one of its stream.
+    Shard { input: usize, name: String, keys: RangeInclusive<u128> },
+    /// No further record will come, so watermarks can go on with the clock.
+    End,
+}
 
 pub(crate) trait Operator: Send {
     /// Processes rows of an input.
@@ -41,6 +53,8 @@ pub(crate) trait Operator: Send {
     fn advance(&mut self, _input: usize, bound: i64, _out: &mut dyn Output) -> StateResult<i64> {
         Ok(bound)
     }
+
+    fn observe(&mut self, _event: &SourceEvent) {}
 
     /// All that the operator keeps for later results. Checkpoints have the parts in this order.
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
@@ -93,27 +107,56 @@ impl dyn Output + '_ {
     pub(crate) fn fail(&mut self, time: i64, fault: Fault) {
         self.report(RowFault { time, message: fault.0, late: None });
     }
+}
 
-    /// Returns all rows with the result of `evaluate`. If that fails, it is called with parts of them, so that only the rows
-    /// for which it fails are reported and left out.
-    pub(crate) fn valid_parts<T>(
+/// Divides a batch into the parts for which a calculation succeeds. It fails for a row with an error, and for several rows
+/// whose results are too large together.
+pub(crate) struct ValidParts(Vec<Rows>);
+
+impl ValidParts {
+    pub(crate) fn new(rows: Rows) -> ValidParts {
+        ValidParts(vec![rows])
+    }
+
+    /// The next rows with the result of `evaluate`. Reports and leaves out the single rows for which it fails.
+    pub(crate) fn next<T>(
         &mut self,
-        rows: Rows,
+        out: &mut dyn Output,
         evaluate: impl Fn(&Rows) -> Result<T, Fault>,
-    ) -> Vec<(Rows, T)> {
-        let (mut parts, mut open) = (Vec::new(), vec![rows]);
-        while let Some(rows) = open.pop() {
+    ) -> Option<(Rows, T)> {
+        while let Some(rows) = self.0.pop() {
             match evaluate(&rows) {
-                Ok(result) => parts.push((rows, result)),
+                Ok(result) => return Some((rows, result)),
                 // An expression without columns can fail even then.
                 Err(_) if rows.is_empty() => {}
-                Err(fault) if rows.len() == 1 => self.fail(rows.times.value(0), fault),
+                Err(fault) if rows.len() == 1 => out.fail(rows.times.value(0), fault),
                 Err(_) => {
                     let half = rows.len() / 2;
-                    open.extend([rows.slice(half, rows.len() - half), rows.slice(0, half)]);
+                    self.0.extend([rows.slice(half, rows.len() - half), rows.slice(0, half)]);
                 }
             }
         }
-        parts
+        None
+    }
+}
+
+/// Counts the bytes by which a state can have grown, so that an operator seldom has to measure it.
+#[derive(Default)]
+pub(crate) struct Growth(usize);
+
+impl Growth {
+    /// Calls [`Output::limit_memory`] after each batch of bytes.
+    pub(crate) fn add<'a, S: AsMut<[&'a mut dyn StatePart]>>(
+        &mut self,
+        bytes: usize,
+        state: impl FnOnce() -> S,
+        out: &mut dyn Output,
+    ) -> StateResult {
+        self.0 += bytes;
+        if self.0 < BATCH.bytes {
+            return Ok(());
+        }
+        self.0 = 0;
+        out.limit_memory(state().as_mut())
     }
 }

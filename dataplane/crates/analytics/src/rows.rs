@@ -47,6 +47,17 @@ pub enum Scalar {
     Bytes(Vec<u8>),
 }
 
+impl Scalar {
+    /// The size of a text or a binary value.
+    pub(crate) fn heap_bytes(&self) -> usize {
+        match self {
+            Scalar::Text(text) => text.len(),
+            Scalar::Bytes(bytes) => bytes.len(),
+            _ => 0,
+        }
+    }
+}
+
 impl Rows {
     #[must_use]
     pub fn len(&self) -> usize {

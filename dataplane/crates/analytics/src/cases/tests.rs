@@ -50,9 +50,8 @@ fn cases_pass_when_each_batch_starts_from_a_checkpoint() {
         // Later changes are not in the checkpoint, although it is written after them.
         prepared.push(&mut engine, &prepared.records[prepared.records.len() - 1..]);
         engine.advance(i64::MAX / 2).unwrap();
-        let mut restored =
-            Engine::new(&prepared.application, &prepared.tables, storage.clone()).unwrap();
-        restored.restore(&checkpoint.write().unwrap().bytes).unwrap();
+        let mut restored = prepared.engine(&storage).unwrap();
+        restored.restore(&checkpoint.write().unwrap().bytes, crate::STATE_FORMAT).unwrap();
         restored
     });
 }
@@ -91,8 +90,8 @@ expected: {streams: {OUT1: {order: exact, rows: []}}}
 
 /// The results of the steps that end after `restart`. Records before `from` are not read.
 fn results_after(prepared: &Prepared<'_>, from: i64, restart: i64, clock: i64) -> Vec<String> {
-    let Prepared { application, tables, records, .. } = prepared;
-    let mut engine = Engine::new(application, tables, StateStorage::in_memory()).unwrap();
+    let Prepared { application, records, .. } = prepared;
+    let mut engine = prepared.engine(&StateStorage::in_memory()).unwrap();
     let mut results = Vec::new();
     let mut bounds: Vec<i64> = records.iter().map(|(_, record)| record.time + 1).collect();
     bounds.extend([clock]);

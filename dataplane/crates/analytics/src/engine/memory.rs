@@ -47,17 +47,19 @@ impl MemoryBudget {
     }
 
     /// Measures the state of the operator that runs or has just run, whose last size is `bytes`. If the budget is exceeded,
-    /// spills it unless it has less than an eighth of the budget. Other operators cannot be spilled now, because they may
-    /// be waiting for this one.
+    /// spills it, unless it is small and the excess is too. Other operators cannot be spilled now, because they may be waiting
+    /// for this one.
     pub(super) fn spill_if_exceeded(
         &mut self,
         state: &mut [&mut dyn StatePart],
         bytes: &mut usize,
     ) -> StateResult {
         self.measure(state, bytes);
-        if self.spill_bytes < self.bytes && self.spill_bytes / 8 < *bytes {
+        let is_urgent = self.bytes_max / 4 * 3 < self.bytes;
+        if is_urgent || self.spill_bytes < self.bytes && self.spill_bytes / 8 < *bytes {
             self.has_spilled = true;
             self.spill(state, bytes)?;
+            self.check_remaining(*bytes)?;
         }
         Ok(())
     }
@@ -67,10 +69,16 @@ impl MemoryBudget {
         if std::mem::take(&mut self.has_spilled) || self.spill_bytes < self.bytes {
             let mut large = operators.into_iter().filter(|measured| 0 < measured.bytes);
             large.try_for_each(|it| self.spill(&mut it.operator.state(), &mut it.bytes))?;
-            if self.bytes_max / 2 < self.bytes {
-                return Err(StateError::TooLarge("the index of the spilled state"));
-            }
+            self.check_remaining(self.bytes)?;
         }
         Ok(())
+    }
+
+    /// Fails if too much stays in memory after a spill.
+    fn check_remaining(&self, bytes: usize) -> StateResult {
+        match bytes <= self.bytes_max / 2 {
+            true => Ok(()),
+            false => Err(StateError::TooLarge("the index of the spilled state")),
+        }
     }
 }

@@ -94,7 +94,9 @@ impl Pump {
             }
             Plan::Filter { condition, .. } => Box::new(Filter(condition.clone())),
             Plan::Project { input, columns, time } => {
-                Box::new(Project::new(columns, time.as_ref(), input.held_for()))
+                let keeps_peers = matches!(**input, Plan::InOrder { keeps_peers: true, .. });
+                let peers_bytes_max = keeps_peers.then_some(storage.memory_bytes_max / 2);
+                Box::new(Project::new(columns, time.as_ref(), input.held_for(), peers_bytes_max))
             }
             Plan::Group { keys, time_column, calls, .. } => {
                 Box::new(GroupBy::new(keys, *time_column, calls, storage))

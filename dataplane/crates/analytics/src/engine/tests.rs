@@ -55,6 +55,9 @@ fn results(
             data: text.as_bytes(),
             ..Record::default()
         });
+        if records.is_empty() {
+            engine.observe(&SourceEvent::End);
+        }
         engine.push(0, schema.read(&converted.collect::<Vec<_>>()).0);
         let mut progress =
             engine.advance(records.last().map_or(START + 86_400_000, |(time, _)| *time)).unwrap();
@@ -66,7 +69,7 @@ fn results(
         if restarts {
             let checkpoint = engine.checkpoint().unwrap().write().unwrap();
             engine = new_engine();
-            engine.restore(&checkpoint.bytes).unwrap();
+            engine.restore(&checkpoint.bytes, STATE_FORMAT).unwrap();
         }
     }
     (results.into_iter().map(|text| String::from_utf8(text).unwrap()).collect(), errors)

@@ -13,7 +13,7 @@ use arrow_array::{
 };
 use fancy_regex::Regex;
 
-use super::{Fault, Value};
+use super::{Fault, Value, check_size};
 use crate::types::Type;
 
 pub(crate) struct Arguments<'a> {
@@ -83,6 +83,19 @@ impl<'a> Arguments<'a> {
     {
         let results: A = (0..self.rows).map(function).collect::<Result<A, Fault>>()?;
         Ok(Arc::new(results))
+    }
+
+    /// As [`collect`](Self::collect) for texts, which can be much longer than the arguments.
+    pub(crate) fn collect_texts(
+        &self,
+        mut function: impl FnMut(usize) -> Result<Option<String>, Fault>,
+    ) -> Result<ArrayRef, Fault> {
+        let mut bytes = 0;
+        self.collect::<LargeStringArray, _>(|row| {
+            let text = function(row)?;
+            bytes += text.as_ref().map_or(0, String::len);
+            check_size(bytes, self.rows).map(|()| text)
+        })
     }
 }
 

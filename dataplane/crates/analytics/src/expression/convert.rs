@@ -6,9 +6,9 @@ use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
 use arrow_array::{Array, ArrayRef, Float64Array};
 
-use super::Fault;
 use super::datetime::{interval_text, parse_interval};
 use super::digits::{check_range, decimal_text, number, real, too_large};
+use super::{Fault, check_size, quoted};
 use crate::rows::{Scalar, array, scalar};
 use crate::time::{self, time_of_day};
 use crate::types::Type;
@@ -94,6 +94,7 @@ pub(crate) fn convert(
                 return Ok(values);
             }
         }
+        (_, Type::Char(length)) => check_size(*length as usize * values.len(), values.len())?,
         _ => {}
     }
     let converted = (0..values.len()).map(|row| {
@@ -117,7 +118,7 @@ fn one(value: Scalar, from: &Type, to: &Type, conversion: Conversion) -> Result<
         (Scalar::Text(text), _, Type::Timestamp)
             if text.trim().len() != "yyyy-MM-dd HH:mm:ss".len() || text.contains('T') =>
         {
-            Err(Fault::new(format!("{text:?} does not have the form yyyy-MM-dd HH:mm:ss")))
+            Err(Fault::new(format!("{} does not have the form yyyy-MM-dd HH:mm:ss", quoted(&text))))
         }
         (Scalar::Text(text), _, to) => parsed(&text, to),
         (Scalar::Long(millis), Type::Timestamp, to @ Type::Date) => {
@@ -154,18 +155,17 @@ fn one_of_flink(value: Scalar, from: &Type, to: &Type) -> Result<Scalar, Fault> 
         (Scalar::Text(text), _, Type::Boolean) => match text.trim().to_lowercase().as_str() {
             "t" | "true" | "y" | "yes" | "1" => Ok(Scalar::Boolean(true)),
             "f" | "false" | "n" | "no" | "0" => Ok(Scalar::Boolean(false)),
-            _ => Err(Fault::new(format!("{text:?} is not a value of {to}"))),
+            _ => Err(not_a_value(&text, to)),
         },
         // A date is its midnight.
         (Scalar::Text(text), _, Type::Timestamp) => {
             let is_time = text.contains('-') && !text.contains('T');
             let time = time::parse(&text).filter(|_| is_time).map(Scalar::Long);
-            time.ok_or_else(|| Fault::new(format!("{text:?} is not a value of {to}")))
+            time.ok_or_else(|| not_a_value(&text, to))
         }
         (Scalar::Text(text), _, to) if to.integer_bits().is_some() => {
             let digits = parse_decimal(text.trim()).filter(|_| !text.contains(['e', 'E']));
-            let (digits, scale) =
-                digits.ok_or_else(|| Fault::new(format!("{text:?} is not a value of {to}")))?;
+            let (digits, scale) = digits.ok_or_else(|| not_a_value(&text, to))?;
             number(Scalar::Decimal(digits / 10_i128.pow(u32::from(scale.min(38)))), 0, to)
         }
         (Scalar::Double(value), _, to) if to.integer_bits().is_some() => {
@@ -214,7 +214,11 @@ pub(crate) fn parsed(text: &str, to: &Type) -> Result<Scalar, Fault> {
         },
         _ => None,
     };
-    value.ok_or_else(|| Fault::new(format!("{text:?} is not a value of {to}")))
+    value.ok_or_else(|| not_a_value(text, to))
+}
+
+pub(crate) fn not_a_value(text: &str, kind: &Type) -> Fault {
+    Fault::new(format!("{} is not a value of {kind}", quoted(text)))
 }
 
 /// Reads a number. Returns its digits, and how many of them are after the point.
@@ -278,7 +282,7 @@ pub(crate) fn text(mut text: String, to: &Type, conversion: Conversion) -> Resul
         && let Some((end, _)) = text.char_indices().nth(length_max)
     {
         if conversion == Conversion::Cast {
-            return Err(Fault::new(format!("{text:?} is too long for {to}")));
+            return Err(Fault::new(format!("{} is too long for {to}", quoted(&text))));
         }
         text.truncate(end);
     }

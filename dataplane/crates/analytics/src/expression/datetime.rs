@@ -1,11 +1,11 @@
 //! Functions of dates, times and intervals, which are milliseconds.
 
-use arrow_array::{ArrayRef, Decimal128Array, Int64Array, LargeStringArray};
+use arrow_array::{ArrayRef, Decimal128Array, Int64Array};
 use std::sync::Arc;
 
 use super::arguments::Arguments;
 use super::digits::too_large;
-use super::{Fault, Function};
+use super::{Fault, Function, quoted};
 use crate::time::{self, Parts, Pattern, time_of_day};
 use crate::types::{Type, Unit};
 
@@ -59,7 +59,9 @@ pub(crate) static READ: Function = Function {
                 return Ok(None);
             };
             let read = compiled.get(pattern)?.read(text);
-            read.map(Some).ok_or_else(|| Fault::new(format!("{text:?} does not match {pattern:?}")))
+            read.map(Some).ok_or_else(|| {
+                Fault::new(format!("{} does not match {}", quoted(text), quoted(pattern)))
+            })
         })
     },
 };
@@ -80,7 +82,7 @@ fn seconds(arguments: &Arguments<'_>, part: impl Fn(i64) -> i64) -> Result<Array
 fn write(arguments: &Arguments<'_>, null: Option<&str>) -> Result<ArrayRef, Fault> {
     let (patterns, times) = (arguments.texts(0), arguments.longs(1));
     let mut compiled = Compiled::default();
-    arguments.collect::<LargeStringArray, _>(|row| {
+    arguments.collect_texts(|row| {
         let Some(pattern) = patterns.get(row) else { return Ok(None) };
         let written = times.get(row).map(|millis| Ok(compiled.get(pattern)?.write(millis)));
         written.transpose().map(|text| text.or_else(|| null.map(str::to_owned)))

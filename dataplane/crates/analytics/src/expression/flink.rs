@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use arrow_array::{
-    ArrayRef, BooleanArray, Decimal128Array, Float64Array, Int64Array, LargeStringArray,
-};
+use arrow_array::{ArrayRef, BooleanArray, Decimal128Array, Float64Array, Int64Array};
 use serde_json::Value;
 
 use super::arguments::{Arguments, Patterns};
@@ -29,7 +27,7 @@ macro_rules! text_functions {
                     _at += 1;
                     let $argument = arguments.$kind(_at);
                 )*
-                arguments.collect::<LargeStringArray, _>(|row| {
+                arguments.collect_texts(|row| {
                     let Some($text) = texts.get(row) else { return Ok(None) };
                     $(let Some($argument) = $argument.get(row) else { return Ok(None) };)*
                     let result: Option<String> = $body;
@@ -49,7 +47,10 @@ text_functions! {
     LPAD(text, count: longs, pad: texts) padded(text, count, pad).map(|(pad, text)| pad + text);
     RPAD(text, count: longs, pad: texts) padded(text, count, pad).map(|(pad, text)| text.to_owned() + &pad);
     REPEAT(text, count: longs) Some(text.repeat(limited_count(count, text.len())?));
-    REPLACE(text, old: texts, new: texts) Some(if old.is_empty() { text.to_owned() } else { text.replace(old, new) });
+    REPLACE(text, old: texts, new: texts) {
+        limited_count(text.matches(old).count() as i64, new.len())?;
+        Some(if old.is_empty() { text.to_owned() } else { text.replace(old, new) })
+    };
     REVERSE(text) Some(text.chars().rev().collect());
     SPLIT_INDEX(text, separator: texts, index: longs) {
         let index = usize::try_from(index).ok();
@@ -131,7 +132,7 @@ pub(crate) static REGEXP_EXTRACT: Function = Function {
         let (texts, patterns) = (arguments.texts(0), arguments.texts(1));
         let groups = (2 < arguments.values.len()).then(|| arguments.longs(2));
         let mut compiled = Patterns::default();
-        arguments.collect::<LargeStringArray, _>(|row| {
+        arguments.collect_texts(|row| {
             let Some((text, pattern)) = texts.get(row).zip(patterns.get(row)) else {
                 return Ok(None);
             };

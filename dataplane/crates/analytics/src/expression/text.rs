@@ -33,7 +33,7 @@ pub(crate) static CONCAT: Function = Function {
     name: "||",
     run: |arguments| {
         let (left, right) = (arguments.texts(0), arguments.texts(1));
-        arguments.collect::<LargeStringArray, _>(|row| {
+        arguments.collect_texts(|row| {
             let sides = left.get(row).zip(right.get(row));
             sides.map(|(left, right)| limited([left, right].concat())).transpose()
         })
@@ -64,7 +64,7 @@ pub(crate) static SUBSTRING_REGEX: Function = Function {
     run: |arguments| {
         let (texts, patterns) = (arguments.texts(0), arguments.texts(1));
         let mut compiled = Patterns::default();
-        arguments.collect::<LargeStringArray, _>(|row| {
+        arguments.collect_texts(|row| {
             let Some((text, pattern)) = texts.get(row).zip(patterns.get(row)) else {
                 return Ok(None);
             };
@@ -79,7 +79,7 @@ pub(crate) static SUBSTRING_SIMILAR: Function = Function {
         let (texts, patterns, escapes) =
             (arguments.texts(0), arguments.texts(1), arguments.texts(2));
         let mut compiled = Patterns::default();
-        arguments.collect::<LargeStringArray, _>(|row| {
+        arguments.collect_texts(|row| {
             let (Some(text), Some(pattern), Some(escape)) =
                 (texts.get(row), patterns.get(row), escapes.get(row))
             else {
@@ -127,7 +127,7 @@ pub(crate) static OVERLAY: Function = Function {
     run: |arguments| {
         let (texts, news) = (arguments.texts(0), arguments.texts(1));
         let (starts, counts) = (arguments.longs(2), arguments.longs(3));
-        arguments.collect::<LargeStringArray, _>(|row| {
+        arguments.collect_texts(|row| {
             let (Some(text), Some(new), Some(start), Some(count)) =
                 (texts.get(row), news.get(row), starts.get(row), counts.get(row))
             else {
@@ -149,7 +149,7 @@ pub(crate) static REGEX_REPLACE: Function = Function {
         let (texts, patterns, news) = (arguments.texts(0), arguments.texts(1), arguments.texts(2));
         let (starts, occurrences) = (arguments.longs(3), arguments.longs(4));
         let mut compiled = Patterns::default();
-        arguments.collect::<LargeStringArray, _>(|row| {
+        arguments.collect_texts(|row| {
             let (Some(text), Some(pattern), Some(new), Some(start), Some(occurrence)) = (
                 texts.get(row),
                 patterns.get(row),
@@ -263,7 +263,7 @@ pub(super) fn limited(text: String) -> Result<String, Fault> {
 
 fn change(arguments: &Arguments<'_>, change: impl Fn(&str) -> String) -> Result<ArrayRef, Fault> {
     let texts = arguments.texts(0);
-    arguments.collect::<LargeStringArray, _>(|row| Ok(texts.get(row).map(&change)))
+    arguments.collect_texts(|row| Ok(texts.get(row).map(&change)))
 }
 
 fn capitalize(text: &str) -> String {
@@ -297,7 +297,7 @@ pub(super) fn part(text: &str, start: i64, count: i64) -> &str {
 
 fn substring(arguments: &Arguments<'_>, behind: Option<&str>) -> Result<ArrayRef, Fault> {
     let (texts, starts, counts) = (arguments.texts(0), arguments.longs(1), arguments.longs(2));
-    arguments.collect::<LargeStringArray, _>(|row| {
+    arguments.collect_texts(|row| {
         let (Some(text), Some(start), Some(count)) =
             (texts.get(row), starts.get(row), counts.get(row))
         else {
@@ -313,7 +313,7 @@ fn substring(arguments: &Arguments<'_>, behind: Option<&str>) -> Result<ArrayRef
 
 fn trim(arguments: &Arguments<'_>, start: bool, end: bool) -> Result<ArrayRef, Fault> {
     let (texts, removed) = (arguments.texts(0), arguments.texts(1));
-    arguments.collect::<LargeStringArray, _>(|row| {
+    arguments.collect_texts(|row| {
         let Some((text, removed)) = texts.get(row).zip(removed.get(row)) else { return Ok(None) };
         let mut characters = removed.chars();
         let (Some(character), None) = (characters.next(), characters.next()) else {

@@ -146,10 +146,7 @@ impl Paths {
             rows.push(Ok(values));
             return;
         }
-        let size = values.iter().map(|value| match value {
-            Scalar::Text(text) => text.len() + VALUE_BYTES,
-            _ => VALUE_BYTES,
-        });
+        let size = values.iter().map(|value| VALUE_BYTES + value.heap_bytes());
         if ROWS_BYTES_MAX < items.len() * size.sum::<usize>() {
             let count = items.len();
             rows.push(Err(format!("{count} rows would repeat more than 64 MiB of the record")));

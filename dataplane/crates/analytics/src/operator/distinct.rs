@@ -3,7 +3,7 @@
 use arrow_array::BooleanArray;
 
 use super::keys::Keys;
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::expression::Expression;
 use crate::rows::{Rows, Scalar, scalar};
 use crate::state::{KeyedState, StatePart, StateResult, StateStorage};
@@ -33,9 +33,10 @@ impl Distinct {
 
 impl Operator for Distinct {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        let parts =
-            out.valid_parts(rows, |rows| Ok((self.keys.encode(rows)?, self.time.array(rows)?)));
-        for (rows, (keys, times)) in parts {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, (keys, times))) =
+            parts.next(out, |rows| Ok((self.keys.encode(rows)?, self.time.array(rows)?)))
+        {
             let mut are_new = Vec::with_capacity(rows.len());
             for row in 0..rows.len() {
                 let value = Some(scalar(&times, row));

@@ -17,8 +17,17 @@ pub(super) struct EventTime {
 impl EventTime {
     /// `held_for` is the longest time for which the input collects rows before it returns them.
     pub(super) fn new(held_for: i64) -> EventTime {
-        let silence = held_for.saturating_mul(2).saturating_add(SILENCE_MILLIS);
+        EventTime::with_silence(held_for.saturating_mul(2).saturating_add(SILENCE_MILLIS))
+    }
+
+    /// Without rows, event time stands still for `silence`.
+    pub(super) fn with_silence(silence: i64) -> EventTime {
         EventTime { last: None, start: None, silence }
+    }
+
+    /// True if event time goes on with the time of the input, which is at `now`.
+    pub(super) fn is_silent(self, now: i64) -> bool {
+        self.last.is_some_and(|(_, last)| last.saturating_add(self.silence) < now)
     }
 
     /// The event time when the input is at `now`. After a minute without rows it goes on as fast as the time of the input, so

@@ -4,8 +4,8 @@ use arrow_array::BooleanArray;
 use krcf::{RandomCutForest, RandomCutForestOptions};
 use serde::{Deserialize, Serialize};
 
-use super::{Operator, Output};
-use crate::expression::{Expression, Fault};
+use super::{Operator, Output, ValidParts};
+use crate::expression::{Expression, Fault, arrays};
 use crate::rows::{Rows, Scalar, array, scalar};
 use crate::state::{KeyedState, StatePart, StateResult, StateStorage, StateValue};
 use crate::types::{TEXT_LENGTH_MAX, Type};
@@ -137,14 +137,8 @@ impl Explanation {
 impl Operator for Forest {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
         let settings = &self.settings;
-        let point = |rows: &Rows| {
-            settings
-                .point
-                .iter()
-                .map(|number| number.array(rows))
-                .collect::<Result<Vec<_>, Fault>>()
-        };
-        for (mut rows, point) in out.valid_parts(rows, point) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((mut rows, point)) = parts.next(out, |rows| arrays(&settings.point, rows)) {
             let (mut scores, mut explanations) = (Vec::new(), Vec::new());
             let mut are_valid = Vec::with_capacity(rows.len());
             for row in 0..rows.len() {

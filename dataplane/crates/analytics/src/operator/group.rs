@@ -2,7 +2,7 @@
 
 use super::groups::{Group, Grouping};
 use super::window::{Window, equal_ranges};
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::rows::{Rows, scalar};
@@ -43,7 +43,8 @@ impl GroupBy {
 
 impl Operator for GroupBy {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for (rows, read) in out.valid_parts(rows, |rows| self.grouping.read(rows)) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, read)) = parts.next(out, |rows| self.grouping.read(rows)) {
             let times = &read.keys.columns[self.time_column];
             for range in equal_ranges(times) {
                 let (value, now) = (scalar(times, range.start), rows.times.value(range.start));

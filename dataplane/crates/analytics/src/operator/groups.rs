@@ -107,6 +107,20 @@ impl Grouping {
         }
     }
 
+    /// As [`add`](Self::add), if the caller keeps the values of `DISTINCT`. It skips the calls for which `is_repeated` is true.
+    pub(super) fn add_unless(
+        &self,
+        group: &mut Group,
+        rows: &GroupRows,
+        row: usize,
+        is_repeated: impl Fn(usize) -> bool,
+    ) {
+        let Group::States(states) = group else { return self.add(group, rows, row) };
+        for (call, state) in states.iter_mut().enumerate().filter(|(call, _)| !is_repeated(*call)) {
+            self.aggregators[call].add_unseen(state, &rows.arguments[call], row);
+        }
+    }
+
     /// Adds the rows at these positions to their groups.
     pub(super) fn add_all(
         &self,
@@ -114,22 +128,10 @@ impl Grouping {
         rows: &GroupRows,
         positions: impl ExactSizeIterator<Item = usize>,
     ) -> StateResult {
-        self.add_by_key(groups, rows, positions, std::iter::once)
-    }
-
-    /// Adds to the group of each of these keys the rows that `rows_of` returns for it.
-    pub(super) fn add_by_key<R: Iterator<Item = usize>>(
-        &self,
-        groups: &mut KeyedState<Group>,
-        rows: &GroupRows,
-        keys: impl ExactSizeIterator<Item = usize>,
-        rows_of: impl Fn(usize) -> R + Sync,
-    ) -> StateResult {
-        let add = |key, group: &mut Option<Group>| {
-            let group = group.get_or_insert_with(|| self.group());
-            rows_of(key).for_each(|row| self.add(group, rows, row));
+        let add = |row, group: &mut Option<Group>| {
+            self.add(group.get_or_insert_with(|| self.group()), rows, row);
         };
-        groups.update_all(keys, |key| rows.keys.key(key), add)
+        groups.update_all(positions, |row| rows.keys.key(row), add)
     }
 
     /// Adds the rows of a later group.

@@ -7,8 +7,8 @@ use arrow_array::types::Float64Type;
 use arrow_array::{Array, ArrayRef};
 use serde_json::json;
 
-use super::{Operator, Output};
-use crate::expression::{Expression, Fault};
+use super::{Operator, Output, ValidParts};
+use crate::expression::{Expression, arrays};
 use crate::rows::{Rows, Scalar, array};
 use crate::state::{StatePart, StateResult};
 use crate::types::{TEXT_LENGTH_MAX, Type};
@@ -98,14 +98,10 @@ impl Hotspots {
 
 impl Operator for Hotspots {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        let numbers = |rows: &Rows| {
-            self.settings
-                .point
-                .iter()
-                .map(|it| it.array(rows))
-                .collect::<Result<Vec<ArrayRef>, Fault>>()
-        };
-        for (mut rows, numbers) in out.valid_parts(rows, numbers) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((mut rows, numbers)) =
+            parts.next(out, |rows| arrays(&self.settings.point, rows))
+        {
             let texts = (0..rows.len()).map(|row| {
                 let number = |column: &ArrayRef| match column.is_valid(row) {
                     true => column.as_primitive::<Float64Type>().value(row),

@@ -5,7 +5,7 @@ use arrow_array::types::Int64Type;
 use arrow_array::{Array, BooleanArray, Int64Array};
 
 use super::waiting_events::WaitingEvents;
-use super::{Operator, Output, RowFault};
+use super::{Operator, Output, RowFault, ValidParts};
 use crate::expression::Expression;
 use crate::output::OutputFormat;
 use crate::relation::Relation;
@@ -69,7 +69,8 @@ impl InOrder {
 
 impl Operator for InOrder {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for (rows, times) in out.valid_parts(rows, |rows| self.time.array(rows)) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, times)) = parts.next(out, |rows| self.time.array(rows)) {
             let times: Int64Array = times.as_primitive::<Int64Type>().clone();
             let Some(late) = &self.late else {
                 let times = times.iter().zip(rows.times.values());

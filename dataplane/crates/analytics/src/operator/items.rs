@@ -3,7 +3,7 @@
 use arrow_array::Int64Array;
 
 use super::keys::Keys;
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::expression::Expression;
 use crate::rows::{Rows, Scalar, array};
 use crate::state::{Key, KeyedState, StatePart, StateResult, StateStorage};
@@ -71,7 +71,8 @@ impl Items {
 
 impl Operator for Items {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for (rows, keys) in out.valid_parts(rows, |rows| self.keys.encode(rows)) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, keys)) = parts.next(out, |rows| self.keys.encode(rows)) {
             for row in 0..rows.len() {
                 let time = rows.times.value(row);
                 self.close(time, out)?;

@@ -4,7 +4,7 @@ use arrow_array::{Array, ArrayRef};
 use arrow_row::{RowConverter, Rows as EncodedRows, SortField};
 use arrow_schema::SortOptions;
 
-use super::Output;
+use super::{Output, ValidParts};
 use crate::expression::compare::without_negative_zero;
 use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
@@ -87,7 +87,11 @@ pub(super) fn sort_rows(
     };
     let mut sorter = Sorter::new(storage);
     rows.for_each(|rows| {
-        out.valid_parts(rows, keys).into_iter().try_for_each(|(rows, keys)| sorter.add(&rows, keys))
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, keys)) = parts.next(out, keys) {
+            sorter.add(&rows, keys)?;
+        }
+        Ok(())
     })?;
     Ok(sorter)
 }

@@ -7,7 +7,7 @@ use arrow_select::take::take;
 
 use super::join::PAIRS_MAX;
 use super::keys::Keys;
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows};
 use crate::state::StateResult;
@@ -40,7 +40,8 @@ impl Lookup {
         let numbered = Rows { times, columns: table.columns.clone() };
         // A row whose key has no value, or is NULL, matches nothing.
         let ignored: &mut dyn Output = &mut Vec::new();
-        for (rows, keys) in ignored.valid_parts(numbered, |rows| converter.encode(rows)) {
+        let mut parts = ValidParts::new(numbered);
+        while let Some((rows, keys)) = parts.next(ignored, |rows| converter.encode(rows)) {
             for row in (0..rows.len()).filter(|row| !keys.has_null(*row)) {
                 let number = u32::try_from(rows.times.value(row)).unwrap_or(u32::MAX);
                 index.entry(keys.key(row).into()).or_default().push(number);
@@ -54,17 +55,15 @@ impl Lookup {
 
 impl Operator for Lookup {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for (rows, keys) in out.valid_parts(rows, |rows| self.keys.encode(rows)) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, keys)) = parts.next(out, |rows| self.keys.encode(rows)) {
             // Each row can meet many rows of the table, and their pairs must fit into memory.
-            let pairs_max =
-                PAIRS_MAX.min(BATCH.bytes / (rows.bytes() / rows.len() + self.row_bytes));
+            let pairs_max = self.pairs_max(&rows);
             let (mut start, mut pairs) = (0, 0);
             for row in 0..rows.len() {
                 pairs += self.index.get(keys.key(row)).map_or(0, Vec::len);
                 if pairs_max <= pairs || row + 1 == rows.len() {
-                    let parts =
-                        out.valid_parts(rows.slice(start, row + 1 - start), |rows| self.join(rows));
-                    parts.into_iter().try_for_each(|(_, pairs)| out.push(pairs))?;
+                    self.emit(rows.slice(start, row + 1 - start), out)?;
                     (start, pairs) = (row + 1, 0);
                 }
             }
@@ -74,8 +73,25 @@ impl Operator for Lookup {
 }
 
 impl Lookup {
-    fn join(&self, rows: &Rows) -> Result<Rows, Fault> {
-        let keys = self.keys.encode(rows)?;
+    /// The number of pairs with these rows that make a batch.
+    fn pairs_max(&self, rows: &Rows) -> usize {
+        (BATCH.bytes / (rows.bytes() / rows.len() + self.row_bytes)).clamp(1, PAIRS_MAX)
+    }
+
+    fn emit(&self, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, (left, right))) = parts.next(out, |rows| self.join(rows)) {
+            let count = self.pairs_max(&rows);
+            for (left, right) in left.chunks(count).zip(right.chunks(count)) {
+                out.push(self.pairs(&rows, left, right))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The positions of the pairs, in the rows and in the table.
+    fn join(&self, rows: &Rows) -> Result<(Vec<u32>, Vec<Option<u32>>), Fault> {
+        let (keys, pairs_max) = (self.keys.encode(rows)?, self.pairs_max(rows));
         let (mut left, mut right) = (Vec::new(), Vec::new());
         // The number of pairs for which the condition holds.
         let mut checked = 0;
@@ -84,7 +100,7 @@ impl Lookup {
             for found in found.into_iter().flatten() {
                 left.push(number);
                 right.push(Some(*found));
-                if PAIRS_MAX < left.len() - checked {
+                if pairs_max <= left.len() - checked {
                     self.check(rows, &mut left, &mut right, checked)?;
                     checked = left.len();
                 }
@@ -100,7 +116,7 @@ impl Lookup {
             all.sort_by_key(|(row, _)| *row);
             (left, right) = all.into_iter().unzip();
         }
-        self.pairs(rows, &left, &right)
+        Ok((left, right))
     }
 
     /// Removes the pairs from `first` on for which the condition does not hold.
@@ -112,7 +128,7 @@ impl Lookup {
         first: usize,
     ) -> Result<(), Fault> {
         let Some(condition) = &self.condition else { return Ok(()) };
-        let pairs = self.pairs(rows, &left[first..], &right[first..])?;
+        let pairs = self.pairs(rows, &left[first..], &right[first..]);
         let holds = condition.evaluate(&pairs)?.into_choice(pairs.len());
         let (new_left, new_right) = (left.split_off(first), right.split_off(first));
         let chosen = new_left.into_iter().zip(new_right).zip(holds.values());
@@ -123,12 +139,11 @@ impl Lookup {
         Ok(())
     }
 
-    fn pairs(&self, rows: &Rows, left: &[u32], right: &[Option<u32>]) -> Result<Rows, Fault> {
+    fn pairs(&self, rows: &Rows, left: &[u32], right: &[Option<u32>]) -> Rows {
         let mut pairs = rows.take(&UInt32Array::from(left.to_vec()));
         let right = UInt32Array::from(right.to_vec());
-        for column in &self.table {
-            pairs.columns.push(take(column, &right, None)?);
-        }
-        Ok(pairs)
+        let take = |column: &ArrayRef| take(column, &right, None).expect("the table has the rows");
+        pairs.columns.extend(self.table.iter().map(take));
+        pairs
     }
 }

@@ -7,9 +7,9 @@ use arrow_array::{Int64Array, UInt32Array};
 use arrow_schema::SortOptions;
 use hashbrown::HashMap;
 
-use super::Output;
 use super::keys::{Keys, sort_rows};
 use super::same_time::SameTimeFunction;
+use super::{Output, ValidParts};
 use crate::expression::Expression;
 use crate::rows::Rows;
 use crate::state::{RowQueue, StateResult, StateStorage};
@@ -60,7 +60,8 @@ impl SameTimeFunction for Numbering {
             partition.chain(self.order.iter().cloned()).collect();
         let (keys, mut last_key, mut number) = (Keys::new(&self.partition), Vec::new(), 0);
         sort_rows(rows, &order, storage, out)?.finish(|rows| {
-            for (mut rows, keys) in out.valid_parts(rows, |rows| keys.encode(rows)) {
+            let mut parts = ValidParts::new(rows);
+            while let Some((mut rows, keys)) = parts.next(out, |rows| keys.encode(rows)) {
                 let numbers = (0..rows.len()).map(|row| {
                     if keys.key(row) != last_key {
                         keys.key(row).clone_into(&mut last_key);

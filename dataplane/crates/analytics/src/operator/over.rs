@@ -1,15 +1,16 @@
 //! Functions over sliding windows: `function OVER (PARTITION BY … RANGE … PRECEDING)`.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use arrow_array::{ArrayRef, BooleanArray};
 use serde::{Deserialize, Serialize};
 
 use super::keys::{EncodedKeys, Keys};
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::aggregate::{AggregateCall, Aggregator, Sliding, SlidingDistinct, State, Values};
 use crate::expression::{Expression, Fault};
-use crate::rows::{Rows, Scalar, array, array_bytes, scalar};
+use crate::rows::{BATCH, Rows, Scalar, array, array_bytes, scalar};
 use crate::state::{ExpiringState, StatePart, StateResult, StateStorage, StateValue};
 use crate::types::Type;
 
@@ -71,6 +72,8 @@ pub(crate) struct Over {
     frames: Vec<RunningFrame>,
     /// The partitions of each frame.
     partitions: Vec<ExpiringState<Partition>>,
+    /// The types of the results.
+    kinds: Vec<Type>,
 }
 
 struct RunningFrame {
@@ -83,7 +86,6 @@ struct RunningFrame {
 struct RunningCall {
     /// The position of its column in the output.
     column: usize,
-    kind: Type,
     function: RunningFunction,
 }
 
@@ -152,7 +154,6 @@ impl Over {
             let calls = calls.iter().enumerate().filter(|(_, call)| call.frame == at);
             let calls = calls.map(|(column, call)| RunningCall {
                 column,
-                kind: call.kind.clone(),
                 function: match &call.function {
                     WindowFunction::Aggregate(call) => {
                         RunningFunction::Aggregate(Aggregator::new(call))
@@ -171,37 +172,100 @@ impl Over {
             }
         };
         let partitions = frames.iter().map(|_| ExpiringState::new(storage)).collect();
-        Over { frames: frames.iter().enumerate().map(running).collect(), partitions }
+        let kinds = calls.iter().map(|call| call.kind.clone()).collect();
+        Over { frames: frames.iter().enumerate().map(running).collect(), partitions, kinds }
+    }
+}
+
+/// The results of consecutive rows.
+struct OverResults {
+    /// The position of the first row in its batch.
+    start: usize,
+    columns: Vec<Vec<Scalar>>,
+    are_valid: Vec<bool>,
+    /// The size of the texts. A long one can be the result for each row.
+    bytes: usize,
+}
+
+impl Over {
+    fn read(&self, rows: &Rows) -> Result<Vec<FrameRows>, Fault> {
+        self.frames.iter().map(|frame| frame.read(rows)).collect()
+    }
+
+    fn results_from(&self, start: usize) -> OverResults {
+        let columns = vec![Vec::new(); self.kinds.len()];
+        OverResults { start, columns, are_valid: Vec::new(), bytes: 0 }
+    }
+
+    /// Adds rows of the same time to the frames in which they see each other.
+    fn add_peers(&mut self, time: i64, inputs: &[FrameRows], peers: &Range<usize>) -> StateResult {
+        let frames = self.frames.iter().zip(&mut self.partitions).zip(inputs);
+        for ((frame, partitions), input) in frames.filter(|((frame, _), _)| frame.has_peers) {
+            for row in peers.clone() {
+                partitions.update(input.keys.key(row), time, |it| {
+                    frame.add(it.get_or_insert_with(|| frame.partition()), time, input, row);
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a row to the other frames, and its values to the results. Returns the fault of a call without a value.
+    fn add_row(
+        &mut self,
+        (time, inputs, row): (i64, &[FrameRows], usize),
+        results: &mut OverResults,
+    ) -> StateResult<Option<Fault>> {
+        let mut last_fault = None;
+        for ((frame, partitions), input) in self.frames.iter().zip(&mut self.partitions).zip(inputs)
+        {
+            partitions.update(input.keys.key(row), time, |partition| {
+                let partition = partition.get_or_insert_with(|| frame.partition());
+                if !frame.has_peers {
+                    frame.add(partition, time, input, row);
+                }
+                for (call, result) in frame.calls.iter().zip(frame.results(partition, input, row)) {
+                    let value = result.unwrap_or_else(|fault| {
+                        last_fault = Some(fault);
+                        Scalar::Null
+                    });
+                    results.bytes += value.heap_bytes();
+                    results.columns[call.column].push(value);
+                }
+            })?;
+        }
+        results.are_valid.push(last_fault.is_none());
+        Ok(last_fault)
+    }
+
+    fn emit(&self, rows: &Rows, results: OverResults, out: &mut dyn Output) -> StateResult {
+        let mut rows = rows.slice(results.start, results.are_valid.len());
+        let columns = self.kinds.iter().zip(results.columns);
+        rows.columns.extend(columns.map(|(kind, values)| array(kind, values)));
+        out.push(rows.filter(&BooleanArray::from(results.are_valid)))
     }
 }
 
 impl Operator for Over {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        let read = |rows: &Rows| {
-            self.frames.iter().map(|frame| frame.read(rows)).collect::<Result<Vec<_>, Fault>>()
-        };
-        for (mut rows, inputs) in out.valid_parts(rows, read) {
-            let mut faults: Vec<Option<Fault>> = vec![None; rows.len()];
-            let mut columns = Vec::new();
-            for ((frame, partitions), input) in
-                self.frames.iter().zip(&mut self.partitions).zip(&inputs)
-            {
-                let results = frame.run(partitions, &rows, input, &mut faults)?;
-                columns.extend(
-                    frame
-                        .calls
-                        .iter()
-                        .zip(results)
-                        .map(|(call, it)| (call.column, array(&call.kind, it))),
-                );
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, inputs)) = parts.next(out, |rows| self.read(rows)) {
+            let mut results = self.results_from(0);
+            for peers in rows.by_time() {
+                let time = rows.times.value(peers.start);
+                self.add_peers(time, &inputs, &peers)?;
+                for row in peers {
+                    if let Some(fault) = self.add_row((time, &inputs, row), &mut results)? {
+                        out.fail(time, fault);
+                    }
+                    if BATCH.bytes <= results.bytes {
+                        let full = std::mem::replace(&mut results, self.results_from(row + 1));
+                        self.emit(&rows, full, out)?;
+                    }
+                }
             }
-            columns.sort_unstable_by_key(|(at, _)| *at);
-            rows.columns.extend(columns.into_iter().map(|(_, column)| column));
-            let are_valid: Vec<bool> = faults.iter().map(Option::is_none).collect();
-            for (fault, time) in faults.into_iter().zip(rows.times.values()) {
-                fault.into_iter().for_each(|fault| out.fail(*time, fault));
-            }
-            out.push(rows.filter(&BooleanArray::from(are_valid)))?;
+            self.emit(&rows, results, out)?;
+            out.limit_memory(&mut self.state())?;
         }
         Ok(())
     }
@@ -242,46 +306,6 @@ impl RunningFrame {
         });
         let value_bytes = bytes.sum::<usize>() / rows.len().max(1);
         Ok(FrameRows { keys: self.keys.encode(rows)?, arguments, value_bytes })
-    }
-
-    /// Adds rows to their partitions. Returns the results of each call, and sets the faults of rows without one.
-    fn run(
-        &self,
-        partitions: &mut ExpiringState<Partition>,
-        rows: &Rows,
-        input: &FrameRows,
-        faults: &mut [Option<Fault>],
-    ) -> StateResult<Vec<Vec<Scalar>>> {
-        let mut columns = vec![Vec::new(); self.calls.len()];
-        for range in rows.by_time() {
-            let time = rows.times.value(range.start);
-            let mut update = |row, change: &mut dyn FnMut(&mut Partition)| {
-                partitions.update(input.keys.key(row), time, |it| {
-                    change(it.get_or_insert_with(|| self.partition()))
-                })
-            };
-            if self.has_peers {
-                range.clone().try_for_each(|row| {
-                    update(row, &mut |partition| self.add(partition, time, input, row))
-                })?;
-            }
-            for row in range {
-                update(row, &mut |partition| {
-                    if !self.has_peers {
-                        self.add(partition, time, input, row);
-                    }
-                    for (column, result) in
-                        columns.iter_mut().zip(self.results(partition, input, row))
-                    {
-                        column.push(result.unwrap_or_else(|fault| {
-                            faults[row] = Some(fault);
-                            Scalar::Null
-                        }));
-                    }
-                })?;
-            }
-        }
-        Ok(columns)
     }
 
     /// A partition without rows.

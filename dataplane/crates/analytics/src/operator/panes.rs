@@ -3,7 +3,7 @@
 
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
-use arrow_array::{Array, UInt32Array};
+use arrow_array::{Array, Int64Array, UInt32Array};
 use hashbrown::HashMap;
 
 use super::keys::Keys;
@@ -28,6 +28,8 @@ pub(super) struct PaneGroups {
     pub(super) firsts: UInt32Array,
     /// For each row, the next one of its group.
     next: Vec<Option<u32>>,
+    /// The event time of each row.
+    pub(super) times: Int64Array,
 }
 
 impl PaneGroups {
@@ -53,7 +55,7 @@ impl PaneGroups {
                 _ => firsts.push(number),
             }
         }
-        Some(PaneGroups { firsts: firsts.into(), next })
+        Some(PaneGroups { firsts: firsts.into(), next, times: times.clone() })
     }
 
     /// The rows of a group, in their order.

@@ -15,11 +15,13 @@ use arrow_schema::SortOptions;
 use serde::{Deserialize, Serialize};
 
 use super::keys::Keys;
-use super::{Operator, Output};
+use super::{Growth, Operator, Output, ValidParts};
 use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows, Scalar, array};
 use crate::sql::flink::{AfterMatch, Quantifier};
-use crate::state::{KeyedState, StatePart, StateResult, StateStorage, StateValue, Timers};
+use crate::state::{
+    KeyedState, StateError, StatePart, StateResult, StateStorage, StateValue, Timers,
+};
 use automaton::{Automaton, CurrentRow, PartialMatch};
 pub(crate) use capture::{Capture, CaptureFunction};
 
@@ -62,6 +64,9 @@ struct Search {
     automaton: Automaton,
     /// The times and captures of the matches that are not returned yet.
     results: Vec<(i64, Vec<Scalar>)>,
+    results_bytes: usize,
+    /// The limit for the partial matches of a partition. Each can have a copy of a long text.
+    partial_bytes_max: usize,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -85,26 +90,29 @@ impl Matcher {
                 pattern: pattern.clone(),
                 automaton: Automaton::new(pattern),
                 results: Vec::new(),
+                results_bytes: 0,
+                partial_bytes_max: storage.memory_bytes_max / 2,
             },
         }
     }
 
     /// Changes a partition, and keeps it if it has partial matches. It gets a timer if it is new, or if `has_fired`.
-    fn update(
+    fn update<R>(
         &mut self,
         key: &[u8],
         has_fired: bool,
-        change: impl FnOnce(&mut Search, &mut PartitionMatches),
-    ) -> StateResult {
+        change: impl FnOnce(&mut Search, &mut PartitionMatches) -> R,
+    ) -> StateResult<R> {
         self.partitions.update(key, |value| {
             let needs_timer = has_fired || value.is_none();
             let partition = value.get_or_insert_default();
-            change(&mut self.search, partition);
+            let result = change(&mut self.search, partition);
             match partition.partial.first().map(|oldest| self.search.deadline(oldest)) {
                 None => *value = None,
                 Some(Some(deadline)) if needs_timer => self.deadlines.add(deadline, key),
                 Some(_) => {}
             }
+            result
         })
     }
 
@@ -115,9 +123,7 @@ impl Matcher {
                 partition.partial.retain(|partial| Some(deadline) < search.deadline(partial));
                 search.release(partition, deadline, out);
             })?;
-            if BATCH.rows <= self.search.results.len() {
-                self.search.flush(out)?;
-            }
+            self.search.flush_if_full(out)?;
         }
         Ok(())
     }
@@ -139,17 +145,23 @@ impl Search {
         rows.take(&lexsort_to_indices(&columns, None).expect("all types can be compared"))
     }
 
+    /// Returns the size of the partial matches that include the row.
     fn add_row(
         &mut self,
         partition: &mut PartitionMatches,
         row: CurrentRow<'_>,
         out: &mut dyn Output,
-    ) {
+    ) -> StateResult<usize> {
         let new = PartialMatch::empty(partition.rows, row.time);
-        let (mut found, mut extended) = (Vec::new(), Ok(()));
+        let (mut found, mut extended, mut bytes) = (Vec::new(), Ok(()), 0);
         for partial in partition.partial.iter().chain([&new]) {
+            let known = found.len();
             // A fault ends its partial match. An earlier row can be the cause, and would fail all later ones.
             extended = extended.and(self.automaton.extend(partial, row, &mut found));
+            bytes += found[known..].iter().map(PartialMatch::bytes).sum::<usize>();
+            if self.partial_bytes_max < bytes {
+                return Err(StateError::TooLarge("the state of a single key"));
+            }
         }
         if let Err(fault) = extended {
             out.fail(row.time, fault);
@@ -164,6 +176,7 @@ impl Search {
             out.fail(row.time, Fault(message));
         }
         self.release(partition, row.time, out);
+        Ok(bytes)
     }
 
     /// Turns the complete matches that no earlier match can discard into results.
@@ -172,7 +185,10 @@ impl Search {
             && partition.partial.first().is_none_or(|partial| *start <= partial.start)
         {
             match self.automaton.results(complete, self.pattern.returned) {
-                Ok(values) => self.results.push((now, values)),
+                Ok(values) => {
+                    self.results_bytes += values.iter().map(Scalar::heap_bytes).sum::<usize>();
+                    self.results.push((now, values));
+                }
                 Err(fault) => out.fail(now, fault),
             }
             let next = match self.pattern.after_match {
@@ -189,10 +205,16 @@ impl Search {
         self.pattern.within.map(|within| partial.start_time.saturating_add(within))
     }
 
+    fn flush_if_full(&mut self, out: &mut dyn Output) -> StateResult {
+        let is_full = BATCH.rows <= self.results.len() || BATCH.bytes <= self.results_bytes;
+        if is_full { self.flush(out) } else { Ok(()) }
+    }
+
     fn flush(&mut self, out: &mut dyn Output) -> StateResult {
         if self.results.is_empty() {
             return Ok(());
         }
+        self.results_bytes = 0;
         let mut results = std::mem::take(&mut self.results);
         let times = results.iter().map(|(time, _)| *time).collect();
         let columns = self.pattern.captures[..self.pattern.returned].iter().enumerate().map(
@@ -238,15 +260,19 @@ impl StateValue for PartitionMatches {
 
 impl Operator for Matcher {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        let read =
-            |rows: &Rows| Ok((self.keys.encode(rows)?, self.search.automaton.evaluate(rows)?));
-        for (rows, (keys, batch)) in out.valid_parts(self.search.sorted(rows), read) {
+        let (rows, mut growth) = (self.search.sorted(rows), Growth::default());
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, (keys, batch))) = parts
+            .next(out, |rows| Ok((self.keys.encode(rows)?, self.search.automaton.evaluate(rows)?)))
+        {
             for (index, time) in rows.times.values().iter().copied().enumerate() {
                 self.expire(time, out)?;
                 let row = CurrentRow { batch: &batch, index, time };
-                self.update(keys.key(index), false, |search, partition| {
+                let bytes = self.update(keys.key(index), false, |search, partition| {
                     search.add_row(partition, row, out)
-                })?;
+                })??;
+                self.search.flush_if_full(out)?;
+                growth.add(bytes, || self.state(), out)?;
             }
         }
         self.search.flush(out)

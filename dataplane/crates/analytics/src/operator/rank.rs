@@ -5,9 +5,9 @@ use std::sync::Arc;
 use arrow_array::Int64Array;
 use arrow_schema::SortOptions;
 
-use super::Output;
 use super::keys::sort_rows;
 use super::same_time::SameTimeFunction;
+use super::{Output, ValidParts};
 use crate::expression::Expression;
 use crate::rows::{Rows, scalar};
 use crate::state::{RowQueue, Sorter, StateResult, StateStorage};
@@ -32,7 +32,8 @@ impl SameTimeFunction for Ranking {
         let output_order = SortOptions { descending: self.output_descending, nulls_first: false };
         let (mut ranked, mut last, mut count, mut rank) = (Sorter::new(storage), None, 0, 0);
         sort_rows(rows, &order, storage, out)?.finish(|rows| {
-            for (mut rows, values) in out.valid_parts(rows, |rows| self.value.array(rows)) {
+            let mut parts = ValidParts::new(rows);
+            while let Some((mut rows, values)) = parts.next(out, |rows| self.value.array(rows)) {
                 let numbers = Int64Array::from_iter_values((count..).take(rows.len()));
                 let ranks = (0..rows.len()).map(|row| {
                     count += 1;

@@ -7,7 +7,7 @@ use arrow_array::{Array, BooleanArray, Int64Array};
 
 use super::event_time::EventTime;
 use super::waiting_events::WaitingEvents;
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
 use crate::state::{StatePart, StateResult, StateStorage};
@@ -30,7 +30,8 @@ impl Reorder {
 
 impl Operator for Reorder {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        for (rows, times) in out.valid_parts(rows, |rows| self.time.array(rows)) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, times)) = parts.next(out, |rows| self.time.array(rows)) {
             let times: Int64Array = times.as_primitive().clone();
             let reached = &mut self.reached;
             let mut fits = Vec::with_capacity(rows.len());

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::groups::{Group, GroupResults, GroupRows, Grouping};
 use super::in_order::LateRows;
 use super::keys::Keys;
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::rows::Rows;
@@ -213,7 +213,8 @@ impl Operator for Sessions {
         let read = |rows: &Rows| {
             Ok((partition.encode(rows)?, grouping.read(rows)?, settings.time.array(rows)?))
         };
-        for (rows, (partition, read, times)) in out.valid_parts(rows, read) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, (partition, read, times))) = parts.next(out, read) {
             let times = times.as_primitive::<Int64Type>();
             for row in (0..rows.len()).filter(|row| times.is_valid(*row)) {
                 let (bound, start) = (rows.times.value(row), times.value(row));

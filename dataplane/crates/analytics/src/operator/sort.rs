@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use arrow_array::Int64Array;
+use arrow_array::{ArrayRef, Int64Array};
 use arrow_schema::SortOptions;
 
 use super::keys::sort_rows;
 use super::window::{Window, equal_ranges};
-use super::{Operator, Output};
-use crate::expression::Expression;
+use super::{Operator, Output, ValidParts};
+use crate::expression::{Expression, Fault};
 use crate::rows::{Rows, scalar};
 use crate::state::{RowQueue, StatePart, StateResult, StateStorage};
 
@@ -37,6 +37,12 @@ impl Sort {
         }
     }
 
+    fn read_times(&self, rows: &Rows) -> Result<ArrayRef, Fault> {
+        // A row without a sort key is reported at once.
+        self.keys.iter().try_for_each(|(key, _)| key.array(rows).map(drop))?;
+        self.time_key.array(rows)
+    }
+
     fn close(&mut self, now: i64, out: &mut dyn Output) -> StateResult {
         let Some(window) = self.window.take() else { return Ok(()) };
         // The rows are returned together, so they have the same time.
@@ -53,12 +59,8 @@ impl Sort {
 
 impl Operator for Sort {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
-        let parts = out.valid_parts(rows, |rows| {
-            // A row without a sort key is reported at once.
-            self.keys.iter().try_for_each(|(key, _)| key.array(rows).map(drop))?;
-            self.time_key.array(rows)
-        });
-        for (rows, times) in parts {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, times)) = parts.next(out, |rows| self.read_times(rows)) {
             for range in equal_ranges(&times) {
                 let (value, now) = (scalar(&times, range.start), rows.times.value(range.start));
                 if self.window.as_ref().is_some_and(|window| window.value != value) {

@@ -1,7 +1,7 @@
 //! `WINDOWED BY STAGGER`: a window for each key, which begins with its first row.
 
 use super::groups::{Group, GroupResults, Grouping};
-use super::{Operator, Output};
+use super::{Operator, Output, ValidParts};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
 use crate::rows::Rows;
@@ -61,7 +61,8 @@ impl Operator for Stagger {
     fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
         let Stagger { grouping, length, open } = self;
         let mut results = GroupResults::new(grouping);
-        for (rows, read) in out.valid_parts(rows, |rows| grouping.read(rows)) {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, read)) = parts.next(out, |rows| grouping.read(rows)) {
             for row in 0..rows.len() {
                 let (time, key) = (rows.times.value(row), read.keys.key(row));
                 open.close(time, &mut results, out)?;

@@ -2,20 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use arrow_array::Array;
 use arrow_array::cast::AsArray;
 use arrow_array::types::Int64Type;
+use arrow_array::{Array, Int64Array};
 
+use super::distinct_values::{DistinctSettings, DistinctValues, FirstOccurrences, WindowRange};
 use super::groups::{Group, GroupRows, Grouping};
 use super::in_order::LateRows;
-use super::keys::Keys;
+use super::keys::{EncodedKeys, Keys};
 use super::panes::{PaneGroups, PaneSettings};
 use super::windows::AssignWindows;
-use super::{Operator, Output};
+use super::{Growth, Operator, Output, ValidParts};
 use crate::aggregate::{AggregateCall, Values};
-use crate::expression::Expression;
+use crate::expression::{Expression, Fault};
 use crate::rows::Rows;
 use crate::state::{Checkpoint, KeyedState, Loader, StatePart, StateResult, StateStorage};
+
+/// The size of a window without groups.
+const WINDOW_BYTES: usize = 1_200;
 
 #[derive(Clone, Debug)]
 pub(crate) struct WindowGroups {
@@ -26,6 +30,8 @@ pub(crate) struct WindowGroups {
     pub(crate) late: LateRows,
     /// `None` if the rows come with their windows.
     pub(crate) panes: Option<PaneSettings>,
+    /// `None` if no call has `DISTINCT`.
+    pub(crate) distinct: Option<DistinctSettings>,
 }
 
 pub(crate) struct GroupWindows {
@@ -44,6 +50,9 @@ struct OpenWindows {
     end: usize,
     late: LateRows,
     groups: GroupsByEnd,
+    distinct: Option<DistinctValues>,
+    /// A single batch can have more groups in all its windows than fit into memory.
+    growth: Growth,
 }
 
 struct GroupsByEnd {
@@ -54,10 +63,16 @@ struct GroupsByEnd {
 
 impl GroupWindows {
     pub(crate) fn new(settings: &WindowGroups, storage: &StateStorage) -> GroupWindows {
-        let WindowGroups { keys, end, calls, late, panes } = settings;
+        let WindowGroups { keys, end, calls, late, panes, distinct } = settings;
         let grouping = Grouping::new(keys, calls);
-        let groups = GroupsByEnd { by_end: BTreeMap::new(), empty: grouping.state(storage) };
-        let open = OpenWindows { grouping, end: *end, late: late.clone(), groups };
+        let open = OpenWindows {
+            groups: GroupsByEnd { by_end: BTreeMap::new(), empty: grouping.state(storage) },
+            grouping,
+            end: *end,
+            late: late.clone(),
+            distinct: distinct.as_ref().map(|settings| DistinctValues::new(settings, storage)),
+            growth: Growth::default(),
+        };
         let panes = panes.clone().map(|settings| Panes {
             keys: Keys::new(&settings.keys),
             assign: AssignWindows::new(
@@ -77,21 +92,28 @@ impl Operator for GroupWindows {
         let in_panes = PaneGroups::find(&rows, &panes.settings, &panes.keys);
         if let Some((in_panes, arguments)) = in_panes.zip(self.open.grouping.arguments(&rows).ok())
         {
-            return self.open.add_panes(&rows, &in_panes, arguments, &panes.assign, out);
+            return self.open.add_panes(&rows, &in_panes, arguments, panes, out);
         }
-        panes.assign.for_each_batch(&rows, out, |assigned, out| {
-            self.open.add(assigned, out)?;
-            self.open.limit_memory(out)
-        })
+        panes.assign.for_each_batch(&rows, out, |assigned, out| self.open.add(assigned, out))
     }
 
     fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
-        self.open.close(bound, out).map(|()| bound)
+        self.open.close(bound, out)?;
+        self.open.distinct.iter_mut().for_each(|distinct| distinct.expire(bound));
+        Ok(bound)
     }
 
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
-        vec![&mut self.open.groups]
+        state(&mut self.open.groups, &mut self.open.distinct)
     }
+}
+
+fn state<'a>(
+    groups: &'a mut GroupsByEnd,
+    distinct: &'a mut Option<DistinctValues>,
+) -> Vec<&'a mut dyn StatePart> {
+    let distinct = distinct.iter_mut().map(|values| values as &mut dyn StatePart);
+    [groups as &mut dyn StatePart].into_iter().chain(distinct).collect()
 }
 
 impl OpenWindows {
@@ -100,18 +122,23 @@ impl OpenWindows {
         if rows.is_empty() {
             return Ok(());
         }
-        for (rows, read) in out.valid_parts(rows, |rows| self.grouping.read(rows)) {
-            let is_in_time = |row, end| {
-                let bound = rows.times.value(row);
-                if end <= bound {
-                    self.late.report(&rows, row, bound, out);
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, (read, keys))) =
+            parts.next(out, |rows| Ok((self.grouping.read(rows)?, self.distinct_keys(rows)?)))
+        {
+            let ends = read.keys.columns[self.end].as_primitive::<Int64Type>();
+            let is_in_time = |row, end| rows.times.value(row) < end;
+            let firsts = self.add_distinct((&rows, keys, &read.arguments), |row| {
+                let end = ends.value(row);
+                (ends.is_valid(row) && is_in_time(row, end)).then_some((end, end))
+            })?;
+            let by_end = rows_by_end(ends, |row, end| {
+                if !is_in_time(row, end) {
+                    self.late.report(&rows, row, rows.times.value(row), out);
                 }
-                bound < end
-            };
-            for (end, positions) in rows_by_end(&read.keys.columns[self.end], is_in_time) {
-                let groups = self.groups.of_window(end);
-                self.grouping.add_all(groups, &read, positions.into_iter())?;
-            }
+                is_in_time(row, end)
+            });
+            self.add_to_windows(by_end, (&read, firsts.as_ref()), std::iter::once, out)?;
             self.close(rows.times.value(rows.len() - 1), out)?;
         }
         Ok(())
@@ -123,31 +150,83 @@ impl OpenWindows {
         rows: &Rows,
         in_panes: &PaneGroups,
         mut arguments: Vec<Values>,
-        assign: &AssignWindows,
+        Panes { settings, assign, .. }: &Panes,
         out: &mut dyn Output,
     ) -> StateResult {
         const IS_VALID: &str = "the times and the keys were calculated to find the panes";
+        let keys = self.distinct_keys(rows).expect(IS_VALID);
+        let new_values = self.add_distinct((rows, keys, &arguments), |row| {
+            let mut ends = settings.windows.at(in_panes.times.value(row)).map(|(_, end)| end);
+            let first = ends.next().filter(|_| in_panes.times.is_valid(row))?;
+            Some((first, ends.next_back().unwrap_or(first)))
+        })?;
         let mut done = 0;
         for firsts in assign.chunks(&rows.take(&in_panes.firsts)) {
             // No row is late, so the remaining rows are in none of the windows that close here.
             self.close(firsts.times.value(0), out)?;
-            self.limit_memory(out)?;
-            let (assigned, places) = assign.assign(&firsts).expect(IS_VALID);
-            let keys = self.grouping.keys.encode(&assigned).expect(IS_VALID);
-            let read = GroupRows { keys, arguments };
-            let rows_of = |key| in_panes.rows(done + places.value(key) as usize);
-            for (end, keys) in rows_by_end(&read.keys.columns[self.end], |_, _| true) {
-                let groups = self.groups.of_window(end);
-                self.grouping.add_by_key(groups, &read, keys.into_iter(), rows_of)?;
+            let times = settings.time.array(&firsts).expect(IS_VALID);
+            for part in assign.parts(&firsts) {
+                let (assigned, mut places) = assign.assign(&firsts, times.as_primitive(), part);
+                // No row fails, but the keys for all windows can be too large for one batch.
+                let mut parts = ValidParts::new(assigned);
+                while let Some((assigned, keys)) =
+                    parts.next(out, |rows| self.grouping.keys.encode(rows))
+                {
+                    let read = GroupRows { keys, arguments };
+                    let rows_of = |key| in_panes.rows(done + places.value(key) as usize);
+                    let by_end =
+                        rows_by_end(read.keys.columns[self.end].as_primitive(), |_, _| true);
+                    self.add_to_windows(by_end, (&read, new_values.as_ref()), rows_of, out)?;
+                    arguments = read.arguments;
+                    places = places.slice(assigned.len(), places.len() - assigned.len());
+                }
             }
-            (done, arguments) = (done + firsts.len(), read.arguments);
+            done += firsts.len();
         }
         self.close(rows.times.value(rows.len() - 1), out)
     }
 
-    /// A single batch can have more groups in all its windows than fit into memory.
-    fn limit_memory(&mut self, out: &mut dyn Output) -> StateResult {
-        out.limit_memory(&mut [&mut self.groups])
+    fn distinct_keys(&self, rows: &Rows) -> Result<Option<EncodedKeys>, Fault> {
+        self.distinct.as_ref().map(|distinct| distinct.keys(rows)).transpose()
+    }
+
+    fn add_distinct(
+        &mut self,
+        (rows, keys, arguments): (&Rows, Option<EncodedKeys>, &[Values]),
+        windows_of: impl Fn(usize) -> Option<WindowRange>,
+    ) -> StateResult<Option<FirstOccurrences>> {
+        let Some((distinct, keys)) = self.distinct.as_mut().zip(keys) else { return Ok(None) };
+        distinct.add((rows, &keys, arguments), windows_of).map(Some)
+    }
+
+    /// Adds to the groups of each window's keys the rows that `rows_of` returns for them.
+    fn add_to_windows<R: Iterator<Item = usize>>(
+        &mut self,
+        by_end: BTreeMap<i64, Vec<usize>>,
+        (read, firsts): (&GroupRows, Option<&FirstOccurrences>),
+        rows_of: impl Fn(usize) -> R + Sync,
+        out: &mut dyn Output,
+    ) -> StateResult {
+        let OpenWindows { grouping, groups, distinct, growth, .. } = self;
+        for (end, keys) in by_end {
+            let before = groups.by_end.get_mut(&end).map_or(0, window_bytes);
+            let window = groups.of_window(end);
+            let add = |key, group: &mut Option<Group>| {
+                let group = group.get_or_insert_with(|| grouping.group());
+                for row in rows_of(key) {
+                    match firsts {
+                        None => grouping.add(group, read, row),
+                        Some(firsts) => grouping.add_unless(group, read, row, |call| {
+                            firsts.is_repeated(call, row, end)
+                        }),
+                    }
+                }
+            };
+            window.update_all(keys.into_iter(), |key| read.keys.key(key), add)?;
+            let added = window_bytes(window).saturating_sub(before);
+            growth.add(added, || state(groups, distinct), out)?;
+        }
+        Ok(())
     }
 
     /// Returns the groups of the windows that end until `bound`.
@@ -162,13 +241,17 @@ impl OpenWindows {
     }
 }
 
+fn window_bytes(groups: &mut KeyedState<Group>) -> usize {
+    WINDOW_BYTES + groups.memory_bytes()
+}
+
 /// The positions of the rows of each window, as far as `is_kept` is true for the position and the end.
 fn rows_by_end(
-    ends: &dyn Array,
+    ends: &Int64Array,
     mut is_kept: impl FnMut(usize, i64) -> bool,
 ) -> BTreeMap<i64, Vec<usize>> {
     let mut by_end: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
-    for (row, end) in ends.as_primitive::<Int64Type>().iter().enumerate() {
+    for (row, end) in ends.iter().enumerate() {
         if let Some(end) = end.filter(|end| is_kept(row, *end)) {
             by_end.entry(end).or_default().push(row);
         }
@@ -184,9 +267,7 @@ impl GroupsByEnd {
 
 impl StatePart for GroupsByEnd {
     fn memory_bytes(&mut self) -> usize {
-        /// An empty table.
-        const WINDOW_BYTES: usize = 1_200;
-        self.by_end.values_mut().map(|groups| WINDOW_BYTES + groups.memory_bytes()).sum()
+        self.by_end.values_mut().map(window_bytes).sum()
     }
 
     fn spill(&mut self) -> StateResult {

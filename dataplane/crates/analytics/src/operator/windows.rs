@@ -1,13 +1,12 @@
 //! `TUMBLE`, `HOP` and `CUMULATE`: adds the windows in which rows are.
 
 use arrow_array::cast::AsArray;
-use arrow_array::types::Int64Type;
 use arrow_array::{Array, BooleanArray, Int64Array, NullArray, UInt32Array};
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::{Operator, Output};
-use crate::expression::{Expression, Fault};
+use super::{Operator, Output, ValidParts};
+use crate::expression::Expression;
 use crate::rows::{BATCH, BatchSize, Rows};
 use crate::state::StateResult;
 
@@ -41,7 +40,7 @@ impl Windows {
     }
 
     /// The starts and ends of the windows in which a time is, the earliest end first.
-    pub(super) fn at(self, time: i64) -> impl Iterator<Item = (i64, i64)> {
+    pub(super) fn at(self, time: i64) -> impl DoubleEndedIterator<Item = (i64, i64)> {
         let Windows { step, size, is_cumulative, .. } = self;
         let floor = |length| self.floor(time, length);
         let (first, count) = match is_cumulative {
@@ -89,6 +88,13 @@ impl AssignWindows {
         rows.chunks(BatchSize { rows: BATCH.rows.div_ceil(copies), bytes: BATCH.bytes / copies })
     }
 
+    /// Divides the windows of a chunk, by their numbers for each row. The copies of one large row make several batches.
+    pub(super) fn parts(&self, chunk: &Rows) -> impl Iterator<Item = Range<usize>> + use<> {
+        let all = (self.windows.size / self.windows.step + 1) as usize;
+        let count = if chunk.len() == 1 { BATCH.bytes.div_ceil(chunk.bytes()) } else { all };
+        (0..all).step_by(count).map(move |first| first..first + count)
+    }
+
     /// Passes the rows with their windows to `receive`, and reports those whose time cannot be calculated.
     pub(super) fn for_each_batch(
         &self,
@@ -97,30 +103,37 @@ impl AssignWindows {
         mut receive: impl FnMut(Rows, &mut dyn Output) -> StateResult,
     ) -> StateResult {
         for rows in self.chunks(rows) {
-            for (_, (assigned, _)) in out.valid_parts(rows, |rows| self.assign(rows)) {
-                receive(assigned, out)?;
+            let mut parts = ValidParts::new(rows);
+            while let Some((rows, times)) = parts.next(out, |rows| self.time.array(rows)) {
+                for part in self.parts(&rows) {
+                    receive(self.assign(&rows, times.as_primitive(), part).0, out)?;
+                }
             }
         }
         Ok(())
     }
 
-    /// Returns the rows with their windows, and the position in `rows` of each.
-    pub(super) fn assign(&self, rows: &Rows) -> Result<(Rows, UInt32Array), Fault> {
-        let times = self.time.array(rows)?;
-        let times = times.as_primitive::<Int64Type>();
+    /// Returns the rows with a part of their windows, and the position in `rows` of each.
+    pub(super) fn assign(
+        &self,
+        rows: &Rows,
+        times: &Int64Array,
+        part: Range<usize>,
+    ) -> (Rows, UInt32Array) {
         let (mut places, mut starts, mut ends) = (Vec::new(), Vec::new(), Vec::new());
         let mut are_last = Vec::new();
         for (row, number) in (0..rows.len()).zip(0_u32..) {
             if times.is_null(row) {
                 continue;
             }
-            for (start, end) in self.windows.at(times.value(row)) {
+            let mut windows = self.windows.at(times.value(row)).skip(part.start);
+            for (start, end) in windows.by_ref().take(part.len()) {
                 places.push(number);
                 starts.push(start);
                 ends.push(end);
                 are_last.push(false);
             }
-            if let Some(last) = are_last.last_mut() {
+            if let (Some(last), None) = (are_last.last_mut(), windows.next()) {
                 *last = true;
             }
         }
@@ -146,7 +159,7 @@ impl AssignWindows {
         rows.columns.push(Arc::new(ends));
         rows.columns.push(Arc::new(last_millis));
         rows.columns.push(Arc::new(BooleanArray::from(are_last)));
-        Ok((rows, places))
+        (rows, places)
     }
 }
 

@@ -104,13 +104,15 @@ impl WrittenCheckpoint {
 /// Reads the bytes of a checkpoint.
 pub(crate) struct Loader<'a> {
     rest: &'a [u8],
+    /// The [`STATE_FORMAT`](crate::STATE_FORMAT) of the version that wrote them.
+    pub(crate) format: u32,
     files: &'a dyn StateFiles,
     opened: BTreeMap<u64, Arc<dyn StateFile>>,
 }
 
 impl<'a> Loader<'a> {
-    pub(crate) fn new(bytes: &'a [u8], files: &'a dyn StateFiles) -> Loader<'a> {
-        Loader { rest: bytes, files, opened: BTreeMap::new() }
+    pub(crate) fn new(bytes: &'a [u8], format: u32, files: &'a dyn StateFiles) -> Loader<'a> {
+        Loader { rest: bytes, format, files, opened: BTreeMap::new() }
     }
 
     pub(crate) fn is_at_end(&self) -> bool {

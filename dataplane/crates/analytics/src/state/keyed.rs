@@ -398,7 +398,7 @@ mod tests {
                         let bytes = checkpoint.write().unwrap().bytes;
                         state.take();
                         want = then;
-                        state.restore(&mut Loader::new(&bytes, &*storage.files)).unwrap();
+                        state.restore(&mut Loader::new(&bytes, crate::STATE_FORMAT, &*storage.files)).unwrap();
                     }
                 }
             }

@@ -13,9 +13,9 @@ use arrow_schema::DataType;
 use arrow_select::interleave::interleave;
 
 use crate::expression::Expression;
-use crate::operator::Output;
 use crate::operator::keys::{EncodedKeys, Keys};
 use crate::operator::over::Extent;
+use crate::operator::{Output, ValidParts};
 use crate::rows::{BATCH, Rows};
 use crate::state::{ExpiringState, RowQueue, StatePart, StateResult, StateStorage};
 
@@ -101,7 +101,8 @@ impl Side {
         {
             // The estimate rises at once, and falls slowly.
             self.row_bytes = (rows.bytes() / rows.len()).max(self.row_bytes - self.row_bytes / 64);
-            for (rows, keys) in out.valid_parts(rows, |rows| self.keys.encode(rows)) {
+            let mut parts = ValidParts::new(rows);
+            while let Some((rows, keys)) = parts.next(out, |rows| self.keys.encode(rows)) {
                 self.rows.push_in_small_batches(&rows);
                 self.batches.push_back(CurrentBatch {
                     links: Vec::with_capacity(rows.len()),

@@ -125,10 +125,8 @@ impl CaptureWriter {
 impl Captured {
     /// The approximate size in memory.
     pub(super) fn bytes(&self) -> usize {
-        let value_bytes = |value: &Result<Scalar, Fault>| match value {
-            Ok(Scalar::Text(text)) => size_of::<Scalar>() + text.len(),
-            Ok(Scalar::Bytes(bytes)) => size_of::<Scalar>() + bytes.len(),
-            _ => size_of::<Scalar>(),
+        let value_bytes = |value: &Result<Scalar, Fault>| {
+            size_of::<Scalar>() + value.as_ref().map_or(0, Scalar::heap_bytes)
         };
         size_of::<Captured>()
             + match self {

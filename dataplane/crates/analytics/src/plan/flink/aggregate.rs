@@ -5,6 +5,7 @@ use sqlparser::ast::{Expr, FunctionArg, FunctionArgExpr, FunctionArguments};
 use super::window::{WindowKind, check_time, endless, late_rows, window_columns};
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
+use crate::operator::distinct_values::DistinctSettings;
 use crate::operator::panes::PaneSettings;
 use crate::operator::session::SessionSettings;
 use crate::operator::window_group::WindowGroups;
@@ -124,7 +125,8 @@ impl Catalog {
         late.is_last = late.is_last.or(old.filter(|_| session.is_none()).map(|first| first + 3));
         let (keys, mut plan) = match session {
             None => {
-                let settings = WindowGroups { keys: bound.clone(), end, calls, late, panes: None };
+                let keys = bound.clone();
+                let settings = WindowGroups { keys, end, calls, late, panes: None, distinct: None };
                 (bound, group_windows(plan, settings, old))
             }
             Some(PlannedSession { time, gap, partition }) => {
@@ -169,6 +171,9 @@ fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -
         Node::Column(end) => end.checked_sub(1).filter(|start| added.is_none_or(|it| it == *start)),
         _ => None,
     };
+    if settings.calls.iter().any(|call| call.is_distinct) {
+        settings.distinct = Some(distinct_settings(&plan, &settings.keys, start));
+    }
     let (input, time, windows, start) = match (plan, start) {
         (Plan::Windows { input, time, windows, .. }, Some(start)) => (input, time, windows, start),
         (plan, _) => return Plan::GroupWindows { input: Box::new(plan), settings },
@@ -184,6 +189,20 @@ fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -
     }
     let input = Box::new(Plan::Windows { input, time, windows, needed: Some(needed) });
     Plan::GroupWindows { input, settings }
+}
+
+/// Windows share the values of `DISTINCT` if their ends determine their other columns, of which the first is at `start`.
+fn distinct_settings(plan: &Plan, keys: &[Expression], start: Option<usize>) -> DistinctSettings {
+    match (plan, start) {
+        (Plan::Filter { input, .. }, _) => distinct_settings(input, keys, start),
+        (Plan::Windows { windows, .. }, Some(start)) => {
+            let is_of_window =
+                |key: &Expression| matches!(key.node, Node::Column(at) if start <= at);
+            let keys = keys.iter().filter(|key| !is_of_window(key));
+            DistinctSettings { keys: keys.cloned().collect(), step: windows.step }
+        }
+        _ => DistinctSettings { keys: keys.to_vec(), step: 0 },
+    }
 }
 
 /// The columns that expressions read.

@@ -31,14 +31,18 @@ pub(in crate::plan) struct Scan {
 /// The settings for all tables.
 pub(super) struct Settings {
     idle_millis: i64,
+    silence_millis: Option<i64>,
 }
 
 impl Settings {
     pub(super) fn new(script: &Script) -> Result<Settings, SqlError> {
-        let mut settings = Settings { idle_millis: IDLE_MILLIS };
+        let mut settings = Settings { idle_millis: IDLE_MILLIS, silence_millis: None };
         for option in &script.settings {
             match (option.key.as_str(), option.value.as_str()) {
                 ("table.exec.source.idle-timeout", _) => settings.idle_millis = millis(option)?,
+                ("leat.watermark.follow-clock-after", _) => {
+                    settings.silence_millis = Some(millis(option)?).filter(|millis| 0 < *millis);
+                }
                 ("execution.runtime-mode", mode) if !mode.eq_ignore_ascii_case("streaming") => {
                     return Err(
                         SqlError::new("an application runs in streaming mode").at(option.span)
@@ -253,9 +257,7 @@ impl Catalog {
         }
         let watermark = match &table.watermark {
             None => None,
-            Some(watermark) => {
-                Some(self.watermark(table, watermark, &mut columns, settings.idle_millis)?)
-            }
+            Some(watermark) => Some(self.watermark(table, watermark, &mut columns, settings)?),
         };
         let arrival = Column { is_hidden: true, ..Column::new(ARRIVAL, Type::Timestamp) };
         let role = if watermark.is_none() { ColumnRole::Time } else { ColumnRole::Value };
@@ -269,7 +271,7 @@ impl Catalog {
         table: &Table,
         Watermark { column, value }: &Watermark,
         columns: &mut [ScopeColumn],
-        idle_millis: i64,
+        settings: &Settings,
     ) -> Result<WatermarkSettings, SqlError> {
         let time = columns.iter().position(|it| it.column.name == column.text);
         let time = time.ok_or_else(|| {
@@ -298,8 +300,14 @@ impl Catalog {
                 .hint(format!("Write {0} - INTERVAL '5' SECOND", column.text)));
         }
         let idle = option(table, &["scan.watermark.idle-timeout"]);
-        let idle_millis = idle.map(millis).transpose()?.unwrap_or(idle_millis);
-        Ok(WatermarkSettings { time, value, idle_millis })
+        let idle_millis = idle.map(millis).transpose()?.unwrap_or(settings.idle_millis);
+        Ok(WatermarkSettings {
+            input: self.scans.len(),
+            time,
+            value,
+            idle_millis: Some(idle_millis).filter(|millis| 0 < *millis),
+            silence_millis: settings.silence_millis,
+        })
     }
 
     /// The rows of a table, with its columns.
