@@ -1950,6 +1950,12 @@ spec:
                 description: The progress of the application, for runtime SQL. The pod writes it itself.
                 nullable: true
                 properties:
+                  applicationVersion:
+                    description: The version of the application that the pod carries out.
+                    format: uint64
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   behindSeconds:
                     default: 0
                     description: The age of the oldest record that the application has not processed, in seconds.

@@ -110,6 +110,7 @@ pub(crate) struct Account {
 pub(crate) struct AccountApplications {
     pub(crate) catalog: Arc<application_catalog::ApplicationCatalog>,
     pub(crate) status: analytics_api::ApplicationStatus,
+    pub(crate) error: analytics_api::ApplicationError,
     pub(crate) snapshots: analytics_api::SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub(crate) flink: Option<analytics_api::FlinkState>,
@@ -134,6 +135,7 @@ impl AccountApplications {
             random: rand::random,
             check: crate::roles::applications::check,
             status: Arc::clone(&self.status),
+            error: Arc::clone(&self.error),
             snapshots: Arc::clone(&self.snapshots),
             flink: self.flink.clone(),
             enhanced_snapshots: self.enhanced_snapshots.clone(),
@@ -223,6 +225,7 @@ impl Shared {
 fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
     let keys = Arc::clone(&shared.keys);
     let (streams, delivery_errors) = (account.sources.clone(), account.delivery_errors.clone());
+    let (sources, error) = (account.streams.clone(), Arc::clone(&account.delivery_error));
     FirehoseService::new(FirehoseOptions {
         catalog: Arc::clone(&account.delivery_streams),
         intake: Arc::new(SourceIntake { streams, delivery_errors }),
@@ -230,7 +233,10 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         identity: shared.identity(&account.id),
         random: rand::random,
         check: Arc::new(intake::check_deliverable),
-        delivery_error: Arc::clone(&account.delivery_error),
+        delivery_error: Arc::new(move |stream| {
+            let missing = stream.source().filter(|source| !sources.has_stream(source));
+            missing.map(|source| delivery::missing_source(&source)).or_else(|| error(stream))
+        }),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: Some(account.streams.authorizer_with_policies()),
     })

@@ -7,11 +7,11 @@ use std::io::Write;
 use std::path::Path;
 
 use analytics::{Case, Outcome};
-use analytics_runner::warnings;
+use analytics_runner::{table_warnings, warnings};
 use anyhow::{Context, bail};
 use model::{Clock, SystemClock};
 use resource_rules::{Manifest, SpecError, parse_manifests};
-use resources::analytics_app::Runtime;
+use resources::analytics_app::{ReferenceDataSource, Runtime, SqlApp};
 
 use crate::args::SqlCommand;
 use crate::roles::applications::check as check_spec;
@@ -57,12 +57,14 @@ fn check(file: &Path) -> anyhow::Result<Vec<bool>> {
             print(&format!("skipped {}: its runtime is Flink", manifest.name()));
             continue;
         }
-        let checked = manifest.validate().and_then(|()| check_spec(&app.spec, SystemClock.now()));
+        let checked =
+            manifest.validate().and_then(|()| check_spec(&app.spec, None, SystemClock.now()));
         let errors = checked.err().unwrap_or_default();
         results.push(errors.is_empty());
         if errors.is_empty() {
             print(&format!("ok      {}", manifest.name()));
-            for warning in app.spec.sql.iter().flat_map(warnings) {
+            let of_tables = app.spec.sql.iter().flat_map(|sql| warnings_of_tables(sql, &manifests));
+            for warning in app.spec.sql.iter().flat_map(warnings).chain(of_tables) {
                 print(&format!("warning {}: {warning}", manifest.name()));
             }
         }
@@ -74,12 +76,32 @@ fn check(file: &Path) -> anyhow::Result<Vec<bool>> {
     Ok(results)
 }
 
+/// Messages about the reference tables whose ConfigMaps are among the manifests.
+fn warnings_of_tables(sql: &SqlApp, manifests: &[Manifest]) -> Vec<String> {
+    let of_table = |source: &ReferenceDataSource| {
+        let wanted = source.config_map.as_ref()?;
+        let data = manifests.iter().find_map(|manifest| match manifest {
+            Manifest::ConfigMap(map) if manifest.name() == wanted.name => {
+                map.data.as_ref()?.get(&wanted.key)
+            }
+            _ => None,
+        })?;
+        Some(table_warnings(source, data.as_bytes()))
+    };
+    sql.reference_data_sources.iter().flatten().filter_map(of_table).flatten().collect()
+}
+
 /// Runs a test case, and shows its result.
 fn run_case(file: &Path) -> bool {
     let outcome = fs::read_to_string(file)
         .context("the file cannot be read")
         .and_then(|text| Ok(Case::parse(&text)?))
-        .and_then(|case| Ok((case.run()?, format!("{} {}", case.id, case.title))));
+        .and_then(|case| {
+            for warning in case.table_warnings() {
+                print(&format!("warning {}: the reference table: {warning}", case.id));
+            }
+            Ok((case.run()?, format!("{} {}", case.id, case.title)))
+        });
     match outcome {
         Ok((Outcome::Passed, name)) => {
             print(&format!("ok      {name}"));

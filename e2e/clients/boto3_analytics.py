@@ -123,7 +123,7 @@ def version_2() -> None:
         ApplicationConfigurationUpdate={"ApplicationCodeConfigurationUpdate": code})["ApplicationDetail"]
     assert updated["ApplicationVersionId"] == 3
     # Until the new code runs, results are those of the old one.
-    time.sleep(1)
+    wait("the new code to run", is_in(name, "RUNNING"))
     put(source, 15, 25)
     wait("a result of the new code", lambda: prices(sink) == [15.0, 25.0])
     analytics.stop_application(ApplicationName=name)
@@ -165,10 +165,10 @@ def version_2() -> None:
         ApplicationName=name, ConditionalToken=described(name)["ConditionalToken"],
         CloudWatchLoggingOptionId=option["CloudWatchLoggingOptionId"])
     output_id = sql(described(name))["OutputDescriptions"][0]["OutputId"]
-    analytics.delete_application_output(ApplicationName=name, CurrentApplicationVersionId=7, OutputId=output_id)
+    analytics.delete_application_output(ApplicationName=name, CurrentApplicationVersionId=9, OutputId=output_id)
     detail = described(name)
     assert sql(detail)["OutputDescriptions"] == [] and detail["ServiceExecutionRole"] == ROLE
-    assert analytics.describe_application_version(ApplicationName=name, ApplicationVersionId=8)
+    assert analytics.describe_application_version(ApplicationName=name, ApplicationVersionId=10)
     assert len(analytics.list_application_versions(ApplicationName=name)["ApplicationVersionSummaries"]) == 1
     refused("InvalidApplicationConfigurationException", analytics.create_application_snapshot,
             ApplicationName=name, SnapshotName="s")

@@ -414,6 +414,11 @@ def failures():
     failure = describe(name)["FailureDescription"]
     assert failure["Type"] == "UNKNOWN_ERROR" and "Connection refused" in failure["Details"], failure
     delete(name)
+    source = {"KinesisStreamARN": "arn:aws:kinesis:us-east-1:000000000000:stream/typo", "RoleARN": ROLE}
+    name = create("without-source", DeliveryStreamType="KinesisStreamAsSource", KinesisStreamSourceConfiguration=source,
+                  ExtendedS3DestinationConfiguration=BUCKET)
+    assert "the source stream typo does not exist" in describe(name)["FailureDescription"]["Details"]
+    delete(name)
 
 
 def tags():

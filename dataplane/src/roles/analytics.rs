@@ -201,6 +201,7 @@ impl Pod {
             let progress = AppProgress {
                 pod: self.name.clone(),
                 observed_generation: self.generations.get(resource).copied(),
+                application_version: Some(application.application_version),
                 is_running,
                 is_starting: is_running && !status.is_started,
                 is_code_invalid: status.is_code_invalid,
@@ -219,7 +220,7 @@ impl Pod {
             let state = |it: &AppProgress| {
                 let began = it.delivered_until.as_ref().map(|_| it.reset_time.clone());
                 (
-                    it.observed_generation,
+                    (it.observed_generation, it.application_version),
                     it.is_running,
                     it.is_starting,
                     began,

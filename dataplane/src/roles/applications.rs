@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use analytics_runner::{
-    AppFiles, Context, ReportedProgress, Running, Settings, SnapshotSettings, Status, StatusReader,
-    check_app,
+    AppFiles, Context, ReportedProgress, Running, Settings, SnapshotSettings, Stage, Status,
+    StatusReader, check_app,
 };
 use application_catalog::Application;
 use catalog::StreamUid;
@@ -16,13 +16,22 @@ use resource_rules::SpecError;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime, SqlSnapshot};
 use tokio::task::block_in_place;
 
-/// Checks that this process can run an application.
+/// Checks that this process can run an application. `before` is the spec that a request changes.
 ///
 /// # Errors
 /// All errors of the application.
-pub(crate) fn check(spec: &AnalyticsAppSpec, now: UnixMillis) -> Result<(), Vec<SpecError>> {
+pub(crate) fn check(
+    spec: &AnalyticsAppSpec,
+    before: Option<&AnalyticsAppSpec>,
+    now: UnixMillis,
+) -> Result<(), Vec<SpecError>> {
+    let stage = match before.and_then(|before| before.sql.as_ref()) {
+        _ if spec.state == Some(AppState::Stopped) => Stage::Stopped,
+        Some(before) => Stage::Running(before),
+        None => Stage::Starting,
+    };
     match (spec.runtime, &spec.sql) {
-        (Runtime::Sql, Some(sql)) => check_app(sql, spec.state == Some(AppState::Stopped), now),
+        (Runtime::Sql, Some(sql)) => check_app(sql, stage, now),
         _ => {
             let what = "Flink applications run only on Kubernetes; here, use SQL".to_owned();
             Err(vec![SpecError { field: "spec.runtime".into(), what }])
@@ -30,18 +39,29 @@ pub(crate) fn check(spec: &AnalyticsAppSpec, now: UnixMillis) -> Result<(), Vec<
     }
 }
 
-/// The applications that run. Clones share them.
+/// The applications that run, with their versions. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct RunningApplications(Arc<RwLock<HashMap<StreamUid, StatusReader>>>);
+pub(crate) struct RunningApplications(Arc<RwLock<HashMap<StreamUid, (u64, StatusReader)>>>);
 
 impl RunningApplications {
+    /// Whether the application runs with its current version, and its state.
+    fn find(&self, application: &Application) -> Option<(bool, Status)> {
+        let running = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let (version, reader) = running.get(&application.uid)?;
+        Some((application.application_version <= *version, reader.status()))
+    }
+
+    /// Why an application does not go on.
+    pub(crate) fn error(&self, application: &Application) -> Option<String> {
+        self.find(application)?.1.error
+    }
+
     /// AWS's `ApplicationStatus`.
     pub(crate) fn status(&self, application: &Application) -> &'static str {
-        let running = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        let status = running.get(&application.uid).map(StatusReader::status);
-        match (application.should_run(), status) {
+        match (application.should_run(), self.find(application)) {
             _ if application.is_deleting => "DELETING",
-            (true, Some(status)) if status.is_started => "RUNNING",
+            (true, Some((true, status))) if status.is_started => "RUNNING",
+            (true, Some((_, status))) if status.is_started || status.is_updating => "UPDATING",
             // It also waits here for a reference table that cannot be read.
             (true, _) => "STARTING",
             (false, Some(_)) => "STOPPING",
@@ -99,7 +119,12 @@ impl Applications {
             StateMemory::Shared(bytes) => bytes / catalog.len().next_power_of_two(),
         };
         let settings = |application: &Application| {
-            Settings::new(application.name.to_string(), &application.spec, memory_bytes)
+            Settings::new(
+                application.name.to_string(),
+                &application.spec,
+                application.application_version,
+                memory_bytes,
+            )
         };
         let snapshots = |it: &Application| SnapshotSettings::new(&it.spec, it.application_version);
         for application in catalog {
@@ -119,8 +144,9 @@ impl Applications {
             .filter(|(uid, it)| is_ended(uid, &it.0))
             .map(|(uid, _)| *uid)
             .collect();
-        let ended = ended.iter().filter_map(|uid| self.running.remove(uid));
-        join_all(ended.map(|(_, running)| running.stop())).await;
+        let ended = ended.iter().filter_map(|uid| self.running.remove_entry(uid));
+        let ended = ended.map(async |(uid, (_, running))| (uid, running.stop().await));
+        let previous: HashMap<_, _> = join_all(ended).await.into_iter().collect();
         let known: HashSet<StreamUid> = catalog.iter().map(|application| application.uid).collect();
         for removed in self.known.difference(&known) {
             if let Err(error) = block_in_place(|| self.files(*removed).remove()) {
@@ -139,11 +165,12 @@ impl Applications {
                     snapshots(application),
                     self.files(uid),
                     reported(application),
+                    previous.get(&uid),
                 );
                 self.running.insert(uid, (settings, running));
             }
         }
-        self.publish();
+        self.publish(catalog);
     }
 
     fn files(&self, application: StreamUid) -> AppFiles {
@@ -160,9 +187,11 @@ impl Applications {
         }
     }
 
-    fn publish(&self) {
-        let running =
-            self.running.iter().map(|(uid, (_, running))| (*uid, running.status_reader()));
+    fn publish(&self, catalog: &[Arc<Application>]) {
+        let running = catalog.iter().filter_map(|application| {
+            let (_, running) = self.running.get(&application.uid)?;
+            Some((application.uid, (application.application_version, running.status_reader())))
+        });
         let running = running.collect();
         *self.published.0.write().unwrap_or_else(PoisonError::into_inner) = running;
     }
@@ -180,7 +209,7 @@ impl Applications {
     /// Stops all applications. They have a limited time to deliver results.
     pub(crate) async fn stop(&mut self) {
         join_all(self.running.drain().map(|(_, (_, running))| running.stop())).await;
-        self.publish();
+        self.publish(&[]);
     }
 }
 

@@ -218,6 +218,10 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
                 let running = running_applications.clone();
                 Arc::new(move |application| running.status(application))
             },
+            error: {
+                let running = running_applications.clone();
+                Arc::new(move |application| running.error(application))
+            },
             snapshots: {
                 let directory = args.data_dir.join("analytics");
                 Arc::new(move |application| {

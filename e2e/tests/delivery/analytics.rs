@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use e2e::Leat;
 use e2e::cluster::wait;
-use e2e::destinations::Server;
+use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server};
 
 use crate::s3::columns;
 use crate::{CREDENTIALS, Site, flights};
@@ -124,5 +124,26 @@ mod smoke {
             columns("{parquet: {}}")
         );
         copy(&site, &spec, &["parquet", "lake", "flights/"]);
+    }
+
+    #[test]
+    fn a_running_application_and_its_table_change_in_several_requests() {
+        let site = Site::new();
+        let bucket = [
+            ("AWS_ENDPOINT_URL_S3", &*site.s3.endpoint()),
+            ("AWS_ACCESS_KEY_ID", ACCESS_KEY),
+            ("AWS_SECRET_ACCESS_KEY", SECRET_KEY),
+        ];
+        let start = e2e::Start::on(&site.directory.path().join("data")).with_environment(&bucket);
+        let leat = Leat::start(&start).unwrap();
+        let mut script = site.script(&leat.endpoint(), "analytics_changes.py", &["lake"]);
+        let output = script.envs(bucket).output().unwrap();
+        assert!(
+            output.status.success(),
+            "{}\n{}",
+            String::from_utf8_lossy(&output.stderr),
+            leat.log()
+        );
+        leat.stop().unwrap();
     }
 }

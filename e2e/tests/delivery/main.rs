@@ -136,6 +136,7 @@ impl Site {
         command.env("AWS_ENDPOINT_URL_S3", self.s3.endpoint());
         command.env("AWS_ENDPOINT_URL_FIREHOSE", endpoint);
         command.env("AWS_ENDPOINT_URL_KINESIS", endpoint);
+        command.env("AWS_ENDPOINT_URL_KINESIS_ANALYTICS_V2", endpoint);
         command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);
         command.envs([("AWS_ACCESS_KEY_ID", "any"), ("AWS_SECRET_ACCESS_KEY", "any")]);
         command

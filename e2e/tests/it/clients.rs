@@ -136,6 +136,11 @@ fn boto3_creates_changes_and_runs_sql_applications() {
 }
 
 #[test]
+fn each_member_of_the_requests_for_applications_is_described_or_in_the_manual() {
+    run(python("analytics_members.py"));
+}
+
+#[test]
 fn the_aws_cli_runs_the_scenario() {
     run(python("awscli_core.py"));
 }

@@ -11,6 +11,7 @@ mod clients;
 mod clock;
 mod crash;
 mod docs;
+mod flink_sql;
 mod lost_files;
 mod process;
 mod released;

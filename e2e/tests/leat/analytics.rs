@@ -6,7 +6,7 @@ use std::time::Duration;
 use e2e::cluster::wait;
 use rand::RngExt;
 
-use crate::deliveries::Site;
+use crate::deliveries::{Site, python, succeeds};
 use crate::load::{Load, read_all};
 use crate::{Fixture, READY_MAX};
 
@@ -218,6 +218,12 @@ async fn an_application_that_lost_its_volume_waits_for_a_reset() {
     fixture.kubectl(&["patch", "aapp", "counts", "--type=merge", "-p", reset]);
     wait_for_progress("resetTime", "2026-12-29T00:00:00Z");
     assert!(delivered < read_all(&fixture.client, "counts-copies").await.len());
+}
+
+#[test]
+fn a_running_application_changes_in_several_requests() {
+    let fixture = Fixture::new("analytics-changes");
+    succeeds(python(&fixture, "analytics_changes.py").spawn().unwrap());
 }
 
 mod smoke {

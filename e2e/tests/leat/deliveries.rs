@@ -81,7 +81,7 @@ pub(crate) fn python(fixture: &Fixture, script: &str) -> Command {
     let clients = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients");
     let mut command = Command::new(python_bin("python"));
     command.arg(clients.join(script));
-    for service in ["FIREHOSE", "KINESIS"] {
+    for service in ["FIREHOSE", "KINESIS", "KINESIS_ANALYTICS_V2"] {
         command.env(format!("AWS_ENDPOINT_URL_{service}"), &installed().endpoint);
     }
     command.env("AWS_ACCESS_KEY_ID", &fixture.key.id);

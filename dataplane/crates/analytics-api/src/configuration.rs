@@ -22,10 +22,9 @@ shapes! {
     }
 }
 
-/// The member in which [`Draft::keep_role`] stores roles, by the ARNs of their resources.
+/// Earlier versions of Leat stored roles in this member, by the ARNs of their resources.
 const ROLES: &str = "RoleARNs";
 pub(crate) const SERVICE_ROLE: &str = "ServiceExecutionRole";
-pub(crate) const ENCODING: &str = "RecordEncoding";
 
 /// An application that a request creates or changes.
 pub(crate) struct Draft<'a> {
@@ -52,32 +51,36 @@ impl Draft<'_> {
         }
     }
 
-    /// The name of the resource with this ARN, which is of the kind in `prefix`, such as `stream/`.
-    pub(crate) fn name_of(&mut self, given: &Resource, prefix: &str) -> Result<String, ApiError> {
-        self.keep_role(given);
-        resource_name(given, prefix)
-    }
-
-    /// Stores the role of a resource.
-    pub(crate) fn keep_role(&mut self, given: &Resource) {
-        let (Some(arn), Some(role)) = (&given.ResourceARN, &given.RoleARN) else { return };
-        let mut roles = self.described().roles();
-        roles.insert(arn.clone(), role.clone());
-        self.set_aws_only(ROLES, Some(&roles));
-    }
-
     pub(crate) fn described(&self) -> Described<'_> {
         Described { application: self.application, identity: self.identity }
     }
 }
 
-/// The name of the resource with this ARN, which is of the kind in `prefix`, such as `stream/`.
-pub(crate) fn resource_name(given: &Resource, prefix: &str) -> Result<String, ApiError> {
-    let arn = given.ResourceARN.as_deref().unwrap_or_default();
-    let name = arn.splitn(6, ':').nth(5).and_then(|resource| resource.strip_prefix(prefix));
-    let wrong =
-        || invalid_argument(format!("{arn} is not the ARN of a {}.", &prefix[..prefix.len() - 1]));
-    name.map(str::to_owned).ok_or_else(wrong)
+impl Resource {
+    /// The name in the ARN, which is of the kind in `prefix`, such as `stream/`. `None` without an ARN.
+    pub(crate) fn name(&self, prefix: &str) -> Result<Option<String>, ApiError> {
+        let Some(arn) = &self.ResourceARN else { return Ok(None) };
+        let name = arn.splitn(6, ':').nth(5).and_then(|resource| resource.strip_prefix(prefix));
+        let wrong = || {
+            invalid_argument(format!("{arn} is not the ARN of a {}.", &prefix[..prefix.len() - 1]))
+        };
+        name.map(|name| Some(name.to_owned())).ok_or_else(wrong)
+    }
+
+    /// Takes the members that a request has.
+    pub(crate) fn update(&mut self, given: &Resource) {
+        self.ResourceARN = given.ResourceARN.clone().or(self.ResourceARN.take());
+        self.RoleARN = given.RoleARN.clone().or(self.RoleARN.take());
+    }
+}
+
+/// The name of a stream, or else that of a delivery stream.
+pub(crate) fn stream_names(
+    stream: Option<&Resource>,
+    delivery_stream: Option<&Resource>,
+) -> Result<(Option<String>, Option<String>), ApiError> {
+    let name = |given: Option<&Resource>, prefix| given.map_or(Ok(None), |it| it.name(prefix));
+    Ok((name(stream, "stream/")?, name(delivery_stream, "deliverystream/")?))
 }
 
 impl Described<'_> {
@@ -86,22 +89,24 @@ impl Described<'_> {
         serde_json::from_str(self.application.aws_only.get(member)?).ok()
     }
 
-    fn roles(&self) -> BTreeMap<String, String> {
-        self.aws_only(ROLES).unwrap_or_default()
+    /// Describes the resource with this ARN. `given` is what requests have said, which can have another region or account.
+    pub(crate) fn resource(&self, arn: String, given: &Resource) -> Resource {
+        let without_owner = |arn: &str| arn.splitn(6, ':').nth(5).map(str::to_owned);
+        let given_arn =
+            given.ResourceARN.clone().filter(|given| without_owner(given) == without_owner(&arn));
+        let earlier_role = || self.aws_only::<BTreeMap<String, String>>(ROLES)?.remove(&arn);
+        Resource {
+            RoleARN: given.RoleARN.clone().or_else(earlier_role),
+            ResourceARN: given_arn.or(Some(arn)),
+        }
     }
 
-    /// Describes a resource by its ARN.
-    pub(crate) fn resource(&self, arn: String) -> Resource {
-        let role = self.roles().remove(&arn);
-        Resource { ResourceARN: Some(arn), RoleARN: role }
+    pub(crate) fn stream(&self, name: &str, given: &Resource) -> Resource {
+        self.resource(self.identity.arn("kinesis", format_args!("stream/{name}")), given)
     }
 
-    pub(crate) fn stream(&self, name: &str) -> Resource {
-        self.resource(self.identity.arn("kinesis", format_args!("stream/{name}")))
-    }
-
-    pub(crate) fn delivery_stream(&self, name: &str) -> Resource {
-        self.resource(self.identity.arn("firehose", format_args!("deliverystream/{name}")))
+    pub(crate) fn delivery_stream(&self, name: &str, given: &Resource) -> Resource {
+        self.resource(self.identity.arn("firehose", format_args!("deliverystream/{name}")), given)
     }
 }
 

@@ -3,7 +3,7 @@
 use application_catalog::Application;
 use aws_protocol::Timestamp;
 use aws_service::Identity;
-use resources::analytics_app::{FlinkApp, SqlApp};
+use resources::analytics_app::{FlinkApp, SqlDialect};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -16,6 +16,7 @@ use crate::output::Output;
 use crate::reference::Reference;
 use crate::service::AnalyticsService;
 use crate::target::arn;
+use crate::unused::UnusedSettings;
 use crate::vpc::{self, VpcConfiguration};
 
 pub(crate) const RUNTIME: &str = "SQL-1_0";
@@ -51,7 +52,11 @@ pub(crate) struct Detail {
     #[serde(skip_serializing_if = "Option::is_none")]
     application_version_rolled_back_from: Option<u64>,
     last_update_timestamp: Timestamp,
-    application_configuration_description: ConfigurationDescription,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application_configuration_description: Option<ConfigurationDescription>,
+    /// Why an SQL application does not go on. AWS has no such member.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failure_description: Option<String>,
     cloud_watch_logging_option_descriptions: Vec<LoggingOption>,
     #[serde(skip_serializing_if = "Option::is_none")]
     application_maintenance_configuration_description: Option<Value>,
@@ -70,6 +75,8 @@ struct ConfigurationDescription {
     sql_application_configuration_description: Option<SqlDescription>,
     #[serde(flatten)]
     flink: Option<FlinkDescription>,
+    #[serde(flatten)]
+    unused: UnusedSettings,
 }
 
 #[derive(Serialize)]
@@ -127,8 +134,8 @@ impl Detail {
     pub(crate) fn of(service: &AnalyticsService, application: &Application) -> Detail {
         let identity: &Identity = service.identity();
         let described = Described { application, identity };
-        let sql = application.spec.sql.clone().unwrap_or_default();
-        let description = SqlDescription::of(described, &sql);
+        let code = application.spec.sql.as_ref().map(|sql| sql.code.clone()).unwrap_or_default();
+        let description = SqlDescription::of(described);
         let operations = service.flink_state(application).operations;
         // The version from which an operation has led to this one.
         let from = |name: &str| {
@@ -145,28 +152,53 @@ impl Detail {
             application_version_rolled_back_from: from("RollbackApplication"),
             last_update_timestamp: Timestamp(application.updated.unwrap_or(application.created)),
             application_configuration_description: match &application.spec.flink_program() {
-                Some(flink) => ConfigurationDescription::of_flink(service, application, flink),
-                None => ConfigurationDescription {
-                    application_code_configuration_description: CodeDescription {
-                        code_content_type: "PLAINTEXT",
-                        code_content_description: CodeContent {
-                            text_content: Some(sql.code.clone()),
-                            s3_application_code_location_description: None,
-                        },
-                    },
-                    sql_application_configuration_description: Some(description.clone()),
-                    flink: None,
-                },
+                Some(flink) => {
+                    Some(ConfigurationDescription::of_flink(service, application, flink))
+                }
+                None => ConfigurationDescription::of_sql(described, &code, &description),
             },
+            failure_description: (service.options.error)(application)
+                .filter(|_| application.should_run()),
             cloud_watch_logging_option_descriptions: logging::all(described),
             application_maintenance_configuration_description: maintenance::describe(described),
             sql: description,
-            application_code: sql.code,
+            application_code: code,
         }
     }
 }
 
 impl ConfigurationDescription {
+    /// Leaves out what is empty. Terraform would plan to remove it.
+    fn of_sql(
+        described: Described<'_>,
+        code: &str,
+        sql: &SqlDescription,
+    ) -> Option<ConfigurationDescription> {
+        // The inputs of Flink SQL are in the code.
+        let is_flink = described
+            .application
+            .spec
+            .sql
+            .as_ref()
+            .is_some_and(|it| it.dialect == Some(SqlDialect::Flink));
+        let sql = Some(sql.clone()).filter(|sql| is_flink || !sql.is_empty());
+        let unused = UnusedSettings::describe(described);
+        (!code.is_empty() || sql.is_some() || !unused.is_empty()).then(|| {
+            ConfigurationDescription {
+                application_code_configuration_description: CodeDescription {
+                    code_content_type: "PLAINTEXT",
+                    code_content_description: CodeContent {
+                        text_content: Some(code.to_owned()),
+                        s3_application_code_location_description: None,
+                    },
+                },
+                sql_application_configuration_description: sql,
+                flink: None,
+                unused,
+            }
+        })
+    }
+
     fn of_flink(
         service: &AnalyticsService,
         application: &Application,
@@ -195,28 +227,23 @@ impl ConfigurationDescription {
                 run_configuration_description: Run::describe(service, &snapshots),
                 vpc_configuration_descriptions: vpc::all(described),
             }),
+            unused: UnusedSettings::describe(described),
         }
     }
 }
 
 impl SqlDescription {
-    fn of(described: Described<'_>, sql: &SqlApp) -> SqlDescription {
-        let references = sql.reference_data_sources.iter().flatten();
+    fn of(described: Described<'_>) -> SqlDescription {
         SqlDescription {
-            input_descriptions: sql
-                .inputs
-                .iter()
-                .map(|it| Input::describe(described, it))
-                .collect(),
-            output_descriptions: sql
-                .outputs
-                .iter()
-                .flatten()
-                .map(|it| Output::describe(described, it))
-                .collect(),
-            reference_data_source_descriptions: references
-                .map(|it| Reference::describe(described, it))
-                .collect(),
+            input_descriptions: Input::describe_all(described),
+            output_descriptions: Output::describe_all(described),
+            reference_data_source_descriptions: Reference::describe_all(described),
         }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.input_descriptions.is_empty()
+            && self.output_descriptions.is_empty()
+            && self.reference_data_source_descriptions.is_empty()
     }
 }

@@ -3,12 +3,13 @@
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Nested, OneOf, Within, shapes};
 use aws_service::{AdditionalPermission, invalid_argument};
-use resources::analytics_app::{DeliveryStreamRef, InputStartingPosition, SqlInput};
+use resources::analytics_app::{DeliveryStreamRef, InputStartingPosition, SqlApp, SqlInput};
 use resources::delivery_stream::{LambdaTransform, Transform};
 use resources::pods::StreamRef;
 use serde_json::Value;
 
-use crate::configuration::{Described, Draft, ENCODING, Resource, part_id, resource_name};
+use crate::configuration::{Described, Resource, part_id, stream_names};
+use crate::parts::{Part, PartDetails};
 use crate::schema::SourceSchema;
 use crate::texts::{ID, SQL_NAME};
 use crate::uses;
@@ -44,8 +45,25 @@ shapes! {
     }
 }
 
-pub(crate) fn id(input: &SqlInput) -> String {
-    part_id(&input.name_prefix)
+impl Part for SqlInput {
+    const KIND: &str = "input";
+
+    fn all(sql: &SqlApp) -> &[SqlInput] {
+        &sql.inputs
+    }
+
+    fn all_mut(sql: &mut SqlApp) -> &mut Vec<SqlInput> {
+        &mut sql.inputs
+    }
+
+    fn hash(&self) -> String {
+        part_id(&self.name_prefix)
+    }
+
+    /// Scripts start applications with the id `1.1` without asking for it. The API cannot remove an input.
+    fn id_at(at: usize) -> Option<String> {
+        Some(format!("1.{}", at + 1))
+    }
 }
 
 impl Input {
@@ -53,71 +71,78 @@ impl Input {
     pub(crate) fn apply(
         &self,
         input: &mut SqlInput,
-        draft: &mut Draft<'_>,
+        details: &mut PartDetails,
     ) -> Result<(), ApiError> {
         if let Some(prefix) = &self.NamePrefix {
             input.name_prefix.clone_from(prefix);
         }
-        match (&self.KinesisStreamsInput, &self.KinesisFirehoseInput) {
-            (Some(_), Some(_)) => {
-                return Err(invalid_argument(
-                    "An input has KinesisStreamsInput or KinesisFirehoseInput, not both.",
-                ));
-            }
-            (Some(stream), None) => {
-                let name = draft.name_of(stream, "stream/")?;
-                (input.stream, input.delivery_stream) = (Some(StreamRef { name }), None);
-            }
-            (None, Some(stream)) => {
-                let name = draft.name_of(stream, "deliverystream/")?;
-                (input.stream, input.delivery_stream) = (None, Some(DeliveryStreamRef { name }));
-            }
+        let given = [&self.KinesisStreamsInput, &self.KinesisFirehoseInput];
+        if given.iter().all(|given| given.is_some()) {
+            return Err(invalid_argument(
+                "An input has KinesisStreamsInput or KinesisFirehoseInput, not both.",
+            ));
+        }
+        given.into_iter().flatten().for_each(|given| details.resource.update(given));
+        match self.source()? {
             (None, None) => {}
+            (stream, delivery_stream) => {
+                input.stream = stream.map(|name| StreamRef { name });
+                input.delivery_stream = delivery_stream.map(|name| DeliveryStreamRef { name });
+            }
         }
         if let Some(processing) = &self.InputProcessingConfiguration {
-            input.processing = Some(processing.transform(draft));
+            processing.apply(input, details);
         }
         if let Some(count) = self.InputParallelism.as_ref().and_then(|it| it.Count) {
             input.parallelism = u32::try_from(count).ok();
         }
         if let Some(schema) = &self.InputSchema {
-            draft.set_aws_only(ENCODING, schema.RecordEncoding.as_ref());
-            schema.apply(&mut input.schema);
+            schema.apply(&mut input.schema, details);
         }
         Ok(())
     }
 
-    pub(crate) fn describe(described: Described<'_>, input: &SqlInput) -> Input {
-        let count = input.parallelism.unwrap_or(1);
-        let names = (1..=count).map(|number| format!("{}_{number:03}", input.name_prefix));
-        let lambda = input.processing.as_ref().and_then(|processing| processing.lambda.as_ref());
-        let position = input.starting_position.as_ref().map(|position| StartingPosition {
-            InputStartingPosition: serde_json::to_value(position).ok().and_then(text),
-        });
-        Input {
-            InputId: Some(id(input)),
-            NamePrefix: Some(input.name_prefix.clone()),
-            InAppStreamNames: Some(names.collect()),
-            InputProcessingConfiguration: lambda.map(|lambda| InputProcessing {
-                InputLambdaProcessor: Some(described.resource(lambda.function_arn.clone())),
-            }),
-            KinesisStreamsInput: input.stream.as_ref().map(|it| described.stream(&it.name)),
-            KinesisFirehoseInput: input
-                .delivery_stream
-                .as_ref()
-                .map(|it| described.delivery_stream(&it.name)),
-            InputParallelism: Some(InputParallelism { Count: Some(count.into()) }),
-            InputSchema: Some(SourceSchema::describe(&input.schema, described.aws_only(ENCODING))),
-            InputStartingPositionConfiguration: position,
-        }
+    fn source(&self) -> Result<(Option<String>, Option<String>), ApiError> {
+        stream_names(self.KinesisStreamsInput.as_ref(), self.KinesisFirehoseInput.as_ref())
+    }
+
+    pub(crate) fn describe_all(described: Described<'_>) -> Vec<Input> {
+        let describe = |(input, id, details): (&SqlInput, String, PartDetails)| {
+            let count = input.parallelism.unwrap_or(1);
+            let names = (1..=count).map(|number| format!("{}_{number:03}", input.name_prefix));
+            let lambda =
+                input.processing.as_ref().and_then(|processing| processing.lambda.as_ref());
+            let position = serde_json::to_value(input.starting_position).ok().and_then(text);
+            Input {
+                InputId: Some(id),
+                NamePrefix: Some(input.name_prefix.clone()),
+                InAppStreamNames: Some(names.collect()),
+                InputProcessingConfiguration: lambda.map(|lambda| InputProcessing {
+                    InputLambdaProcessor: Some(
+                        described.resource(lambda.function_arn.clone(), &details.function),
+                    ),
+                }),
+                KinesisStreamsInput: input
+                    .stream
+                    .as_ref()
+                    .map(|it| described.stream(&it.name, &details.resource)),
+                KinesisFirehoseInput: input
+                    .delivery_stream
+                    .as_ref()
+                    .map(|it| described.delivery_stream(&it.name, &details.resource)),
+                InputParallelism: Some(InputParallelism { Count: Some(count.into()) }),
+                InputSchema: Some(SourceSchema::describe(&input.schema, &details)),
+                InputStartingPositionConfiguration: Some(StartingPosition {
+                    InputStartingPosition: position,
+                }),
+            }
+        };
+        described.each_part().map(describe).collect()
     }
 
     /// The permission that reading the input requires.
     pub(crate) fn uses(&self) -> Result<Option<AdditionalPermission>, ApiError> {
-        let stream = self.KinesisStreamsInput.as_ref().map(|it| resource_name(it, "stream/"));
-        let delivery = self.KinesisFirehoseInput.as_ref();
-        let delivery = delivery.map(|it| resource_name(it, "deliverystream/"));
-        Ok(match (stream.transpose()?, delivery.transpose()?) {
+        Ok(match self.source()? {
             (Some(name), _) => {
                 Some(AdditionalPermission::read_stream(Some(uses::stream_name(&name)?)))
             }
@@ -134,12 +159,13 @@ fn text(value: Value) -> Option<String> {
 }
 
 impl InputProcessing {
-    pub(crate) fn transform(&self, draft: &mut Draft<'_>) -> Transform {
+    pub(crate) fn apply(&self, input: &mut SqlInput, details: &mut PartDetails) {
         let function = self.InputLambdaProcessor.clone().unwrap_or_default();
-        draft.keep_role(&function);
-        let function_arn = function.ResourceARN.unwrap_or_default();
-        let lambda = LambdaTransform { function_arn, ..LambdaTransform::default() };
-        Transform { lambda: Some(lambda), ..Transform::default() }
+        details.function.update(&function);
+        if let Some(function_arn) = function.ResourceARN {
+            let lambda = LambdaTransform { function_arn, ..LambdaTransform::default() };
+            input.processing = Some(Transform { lambda: Some(lambda), ..Transform::default() });
+        }
     }
 }
 

@@ -23,17 +23,19 @@ mod logging;
 mod maintenance;
 mod ops;
 mod output;
+mod parts;
 mod reference;
 mod schema;
 mod service;
 mod target;
 mod texts;
+mod unused;
 mod uses;
 mod vpc;
 
 pub use discovery::{DiscoveredSchema, Sample, SampleSource, Samples};
 pub use ops::OPERATIONS;
 pub use service::{
-    AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationStatus, DECLARATION,
-    DECLARATION_V1, DashboardLink, FlinkState, SqlSnapshots,
+    AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationError, ApplicationStatus,
+    DECLARATION, DECLARATION_V1, DashboardLink, FlinkState, SqlSnapshots,
 };

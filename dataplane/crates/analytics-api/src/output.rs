@@ -3,11 +3,12 @@
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, shapes};
 use aws_service::{AdditionalPermission, invalid_argument};
-use resources::analytics_app::{DeliveryStreamRef, OutputFormat, SqlOutput};
+use resources::analytics_app::{DeliveryStreamRef, OutputFormat, SqlApp, SqlOutput};
 use resources::delivery_stream::LambdaTransform;
 use resources::pods::StreamRef;
 
-use crate::configuration::{Described, Draft, Resource, part_id, resource_name};
+use crate::configuration::{Described, Resource, part_id, stream_names};
+use crate::parts::{Part, PartDetails};
 use crate::schema::FORMATS;
 use crate::texts::{ID, SQL_NAME};
 use crate::uses;
@@ -28,9 +29,21 @@ shapes! {
     }
 }
 
-pub(crate) fn id(output: &SqlOutput) -> String {
-    let SqlOutput { name, stream, delivery_stream, lambda, format: _ } = output;
-    part_id(&(name, stream, delivery_stream, lambda.as_ref().map(|it| &it.function_arn)))
+impl Part for SqlOutput {
+    const KIND: &str = "output";
+
+    fn all(sql: &SqlApp) -> &[SqlOutput] {
+        sql.outputs.as_deref().unwrap_or_default()
+    }
+
+    fn all_mut(sql: &mut SqlApp) -> &mut Vec<SqlOutput> {
+        sql.outputs.get_or_insert_default()
+    }
+
+    fn hash(&self) -> String {
+        let SqlOutput { name, stream, delivery_stream, lambda, format: _ } = self;
+        part_id(&(name, stream, delivery_stream, lambda.as_ref().map(|it| &it.function_arn)))
+    }
 }
 
 impl Output {
@@ -38,7 +51,7 @@ impl Output {
     pub(crate) fn apply(
         &self,
         output: &mut SqlOutput,
-        draft: &mut Draft<'_>,
+        details: &mut PartDetails,
     ) -> Result<(), ApiError> {
         if let Some(name) = &self.Name {
             output.name.clone_from(name);
@@ -47,20 +60,17 @@ impl Output {
         if 1 < given.iter().filter(|given| given.is_some()).count() {
             return Err(invalid_argument("An output has only one destination."));
         }
-        if given.iter().any(|given| given.is_some()) {
-            (output.stream, output.delivery_stream, output.lambda) = (None, None, None);
-        }
-        if let Some(stream) = &self.KinesisStreamsOutput {
-            output.stream = Some(StreamRef { name: draft.name_of(stream, "stream/")? });
-        }
-        if let Some(stream) = &self.KinesisFirehoseOutput {
-            let name = draft.name_of(stream, "deliverystream/")?;
-            output.delivery_stream = Some(DeliveryStreamRef { name });
-        }
-        if let Some(function) = &self.LambdaOutput {
-            draft.keep_role(function);
-            let function_arn = function.ResourceARN.clone().unwrap_or_default();
-            output.lambda = Some(LambdaTransform { function_arn, ..LambdaTransform::default() });
+        given.into_iter().flatten().for_each(|given| details.resource.update(given));
+        match (self.streams()?, self.LambdaOutput.as_ref().and_then(|it| it.ResourceARN.clone())) {
+            ((None, None), None) => {}
+            ((stream, delivery_stream), function) => {
+                output.stream = stream.map(|name| StreamRef { name });
+                output.delivery_stream = delivery_stream.map(|name| DeliveryStreamRef { name });
+                output.lambda = function.map(|function_arn| LambdaTransform {
+                    function_arn,
+                    ..LambdaTransform::default()
+                });
+            }
         }
         if let Some(schema) = &self.DestinationSchema {
             output.format = Some(match schema.RecordFormatType.as_deref() {
@@ -71,28 +81,36 @@ impl Output {
         Ok(())
     }
 
-    pub(crate) fn describe(described: Described<'_>, output: &SqlOutput) -> Output {
-        let format = if output.format == Some(OutputFormat::Csv) { "CSV" } else { "JSON" };
-        let lambda = output.lambda.as_ref();
-        let delivery_stream = output.delivery_stream.as_ref();
-        Output {
-            OutputId: Some(id(output)),
-            Name: Some(output.name.clone()),
-            KinesisStreamsOutput: output.stream.as_ref().map(|it| described.stream(&it.name)),
-            KinesisFirehoseOutput: delivery_stream.map(|it| described.delivery_stream(&it.name)),
-            LambdaOutput: lambda.map(|it| described.resource(it.function_arn.clone())),
-            DestinationSchema: Some(DestinationSchema {
-                RecordFormatType: Some(format.to_owned()),
-            }),
-        }
+    fn streams(&self) -> Result<(Option<String>, Option<String>), ApiError> {
+        stream_names(self.KinesisStreamsOutput.as_ref(), self.KinesisFirehoseOutput.as_ref())
+    }
+
+    pub(crate) fn describe_all(described: Described<'_>) -> Vec<Output> {
+        let describe = |(output, id, details): (&SqlOutput, String, PartDetails)| {
+            let format = if output.format == Some(OutputFormat::Csv) { "CSV" } else { "JSON" };
+            let (SqlOutput { name, stream, delivery_stream, lambda, .. }, given) =
+                (output, &details.resource);
+            Output {
+                OutputId: Some(id),
+                Name: Some(name.clone()),
+                KinesisStreamsOutput: stream.as_ref().map(|it| described.stream(&it.name, given)),
+                KinesisFirehoseOutput: delivery_stream
+                    .as_ref()
+                    .map(|it| described.delivery_stream(&it.name, given)),
+                LambdaOutput: lambda
+                    .as_ref()
+                    .map(|it| described.resource(it.function_arn.clone(), given)),
+                DestinationSchema: Some(DestinationSchema {
+                    RecordFormatType: Some(format.to_owned()),
+                }),
+            }
+        };
+        described.each_part().map(describe).collect()
     }
 
     /// The permission that writing the results requires.
     pub(crate) fn uses(&self) -> Result<Option<AdditionalPermission>, ApiError> {
-        let stream = self.KinesisStreamsOutput.as_ref().map(|it| resource_name(it, "stream/"));
-        let delivery = self.KinesisFirehoseOutput.as_ref();
-        let delivery = delivery.map(|it| resource_name(it, "deliverystream/"));
-        Ok(match (stream.transpose()?, delivery.transpose()?) {
+        Ok(match self.streams()? {
             (Some(name), _) => {
                 Some(AdditionalPermission::write_stream(Some(uses::stream_name(&name)?)))
             }

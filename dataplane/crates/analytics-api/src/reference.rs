@@ -1,9 +1,11 @@
 //! `ReferenceDataSource`: a table for joins, from an object in a bucket.
 
+use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, shapes};
-use resources::analytics_app::{ReferenceDataSource, S3Location};
+use resources::analytics_app::{ReferenceDataSource, S3Location, SqlApp};
 
-use crate::configuration::{Described, Draft, ENCODING, part_id};
+use crate::configuration::{Described, part_id};
+use crate::parts::{Part, PartDetails};
 use crate::schema::SourceSchema;
 use crate::texts::{ARN, ID, KEY, SQL_NAME};
 
@@ -25,20 +27,34 @@ shapes! {
     }
 }
 
-const ROLE: &str = "ReferenceRoleARN";
+impl Part for ReferenceDataSource {
+    const KIND: &str = "reference table";
 
-pub(crate) fn id(source: &ReferenceDataSource) -> String {
-    part_id(&source.table_name)
+    fn all(sql: &SqlApp) -> &[ReferenceDataSource] {
+        sql.reference_data_sources.as_deref().unwrap_or_default()
+    }
+
+    fn all_mut(sql: &mut SqlApp) -> &mut Vec<ReferenceDataSource> {
+        sql.reference_data_sources.get_or_insert_default()
+    }
+
+    fn hash(&self) -> String {
+        part_id(&self.table_name)
+    }
 }
 
 impl Reference {
     /// Writes the members to a reference table. Members that the request omits stay as they are.
-    pub(crate) fn apply(&self, source: &mut ReferenceDataSource, draft: &mut Draft<'_>) {
+    pub(crate) fn apply(
+        &self,
+        source: &mut ReferenceDataSource,
+        details: &mut PartDetails,
+    ) -> Result<(), ApiError> {
         if let Some(name) = &self.TableName {
             source.table_name.clone_from(name);
         }
         if let Some(object) = &self.S3ReferenceDataSource {
-            draft.set_aws_only(ROLE, object.ReferenceRoleARN.as_ref());
+            details.table_role = object.ReferenceRoleARN.clone().or(details.table_role.take());
             let location = source.s3.get_or_insert_with(S3Location::default);
             if let Some(arn) = &object.BucketARN {
                 let name = arn.rsplit_once(":::").map_or(arn.as_str(), |(_, name)| name);
@@ -50,25 +66,23 @@ impl Reference {
             source.config_map = None;
         }
         if let Some(schema) = &self.ReferenceSchema {
-            draft.set_aws_only(ENCODING, schema.RecordEncoding.as_ref());
-            schema.apply(&mut source.schema);
+            schema.apply(&mut source.schema, details);
         }
+        Ok(())
     }
 
-    pub(crate) fn describe(described: Described<'_>, source: &ReferenceDataSource) -> Reference {
-        let object = source.s3.as_ref().map(|location| ReferenceObject {
-            BucketARN: Some(format!("arn:aws:s3:::{}", location.bucket)),
-            FileKey: location.prefix.clone(),
-            ReferenceRoleARN: described.aws_only(ROLE),
-        });
-        Reference {
-            ReferenceId: Some(id(source)),
-            TableName: Some(source.table_name.clone()),
-            S3ReferenceDataSource: object,
-            ReferenceSchema: Some(SourceSchema::describe(
-                &source.schema,
-                described.aws_only(ENCODING),
-            )),
-        }
+    pub(crate) fn describe_all(described: Described<'_>) -> Vec<Reference> {
+        let describe =
+            |(source, id, details): (&ReferenceDataSource, String, PartDetails)| Reference {
+                ReferenceId: Some(id),
+                TableName: Some(source.table_name.clone()),
+                S3ReferenceDataSource: source.s3.as_ref().map(|location| ReferenceObject {
+                    BucketARN: Some(format!("arn:aws:s3:::{}", location.bucket)),
+                    FileKey: location.prefix.clone(),
+                    ReferenceRoleARN: details.table_role.clone(),
+                }),
+                ReferenceSchema: Some(SourceSchema::describe(&source.schema, &details)),
+            };
+        described.each_part().map(describe).collect()
     }
 }

@@ -3,6 +3,7 @@
 use aws_protocol::shapes::{Anything, Counted, Nested, OneOf, shapes};
 use resources::analytics_app::{CsvFormat, JsonFormat, RecordFormat, RecordSchema};
 
+use crate::parts::PartDetails;
 use crate::texts::{DELIMITER, PATH, SQL_NAME, SQL_TYPE};
 
 shapes! {
@@ -46,7 +47,8 @@ pub(crate) const FORMATS: &[&str] = &["JSON", "CSV"];
 
 impl SourceSchema {
     /// Writes the members to the schema of an input or a table.
-    pub(crate) fn apply(&self, schema: &mut RecordSchema) {
+    pub(crate) fn apply(&self, schema: &mut RecordSchema, details: &mut PartDetails) {
+        details.encoding = self.RecordEncoding.clone().or(details.encoding.take());
         // The API has no name for Avro, and describes it as JSON.
         let format = self.RecordFormat.as_ref().map(Format::to_spec);
         if let Some(format) =
@@ -57,18 +59,21 @@ impl SourceSchema {
         if let Some(columns) = &self.RecordColumns {
             let is_json = schema.format.csv.is_none();
             schema.columns = columns.iter().map(|column| column.to_spec(is_json)).collect();
+            let unused = columns.iter().filter(|_| !is_json);
+            details.mappings =
+                unused.filter_map(|it| it.Name.clone().zip(it.Mapping.clone())).collect();
         }
     }
 
-    pub(crate) fn describe(schema: &RecordSchema, encoding: Option<String>) -> SourceSchema {
+    pub(crate) fn describe(schema: &RecordSchema, details: &PartDetails) -> SourceSchema {
         let column = |column: &resources::analytics_app::RecordColumn| RecordColumn {
             Name: Some(column.name.clone()),
-            Mapping: column.mapping.clone(),
+            Mapping: column.mapping.as_ref().or(details.mappings.get(&column.name)).cloned(),
             SqlType: Some(column.sql_type.clone()),
         };
         SourceSchema {
             RecordFormat: Some(Format::describe(&schema.format)),
-            RecordEncoding: encoding,
+            RecordEncoding: details.encoding.clone(),
             RecordColumns: Some(schema.columns.iter().map(column).collect()),
         }
     }

@@ -7,7 +7,7 @@ use application_catalog::{Application, ApplicationCatalog, EnhancedSnapshot, Sna
 use aws_protocol::{ApiError, Declaration};
 use aws_service::{Authorizer, Changes, Identity};
 use model::{Clock, StreamName, UnixMillis};
-use resource_rules::{SpecError, application_version_hash, validate_analytics_app};
+use resource_rules::{SpecError, validate_analytics_app};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus, Runtime, SqlSnapshot};
 use serde_json::json;
@@ -26,11 +26,15 @@ pub static DECLARATION_V1: Declaration =
 /// The member in which [`AnalyticsService::assign_operation`] stores an id.
 pub(crate) const OPERATION_ID: &str = "OperationId";
 
-/// Checks that Leat can run an application.
-pub type ApplicationCheck = fn(&AnalyticsAppSpec, UnixMillis) -> Result<(), Vec<SpecError>>;
+/// Checks that Leat can run an application. For a change, the second argument is the spec before.
+pub type ApplicationCheck =
+    fn(&AnalyticsAppSpec, Option<&AnalyticsAppSpec>, UnixMillis) -> Result<(), Vec<SpecError>>;
 
 /// Returns AWS's `ApplicationStatus` of an application.
 pub type ApplicationStatus = Arc<dyn Fn(&Application) -> &'static str + Send + Sync>;
+
+/// Returns why an SQL application does not go on.
+pub type ApplicationError = Arc<dyn Fn(&Application) -> Option<String> + Send + Sync>;
 
 /// Returns the snapshots of an SQL application, oldest first.
 pub type SqlSnapshots = Arc<dyn Fn(&Application) -> Vec<SqlSnapshot> + Send + Sync>;
@@ -55,6 +59,7 @@ pub struct AnalyticsOptions {
     /// Runs after the checks of `resource_rules`.
     pub check: ApplicationCheck,
     pub status: ApplicationStatus,
+    pub error: ApplicationError,
     pub snapshots: SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub flink: Option<FlinkState>,
@@ -97,7 +102,11 @@ impl AnalyticsService {
     }
 
     /// Checks the rules of the resource, which also apply to `kubectl apply`, and that Leat can run the application.
-    pub(crate) fn validate(&self, application: &Application) -> Result<(), ApiError> {
+    pub(crate) fn validate(
+        &self,
+        application: &Application,
+        before: Option<&AnalyticsAppSpec>,
+    ) -> Result<(), ApiError> {
         let resource = AnalyticsApp::new(application.name.as_str(), application.spec.clone());
         let is_sql = application.spec.runtime == Runtime::Sql;
         if !is_sql && self.options.flink.is_none() {
@@ -107,7 +116,7 @@ impl AnalyticsService {
         }
         validate_analytics_app(&resource)
             .and_then(|()| match is_sql {
-                true => (self.options.check)(&application.spec, self.now()),
+                true => (self.options.check)(&application.spec, before, self.now()),
                 false => Ok(()),
             })
             .map_err(|errors| invalid_application(&errors))
@@ -167,7 +176,7 @@ impl AnalyticsService {
         self.snapshot_changes.change(catalog, self.identity(), name, decide).await
     }
 
-    /// Changes what an application does, if its version is the expected one.
+    /// Changes what an application does, if its version is the expected one. As on AWS, each request makes a version.
     pub(crate) async fn change(
         &self,
         name: &StreamName,
@@ -178,19 +187,13 @@ impl AnalyticsService {
             if expected.0.is_some_and(|version| version != application.application_version) {
                 return Err(version_mismatch(application));
             }
-            let before = application.clone();
+            let before = application.spec.clone();
             decide(&mut Draft { application, identity: self.identity() })?;
-            if *application == before {
-                return Ok(false);
-            }
-            self.validate(application)?;
-            if application_version_hash(&application.spec) != application_version_hash(&before.spec)
-            {
-                application.application_version += 1;
-            }
+            self.validate(application, Some(&before))?;
+            application.application_version += 1;
             application.updated = Some(self.now());
-            // The operator does not notice other changes.
-            if application.spec != before.spec {
+            // Other changes are complete at once.
+            if application.spec != before {
                 self.assign_operation(application);
             }
             Ok(true)

@@ -1,5 +1,6 @@
-//! Checks the settings of an application, and plans its code.
+//! Reads the settings of an application, and plans its code.
 
+mod check;
 mod flink;
 
 use std::ops::Range;
@@ -7,7 +8,7 @@ use std::sync::Arc;
 
 use analytics::{
     Application, ERROR_STREAM, Format, InputColumn, InputSchema, OutputFormat, ParseTypeError,
-    Relation, error_stream, plan,
+    PartitionKey, Relation, SqlError, TableWriter, error_stream, plan,
 };
 use model::{StreamName, UnixMillis};
 use resource_rules::SpecError;
@@ -15,15 +16,18 @@ use resources::analytics_app::{
     InputStartingPosition, RecordColumn, RecordSchema, SqlApp, SqlDialect, SqlInput, SqlOutput,
 };
 
+pub use self::check::{Stage, check_app, table_warnings, warnings};
 use crate::avro::AvroSchema;
 use crate::output::Destination;
 use crate::source::InputSource;
 
 /// An application that can run.
-pub struct App {
+pub(crate) struct App {
     pub(crate) application: Application,
     pub(crate) inputs: Vec<AppInput>,
     pub(crate) outputs: Vec<AppOutput>,
+    /// An error for each output whose stream the code does not have. The application runs without these.
+    pub(crate) unused_outputs: Vec<SpecError>,
     /// The schemas of the reference tables.
     pub(crate) tables: Vec<InputSchema>,
     /// False if the columns with the partition key and the sequence number can stay empty, which saves time and state.
@@ -46,16 +50,41 @@ pub(crate) struct AppOutput {
     pub(crate) relation: Relation,
     pub(crate) destination: Destination,
     pub(crate) format: OutputFormat,
-    /// The positions of the columns whose values are the partition key. Empty for the id of the row.
-    pub(crate) partition: Vec<usize>,
+    pub(crate) key: PartitionKey,
+    /// For a table that Flink SQL writes.
+    pub(crate) writer: Option<TableWriter>,
+}
+
+/// Why an application cannot run.
+#[derive(Debug)]
+pub(crate) struct AppErrors {
+    pub(crate) errors: Vec<SpecError>,
+    /// True if another reference table can mend the code.
+    pub(crate) is_missing_table: bool,
+}
+
+impl AppErrors {
+    fn of_code(wrong: &SqlError, code: &str) -> AppErrors {
+        let errors = vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(code)))];
+        AppErrors { errors, is_missing_table: wrong.is_missing_table() }
+    }
+}
+
+impl From<Vec<SpecError>> for AppErrors {
+    fn from(errors: Vec<SpecError>) -> AppErrors {
+        AppErrors { errors, is_missing_table: false }
+    }
+}
+
+/// The errors in one message.
+pub(crate) fn joined(errors: &[SpecError]) -> String {
+    errors.iter().map(ToString::to_string).collect::<Vec<String>>().join("; ")
 }
 
 impl App {
     /// Plans an application whose resource is valid. `now` is the value of `CURRENT_TIMESTAMP`.
-    ///
-    /// # Errors
-    /// All errors in the settings, or the first one in the code.
-    pub fn new(sql: &SqlApp, now: UnixMillis) -> Result<App, Vec<SpecError>> {
+    /// Returns all errors in the settings, or the first one in the code.
+    pub(crate) fn new(sql: &SqlApp, now: UnixMillis) -> Result<App, AppErrors> {
         let mut errors = Vec::new();
         let (mut tables, mut table_relations) = (Vec::new(), Vec::new());
         for (at, source) in sql.reference_data_sources.iter().flatten().enumerate() {
@@ -80,15 +109,14 @@ impl App {
             }
         }
         if !errors.is_empty() {
-            return Err(errors);
+            return Err(errors.into());
         }
         let now = i64::try_from(now.0).unwrap_or(i64::MAX);
-        let application = plan(&sql.code, relations, table_relations, now).map_err(|wrong| {
-            vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(&sql.code)))]
-        })?;
-        let outputs = read_outputs(sql, &application, &inputs)?;
+        let application = plan(&sql.code, relations, table_relations, now)
+            .map_err(|wrong| AppErrors::of_code(&wrong, &sql.code))?;
+        let (outputs, unused_outputs) = read_outputs(sql, &application, &inputs)?;
         let reads_record_ids = reads_record_ids(&sql.code, &outputs);
-        Ok(App { application, inputs, outputs, tables, reads_record_ids })
+        Ok(App { application, inputs, outputs, unused_outputs, tables, reads_record_ids })
     }
 }
 
@@ -101,59 +129,40 @@ fn reads_record_ids(code: &str, outputs: &[AppOutput]) -> bool {
         || outputs.iter().any(is_input)
 }
 
+/// Returns the outputs, and an error for each one whose stream the code does not have.
 fn read_outputs(
     sql: &SqlApp,
     application: &Application,
     inputs: &[AppInput],
-) -> Result<Vec<AppOutput>, Vec<SpecError>> {
-    let (mut outputs, mut errors) = (Vec::new(), Vec::new());
+) -> Result<(Vec<AppOutput>, Vec<SpecError>), Vec<SpecError>> {
+    let (mut outputs, mut unused, mut errors) = (Vec::new(), Vec::new(), Vec::new());
     for (at, output) in sql.outputs.iter().flatten().enumerate() {
         let field = format!("spec.sql.outputs[{at}]");
-        match read_output(&field, output, application) {
-            Ok(output) if inputs.iter().any(|input| output.destination.is(&input.source)) => {
+        match (destination(output), relation(&output.name, application)) {
+            (None, _) => {
+                errors.push(error(field, "nothing is set; set stream, deliveryStream or lambda"))
+            }
+            (Some(destination), _) if inputs.iter().any(|input| destination.is(&input.source)) => {
                 let what = "is also an input; the application would read its own results";
                 errors.push(error(field, what));
             }
-            Ok(output) => outputs.push(output),
-            Err(found) => errors.push(found),
+            (_, Err(what)) => unused.push(error(format!("{field}.name"), what)),
+            (Some(destination), Ok(relation)) => {
+                let format = match output.format {
+                    Some(resources::analytics_app::OutputFormat::Csv) => OutputFormat::Csv,
+                    _ => OutputFormat::Json,
+                };
+                outputs.push(AppOutput {
+                    relation,
+                    destination,
+                    format,
+                    key: PartitionKey::Id,
+                    writer: None,
+                });
+            }
         }
     }
-    if errors.is_empty() { Ok(outputs) } else { Err(errors) }
-}
-
-/// Checks an application. The parts of one that is stopped can be added one after the other.
-///
-/// # Errors
-/// As [`App::new`].
-pub fn check_app(sql: &SqlApp, is_stopped: bool, now: UnixMillis) -> Result<(), Vec<SpecError>> {
-    let Err(mut errors) = App::new(sql, now) else { return Ok(()) };
-    if is_stopped {
-        let has_inputs = !sql.inputs.is_empty() || sql.dialect == Some(SqlDialect::Flink);
-        let is_incomplete = !has_inputs || sql.code.trim().is_empty();
-        errors.retain(|error| {
-            let is_later = error.field.starts_with("spec.sql.outputs")
-                || is_incomplete && error.field == "spec.sql.code";
-            !is_later
-        });
-    }
-    if errors.is_empty() { Ok(()) } else { Err(errors) }
-}
-
-/// Messages about valid code that probably does not do what its author expects.
-#[must_use]
-pub fn warnings(sql: &SqlApp) -> Vec<String> {
-    let code = sql.code.to_uppercase();
-    let mut warnings =
-        App::new(sql, UnixMillis(0)).map(|app| app.application.warnings).unwrap_or_default();
-    for input in &sql.inputs {
-        let prefix = &input.name_prefix;
-        let streams = (1..=input.parallelism.unwrap_or(1)).map(|at| format!("{prefix}_{at:03}"));
-        let unread = streams.filter(|stream| !code.contains(&stream.to_uppercase()));
-        warnings.extend(unread.map(|stream| {
-            format!("the code does not read {stream}, so it never sees the records of some shards")
-        }));
-    }
-    warnings
+    if errors.is_empty() { Ok((outputs, unused)) } else { Err(errors) }
 }
 
 fn error(field: impl Into<String>, what: impl Into<String>) -> SpecError {
@@ -229,35 +238,23 @@ fn read_schema(field: &str, schema: &RecordSchema) -> Result<InputSchema, Vec<Sp
         .map_err(|wrong| vec![error(format!("{field}.columns"), wrong.to_string())])
 }
 
-fn read_output(
-    field: &str,
-    output: &SqlOutput,
-    application: &Application,
-) -> Result<AppOutput, SpecError> {
-    let destination = match (&output.stream, &output.delivery_stream, &output.lambda) {
-        (Some(stream), _, _) => Destination::Stream(stream.name.clone()),
-        (_, Some(stream), _) => Destination::DeliveryStream(stream.name.clone()),
-        (_, _, Some(lambda)) => Destination::Function(Box::new(lambda.clone())),
-        _ => return Err(error(field, "nothing is set; set stream, deliveryStream or lambda")),
-    };
-    let relation = match output.name.as_str() {
-        ERROR_STREAM => error_stream(),
-        name => {
-            let found = application.streams().find(|stream| stream.name == name).cloned();
-            found.ok_or_else(|| {
-                let names = application.streams().map(|stream| stream.name.as_str());
-                let names = names.collect::<Vec<&str>>().join(", ");
-                let what =
-                    format!("the code has no stream {name:?}; use one of {names}, {ERROR_STREAM}");
-                error(format!("{field}.name"), what)
-            })?
-        }
-    };
-    let format = match output.format {
-        Some(resources::analytics_app::OutputFormat::Csv) => OutputFormat::Csv,
-        _ => OutputFormat::Json,
-    };
-    Ok(AppOutput { relation, destination, format, partition: Vec::new() })
+fn destination(output: &SqlOutput) -> Option<Destination> {
+    match (&output.stream, &output.delivery_stream, &output.lambda) {
+        (Some(stream), _, _) => Some(Destination::Stream(stream.name.clone())),
+        (_, Some(stream), _) => Some(Destination::DeliveryStream(stream.name.clone())),
+        (_, _, lambda) => lambda.clone().map(|lambda| Destination::Function(Box::new(lambda))),
+    }
+}
+
+fn relation(name: &str, application: &Application) -> Result<Relation, String> {
+    if name == ERROR_STREAM {
+        return Ok(error_stream());
+    }
+    application.streams().find(|stream| stream.name == name).cloned().ok_or_else(|| {
+        let names = application.streams().map(|stream| stream.name.as_str());
+        let names = names.collect::<Vec<&str>>().join(", ");
+        format!("the code has no stream {name:?}; use one of {names}, {ERROR_STREAM}")
+    })
 }
 
 #[cfg(test)]
@@ -282,9 +279,9 @@ outputs:
             assert!(yaml.contains(old), "{old}");
             yaml = yaml.replace(old, new);
         }
-        App::new(&serde_yaml::from_str(&yaml).unwrap(), UnixMillis(0)).map_err(|errors| {
-            errors.iter().map(ToString::to_string).collect::<Vec<String>>().join(" | ")
-        })
+        let sql = serde_yaml::from_str(&yaml).unwrap();
+        check_app(&sql, Stage::Starting, UnixMillis(0)).map_err(|errors| joined(&errors))?;
+        Ok(App::new(&sql, UnixMillis(0)).unwrap())
     }
 
     #[test]
@@ -321,15 +318,25 @@ outputs: [{name: pages, deliveryStream: {name: lake}}, {name: error_stream, stre
         assert!(matches!(&planned.inputs[..],
             [AppInput { source: InputSource::Stream(name), from_oldest: true, .. }] if name.as_str() == "clicks"));
         let outputs = planned.outputs.iter();
-        let outputs = outputs.map(|it| {
-            (&*it.relation.name, it.destination.clone(), it.format, it.partition.as_slice())
-        });
+        let outputs = outputs
+            .map(|it| (&*it.relation.name, it.destination.clone(), it.format, it.key.clone()));
         let mut outputs: Vec<_> = outputs.collect();
         outputs.sort_by_key(|(name, ..)| *name);
+        let by_page = PartitionKey::Columns { positions: vec![0], delimiter: "|".to_owned() };
         let want = [
-            ("counts", Destination::Stream("totals".to_owned()), OutputFormat::Csv, &[0][..]),
-            ("error_stream", Destination::Stream("late".to_owned()), OutputFormat::Json, &[]),
-            ("pages", Destination::DeliveryStream("lake".to_owned()), OutputFormat::Json, &[]),
+            ("counts", Destination::Stream("totals".to_owned()), OutputFormat::Csv, by_page),
+            (
+                "error_stream",
+                Destination::Stream("late".to_owned()),
+                OutputFormat::Json,
+                PartitionKey::Id,
+            ),
+            (
+                "pages",
+                Destination::DeliveryStream("lake".to_owned()),
+                OutputFormat::Json,
+                PartitionKey::Id,
+            ),
         ];
         assert_eq!(outputs, want);
         for (old, new, want) in [
@@ -349,7 +356,7 @@ outputs: [{name: pages, deliveryStream: {name: lake}}, {name: error_stream, stre
                 "spec.sql.code: in the code, line 3",
             ),
         ] {
-            let errors = app(&FLINK.replace(old, new)).err().unwrap_or_default();
+            let errors = app(&FLINK.replace(old, new)).err().unwrap().errors;
             assert!(errors.iter().any(|error| error.to_string().starts_with(want)), "{errors:?}");
         }
     }

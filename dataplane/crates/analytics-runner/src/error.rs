@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use analytics::StateError;
 
+use crate::app::{AppErrors, joined};
 use crate::tables::TableError;
 
 #[derive(Debug, thiserror::Error)]
@@ -14,6 +15,9 @@ pub(crate) enum RunError {
     /// The SQL does not compile.
     #[error("{0}")]
     Code(String),
+    /// The SQL joins a table that the application does not have.
+    #[error("{0}")]
+    MissingTable(String),
     #[error(transparent)]
     Table(#[from] TableError),
     #[error("the progress file {0}, without which the application would begin anew: {1}")]
@@ -37,6 +41,15 @@ pub(crate) enum RunError {
     State(StateError),
     #[error("the thread {0} ended with a panic, whose message is in the log")]
     Panic(&'static str),
+}
+
+impl From<AppErrors> for RunError {
+    fn from(found: AppErrors) -> RunError {
+        match found.is_missing_table {
+            true => RunError::MissingTable(joined(&found.errors)),
+            false => RunError::Code(joined(&found.errors)),
+        }
+    }
 }
 
 impl From<StateError> for RunError {

@@ -1,6 +1,8 @@
 //! The results of a step. They become records a part at a time.
 
-use analytics::{ERROR_STREAM, Engine, Progress, RefusedRow, Rows, StateError, error_rows};
+use analytics::{
+    ERROR_STREAM, Engine, PartitionKey, Progress, RefusedRow, Rows, StateError, error_rows,
+};
 use bytes::Bytes;
 use delivery::{StreamRecord, result_id};
 use model::UnixMillis;
@@ -14,6 +16,8 @@ use crate::progress::to_signed;
 const PART_BYTES: usize = 1 << 20;
 /// The largest number of characters of a partition key.
 const KEY_LENGTH_MAX: usize = 256;
+/// The key of a job of Flink with one task.
+const FIXED_KEY: &str = "0";
 
 pub(crate) struct Results {
     pub(crate) output: Progress,
@@ -106,22 +110,36 @@ impl Results {
     }
 }
 
-/// A record for each row. Its partition key is its id, unless the output has columns for that.
+/// A record for each row.
 fn records(
-    AppOutput { relation, format, partition, .. }: &AppOutput,
+    AppOutput { relation, format, key, writer, .. }: &AppOutput,
     rows: &Rows,
     first_id: u64,
 ) -> Vec<StreamRecord> {
-    let (all, ends) = relation.records(rows, *format);
+    let (all, ends) = match writer {
+        Some(writer) => writer.records(relation, rows, *format),
+        None => relation.records(rows, *format),
+    };
     let (all, mut start) = (Bytes::from(all), 0);
-    let key = |row| {
-        let values = rows.texts(relation, row);
-        let values = partition.iter().map(|at| values[*at].as_deref().unwrap_or_default());
-        values.collect::<Vec<&str>>().join("|").chars().take(KEY_LENGTH_MAX).collect::<String>()
+    let key = |row| match key {
+        PartitionKey::Id => None,
+        PartitionKey::Fixed => Some(FIXED_KEY.to_owned()),
+        PartitionKey::Columns { positions, delimiter } => {
+            let values = rows.texts(relation, row);
+            let values = positions.iter().map(|at| values[*at].as_deref().unwrap_or_default());
+            Some(
+                values
+                    .collect::<Vec<&str>>()
+                    .join(delimiter)
+                    .chars()
+                    .take(KEY_LENGTH_MAX)
+                    .collect::<String>(),
+            )
+        }
     };
     let record = |(row, end): (usize, usize)| {
         let data = all.slice(std::mem::replace(&mut start, end)..end);
-        let key = (!partition.is_empty()).then(|| key(row)).filter(|key| !key.is_empty());
+        let key = key(row).filter(|key| !key.is_empty());
         StreamRecord {
             partition_key: key
                 .unwrap_or_else(|| result_id(first_id.wrapping_add(row as u64), &data)),

@@ -12,13 +12,14 @@ use tokio::task::block_in_place;
 use tokio::time::Instant;
 use twox_hash::XxHash64;
 
-use crate::app::App;
+use crate::app::{App, joined};
 use crate::checkpointer::{Checkpointer, StepBoundary};
 use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
 use crate::input::InputProcessor;
 use crate::output::Target;
+use crate::previous::{ExpectedOutputs, REPLACEMENT_WAIT};
 use crate::progress::{Position, ReportedProgress, SavedProgress, to_signed};
 use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
 use crate::results::Results;
@@ -50,6 +51,9 @@ pub(crate) struct RunParts {
     pub(crate) files: AppFiles,
     pub(crate) status: Arc<StatusReport>,
     pub(crate) reported: Option<ReportedProgress>,
+    pub(crate) outputs: ExpectedOutputs,
+    /// True if the application ran with other settings before.
+    pub(crate) is_update: bool,
     /// The time at which a new application starts.
     pub(crate) now: UnixMillis,
 }
@@ -101,11 +105,9 @@ impl<'a> Runner<'a> {
         let point =
             block_in_place(|| starting_point(files, settings, reported.as_ref(), parts.now))?;
         let (started, is_restart) = (point.started(), matches!(point, StartingPoint::Known(_)));
-        let app = block_in_place(|| App::new(sql, started)).map_err(|errors| {
-            let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
-            RunError::Code(errors.join("; "))
-        })?;
-        let tables = Tables::read(context, sql, &app).await?;
+        let app = block_in_place(|| App::new(sql, started))?;
+        let tables = Tables::read(context, settings, &app).await?;
+        status.set_unused_outputs(Some(joined(&app.unused_outputs)).filter(|it| !it.is_empty()));
         let progress = point.into_progress(settings, &app, tables.hash);
         // The start of a new application is stored at once, so that it also begins there after a crash.
         block_in_place(|| files.save_progress(&progress))?;
@@ -192,9 +194,19 @@ impl<'a> Runner<'a> {
     /// Runs until the application is stopped, or must be started again.
     pub(crate) async fn run(
         mut self,
+        outputs: &ExpectedOutputs,
         stopped: &mut watch::Receiver<bool>,
     ) -> Result<RunEnd, RunError> {
         self.status.set_started(true);
+        if let Some((stream, until)) = outputs.missing(&self.app, Instant::now()) {
+            tracing::info!(
+                application = self.settings.name,
+                "an output of {stream} was removed, so an SQL application waits {} s for another one",
+                REPLACEMENT_WAIT.as_secs()
+            );
+            // A change of the settings ends this run.
+            let _ = tokio::time::timeout_at(until, until_stopped(stopped)).await;
+        }
         let ended = self.run_steps(stopped).await;
         self.checkpointer.wait().await;
         let saved = self.checkpoint().await;

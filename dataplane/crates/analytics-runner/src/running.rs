@@ -11,6 +11,7 @@ use crate::app::warnings;
 use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
+use crate::previous::{ExpectedOutputs, PreviousRun};
 use crate::progress::ReportedProgress;
 use crate::recovery::is_damage;
 use crate::runner::{RunEnd, RunParts, Runner, until_stopped};
@@ -29,6 +30,7 @@ pub struct Running {
     task: JoinHandle<()>,
     report: Arc<StatusReport>,
     reset_time: Option<String>,
+    outputs: ExpectedOutputs,
 }
 
 impl Running {
@@ -50,11 +52,13 @@ impl Running {
     }
 
     /// Stops the application. It has a limited time to deliver results, and then takes a checkpoint.
-    pub async fn stop(self) {
+    pub async fn stop(self) -> PreviousRun {
         self.stop.send_replace(true);
         if self.task.await.is_err() {
             tracing::error!("an SQL application ended with a panic");
         }
+        let status = self.report.status();
+        PreviousRun { has_run: status.is_started || status.is_updating, outputs: self.outputs }
     }
 }
 
@@ -65,14 +69,35 @@ pub fn start(
     snapshots: SnapshotSettings,
     files: AppFiles,
     reported: Option<ReportedProgress>,
+    previous: Option<&PreviousRun>,
 ) -> Running {
+    let is_update = previous.is_some_and(|previous| previous.has_run);
+    let outputs =
+        ExpectedOutputs::new(&settings.sql, previous.map(|it| &it.outputs), Instant::now());
     let ((stop, stopped), (snapshots, wanted)) = (watch::channel(false), watch::channel(snapshots));
-    let report = Arc::new(StatusReport::new(context.metrics.of(&settings.name)));
+    let report = Arc::new(StatusReport::new(context.metrics.of(&settings.name), is_update));
     // Records from now on belong to a new application, also if its task begins later.
     let now = context.environment.clock.now();
     let (status, reset_time) = (Arc::clone(&report), settings.reset_time.clone());
-    let parts = RunParts { context, settings, snapshots: wanted, files, status, reported, now };
-    Running { stop, snapshots, task: tokio::spawn(run(parts, stopped)), report, reset_time }
+    let parts = RunParts {
+        context,
+        settings,
+        snapshots: wanted,
+        files,
+        status,
+        reported,
+        outputs: outputs.clone(),
+        is_update,
+        now,
+    };
+    Running {
+        stop,
+        snapshots,
+        task: tokio::spawn(run(parts, stopped)),
+        report,
+        reset_time,
+        outputs,
+    }
 }
 
 async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
@@ -88,7 +113,7 @@ async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
             () = until_stopped(&mut stopped) => return,
         };
         let ended = match started {
-            Ok(runner) => runner.run(&mut stopped).await,
+            Ok(runner) => runner.run(&parts.outputs, &mut stopped).await,
             Err(error) => Err(error),
         };
         // An application that fails at once does so less and less often.
@@ -115,12 +140,14 @@ async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
     }
 }
 
-fn report(RunParts { settings, status, .. }: &RunParts, error: &RunError) {
-    status.set_started(false);
-    status.set_code_invalid(matches!(error, RunError::Code(_)));
+fn report(RunParts { settings, status, is_update, .. }: &RunParts, error: &RunError) {
+    let is_missing_table = matches!(error, RunError::MissingTable(_));
+    // A tool that has deleted a table waits for the end of that change, and then sends the code without the table.
+    status.set_started(is_missing_table && *is_update);
+    status.set_code_invalid(is_missing_table || matches!(error, RunError::Code(_)));
     if status.set_error(Some(error.to_string())) {
         match error {
-            RunError::Table(_) => {
+            RunError::Table(_) | RunError::MissingTable(_) => {
                 tracing::warn!(application = settings.name, "an SQL application waits: {error}")
             }
             _ => tracing::error!(application = settings.name, "an SQL application failed: {error}"),

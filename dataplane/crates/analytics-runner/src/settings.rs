@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use analytics::Type;
 use resources::analytics_app::{AnalyticsAppSpec, Checkpointing, SqlApp};
 use twox_hash::XxHash64;
 
@@ -20,6 +21,8 @@ pub struct Settings {
     /// More state is spilled to files.
     pub(crate) memory_bytes_max: usize,
     pub(crate) checkpointing: Checkpointing,
+    /// The version of an application with reference tables. Each version reads them again.
+    tables_version: Option<u64>,
 }
 
 /// The snapshots that an application takes and keeps. They can change while it runs.
@@ -35,7 +38,13 @@ pub struct SnapshotSettings {
 
 impl Settings {
     #[must_use]
-    pub fn new(name: String, spec: &AnalyticsAppSpec, memory_bytes_max: usize) -> Settings {
+    pub fn new(
+        name: String,
+        spec: &AnalyticsAppSpec,
+        version: u64,
+        memory_bytes_max: usize,
+    ) -> Settings {
+        let mut tables = spec.sql.iter().flat_map(|sql| &sql.reference_data_sources).flatten();
         let restore = spec.snapshots.as_ref().and_then(|snapshots| snapshots.restore.as_ref());
         Settings {
             name,
@@ -50,6 +59,7 @@ impl Settings {
             allows_other_code: restore.is_some_and(|it| it.allow_non_restored_state == Some(true)),
             memory_bytes_max,
             checkpointing: spec.checkpointing.clone().unwrap_or_default(),
+            tables_version: tables.next().map(|_| version),
         }
     }
 
@@ -67,7 +77,11 @@ impl Settings {
             inputs.collect::<Vec<_>>(),
             tables.collect::<Vec<_>>(),
         ));
-        XxHash64::oneshot(0, &text.unwrap_or_default())
+        // Earlier versions of Leat stored such a column with one digit.
+        let mut columns = self.sql.inputs.iter().flat_map(|input| &input.schema.columns);
+        let has_wider_column = columns
+            .any(|it| it.sql_type.parse::<Type>().is_ok_and(|kind| kind.is_discovered_decimal()));
+        XxHash64::oneshot(has_wider_column.into(), &text.unwrap_or_default())
     }
 
     pub(crate) fn has_checkpoints(&self) -> bool {

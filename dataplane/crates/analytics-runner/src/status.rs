@@ -13,6 +13,8 @@ use crate::progress::{rfc_3339, to_signed};
 pub struct Status {
     /// False while the application waits for something without which it cannot begin, such as a reference table.
     pub is_started: bool,
+    /// True until an application that ran before has begun with its new settings.
+    pub is_updating: bool,
     /// True if the SQL does not compile.
     pub is_code_invalid: bool,
     /// All results until this time were delivered. This and the next two are in RFC 3339.
@@ -28,7 +30,7 @@ pub struct Status {
     pub refused: u64,
     /// The number of rows that came too late for their window.
     pub late: u64,
-    /// Why the application does not go on, or why its last checkpoint failed.
+    /// Why the application does not go on, why its last checkpoint failed, or why an output receives nothing.
     pub error: Option<String>,
 }
 
@@ -47,30 +49,35 @@ impl StatusReader {
 pub(crate) struct StatusReport {
     pub(crate) metrics: AppMetrics,
     is_started: AtomicBool,
+    is_updating: AtomicBool,
     is_code_invalid: AtomicBool,
     delivered: AtomicU64,
     watermark: AtomicI64,
     last_checkpoint: AtomicU64,
     error: Mutex<Option<String>>,
     checkpoint_error: Mutex<Option<String>>,
+    unused_outputs: Mutex<Option<String>>,
 }
 
 impl StatusReport {
-    pub(crate) fn new(metrics: AppMetrics) -> StatusReport {
+    pub(crate) fn new(metrics: AppMetrics, is_updating: bool) -> StatusReport {
         StatusReport {
             metrics,
             is_started: AtomicBool::new(false),
+            is_updating: AtomicBool::new(is_updating),
             is_code_invalid: AtomicBool::new(false),
             delivered: AtomicU64::new(0),
             watermark: AtomicI64::new(i64::MIN),
             last_checkpoint: AtomicU64::new(0),
             error: Mutex::new(None),
             checkpoint_error: Mutex::new(None),
+            unused_outputs: Mutex::new(None),
         }
     }
 
     pub(crate) fn set_started(&self, is_started: bool) {
-        self.is_started.store(is_started, Ordering::Relaxed);
+        self.is_started.store(is_started, Ordering::SeqCst);
+        self.is_updating.fetch_and(!is_started, Ordering::SeqCst);
     }
 
     pub(crate) fn set_code_invalid(&self, is_invalid: bool) {
@@ -98,6 +105,10 @@ impl StatusReport {
         *self.checkpoint_error.lock().unwrap_or_else(PoisonError::into_inner) = error;
     }
 
+    pub(crate) fn set_unused_outputs(&self, error: Option<String>) {
+        *self.unused_outputs.lock().unwrap_or_else(PoisonError::into_inner) = error;
+    }
+
     pub(crate) fn status(&self) -> Status {
         let metrics = &self.metrics;
         let time = |time: &AtomicU64| {
@@ -108,7 +119,9 @@ impl StatusReport {
             error.lock().unwrap_or_else(PoisonError::into_inner).clone()
         };
         Status {
-            is_started: self.is_started.load(Ordering::Relaxed),
+            // In this order, one of the two is true at the end of an update.
+            is_updating: self.is_updating.load(Ordering::SeqCst),
+            is_started: self.is_started.load(Ordering::SeqCst),
             is_code_invalid: self.is_code_invalid.load(Ordering::Relaxed),
             delivered: time(&self.delivered),
             watermark: rfc_3339(self.watermark.load(Ordering::Relaxed)),
@@ -118,7 +131,9 @@ impl StatusReport {
             rows: metrics.rows.get(),
             refused: metrics.refused.get(),
             late: metrics.late.get(),
-            error: error(&self.error).or_else(|| error(&self.checkpoint_error)),
+            error: [&self.error, &self.checkpoint_error, &self.unused_outputs]
+                .into_iter()
+                .find_map(error),
         }
     }
 }

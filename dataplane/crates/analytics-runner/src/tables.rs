@@ -10,6 +10,7 @@ use tokio::task::block_in_place;
 
 use crate::app::App;
 use crate::context::Context;
+use crate::settings::Settings;
 
 /// The tables of an application.
 pub(crate) struct Tables {
@@ -26,16 +27,24 @@ pub(crate) struct TableError(String, String);
 impl Tables {
     pub(crate) async fn read(
         context: &Context,
-        sql: &SqlApp,
+        Settings { name, sql, .. }: &Settings,
         app: &App,
     ) -> Result<Tables, TableError> {
         let mut tables = Tables { rows: Vec::new(), hash: 0 };
         for (source, schema) in sql.reference_data_sources.iter().flatten().zip(&app.tables) {
             let data = data(context, source).await?;
             tables.hash = hash_of(&(tables.hash, &data));
-            let rows = block_in_place(|| schema.read_table(&data));
-            let failed = |error: String| TableError(source.table_name.clone(), error);
-            tables.rows.push(rows.map_err(|error| failed(error.to_string()))?);
+            let table = block_in_place(|| schema.read_table(&data));
+            let table =
+                table.map_err(|error| TableError(source.table_name.clone(), error.to_string()))?;
+            for warning in table.warnings {
+                tracing::warn!(
+                    application = name,
+                    "the reference table {}: {warning}",
+                    source.table_name
+                );
+            }
+            tables.rows.push(table.rows);
         }
         Ok(tables)
     }

@@ -341,9 +341,17 @@ impl Aggregator {
                 if *is_sample && state.count == 1 {
                     return Ok(Scalar::Null);
                 }
-                let variance = state.spread / if *is_sample { count - 1.0 } else { count };
-                let is_variance = matches!(function, Aggregate::Variance { .. });
-                Scalar::Double(real(if is_variance { variance } else { variance.sqrt() }, kind)?)
+                let divisor = if *is_sample { count - 1.0 } else { count };
+                let root = |variance: f64| match function {
+                    Aggregate::Variance { .. } => variance,
+                    _ => variance.sqrt(),
+                };
+                if kind.integer_bits().is_none() {
+                    return number(Scalar::Double(root(state.spread / divisor)), 0, kind);
+                }
+                // Flink divides integers twice. The exact spread is a multiple of 1 / count.
+                let spread = (state.spread - 0.5 / count).ceil();
+                return number(Scalar::Double(root((spread / divisor).trunc()).trunc()), 0, kind);
             }
             _ => match &state.value {
                 None => Scalar::Null,

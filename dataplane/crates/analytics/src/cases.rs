@@ -9,7 +9,7 @@ use serde_yaml::Value;
 
 use crate::engine::{Engine, ErrorRow, Progress};
 use crate::error::SqlError;
-use crate::input::{Format, InputColumn, InputSchema, Record};
+use crate::input::{Format, InputColumn, InputSchema, Record, ReferenceTable};
 use crate::operator::SourceEvent;
 use crate::plan::{Application, FlinkApplication, plan, plan_flink};
 use crate::rows::Rows;
@@ -160,6 +160,7 @@ struct Prepared<'a> {
     /// The streams of the inputs, and their schemas.
     inputs: Vec<(String, InputSchema)>,
     tables: Vec<Rows>,
+    table_warnings: Vec<String>,
     /// The records with their streams.
     records: Vec<(Option<&'a str>, Record<'a>)>,
 }
@@ -233,6 +234,12 @@ impl Case {
         self.run_in_batches(1, &StateStorage::in_memory(), |_, engine| engine)
     }
 
+    /// Messages about the values of the reference table that cannot be read.
+    #[must_use]
+    pub fn table_warnings(&self) -> Vec<String> {
+        self.prepare().ok().and_then(Result::ok).map(|it| it.table_warnings).unwrap_or_default()
+    }
+
     /// Runs the application with batches of this number of records, which must not change the result. `between` can replace
     /// the engine after each batch.
     fn run_in_batches(
@@ -274,22 +281,30 @@ impl Case {
         let records = records.collect::<Result<Vec<_>, CaseError>>()?;
         let start = records.first().map_or(0, |(_, record)| record.time);
         let rows = tables.iter().map(|(table, schema)| schema.read_table(table.data.as_bytes()));
-        let tables = rows.collect::<Result<Vec<Rows>, _>>();
+        let tables = rows.collect::<Result<Vec<ReferenceTable>, _>>();
         let tables = tables.map_err(|error| CaseError(error.to_string()))?;
+        let table_warnings = tables.iter().flat_map(|table| table.warnings.clone()).collect();
+        let tables = tables.into_iter().map(|table| table.rows).collect();
         if self.dialect == CaseDialect::Flink {
             let planned = plan_flink(&self.sql, relations, start);
             return Ok(planned.map(|mut planned| {
                 planned.skip_unused_texts(|table| self.expected.streams.contains_key(table));
                 let FlinkApplication { application, sources, .. } = planned;
                 let inputs = sources.into_iter().map(|source| (source.stream, source.schema));
-                Prepared { application, inputs: inputs.collect(), tables, records }
+                Prepared { application, inputs: inputs.collect(), tables, table_warnings, records }
             }));
         }
         let input = self.input.schema.compile()?;
         let stream = input.stream(&format!("{}_001", self.input.name_prefix));
         let planned = plan(&self.sql, vec![stream], relations, start);
         let inputs = vec![(self.input.name_prefix.clone(), input)];
-        Ok(planned.map(|application| Prepared { application, inputs, tables, records }))
+        Ok(planned.map(|application| Prepared {
+            application,
+            inputs,
+            tables,
+            table_warnings,
+            records,
+        }))
     }
 
     fn refusal(&self, error: &SqlError) -> String {

@@ -29,6 +29,8 @@ pub struct Engine {
     order: Vec<usize>,
     memory: MemoryBudget,
     storage: StateStorage,
+    /// True if checkpoints of formats 1 and 2 do not fit.
+    stores_changed_types: bool,
 }
 
 /// The output of one step.
@@ -108,6 +110,7 @@ impl Engine {
             order: application.order(),
             memory: MemoryBudget::new(&storage),
             storage,
+            stores_changed_types: application.stores_changed_types(),
         })
     }
 
@@ -191,6 +194,10 @@ impl Engine {
     /// # Errors
     /// The checkpoint is damaged, or one of its files cannot be read.
     pub fn restore(&mut self, checkpoint: &[u8], format: u32) -> Result<(), StateError> {
+        if format < 3 && self.stores_changed_types {
+            let why = "its decimals or variances have the types of an earlier version of Leat";
+            return Err(StateError::Damaged(why.to_owned()));
+        }
         let files = self.storage.files.clone();
         let mut loader = Loader::new(checkpoint, format, &*files);
         self.state().into_iter().try_for_each(|part| part.restore(&mut loader))?;

@@ -5,6 +5,8 @@ use std::fmt;
 use sqlparser::parser::ParserError;
 use sqlparser::tokenizer::{Location, Span};
 
+use crate::expression::Fault;
+
 /// Why an application was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SqlError {
@@ -12,11 +14,22 @@ pub struct SqlError {
     /// Line and column, from 1. Both are 0 if the place is unknown.
     place: (u64, u64),
     hint: Option<String>,
+    is_missing_table: bool,
 }
 
 impl SqlError {
     pub(crate) fn new(message: impl Into<String>) -> SqlError {
-        SqlError { message: message.into(), place: (0, 0), hint: None }
+        SqlError { message: message.into(), place: (0, 0), hint: None, is_missing_table: false }
+    }
+
+    pub(crate) fn of_missing_table(self) -> SqlError {
+        SqlError { is_missing_table: true, ..self }
+    }
+
+    /// True if a join names something that does not exist, which can be a reference table.
+    #[must_use]
+    pub fn is_missing_table(&self) -> bool {
+        self.is_missing_table
     }
 
     pub(crate) fn at(self, span: Span) -> SqlError {
@@ -79,7 +92,7 @@ pub(crate) fn count(number: usize, noun: &str) -> String {
 
 impl fmt::Display for SqlError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let SqlError { message, place: (line, column), hint } = self;
+        let SqlError { message, place: (line, column), hint, .. } = self;
         if *line != 0 {
             write!(f, "line {line}, column {column}: ")?;
         }
@@ -89,6 +102,12 @@ impl fmt::Display for SqlError {
 }
 
 impl std::error::Error for SqlError {}
+
+impl From<Fault> for SqlError {
+    fn from(fault: Fault) -> SqlError {
+        SqlError::new(fault.0)
+    }
+}
 
 impl From<ParserError> for SqlError {
     fn from(error: ParserError) -> SqlError {

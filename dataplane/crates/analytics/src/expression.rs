@@ -4,8 +4,10 @@ pub(crate) mod arguments;
 pub(crate) mod compare;
 pub(crate) mod convert;
 pub(crate) mod datetime;
+pub(crate) mod decimal_digits;
 pub(crate) mod digits;
 pub(crate) mod flink;
+pub(crate) mod in_list;
 pub(crate) mod number;
 pub(crate) mod system_log;
 pub(crate) mod text;
@@ -25,6 +27,7 @@ use crate::rows::{BATCH, Rows, Scalar, array, array_bytes, scalar};
 use crate::types::Type;
 use arguments::Arguments;
 use convert::{Conversion, convert};
+use in_list::ValueSet;
 
 const ROW_BYTES_MAX: usize = 64 << 20;
 const QUOTED_LENGTH_MAX: usize = 64;
@@ -53,6 +56,7 @@ pub(crate) enum Node {
     Case(Vec<(Expression, Expression)>, Box<Expression>),
     /// The first value that is not NULL.
     Coalesce(Vec<Expression>),
+    In(Box<Expression>, Arc<ValueSet>),
     /// A field of a record, from 0.
     Field(Box<Expression>, usize),
     /// The result of an aggregate function. The plan replaces it by a column.
@@ -186,6 +190,7 @@ impl Expression {
             Node::Or(left, right) => logic(left, right, rows, true),
             Node::Case(branches, otherwise) => case(branches, otherwise, rows).map(Value::Array),
             Node::Coalesce(values) => coalesce(values, rows).map(Value::Array),
+            Node::In(value, set) => Ok(Value::Array(Arc::new(set.contains(&value.array(rows)?)?))),
             Node::Field(record, at) => {
                 let record = record.evaluate(rows)?.into_array(rows.len());
                 // A NULL record has NULL fields.
@@ -238,7 +243,7 @@ impl Expression {
     fn parts(&self) -> Vec<&Expression> {
         match &self.node {
             Node::Call(_, parts) | Node::Coalesce(parts) => parts.iter().collect(),
-            Node::Convert(part, _) | Node::Field(part, _) => vec![part],
+            Node::Convert(part, _) | Node::In(part, _) | Node::Field(part, _) => vec![part],
             Node::And(left, right) | Node::Or(left, right) => vec![left, right],
             Node::Case(branches, otherwise) => {
                 let branches = branches.iter().flat_map(|(condition, result)| [condition, result]);
@@ -284,6 +289,7 @@ impl Expression {
             Node::Coalesce(values) => {
                 Node::Coalesce(values.iter().map(|value| value.rewrite(change)).collect())
             }
+            Node::In(value, set) => Node::In(Box::new(value.rewrite(change)), Arc::clone(set)),
             Node::Field(record, at) => Node::Field(Box::new(record.rewrite(change)), *at),
             Node::Column(_)
             | Node::Rowtime

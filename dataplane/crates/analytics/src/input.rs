@@ -3,23 +3,30 @@
 mod builder;
 mod csv;
 mod discover;
-pub(crate) mod json;
+mod flink;
+mod json;
 mod json_object;
+mod table;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use arrow_array::{ArrayRef, Int64Array, LargeStringArray};
 use arrow_buffer::OffsetBuffer;
 
 use crate::expression::convert::{self, Conversion, parse_exact, parsed, shown};
+use crate::output::OutputFormat;
 use crate::relation::{Column, Relation};
-use crate::rows::{Rows, Scalar, array};
+use crate::rows::{Rows, Scalar};
 use crate::time;
-use crate::types::{TEXT_LENGTH_MAX, Type};
+use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type};
 
 use builder::ColumnBuilder;
+pub(crate) use csv::CsvSyntax;
 pub use discover::{discover, discover_for_query};
+pub(crate) use flink::FlinkRules;
 use json_object::ObjectPaths;
+pub use table::ReferenceTable;
 
 /// The columns of the input stream that `*` leaves out.
 const HIDDEN: [(&str, Type); 4] = [
@@ -31,6 +38,10 @@ const HIDDEN: [(&str, Type); 4] = [
 
 /// The first records of a batch tell how much memory its texts will need.
 const SAMPLE_RECORDS: usize = 32;
+
+/// The first bytes of compressed data.
+const COMPRESSIONS: [(&[u8], &str); 3] =
+    [(b"\x1f\x8b", "gzip"), (b"\x28\xb5\x2f\xfd", "Zstandard"), (b"\x78\x9c", "zlib")];
 
 /// How the records are encoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,16 +83,81 @@ pub struct InputSchema {
     reader: Reader,
     /// Reads most JSON records faster.
     objects: Option<ObjectPaths>,
+    /// `None` for the rules of AWS's input mapping.
+    flink: Option<FlinkRules>,
 }
 
 #[derive(Debug)]
 enum Reader {
     Json(Box<json::Paths>),
-    Csv { column_delimiter: String, row_delimiter: String },
+    Csv(CsvSyntax),
 }
 
 /// A row, or why it is refused.
 type RowResult = Result<Vec<Scalar>, String>;
+
+/// Converts the values of records or of a table.
+struct Reading<'a> {
+    columns: &'a [InputColumn],
+    flink: Option<&'a FlinkRules>,
+    /// The values of a table's current row that became NULL. `None` for records.
+    problems: Option<RefCell<Vec<String>>>,
+}
+
+impl<'a> Reading<'a> {
+    fn of_records(schema: &'a InputSchema) -> Reading<'a> {
+        Reading { columns: &schema.columns, flink: schema.flink.as_ref(), problems: None }
+    }
+
+    fn of_table(schema: &'a InputSchema) -> Reading<'a> {
+        Reading { problems: Some(RefCell::default()), ..Reading::of_records(schema) }
+    }
+
+    fn take_problems(&self) -> Vec<String> {
+        self.problems.as_ref().map(RefCell::take).unwrap_or_default()
+    }
+
+    fn ignores_errors(&self) -> bool {
+        self.flink.is_some_and(|rules| rules.options.ignores_errors)
+    }
+
+    fn json_value(&self, text: &str, column: usize) -> Result<Scalar, String> {
+        let convert = if self.flink.is_some() { flink::from_json } else { json::scalar };
+        convert(text, &self.columns[column]).or_else(|error| self.or_null(error, text, column))
+    }
+
+    fn csv_row(&self, fields: &[String]) -> RowResult {
+        let texts = match self.flink {
+            Some(rules) => rules.texts(fields)?,
+            None => fields.iter().map(|field| Some(field.as_str())).collect(),
+        };
+        if let Some(problems) = &self.problems {
+            problems.borrow_mut().extend(table::problem_of_fields(fields, self.columns));
+        }
+        let convert = if self.flink.is_some() { flink::from_text } else { from_text };
+        let value = |(at, column): (usize, &InputColumn)| match texts.get(at).copied().flatten() {
+            Some(text) if column.kind.is_text() || !text.trim().is_empty() => {
+                convert(text, column).or_else(|error| self.or_null(error, text, at))
+            }
+            _ => Ok(Scalar::Null),
+        };
+        self.columns.iter().enumerate().map(value).collect()
+    }
+
+    /// The value for a text that does not fit its column.
+    fn or_null(&self, error: String, text: &str, column: usize) -> Result<Scalar, String> {
+        match &self.problems {
+            Some(problems) => {
+                let cause = table::cause_of_value(text, &self.columns[column]);
+                let error = error.replace(['\r', '\n'], " ");
+                problems.borrow_mut().push(format!("column {error}, and becomes NULL. {cause}"));
+            }
+            None if self.ignores_errors() => {}
+            None => return Err(error),
+        }
+        Ok(Scalar::Null)
+    }
+}
 
 impl InputSchema {
     /// # Errors
@@ -107,6 +183,9 @@ impl InputSchema {
         if let Some(at) = (0..columns.len()).find(is_repeated) {
             return Err(SchemaError(format!("the column {} exists twice", columns[at].name)));
         }
+        for column in columns.iter_mut().filter(|it| it.kind.is_discovered_decimal()) {
+            column.kind = Type::Decimal { precision: DECIMAL_PRECISION, scale: 18 };
+        }
         let reader = match format {
             Format::Json => {
                 let row_path = row_path.strip_suffix("[0:]").unwrap_or(row_path);
@@ -126,12 +205,27 @@ impl InputSchema {
                     let message = "CSV needs a column delimiter and a row delimiter";
                     return Err(SchemaError(message.to_owned()));
                 }
-                Reader::Csv { column_delimiter, row_delimiter }
+                Reader::Csv(CsvSyntax::new(&column_delimiter, &row_delimiter))
             }
         };
         let has_objects = matches!(reader, Reader::Json(_)) && row_path == "$";
         let objects = ObjectPaths::new(&columns).filter(|_| has_objects);
-        Ok(InputSchema { columns, reader, objects })
+        Ok(InputSchema { columns, reader, objects, flink: None })
+    }
+
+    /// The schema of a table in Flink SQL.
+    pub(crate) fn of_flink(
+        format: OutputFormat,
+        columns: Vec<InputColumn>,
+        rules: FlinkRules,
+    ) -> Result<InputSchema, SchemaError> {
+        let mut schema =
+            InputSchema { columns: columns.clone(), ..InputSchema::new(Format::Json, columns)? };
+        if format == OutputFormat::Csv {
+            schema.reader = Reader::Csv(rules.options.csv.clone());
+        }
+        schema.objects.take_if(|_| format == OutputFormat::Csv || rules.options.needs_all_members);
+        Ok(InputSchema { flink: Some(rules), ..schema })
     }
 
     /// Allows [`read`](Self::read) to return empty texts for the columns for which `is_unused` is true.
@@ -163,7 +257,8 @@ impl InputSchema {
     pub fn read(&self, records: &[Record<'_>]) -> (Rows, Vec<(usize, String)>) {
         let mut builders: Vec<ColumnBuilder> =
             self.columns.iter().map(|it| ColumnBuilder::new(&it.kind, records.len())).collect();
-        let mut objects = self.objects.as_ref().map(|paths| paths.reader(&self.columns));
+        let reading = Reading::of_records(self);
+        let mut objects = self.objects.as_ref().map(|paths| paths.reader(&reading));
         // The record of each row.
         let (mut sources, mut errors) = (Vec::with_capacity(records.len()), Vec::new());
         for (at, record) in records.iter().enumerate() {
@@ -179,18 +274,14 @@ impl InputSchema {
                 sources.push(record);
                 continue;
             }
-            for row in self.rows_of(record.data, false) {
-                match row {
-                    Ok(values) => {
-                        builders
-                            .iter_mut()
-                            .zip(values)
-                            .for_each(|(column, value)| column.push(value));
-                        sources.push(record);
-                    }
-                    Err(error) => errors.push((at, error)),
+            self.read_rows(record.data, &reading, &mut |row| match row {
+                Ok(values) => {
+                    builders.iter_mut().zip(values).for_each(|(column, value)| column.push(value));
+                    sources.push(record);
                 }
-            }
+                Err(_) if reading.ignores_errors() => {}
+                Err(error) => errors.push((at, error)),
+            });
         }
         let columns =
             builders.into_iter().map(ColumnBuilder::finish).chain(hidden_columns(&sources));
@@ -198,33 +289,24 @@ impl InputSchema {
         (Rows { times, columns: columns.collect() }, errors)
     }
 
-    /// Converts the object of a reference table to rows of [`table`](Self::table). A value that does not fit its column is
-    /// NULL.
-    ///
-    /// # Errors
-    /// The object is not in the format of the schema.
-    pub fn read_table(&self, object: &[u8]) -> Result<Rows, SchemaError> {
-        let rows = self.rows_of(object, true).into_iter().enumerate();
-        let rows = rows.map(|(at, row)| {
-            row.map_err(|error| SchemaError(format!("row {} of the table: {error}", at + 1)))
-        });
-        let rows = rows.collect::<Result<Vec<Vec<Scalar>>, SchemaError>>()?;
-        let times = Int64Array::from(vec![0; rows.len()]);
-        let column = |(at, it): (usize, &InputColumn)| {
-            array(&it.kind, rows.iter().map(|row| row[at].clone()))
-        };
-        Ok(Rows { times, columns: self.columns.iter().enumerate().map(column).collect() })
-    }
-
-    fn rows_of(&self, data: &[u8], is_table: bool) -> Vec<RowResult> {
+    fn read_rows(&self, data: &[u8], reading: &Reading<'_>, receive: &mut dyn FnMut(RowResult)) {
         let Ok(text) = str::from_utf8(data) else {
-            return vec![Err("the record is not UTF-8".to_owned())];
+            let compression = COMPRESSIONS.iter().find(|(start, _)| data.starts_with(start));
+            return receive(Err(compression.map_or("the record is not UTF-8".to_owned(), |(_, name)| {
+                format!("the record is compressed with {name}. Decompress it first, in the producer or with processing")
+            })));
         };
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         match &self.reader {
-            Reader::Json(paths) => paths.read(text, &self.columns, is_table),
-            Reader::Csv { column_delimiter, row_delimiter } => {
-                csv::read(text, [column_delimiter, row_delimiter], &self.columns, is_table)
+            // Flink skips an empty record.
+            Reader::Json(_) if text.is_empty() && self.flink.is_some() => {}
+            Reader::Json(paths) => paths.read(text, reading, receive),
+            Reader::Csv(syntax) => {
+                // AWS ignores further fields. Flink allows one that is empty.
+                let fields_max = self.columns.len() + if self.flink.is_some() { 2 } else { 0 };
+                for fields in syntax.rows(text, fields_max) {
+                    receive(fields.and_then(|fields| reading.csv_row(&fields)));
+                }
             }
         }
     }

@@ -24,6 +24,9 @@ mod cases;
 mod engine;
 mod error;
 mod expression;
+#[cfg(test)]
+mod flink_answers;
+mod flink_format;
 mod input;
 mod operator;
 mod output;
@@ -39,13 +42,14 @@ pub use cases::{Case, CaseError, Outcome};
 pub use engine::{Engine, ErrorRow, Progress, READABLE_STATE_FORMATS, STATE_FORMAT};
 pub use error::SqlError;
 pub use input::{
-    Format, InputColumn, InputSchema, Record, SchemaError, discover, discover_for_query,
+    Format, InputColumn, InputSchema, Record, ReferenceTable, SchemaError, discover,
+    discover_for_query,
 };
 pub use operator::SourceEvent;
-pub use output::{ERROR_STREAM, OutputFormat, RefusedRow, error_rows, error_stream};
+pub use output::{ERROR_STREAM, OutputFormat, RefusedRow, TableWriter, error_rows, error_stream};
 pub use plan::{
-    Application, FlinkApplication, ParseTypeError, RESULT, SinkConnector, TableSink, TableSource,
-    plan, plan_flink, plan_query,
+    Application, FlinkApplication, ParseTypeError, PartitionKey, RESULT, SinkConnector, TableSink,
+    TableSource, plan, plan_flink, plan_query,
 };
 pub use relation::{Column, Relation};
 pub use rows::{Rows, Scalar};

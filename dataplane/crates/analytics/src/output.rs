@@ -1,5 +1,7 @@
 //! Writes rows as records.
 
+mod flink;
+
 use arrow_array::cast::AsArray;
 use arrow_array::{Array, Int64Array, LargeStringArray};
 use base64_simd::STANDARD;
@@ -9,6 +11,8 @@ use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar, array, scalar};
 use crate::time::write_timestamp;
 use crate::types::Type;
+pub use flink::TableWriter;
+pub(crate) use flink::{Member, TimeForm};
 
 /// The format of a row in a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

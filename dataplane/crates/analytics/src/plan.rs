@@ -15,11 +15,12 @@ mod scope;
 mod select;
 mod source;
 mod table_function;
+mod upgrade;
 mod used_columns;
 mod warnings;
 mod window_call;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::panic::resume_unwind;
@@ -36,7 +37,9 @@ use sqlparser::tokenizer::Span;
 
 pub use datatype::ParseTypeError;
 pub(crate) use datatype::type_of;
-pub use flink::{FlinkApplication, SinkConnector, TableSink, TableSource, plan_flink};
+pub use flink::{
+    FlinkApplication, PartitionKey, SinkConnector, TableSink, TableSource, plan_flink,
+};
 pub(crate) use operators::Plan;
 use scope::{Scope, ScopeSource};
 use select::Planned;
@@ -44,6 +47,7 @@ use select::Planned;
 /// An application that can run.
 #[derive(Debug)]
 pub struct Application {
+    dialect: Dialect,
     /// The input streams, the reference tables, and then the streams of the code.
     pub(crate) relations: Vec<Relation>,
     /// The positions of the reference tables.
@@ -144,8 +148,10 @@ pub fn plan_query(query: &str, inputs: Vec<Relation>, now: i64) -> Result<Applic
             functions: Vec::new(),
             later_streams: Vec::new(),
             scans: Vec::new(),
+            fits_texts: true,
             has_event_time: Cell::new(false),
             needs_event_time: Cell::new(false),
+            warnings: RefCell::default(),
             now,
         };
         let Planned { plan, columns, .. } = catalog.query(&written)?;
@@ -159,7 +165,8 @@ pub fn plan_query(query: &str, inputs: Vec<Relation>, now: i64) -> Result<Applic
         let mut relations = catalog.relations;
         relations.push(Relation { name: RESULT.to_owned(), columns });
         let pump = PlannedPump { name: RESULT.to_owned(), target: count, plan };
-        Ok(Application { relations, tables: count..count, pumps: vec![pump], warnings: Vec::new() })
+        let (dialect, warnings) = (catalog.dialect, catalog.warnings.take());
+        Ok(Application { dialect, relations, tables: count..count, pumps: vec![pump], warnings })
     };
     on_large_stack(plan)
 }
@@ -186,8 +193,10 @@ fn plan_here(
         functions: Vec::new(),
         later_streams,
         scans: Vec::new(),
+        fits_texts: true,
         has_event_time: Cell::new(false),
         needs_event_time: Cell::new(false),
+        warnings: RefCell::new(warnings::warnings(code, &statements)),
         now,
     };
     // All streams and functions exist before the first pump runs. A later definition replaces an earlier one.
@@ -212,9 +221,8 @@ fn plan_here(
             }
         }
     }
-    let Catalog { relations, tables, .. } = catalog;
-    let application =
-        Application { relations, tables, pumps, warnings: warnings::warnings(code, &statements) };
+    let Catalog { dialect, relations, tables, warnings, .. } = catalog;
+    let application = Application { dialect, relations, tables, pumps, warnings: warnings.take() };
     let order = application.order();
     let in_loop = application.pumps.iter().find(|pump| !order.contains(&pump.target));
     match in_loop {
@@ -253,6 +261,8 @@ pub(super) struct Catalog {
     dialect: Dialect,
     /// The tables of Flink SQL that streams fill, which are the first relations.
     scans: Vec<flink::Scan>,
+    /// False to cut a text for a column only if its type is longer, whatever the length of the text itself.
+    fits_texts: bool,
     /// True to plan tables with their event time, which only some queries need.
     has_event_time: Cell<bool>,
     needs_event_time: Cell<bool>,
@@ -261,6 +271,7 @@ pub(super) struct Catalog {
     functions: Vec<UserFunction>,
     /// The names of all streams of the code.
     later_streams: Vec<String>,
+    warnings: RefCell<Vec<String>>,
     now: i64,
 }
 
@@ -273,6 +284,14 @@ struct UserFunction {
 }
 
 impl Catalog {
+    /// Adds a message about code that probably does not do what its author expects.
+    fn warn(&self, message: String) {
+        let mut warnings = self.warnings.borrow_mut();
+        if !warnings.contains(&message) {
+            warnings.push(message);
+        }
+    }
+
     fn find(&self, name: &Name) -> Result<usize, SqlError> {
         if let Some(at) = self.relations.iter().position(|relation| relation.name == name.text) {
             return Ok(at);
@@ -402,6 +421,14 @@ impl Catalog {
             };
             let value = Expression::column(from, planned.columns[from].column.kind.clone());
             let place = planned.places.get(from).copied().unwrap_or(target.span);
+            if !self.fits_texts && column.kind.covers_text(&value.kind) {
+                return Ok(value);
+            }
+            if self.dialect == Dialect::Flink
+                && flink::is_cast_for_column(&value.kind, &column.kind)
+            {
+                return Ok(flink::converted(value, &column.kind, Conversion::Flink));
+            }
             assign(value, &column.kind, &column.name).map_err(|error| error.at(place))
         };
         let values = relation.columns.iter().enumerate().map(value);

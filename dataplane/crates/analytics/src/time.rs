@@ -1,9 +1,11 @@
 //! Dates and times without time zones, and their texts.
 
+mod formatter;
 mod pattern;
 
 use crate::types::Unit;
 
+pub(crate) use formatter::Formatter;
 pub(crate) use pattern::{LETTERS, Pattern};
 
 pub(crate) const DAY_MILLIS: i64 = 86_400_000;
@@ -73,6 +75,10 @@ fn days_before(year: i64, month: i64) -> i64 {
         365 * year + year.div_euclid(4) - year.div_euclid(100) + year.div_euclid(400);
     let days_of_months = (153 * ((month + 9) % 12) + 2) / 5;
     days_of_years + days_of_months - 719_468
+}
+
+fn days_in_month(year: i64, month: i64) -> i64 {
+    days_before(year + month / 12, month % 12 + 1) - days_before(year, month)
 }
 
 /// The year, month and day of a number of days since 1970-01-01.
@@ -191,6 +197,36 @@ pub(crate) fn parse(text: &str) -> Option<i64> {
         None if text.contains(':') => (None, Some(text)),
         None => (Some(text), None),
     };
+    let parts = parts_of(date, time)?;
+    // A part beyond its range is an error here.
+    parts.millis().filter(|millis| Parts::of(*millis) == parts)
+}
+
+/// Reads `yyyy-MM-dd[ HH:mm:ss[.S]]` as `CAST` of Flink does.
+pub(crate) fn parse_sql_timestamp(text: &str) -> Option<i64> {
+    formatter::smart_millis(sql_parts(text)?)
+}
+
+/// Reads the same form as Java's `Timestamp.valueOf` does. Hours, and days up to 31, count on beyond their range.
+pub(crate) fn parse_leniently(text: &str) -> Option<i64> {
+    let is_date = |parts: &Parts| (1..=12).contains(&parts.month) && (1..=31).contains(&parts.day);
+    sql_parts(text.trim()).filter(is_date)?.millis()
+}
+
+/// Reads the date before the first blank. The day and the month can be missing.
+pub(crate) fn parse_start_as_date(text: &str) -> Option<i64> {
+    let date = text.split(' ').next().filter(|date| !date.contains([':', 'T', 'Z']))?;
+    let missing = 2_usize.checked_sub(date.matches('-').count())?;
+    parse(&(date.to_owned() + &"-1".repeat(missing)))
+}
+
+fn sql_parts(text: &str) -> Option<Parts> {
+    let (date, time) = text.split_once(' ').map_or((text, None), |(date, it)| (date, Some(it)));
+    parts_of(Some(date), time).filter(|_| date.find('-') == Some(4))
+}
+
+/// The numbers of a date and a time, also if they are beyond their range.
+fn parts_of(date: Option<&str>, time: Option<&str>) -> Option<Parts> {
     let mut parts = Parts::START;
     if let Some(date) = date {
         [parts.year, parts.month, parts.day] = numbers(date, '-')?;
@@ -203,8 +239,7 @@ pub(crate) fn parse(text: &str) -> Option<i64> {
         parts.milli = digits.fold(0, |number, digit| number * 10 + i64::from(digit & 15));
         is_number.then_some(())?;
     }
-    // A part beyond its range is an error here.
-    parts.millis().filter(|millis| Parts::of(*millis) == parts)
+    Some(parts)
 }
 
 fn numbers(text: &str, separator: char) -> Option<[i64; 3]> {

@@ -117,6 +117,12 @@ impl Type {
             || matches!(self, Type::Decimal { .. } | Type::Real | Type::Double)
     }
 
+    /// True for `DECIMAL(1,1)`. Applications on AWS have input columns of this type, and read any number through them.
+    #[must_use]
+    pub fn is_discovered_decimal(&self) -> bool {
+        *self == Type::Decimal { precision: 1, scale: 1 }
+    }
+
     pub(crate) fn is_text(&self) -> bool {
         matches!(self, Type::Char(_) | Type::Varchar(_))
     }
@@ -127,6 +133,11 @@ impl Type {
             Type::Char(length) | Type::Varchar(length) => *length,
             _ => TEXT_LENGTH_MAX,
         }
+    }
+
+    /// True if both are types of texts, and the other one is not longer.
+    pub(crate) fn covers_text(&self, other: &Type) -> bool {
+        self.is_text() && other.is_text() && other.text_length() <= self.text_length()
     }
 
     /// The precision and scale of a number that is not a floating-point number.

@@ -7,7 +7,7 @@ use application_catalog::Application;
 use catalog::StreamUid;
 use kube::ResourceExt;
 use model::{StreamName, UnixMillis};
-use resource_rules::{application_version, names};
+use resource_rules::{application_version, names, requested_version};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, FlinkStatus};
 
@@ -49,10 +49,16 @@ impl CatalogResource for AnalyticsApp {
     }
 
     fn edit(&self, current: &Application, wanted: &Application) -> ResourceEdit<AnalyticsApp> {
-        let is_changed = (&current.spec, &current.aws_only) != (&wanted.spec, &wanted.aws_only);
+        let is_new_version = current.application_version != wanted.application_version;
+        let is_changed = is_new_version
+            || (&current.spec, &current.aws_only) != (&wanted.spec, &wanted.aws_only);
         let rest = is_changed.then(|| {
             let mut changed = AnalyticsApp { spec: wanted.spec.clone(), ..self.clone() };
             aws_only::write(&mut changed, &wanted.aws_only);
+            if is_new_version {
+                let version = wanted.application_version.to_string();
+                changed.annotations_mut().insert(names::APPLICATION_VERSION.to_owned(), version);
+            }
             changed
         });
         ResourceEdit { status: None, rest }
@@ -89,6 +95,15 @@ impl ResourceCache<AnalyticsApp> {
     pub fn phase(&self, namespace: &str, name: &StreamName) -> Option<String> {
         let read = self.read();
         read.get(namespace)?.get(name)?.resource.status.as_ref()?.phase.clone()
+    }
+
+    /// True if the AWS API has made a version of an application that the operator has not seen yet.
+    #[must_use]
+    pub fn has_new_version(&self, namespace: &str, name: &StreamName) -> bool {
+        let read = self.read();
+        let Some(found) = read.get(namespace).and_then(|all| all.get(name)) else { return false };
+        found.resource.status.as_ref().and_then(|status| status.application_version)
+            < requested_version(&found.resource)
     }
 
     /// True if the job of an application on Apache Flink has ended by itself, and the spec has not changed since.
@@ -146,7 +161,8 @@ mod tests {
         let read = resource.to_catalog().unwrap();
         assert_eq!((&read.name, &read.aws_only), (&value.name, &value.aws_only));
         assert!(resource.edit(&read, &read).rest.is_none());
-        let changed = Application { aws_only: BTreeMap::new(), ..read.clone() };
+        let changed =
+            Application { aws_only: BTreeMap::new(), application_version: 3, ..read.clone() };
         let edited = resource.edit(&read, &changed).rest.unwrap();
         assert_eq!(edited.to_catalog().unwrap(), changed);
     }

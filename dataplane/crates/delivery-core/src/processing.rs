@@ -75,6 +75,8 @@ pub struct Item {
     pub metadata: Option<Box<Metadata>>,
     /// The source record, if the current record differs from it.
     raw: Option<Bytes>,
+    /// True if deaggregation has left the record whole, which is the likely cause of a later failure.
+    has_too_many_parts: bool,
 }
 
 /// The metadata that a transformer returns for a record.
@@ -284,11 +286,17 @@ impl Item {
 
     #[must_use]
     pub fn fail(self, code: FailureCode, message: impl Into<String>) -> Failed {
+        let mut message = message.into();
+        if self.has_too_many_parts {
+            message += &format!(
+                "; deaggregation did not split the record, because it has more than {PIECES_MAX} parts"
+            );
+        }
         Failed {
             origin: self.record.origin,
             raw: self.raw.unwrap_or(self.record.data),
             code,
-            message: message.into(),
+            message,
             records: 1,
             attempts: 1,
         }
@@ -302,7 +310,7 @@ impl Item {
 
 impl From<DeliveryRecord> for Item {
     fn from(record: DeliveryRecord) -> Item {
-        Item { record, metadata: None, raw: None }
+        Item { record, metadata: None, raw: None, has_too_many_parts: false }
     }
 }
 

@@ -53,7 +53,7 @@ pub fn start(
         version: stream.destination_version,
     };
     let pipeline = Arc::new(assemble(context, stream, &settings)?);
-    Ok(Group::start(pipeline, options, source))
+    Ok(Group::start(pipeline, options, source, stream.is_direct_put()))
 }
 
 /// The names under which the shards of the source store the delivery stream's position.

@@ -42,7 +42,7 @@ pub use assemble::{consumer_names, start, validate};
 pub use consumer::Share;
 pub use context::Context;
 pub use destination::{ObjectMetadata, Opening, Putting, Store, StoreError, path as object_path};
-pub use engine::group::{FindShard, Group, Sharing, Source};
+pub use engine::group::{FindShard, Group, Sharing, Source, missing_source};
 pub use engine::memory::Memory;
 pub use engine::metrics::Metrics;
 pub use engine::status::{DeliveryFailure, Status, Statuses};

@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use aws_protocol::{ApiError, Blob, ErrorCode};
 use aws_service::{internal, invalid_argument};
-use catalog::{DataKey, Distribution, Mode, ShardMetric, Stream};
+use catalog::{DataKey, Distribution, Mode, RecordLimits, ShardMetric, Stream};
 use futures_util::future::join_all;
-use model::{HashKey, SequenceNumber, ShardId, StreamName};
+use model::{HashKey, SequenceNumber, ShardId, StreamName, limits};
 use shard::{AppendError, Appended, Unavailable};
 use shard_log::RecordBuffer;
 use tokio::time::Instant;
@@ -101,8 +101,8 @@ impl StreamsService {
         HashKey(range.starting().0 + width.checked_add(1).map_or(step, |width| step % width))
     }
 
-    /// Writes records, and returns the results in the same order. The records of one shard are appended in one
-    /// operation, in their order. Callers must check permissions before: a failed check in here could interrupt the
+    /// Writes records, and returns the results in the same order. The records of one shard are appended in their
+    /// order, and in one operation unless the shard throttles them. Callers must check permissions before: a failed check in here could interrupt the
     /// request after a part of the records, and its retry would write these again.
     ///
     /// # Errors
@@ -132,27 +132,30 @@ impl StreamsService {
             let is_starting = by_shard.keys().any(|shard| handle(shard).is_none());
             // The records of all shards are encoded before any are sent, so that each log thread wakes up only once.
             let appends = by_shard.iter().map(|(shard, indices)| {
-                let records = indices.iter().map(|at| &records[*at]);
-                self.append(&stream, *shard, encode(records.clone()), records)
+                let admitted = &indices[..first_attempt(&stream, records, indices)];
+                let buffer = encode(admitted.iter().map(|at| &records[*at]));
+                self.append_admitted(&stream, *shard, buffer, records, indices)
             });
             waiting.clear();
-            for ((shard, indices), appended) in by_shard.iter().zip(join_all(appends).await) {
-                match appended {
-                    Ok(Appended { first, timestamp }) => {
-                        let shard = *shard;
-                        let created =
-                            stream.shards.get(shard).map_or(stream.created, |it| it.created);
-                        for (at, number) in indices.iter().zip(0..) {
-                            let offset = first.advance(number);
-                            let sequence_number =
-                                SequenceNumber::of_record(shard, created, offset, timestamp);
-                            results[*at] = Ok(StoredRecord { shard, sequence_number });
+            for (shard, parts) in by_shard.keys().zip(join_all(appends).await) {
+                let shard = *shard;
+                for (indices, appended) in parts {
+                    match appended {
+                        Ok(Appended { first, timestamp }) => {
+                            let created =
+                                stream.shards.get(shard).map_or(stream.created, |it| it.created);
+                            for (at, number) in indices.iter().zip(0..) {
+                                let offset = first.advance(number);
+                                let sequence_number =
+                                    SequenceNumber::of_record(shard, created, offset, timestamp);
+                                results[*at] = Ok(StoredRecord { shard, sequence_number });
+                            }
                         }
-                    }
-                    Err(AppendError::Closed) => waiting.extend(indices),
-                    Err(error) => {
-                        let error = self.append_error(*shard, name, &error);
-                        indices.iter().for_each(|at| results[*at] = Err(error.clone()));
+                        Err(AppendError::Closed) => waiting.extend(indices),
+                        Err(error) => {
+                            let error = self.append_error(shard, name, &error);
+                            indices.iter().for_each(|at| results[*at] = Err(error.clone()));
+                        }
                     }
                 }
             }
@@ -175,6 +178,49 @@ impl StreamsService {
         self.check_serving(stream.ok_or_else(|| STREAM.not_found(name, self.identity()))?)
     }
 
+    /// Appends as many of the first records at `indices` as the shard's limits admit, and returns the result of each range.
+    /// `first` has the records of the first attempt. A shard admits an append whole, so further attempts have half the size.
+    async fn append_admitted<'a>(
+        &self,
+        stream: &Stream,
+        shard: ShardId,
+        first: RecordBuffer,
+        records: &[NewRecord<'_>],
+        mut indices: &'a [usize],
+    ) -> Vec<(&'a [usize], Result<Appended, AppendError>)> {
+        let (mut results, mut buffer, mut pause) = (Vec::new(), first, Duration::ZERO);
+        let of = |indices: &'a [usize]| indices.iter().map(|at| &records[*at]);
+        loop {
+            let (tried, rest) = indices.split_at(buffer.record_count() as usize);
+            match self.append(stream, shard, buffer, of(tried)).await {
+                Ok(appended) => {
+                    results.push((tried, Ok(appended)));
+                    indices = rest;
+                }
+                Err(AppendError::Throttled(wait)) => pause = wait,
+                Err(error) => {
+                    results.push((indices, Err(error)));
+                    return results;
+                }
+            }
+            if indices.is_empty() {
+                return results;
+            }
+            if tried.len() == 1 {
+                let metric = ShardMetric::WriteProvisionedThroughputExceeded;
+                self.options.metrics.count_shard_metric(
+                    stream,
+                    shard,
+                    metric,
+                    indices.len() as u64,
+                );
+                results.push((indices, Err(AppendError::Throttled(pause))));
+                return results;
+            }
+            buffer = encode(of(&indices[..tried.len().div_ceil(2).min(indices.len())]));
+        }
+    }
+
     async fn append<'a>(
         &self,
         stream: &Stream,
@@ -191,12 +237,7 @@ impl StreamsService {
         let size: usize = records.map(NewRecord::bytes).sum();
         let count = buffer.record_count();
         let metrics = &self.options.metrics;
-        let appended = handle.append(buffer).await.inspect_err(|error| {
-            if matches!(error, AppendError::Throttled(_)) {
-                let metric = ShardMetric::WriteProvisionedThroughputExceeded;
-                metrics.count_shard_metric(stream, shard, metric, u64::from(count));
-            }
-        })?;
+        let appended = handle.append(buffer).await?;
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingBytes, size as u64);
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingRecords, u64::from(count));
         Ok(appended)
@@ -236,6 +277,19 @@ impl StreamsService {
             }
         }
     }
+}
+
+/// The number of records that a shard can admit at once. With the limits of AWS, those are the bytes of one second.
+fn first_attempt(stream: &Stream, records: &[NewRecord<'_>], indices: &[usize]) -> usize {
+    if stream.settings.limits == RecordLimits::Unlimited {
+        return indices.len();
+    }
+    let mut bytes = 0;
+    let fitting = indices.iter().take_while(|at| {
+        bytes += records[**at].bytes() as u64;
+        bytes <= limits::SHARD_WRITE_BYTES_PER_SECOND
+    });
+    fitting.count().max(1)
 }
 
 fn encode<'a>(records: impl Iterator<Item = &'a NewRecord<'a>> + Clone) -> RecordBuffer {

@@ -81,6 +81,11 @@ impl StreamsService {
         }
     }
 
+    #[must_use]
+    pub fn has_stream(&self, name: &StreamName) -> bool {
+        self.options.catalog.get(name).is_some()
+    }
+
     pub(crate) fn identity(&self) -> &Identity {
         &self.options.identity
     }

@@ -174,6 +174,9 @@ impl Namespaces {
                 let phase = cache.phase(&of, &application.name);
                 match (application.should_run(), phase.as_deref()) {
                     _ if application.is_deleting => "DELETING",
+                    (true, Some("RUNNING")) if cache.has_new_version(&of, &application.name) => {
+                        "UPDATING"
+                    }
                     (true, Some("RUNNING")) => "RUNNING",
                     (true, Some("UPDATING")) => "UPDATING",
                     (true, Some("ROLLING_BACK")) => "ROLLING_BACK",
@@ -188,6 +191,12 @@ impl Namespaces {
             dashboard: Some(
                 self.options.dashboards.clone().links(Arc::clone(applications), namespace),
             ),
+            error: {
+                let (cache, namespace) = (Arc::clone(applications), namespace.to_owned());
+                Arc::new(move |application| {
+                    cache.sql_progress(&namespace, &application.name)?.last_error
+                })
+            },
             snapshots: {
                 let (cache, namespace) = (Arc::clone(applications), namespace.to_owned());
                 Arc::new(move |application| {

@@ -57,7 +57,7 @@ impl ReferenceTables for LocalTables {
 /// All errors of the application.
 pub(super) fn check(app: &AnalyticsApp) -> Result<(), Vec<SpecError>> {
     validate_analytics_app(app)?;
-    applications::check(&app.spec, SystemClock.now())
+    applications::check(&app.spec, None, SystemClock.now())
 }
 
 /// An error for each entry of a ConfigMap that an application needs and the files do not have.

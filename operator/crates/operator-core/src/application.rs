@@ -117,6 +117,7 @@ pub fn decide_application(
     let owners = set.owners.clone();
     let changes = differing(manifests(&set, settings).objects(), &observed.children);
 
+    let is_updating = is_updating(&status, application_version(app));
     note_version(app, &mut status, now);
     status.stateful_set = Some(set.name.clone());
     if let Some(flink) = &mut status.flink {
@@ -126,6 +127,7 @@ pub fn decide_application(
     let is_running = 0 < pods.ready && status.progress.as_ref().is_some_and(|it| it.is_running);
     let should_run = app.spec.state != Some(AppState::Stopped);
     let phase = match (should_run, is_running) {
+        (true, _) if is_updating => "UPDATING",
         (true, true) => "RUNNING",
         (true, false) => "STARTING",
         (false, true) => "STOPPING",
@@ -137,6 +139,20 @@ pub fn decide_application(
     let is_settled = changes.is_empty() && should_run == is_running;
     let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
     ApplicationDecision { changes, owners, status, next }
+}
+
+/// True from the change of a running application until its pod has begun with the new version.
+fn is_updating(before: &AnalyticsAppStatus, version: u64) -> bool {
+    let is_changed = match before.phase.as_deref() {
+        Some("RUNNING") => before.application_version != Some(version),
+        phase => phase == Some("UPDATING"),
+    };
+    let has_begun = before.progress.as_ref().is_some_and(|it| {
+        it.is_running
+            && !it.is_starting
+            && it.application_version.is_none_or(|running| version <= running)
+    });
+    is_changed && !has_begun
 }
 
 /// Ends the run of an application that has returned to runtime SQL. It takes no snapshot, because state does not move.
@@ -370,6 +386,26 @@ mod tests {
         app.spec.sql.as_mut().unwrap().code = "y".to_owned();
         settle(&mut app, &mut observed);
         assert_eq!(app.status.as_ref().unwrap().application_version, Some(2));
+    }
+
+    #[test]
+    fn a_running_application_is_updating_until_its_pod_runs_the_new_version() {
+        let (mut app, mut observed) = (app("counts", ""), ApplicationObserved::default());
+        settle(&mut app, &mut observed);
+        let requested = (names::APPLICATION_VERSION.to_owned(), "3".to_owned());
+        app.metadata.annotations.get_or_insert_default().extend([requested]);
+        for (version, is_starting, phase) in
+            [(1, false, "UPDATING"), (3, true, "UPDATING"), (3, false, "RUNNING")]
+        {
+            let progress = app.status.as_mut().unwrap().progress.as_mut().unwrap();
+            (progress.application_version, progress.is_starting) = (Some(version), is_starting);
+            let status = decide_application(&app, &settings(), &observed, NOW).status;
+            assert_eq!(
+                (status.phase.as_deref(), status.application_version),
+                (Some(phase), Some(3))
+            );
+            app.status = Some(status);
+        }
     }
 
     #[test]

@@ -95,10 +95,20 @@ pub fn application_version_hash(spec: &AnalyticsAppSpec) -> String {
 #[must_use]
 pub fn application_version(app: &AnalyticsApp) -> u64 {
     let status = app.status.as_ref();
-    match status.and_then(|status| Some((status.application_version?, &status.application_digest)))
+    let of_spec = match status
+        .and_then(|status| Some((status.application_version?, &status.application_digest)))
     {
         Some((version, Some(hash))) if *hash == application_version_hash(&app.spec) => version,
         Some((version, _)) => version + 1,
         None => 1,
-    }
+    };
+    of_spec.max(requested_version(app).unwrap_or(0))
+}
+
+/// The version that the AWS API has made last. Each request makes one, also if the spec stays the same, or changes several
+/// times before the operator sees it.
+#[must_use]
+pub fn requested_version(app: &AnalyticsApp) -> Option<u64> {
+    let text = app.metadata.annotations.as_ref()?.get(names::APPLICATION_VERSION)?;
+    text.parse::<u32>().ok().map(u64::from)
 }

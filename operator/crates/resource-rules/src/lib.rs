@@ -11,8 +11,8 @@ mod validate;
 mod video;
 
 pub use application::{
-    application_version, application_version_hash, pending_restore, restore_of_run, versioned_spec,
-    with_version,
+    application_version, application_version_hash, pending_restore, requested_version,
+    restore_of_run, versioned_spec, with_version,
 };
 pub use manifest::{Manifest, ManifestError, parse_manifests};
 pub use references::{config_map_names, secret_entries, secret_names};

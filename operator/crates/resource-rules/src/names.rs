@@ -8,6 +8,8 @@ pub const FIELD_MANAGER: &str = "leat-operator";
 pub const SHARDS_MANAGER: &str = "leat-operator-shards";
 /// The annotation with members of requests that only AWS has a use for, as JSON.
 pub const AWS_ONLY: &str = "leat.dev/aws-only";
+/// The annotation with the version that the last change through the AWS API has given to an application.
+pub const APPLICATION_VERSION: &str = "leat.dev/application-version";
 /// The finalizer of resources whose deletion needs work by the operator.
 pub const FINALIZER: &str = "leat.dev/finalizer";
 /// The annotation of a Stream with the numbers of shards whose records a user gives up.

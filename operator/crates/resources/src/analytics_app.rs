@@ -391,6 +391,10 @@ pub struct AppProgress {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
 
+    /// The version of the application that the pod carries out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub application_version: Option<u64>,
+
     /// True while the application runs.
     #[serde(default)]
     pub is_running: bool,

@@ -6,7 +6,6 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, Within, shapes};
 use aws_service::{Body, Permission};
-use resources::analytics_app::SqlInput;
 use serde_json::{Value, json};
 
 use super::{changed, check_request, expected_version};
@@ -43,15 +42,8 @@ pub(crate) async fn run(
     (request, expected): (Request, ExpectedVersion),
 ) -> Result<Body<Value>, ApiError> {
     let given = request.Input.unwrap_or_default();
-    let add = |draft: &mut Draft<'_>| {
-        let mut input = SqlInput::default();
-        given.apply(&mut input, draft)?;
-        draft.sql().inputs.push(input);
-        Ok(())
-    };
+    let add = |draft: &mut Draft<'_>| draft.add_part(|part, details| given.apply(part, details));
     let stored = service.change(&application.name, &expected, add).await?;
-    let described = Described { application: &stored, identity: service.identity() };
-    let inputs = stored.spec.sql.iter().flat_map(|sql| &sql.inputs);
-    let inputs: Vec<Input> = inputs.map(|it| Input::describe(described, it)).collect();
-    Ok(Body(changed(service, &stored, "InputDescriptions", json!(inputs))))
+    let all = Input::describe_all(Described { application: &stored, identity: service.identity() });
+    Ok(Body(changed(service, &stored, "InputDescriptions", json!(all))))
 }

@@ -6,12 +6,12 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, Within, shapes};
 use aws_service::{Body, Permission};
+use resources::analytics_app::SqlInput;
 use serde_json::{Value, json};
 
 use super::{changed, check_request, expected_version};
 use crate::configuration::{Described, Draft};
-use crate::errors::part_not_found;
-use crate::input::{self, Input, InputProcessing};
+use crate::input::{Input, InputProcessing};
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::{ID, NAME};
@@ -45,15 +45,15 @@ pub(crate) async fn run(
     let id = request.InputId.unwrap_or_default();
     let given = request.InputProcessingConfiguration.unwrap_or_default();
     let add = |draft: &mut Draft<'_>| {
-        let transform = given.transform(draft);
-        let input = draft.sql().inputs.iter_mut().find(|it| input::id(it) == id);
-        input.ok_or_else(|| part_not_found("input", &id))?.processing = Some(transform);
-        Ok(())
+        draft.change_part(Some(&id), |input, details| {
+            given.apply(input, details);
+            Ok(())
+        })
     };
     let stored = service.change(&application.name, &expected, add).await?;
     let described = Described { application: &stored, identity: service.identity() };
-    let mut inputs = stored.spec.sql.iter().flat_map(|sql| &sql.inputs);
-    let input = inputs.find(|it| input::id(it) == id).map(|it| Input::describe(described, it));
+    let input =
+        Input::describe_all(described).into_iter().nth(described.find_part::<SqlInput>(&id)?);
     let processing = input.and_then(|input| input.InputProcessingConfiguration);
     let member = "InputProcessingConfigurationDescription";
     let mut output = changed(service, &stored, member, json!(processing));

@@ -6,7 +6,6 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, Within, shapes};
 use aws_service::{Body, Permission};
-use resources::analytics_app::SqlOutput;
 use serde_json::{Value, json};
 
 use super::{changed, check_request, expected_version};
@@ -44,15 +43,9 @@ pub(crate) async fn run(
     (request, expected): (Request, ExpectedVersion),
 ) -> Result<Body<Value>, ApiError> {
     let given = request.Output.unwrap_or_default();
-    let add = |draft: &mut Draft<'_>| {
-        let mut output = SqlOutput::default();
-        given.apply(&mut output, draft)?;
-        draft.sql().outputs.get_or_insert_default().push(output);
-        Ok(())
-    };
+    let add = |draft: &mut Draft<'_>| draft.add_part(|part, details| given.apply(part, details));
     let stored = service.change(&application.name, &expected, add).await?;
-    let described = Described { application: &stored, identity: service.identity() };
-    let outputs = stored.spec.sql.iter().flat_map(|sql| &sql.outputs).flatten();
-    let outputs: Vec<Output> = outputs.map(|it| Output::describe(described, it)).collect();
-    Ok(Body(changed(service, &stored, "OutputDescriptions", json!(outputs))))
+    let all =
+        Output::describe_all(Described { application: &stored, identity: service.identity() });
+    Ok(Body(changed(service, &stored, "OutputDescriptions", json!(all))))
 }

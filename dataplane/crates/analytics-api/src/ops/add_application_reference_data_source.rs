@@ -6,7 +6,6 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, Within, shapes};
 use aws_service::{Body, Permission};
-use resources::analytics_app::ReferenceDataSource;
 use serde_json::{Value, json};
 
 use super::{changed, check_request, expected_version};
@@ -42,15 +41,9 @@ pub(crate) async fn run(
     (request, expected): (Request, ExpectedVersion),
 ) -> Result<Body<Value>, ApiError> {
     let given = request.ReferenceDataSource.unwrap_or_default();
-    let add = |draft: &mut Draft<'_>| {
-        let mut source = ReferenceDataSource::default();
-        given.apply(&mut source, draft);
-        draft.sql().reference_data_sources.get_or_insert_default().push(source);
-        Ok(())
-    };
+    let add = |draft: &mut Draft<'_>| draft.add_part(|part, details| given.apply(part, details));
     let stored = service.change(&application.name, &expected, add).await?;
-    let described = Described { application: &stored, identity: service.identity() };
-    let sources = stored.spec.sql.iter().flat_map(|sql| &sql.reference_data_sources).flatten();
-    let sources: Vec<Reference> = sources.map(|it| Reference::describe(described, it)).collect();
-    Ok(Body(changed(service, &stored, "ReferenceDataSourceDescriptions", json!(sources))))
+    let all =
+        Reference::describe_all(Described { application: &stored, identity: service.identity() });
+    Ok(Body(changed(service, &stored, "ReferenceDataSourceDescriptions", json!(all))))
 }

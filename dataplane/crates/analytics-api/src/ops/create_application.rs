@@ -8,9 +8,7 @@ use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
 use catalog::StreamUid;
 use model::StreamName;
-use resources::analytics_app::{
-    AnalyticsAppSpec, AppState, FlinkApp, ReferenceDataSource, Runtime, SqlApp, SqlInput, SqlOutput,
-};
+use resources::analytics_app::{AnalyticsAppSpec, AppState, FlinkApp, Runtime, SqlApp};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -28,6 +26,7 @@ use crate::reference::Reference;
 use crate::service::AnalyticsService;
 use crate::target::{Call, NewApplication, parse_name};
 use crate::texts::{ARN, CODE, NAME};
+use crate::unused::{Encryption, SystemRollback, UnusedSettings};
 use crate::uses;
 use crate::vpc::{self, VpcConfiguration};
 
@@ -53,6 +52,8 @@ shapes! {
         FlinkApplicationConfiguration: FlinkConfiguration, Never, Nested;
         EnvironmentProperties: Properties, Never, Nested;
         ApplicationSnapshotConfiguration: SnapshotSettings, Never, Nested;
+        ApplicationSystemRollbackConfiguration: SystemRollback, Never, Nested;
+        ApplicationEncryptionConfiguration: Encryption, Never, Nested;
         VpcConfigurations: Vec<VpcConfiguration>, Never, Each(Nested);
     }
 
@@ -108,7 +109,7 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Output>, ApiError> {
     let application = request.application(service, name)?;
-    service.validate(&application)?;
+    service.validate(&application, None)?;
     let stored = service.options.catalog.create(application).await;
     let stored = stored.map_err(|error| APPLICATION.not_changed(&error, service.identity()))?;
     Ok(Body(Output {
@@ -186,6 +187,7 @@ impl Request {
         for option in self.CloudWatchLoggingOptions.iter().flatten() {
             logging::add(&mut draft, option);
         }
+        self.ApplicationConfiguration.iter().for_each(|given| given.unused().store(&mut draft));
         if draft.application.spec.runtime == Runtime::Sql {
             self.sql().add_to(&mut draft)?;
         } else if let Some(given) = &self.ApplicationConfiguration {
@@ -197,6 +199,14 @@ impl Request {
 }
 
 impl Configuration {
+    fn unused(&self) -> UnusedSettings {
+        UnusedSettings {
+            rollback: self.ApplicationSystemRollbackConfiguration.clone(),
+            encryption: self.ApplicationEncryptionConfiguration.clone(),
+            snapshots: self.ApplicationSnapshotConfiguration.clone(),
+        }
+    }
+
     fn flink(&self) -> FlinkSettings<'_> {
         let code = self.ApplicationCodeConfiguration.as_ref();
         FlinkSettings {
@@ -217,19 +227,13 @@ impl SqlConfiguration {
 
     fn add_to(&self, draft: &mut Draft<'_>) -> Result<(), ApiError> {
         for given in self.Inputs.iter().flatten() {
-            let mut input = SqlInput::default();
-            given.apply(&mut input, draft)?;
-            draft.sql().inputs.push(input);
+            draft.add_part(|input, details| given.apply(input, details))?;
         }
         for given in self.Outputs.iter().flatten() {
-            let mut output = SqlOutput::default();
-            given.apply(&mut output, draft)?;
-            draft.sql().outputs.get_or_insert_default().push(output);
+            draft.add_part(|output, details| given.apply(output, details))?;
         }
         for given in self.ReferenceDataSources.iter().flatten() {
-            let mut source = ReferenceDataSource::default();
-            given.apply(&mut source, draft);
-            draft.sql().reference_data_sources.get_or_insert_default().push(source);
+            draft.add_part(|table, details| given.apply(table, details))?;
         }
         Ok(())
     }

@@ -6,12 +6,11 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Within, shapes};
 use aws_service::{Body, Permission};
+use resources::analytics_app::SqlInput;
 use serde_json::{Value, json};
 
 use super::{changed, check_request, expected_version};
-use crate::configuration::Draft;
-use crate::errors::part_not_found;
-use crate::input;
+use crate::configuration::{Draft, Resource};
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::{ID, NAME};
@@ -43,9 +42,10 @@ pub(crate) async fn run(
 ) -> Result<Body<Value>, ApiError> {
     let id = request.InputId.unwrap_or_default();
     let remove = |draft: &mut Draft<'_>| {
-        let input = draft.sql().inputs.iter_mut().find(|it| input::id(it) == id);
-        input.ok_or_else(|| part_not_found("input", &id))?.processing = None;
-        Ok(())
+        draft.change_part(Some(&id), |input: &mut SqlInput, details| {
+            (input.processing, details.function) = (None, Resource::default());
+            Ok(())
+        })
     };
     let stored = service.change(&application.name, &expected, remove).await?;
     Ok(Body(changed(service, &stored, "", json!(null))))

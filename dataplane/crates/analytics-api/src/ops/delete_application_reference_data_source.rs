@@ -6,12 +6,11 @@ use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Within, shapes};
 use aws_service::{Body, Permission};
+use resources::analytics_app::ReferenceDataSource;
 use serde_json::{Value, json};
 
 use super::{changed, check_request, expected_version};
 use crate::configuration::Draft;
-use crate::errors::part_not_found;
-use crate::reference;
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::{ID, NAME};
@@ -42,12 +41,7 @@ pub(crate) async fn run(
     (request, expected): (Request, ExpectedVersion),
 ) -> Result<Body<Value>, ApiError> {
     let id = request.ReferenceId.unwrap_or_default();
-    let remove = |draft: &mut Draft<'_>| {
-        let sources = draft.sql().reference_data_sources.get_or_insert_default();
-        let at = sources.iter().position(|it| reference::id(it) == id);
-        sources.remove(at.ok_or_else(|| part_not_found("reference table", &id))?);
-        Ok(())
-    };
+    let remove = |draft: &mut Draft<'_>| draft.remove_part::<ReferenceDataSource>(&id);
     let stored = service.change(&application.name, &expected, remove).await?;
     Ok(Body(changed(service, &stored, "", json!(null))))
 }

@@ -9,9 +9,10 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::check_request;
-use crate::configuration::{Resource, resource_name};
+use crate::configuration::Resource;
 use crate::discovery::SampleSource;
 use crate::input::StartingPosition;
+use crate::parts::PartDetails;
 use crate::schema::SourceSchema;
 use crate::service::AnalyticsService;
 use crate::target::{AllApplications, Call};
@@ -81,7 +82,10 @@ pub(crate) async fn run(
     };
     let found = samples.discover(&records).ok_or_else(not_found)?;
     Ok(Body(Output {
-        input_schema: SourceSchema::describe(&found.schema, Some("UTF-8".to_owned())),
+        input_schema: SourceSchema {
+            RecordEncoding: Some("UTF-8".to_owned()),
+            ..SourceSchema::describe(&found.schema, &PartDetails::default())
+        },
         parsed_input_records: found.rows,
         processed_input_records: records.clone(),
         raw_input_records: records,
@@ -96,14 +100,16 @@ impl Request {
                 let position = position.and_then(|it| it.InputStartingPosition.as_deref());
                 let from_oldest = position == Some("TRIM_HORIZON");
                 let resource = Resource { ResourceARN: Some(arn.clone()), RoleARN: None };
-                let parse = |name: String| {
-                    name.parse::<StreamName>().map_err(|error| invalid_argument(error.to_string()))
+                let parse = |name: Option<String>| {
+                    name.unwrap_or_default()
+                        .parse::<StreamName>()
+                        .map_err(|error| invalid_argument(error.to_string()))
                 };
                 if arn.starts_with("arn:aws:firehose:") {
-                    let name = parse(resource_name(&resource, "deliverystream/")?)?;
+                    let name = parse(resource.name("deliverystream/")?)?;
                     return Ok(SampleSource::DeliveryStream { name, from_oldest });
                 }
-                let name = parse(resource_name(&resource, "stream/")?)?;
+                let name = parse(resource.name("stream/")?)?;
                 Ok(SampleSource::Stream { name, from_oldest })
             }
             (None, Some(object)) => {

@@ -6,14 +6,14 @@ use application_catalog::Application;
 use aws_protocol::shapes::{Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
-use resources::analytics_app::{AppState, InputStartingPosition, RestoreType, Runtime};
+use resources::analytics_app::{AppState, InputStartingPosition, RestoreType, Runtime, SqlInput};
 use serde_json::Value;
 
 use super::create_application::not_startable;
 use super::{check_request, operations, snapshots};
-use crate::errors::part_not_found;
+use crate::configuration::Described;
 use crate::flink::{FlinkRun, RestoreSettings, Run};
-use crate::input::{self, StartingPosition};
+use crate::input::StartingPosition;
 use crate::service::AnalyticsService;
 use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::{ID, NAME};
@@ -104,9 +104,9 @@ pub(crate) async fn run(
         }
         for given in request.inputs() {
             let wanted = given.InputId.as_deref().unwrap_or_default();
-            let mut inputs = application.spec.sql.iter_mut().flat_map(|sql| &mut sql.inputs);
-            let input = inputs.find(|it| input::id(it) == wanted);
-            let input = input.ok_or_else(|| part_not_found("input", wanted))?;
+            let at = Described { application, identity: service.identity() }
+                .find_part::<SqlInput>(wanted)?;
+            let input = &mut application.spec.sql.get_or_insert_default().inputs[at];
             let position = given.InputStartingPositionConfiguration.as_ref();
             let position = position.and_then(StartingPosition::to_spec);
             input.starting_position = position;
@@ -115,7 +115,7 @@ pub(crate) async fn run(
         if begins_anew {
             application.spec.reset_time = Some(now);
         }
-        service.validate(application).map_err(not_startable)?;
+        service.validate(application, None).map_err(not_startable)?;
         service.assign_operation(application);
         Ok(true)
     };

@@ -1,4 +1,4 @@
-//! UpdateApplication. A running application continues with its new settings.
+//! UpdateApplication. A running application continues with its new settings, and reads its reference tables again.
 
 use std::sync::Arc;
 
@@ -13,17 +13,17 @@ use super::create_application::CodeConfiguration;
 use super::{expected_version, operations};
 use crate::configuration::{Draft, SERVICE_ROLE};
 use crate::description::{Detail, RUNTIME};
-use crate::errors::part_not_found;
 use crate::flink::{
     self, FlinkConfiguration, FlinkSettings, Properties, RestoreSettings, Run, SnapshotSettings,
 };
-use crate::input::{self, Input};
+use crate::input::Input;
 use crate::logging::{self, LoggingOption};
-use crate::output::{self, Output as SqlOutput};
-use crate::reference::{self, Reference};
+use crate::output::Output as SqlOutput;
+use crate::reference::Reference;
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::{ARN, CODE, NAME, TOKEN};
+use crate::unused::{Encryption, SystemRollback, UnusedSettings};
 use crate::vpc::{self, VpcConfiguration};
 
 shapes! {
@@ -46,6 +46,8 @@ shapes! {
         FlinkApplicationConfigurationUpdate: FlinkConfiguration, Never, Nested;
         EnvironmentPropertyUpdates: Properties, Never, Nested;
         ApplicationSnapshotConfigurationUpdate: SnapshotSettings, Never, Nested;
+        ApplicationSystemRollbackConfigurationUpdate: SystemRollback, Never, Nested;
+        ApplicationEncryptionConfigurationUpdate: Encryption, Never, Nested;
         VpcConfigurationUpdates: Vec<VpcConfiguration>, Never, Each(Nested);
     }
 
@@ -139,6 +141,7 @@ impl Request {
         }
         let configuration = self.ApplicationConfigurationUpdate.as_ref();
         let code = configuration.and_then(|it| it.ApplicationCodeConfigurationUpdate.as_ref());
+        configuration.iter().for_each(|given| given.unused().store(draft));
         if draft.application.spec.runtime == Runtime::Flink {
             return self.apply_to_flink(service, draft, code);
         }
@@ -197,6 +200,14 @@ impl Request {
 }
 
 impl ConfigurationUpdate {
+    fn unused(&self) -> UnusedSettings {
+        UnusedSettings {
+            rollback: self.ApplicationSystemRollbackConfigurationUpdate.clone(),
+            encryption: self.ApplicationEncryptionConfigurationUpdate.clone(),
+            snapshots: self.ApplicationSnapshotConfigurationUpdate.clone(),
+        }
+    }
+
     fn flink(&self) -> FlinkSettings<'_> {
         let code = self.ApplicationCodeConfigurationUpdate.as_ref();
         FlinkSettings {
@@ -216,32 +227,20 @@ impl SqlUpdate {
         for option in self.CloudWatchLoggingOptionUpdates.iter().flatten() {
             logging::update(draft, option)?;
         }
-        // An id is a hash of settings, so all parts are found before the first one changes.
-        let mut inputs = draft.sql().inputs.clone();
         for given in self.InputUpdates.iter().flatten() {
-            let wanted = given.InputId.as_deref().unwrap_or_default();
-            let at = draft.sql().inputs.iter().position(|it| input::id(it) == wanted);
-            let at = at.ok_or_else(|| part_not_found("input", wanted))?;
-            given.apply(&mut inputs[at], draft)?;
+            draft.change_part(given.InputId.as_deref(), |input, details| {
+                given.apply(input, details)
+            })?;
         }
-        draft.sql().inputs = inputs;
-        let before = draft.sql().outputs.clone().unwrap_or_default();
         for given in self.OutputUpdates.iter().flatten() {
-            let wanted = given.OutputId.as_deref().unwrap_or_default();
-            let at = before.iter().position(|it| output::id(it) == wanted);
-            let at = at.ok_or_else(|| part_not_found("output", wanted))?;
-            let mut output = before[at].clone();
-            given.apply(&mut output, draft)?;
-            draft.sql().outputs.get_or_insert_default()[at] = output;
+            draft.change_part(given.OutputId.as_deref(), |output, details| {
+                given.apply(output, details)
+            })?;
         }
-        let before = draft.sql().reference_data_sources.clone().unwrap_or_default();
         for given in self.ReferenceDataSourceUpdates.iter().flatten() {
-            let wanted = given.ReferenceId.as_deref().unwrap_or_default();
-            let at = before.iter().position(|it| reference::id(it) == wanted);
-            let at = at.ok_or_else(|| part_not_found("reference table", wanted))?;
-            let mut source = before[at].clone();
-            given.apply(&mut source, draft);
-            draft.sql().reference_data_sources.get_or_insert_default()[at] = source;
+            draft.change_part(given.ReferenceId.as_deref(), |table, details| {
+                given.apply(table, details)
+            })?;
         }
         Ok(())
     }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{changed, check_request, operations};
 use crate::configuration::{Described, Draft};
 use crate::maintenance;
-use crate::service::{AnalyticsService, ExpectedVersion};
+use crate::service::AnalyticsService;
 use crate::target::{ApplicationTarget, Call, parse_name};
 use crate::texts::NAME;
 
@@ -44,12 +44,12 @@ pub(crate) async fn run(
     window: Window,
 ) -> Result<Body<Value>, ApiError> {
     operations::require_flink(&application)?;
-    let set = |draft: &mut Draft<'_>| {
+    let set = |application: &mut Application| {
         let start = window.ApplicationMaintenanceWindowStartTimeUpdate.as_ref();
-        draft.set_aws_only(maintenance::START, start);
-        Ok(())
+        Draft { application, identity: service.identity() }.set_aws_only(maintenance::START, start);
+        Ok(true)
     };
-    let stored = service.change(&application.name, &ExpectedVersion(None), set).await?;
+    let stored = service.change_state(&application.name, set).await?;
     let window =
         maintenance::describe(Described { application: &stored, identity: service.identity() });
     Ok(Body(changed(

@@ -7,7 +7,7 @@ use model::{StreamName, UnixMillis};
 use resource_rules::SpecError;
 use resources::analytics_app::SqlApp;
 
-use super::{App, AppInput, AppOutput, error, read_outputs, reads_record_ids};
+use super::{App, AppErrors, AppInput, AppOutput, error, read_outputs, reads_record_ids};
 use crate::output::Destination;
 use crate::source::InputSource;
 
@@ -17,15 +17,14 @@ pub(super) fn app(
     tables: Vec<InputSchema>,
     relations: Vec<Relation>,
     now: UnixMillis,
-) -> Result<App, Vec<SpecError>> {
+) -> Result<App, AppErrors> {
     if !sql.inputs.is_empty() {
         let what = "is not empty; with dialect Flink, CREATE TABLE in the code names the streams";
-        return Err(vec![error("spec.sql.inputs", what)]);
+        return Err(vec![error("spec.sql.inputs", what)].into());
     }
     let now = i64::try_from(now.0).unwrap_or(i64::MAX);
-    let mut planned = plan_flink(&sql.code, relations, now).map_err(|wrong| {
-        vec![error("spec.sql.code", format!("in the code, {}", wrong.explain(&sql.code)))]
-    })?;
+    let mut planned = plan_flink(&sql.code, relations, now)
+        .map_err(|wrong| AppErrors::of_code(&wrong, &sql.code))?;
     planned.skip_unused_texts(|table| sql.outputs.iter().flatten().any(|it| it.name == table));
     let FlinkApplication { application, sources, sinks } = planned;
     let input = |(at, source): (usize, TableSource)| {
@@ -45,8 +44,11 @@ pub(super) fn app(
     let inputs = sources.into_iter().enumerate().map(input);
     let inputs =
         inputs.collect::<Result<Vec<AppInput>, SpecError>>().map_err(|wrong| vec![wrong])?;
-    let mut outputs = read_outputs(sql, &application, &inputs)?;
+    let (mut outputs, unused_outputs) = read_outputs(sql, &application, &inputs)?;
     for sink in sinks {
+        for output in outputs.iter_mut().filter(|output| output.relation.name == sink.name) {
+            output.writer = Some(sink.writer.clone());
+        }
         let destination = match sink.connector {
             Some(SinkConnector::Stream(name)) => Destination::Stream(name),
             Some(SinkConnector::DeliveryStream(name)) => Destination::DeliveryStream(name),
@@ -56,21 +58,22 @@ pub(super) fn app(
                     "the table {} has no connector; write WITH ('connector' = 'kinesis', 'stream' = …), or add an output",
                     sink.name
                 );
-                return Err(vec![error("spec.sql.outputs", what)]);
+                return Err(vec![error("spec.sql.outputs", what)].into());
             }
         };
         if inputs.iter().any(|input| destination.is(&input.source)) {
             let what = format!("the table {} writes to a stream that the code reads", sink.name);
-            return Err(vec![error("spec.sql.code", what)]);
+            return Err(vec![error("spec.sql.code", what)].into());
         }
         let relation = application.streams().find(|relation| relation.name == sink.name).cloned();
         outputs.extend(relation.map(|relation| AppOutput {
             relation,
             destination,
             format: sink.format,
-            partition: sink.partition,
+            key: sink.key,
+            writer: Some(sink.writer),
         }));
     }
     let reads_record_ids = reads_record_ids(&sql.code, &outputs);
-    Ok(App { application, inputs, outputs, tables, reads_record_ids })
+    Ok(App { application, inputs, outputs, unused_outputs, tables, reads_record_ids })
 }

@@ -85,6 +85,13 @@ impl<'a> Arguments<'a> {
         Ok(Arc::new(results))
     }
 
+    pub(crate) fn collect_longs(
+        &self,
+        function: impl FnMut(usize) -> Result<Option<i64>, Fault>,
+    ) -> Result<ArrayRef, Fault> {
+        self.collect::<Int64Array, _>(function)
+    }
+
     /// As [`collect`](Self::collect) for texts, which can be much longer than the arguments.
     pub(crate) fn collect_texts(
         &self,
@@ -121,7 +128,7 @@ impl Patterns {
     }
 }
 
-fn compiled(pattern: &str) -> Result<Rc<Regex>, Fault> {
+pub(super) fn compiled(pattern: &str) -> Result<Rc<Regex>, Fault> {
     COMPILED.with_borrow_mut(|known| {
         if let Some(regex) = known.get(pattern) {
             return Ok(Rc::clone(regex));

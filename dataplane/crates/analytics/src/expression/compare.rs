@@ -175,6 +175,10 @@ pub(super) fn similar_regex(pattern: &str, escape: Option<char>) -> String {
                 is_in_set = character == '[';
                 regex.push(character);
             }
+            ':' if is_in_set && let Some((name, rest)) = class_name(characters.as_str()) => {
+                regex.extend([":", &name.to_lowercase(), ":]"]);
+                characters = rest.chars();
+            }
             _ if is_in_set => regex.push(character),
             '_' => regex.push('.'),
             '%' => regex.push_str(".*"),
@@ -183,6 +187,11 @@ pub(super) fn similar_regex(pattern: &str, escape: Option<char>) -> String {
         }
     }
     regex
+}
+
+/// The name of a class such as `[:DIGIT:]` in the text behind its first colon, and the rest.
+fn class_name(text: &str) -> Option<(&str, &str)> {
+    text.split_once(":]").filter(|(name, _)| name.bytes().all(|it| it.is_ascii_alphabetic()))
 }
 
 #[cfg(test)]

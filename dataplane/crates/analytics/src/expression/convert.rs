@@ -8,7 +8,7 @@ use arrow_array::{Array, ArrayRef, Float64Array};
 
 use super::datetime::{interval_text, parse_interval};
 use super::digits::{check_range, decimal_text, number, real, too_large};
-use super::{Fault, check_size, quoted};
+use super::{Fault, check_size, flink, quoted};
 use crate::rows::{Scalar, array, scalar};
 use crate::time::{self, time_of_day};
 use crate::types::Type;
@@ -51,6 +51,8 @@ pub(crate) fn can_cast_flink(from: &Type, to: &Type) -> bool {
     match (from, to) {
         (Type::Boolean, to) if to.is_number() => true,
         (from, Type::Boolean) if from.is_number() => true,
+        (from, Type::Binary(_)) if from.is_text() => true,
+        (Type::Binary(_), to) if to.is_text() => true,
         (from, to) => can_cast(from, to),
     }
 }
@@ -75,8 +77,10 @@ pub(crate) fn convert(
         // The length of a text in its type is only declared.
         (from, to) if from == to && !from.is_text() => return Ok(values),
         (from, to) if from.integer_bits().is_some() && to.integer_bits().is_some() => {
-            check_range(&values, to)?;
-            return Ok(values);
+            match check_range(&values, to) {
+                Err(_) if conversion == Conversion::FlinkOrNull => {}
+                checked => return checked.map(|()| values),
+            }
         }
         (Type::Real, Type::Double) | (Type::Interval { .. }, Type::Interval { .. }) => {
             return Ok(values);
@@ -101,14 +105,21 @@ pub(crate) fn convert(
         let value = scalar(&values, row);
         match conversion {
             Conversion::Cast | Conversion::Assign => one(value, from, to, conversion),
-            Conversion::Flink => one_of_flink(value, from, to),
-            Conversion::FlinkOrNull => Ok(one_of_flink(value, from, to).unwrap_or(Scalar::Null)),
+            Conversion::Flink => flink::cast::cast(value, from, to),
+            Conversion::FlinkOrNull => {
+                Ok(flink::cast::cast(value, from, to).unwrap_or(Scalar::Null))
+            }
         }
     });
     Ok(array(to, converted.collect::<Result<Vec<Scalar>, Fault>>()?))
 }
 
-fn one(value: Scalar, from: &Type, to: &Type, conversion: Conversion) -> Result<Scalar, Fault> {
+pub(super) fn one(
+    value: Scalar,
+    from: &Type,
+    to: &Type,
+    conversion: Conversion,
+) -> Result<Scalar, Fault> {
     if value == Scalar::Null {
         return Ok(Scalar::Null);
     }
@@ -140,43 +151,6 @@ fn one(value: Scalar, from: &Type, to: &Type, conversion: Conversion) -> Result<
             Ok(Scalar::Bytes(bytes))
         }
         (value, ..) => Ok(value),
-    }
-}
-
-/// Converts a value as Flink does.
-fn one_of_flink(value: Scalar, from: &Type, to: &Type) -> Result<Scalar, Fault> {
-    match (value, from, to) {
-        (Scalar::Boolean(value), _, to) if to.is_number() => {
-            number(Scalar::Long(value.into()), 0, to)
-        }
-        (Scalar::Long(number), _, Type::Boolean) => Ok(Scalar::Boolean(number != 0)),
-        (Scalar::Double(number), _, Type::Boolean) => Ok(Scalar::Boolean(number != 0.0)),
-        (Scalar::Decimal(digits), _, Type::Boolean) => Ok(Scalar::Boolean(digits != 0)),
-        (Scalar::Text(text), _, Type::Boolean) => match text.trim().to_lowercase().as_str() {
-            "t" | "true" | "y" | "yes" | "1" => Ok(Scalar::Boolean(true)),
-            "f" | "false" | "n" | "no" | "0" => Ok(Scalar::Boolean(false)),
-            _ => Err(not_a_value(&text, to)),
-        },
-        // A date is its midnight.
-        (Scalar::Text(text), _, Type::Timestamp) => {
-            let is_time = text.contains('-') && !text.contains('T');
-            let time = time::parse(&text).filter(|_| is_time).map(Scalar::Long);
-            time.ok_or_else(|| not_a_value(&text, to))
-        }
-        (Scalar::Text(text), _, to) if to.integer_bits().is_some() => {
-            let digits = parse_decimal(text.trim()).filter(|_| !text.contains(['e', 'E']));
-            let (digits, scale) = digits.ok_or_else(|| not_a_value(&text, to))?;
-            number(Scalar::Decimal(digits / 10_i128.pow(u32::from(scale.min(38)))), 0, to)
-        }
-        (Scalar::Double(value), _, to) if to.integer_bits().is_some() => {
-            number(Scalar::Double(value.trunc()), 0, to)
-        }
-        (Scalar::Decimal(digits), from, to) if to.integer_bits().is_some() => {
-            let scale = from.digits().map_or(0, |(_, scale)| scale);
-            number(Scalar::Decimal(digits / 10_i128.pow(u32::from(scale))), 0, to)
-        }
-        // Texts that are too long are cut.
-        (value, from, to) => one(value, from, to, Conversion::Assign),
     }
 }
 

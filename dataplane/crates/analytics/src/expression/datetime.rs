@@ -53,7 +53,7 @@ pub(crate) static READ: Function = Function {
     name: "CHAR_TO_TIMESTAMP",
     run: |arguments| {
         let (patterns, texts) = (arguments.texts(0), arguments.texts(1));
-        let mut compiled = Compiled::default();
+        let mut compiled = Compiled::new(Pattern::parse);
         arguments.collect::<Int64Array, _>(|row| {
             let Some((pattern, text)) = patterns.get(row).zip(texts.get(row)) else {
                 return Ok(None);
@@ -81,7 +81,7 @@ fn seconds(arguments: &Arguments<'_>, part: impl Fn(i64) -> i64) -> Result<Array
 
 fn write(arguments: &Arguments<'_>, null: Option<&str>) -> Result<ArrayRef, Fault> {
     let (patterns, times) = (arguments.texts(0), arguments.longs(1));
-    let mut compiled = Compiled::default();
+    let mut compiled = Compiled::new(Pattern::parse);
     arguments.collect_texts(|row| {
         let Some(pattern) = patterns.get(row) else { return Ok(None) };
         let written = times.get(row).map(|millis| Ok(compiled.get(pattern)?.write(millis)));
@@ -105,18 +105,26 @@ fn to_unit(
 }
 
 /// The last pattern, because most are constant.
-#[derive(Default)]
-struct Compiled(Option<(String, Pattern)>);
+pub(crate) struct Compiled<P> {
+    /// Fails with a letter that has no meaning.
+    parse: fn(&str) -> Result<P, char>,
+    last: Option<(String, P)>,
+}
 
-impl Compiled {
-    fn get(&mut self, text: &str) -> Result<&Pattern, Fault> {
-        if self.0.as_ref().is_none_or(|(known, _)| known != text) {
-            let pattern = Pattern::parse(text).map_err(|letter| {
-                Fault::new(format!("the letter {letter} has no meaning in the pattern {text:?}"))
+impl<P> Compiled<P> {
+    pub(crate) fn new(parse: fn(&str) -> Result<P, char>) -> Compiled<P> {
+        Compiled { parse, last: None }
+    }
+
+    pub(crate) fn get(&mut self, text: &str) -> Result<&P, Fault> {
+        if self.last.as_ref().is_none_or(|(known, _)| known != text) {
+            let pattern = (self.parse)(text).map_err(|letter| {
+                let pattern = quoted(text);
+                Fault::new(format!("the letter {letter} has no meaning in the pattern {pattern}"))
             })?;
-            self.0 = Some((text.to_owned(), pattern));
+            self.last = Some((text.to_owned(), pattern));
         }
-        Ok(self.0.as_ref().map(|(_, pattern)| pattern).expect("it was just set"))
+        Ok(self.last.as_ref().map(|(_, pattern)| pattern).expect("it was just set"))
     }
 }
 

@@ -92,8 +92,10 @@ pub(crate) static POWER: Function = Function {
         })
     },
 };
-pub(crate) static SQRT: Function =
-    Function { name: "SQRT", run: |arguments| doubles(arguments, |n| finite(n.sqrt(), "SQRT")) };
+pub(crate) static SQRT: Function = Function {
+    name: "SQRT",
+    run: |arguments| doubles(arguments, |n| finite(n.sqrt() + 0.0, "SQRT")),
+};
 pub(crate) static EXP: Function =
     Function { name: "EXP", run: |arguments| doubles(arguments, |n| finite(n.exp(), "EXP")) };
 pub(crate) static LN: Function =
@@ -187,22 +189,32 @@ fn decimal_arithmetic(
     let (left, right) = (arguments.decimals(0), arguments.decimals(1));
     let (left_scale, right_scale) = (scale_of(arguments.array(0)), scale_of(arguments.array(1)));
     let calculate = |left: i128, right: i128| match operation {
-        Operation::Add => {
+        Operation::Add | Operation::Subtract if left_scale.max(right_scale) <= scale => {
+            let right = if operation == Operation::Add { right } else { -right };
             rescale(left, left_scale, scale)?.checked_add(rescale(right, right_scale, scale)?)
-        }
-        Operation::Subtract => {
-            rescale(left, left_scale, scale)?.checked_sub(rescale(right, right_scale, scale)?)
         }
         Operation::Multiply if left_scale + right_scale == scale => left.checked_mul(right),
         // Only the result has to fit into 128 bits.
-        Operation::Multiply => {
-            let product = i256::from_i128(left).checked_mul(i256::from_i128(right))?;
-            divide_wide(product, power_of_ten((left_scale + right_scale).checked_sub(scale)?)?)
-        }
-        Operation::Divide => {
-            // The binder chooses a scale that is at least that of the dividend.
-            let shift = power_of_ten((scale + right_scale).checked_sub(left_scale)?)?;
-            divide_wide(i256::from_i128(left).checked_mul(shift)?, i256::from_i128(right))
+        _ => {
+            let shifted =
+                |digits, places| i256::from_i128(digits).checked_mul(power_of_ten(places)?);
+            let both = left_scale + right_scale;
+            match operation {
+                Operation::Add | Operation::Subtract => {
+                    let right = if operation == Operation::Add { right } else { -right };
+                    let sum =
+                        shifted(left, right_scale)?.checked_add(shifted(right, left_scale)?)?;
+                    divide_wide(sum, power_of_ten(both.checked_sub(scale)?)?)
+                }
+                Operation::Multiply => {
+                    let product = i256::from_i128(left).checked_mul(i256::from_i128(right))?;
+                    divide_wide(product, power_of_ten(both.checked_sub(scale)?)?)
+                }
+                Operation::Divide => divide_wide(
+                    shifted(left, (scale + right_scale).saturating_sub(left_scale))?,
+                    shifted(right, left_scale.saturating_sub(scale + right_scale))?,
+                ),
+            }
         }
     };
     let kind = arguments.kind;
@@ -262,7 +274,7 @@ fn finite(result: f64, function: &str) -> Result<f64, Fault> {
     }
 }
 
-fn scale_of(decimals: &dyn Array) -> u8 {
+pub(super) fn scale_of(decimals: &dyn Array) -> u8 {
     match decimals.data_type() {
         DataType::Decimal128(_, scale) => scale.cast_unsigned(),
         _ => 0,

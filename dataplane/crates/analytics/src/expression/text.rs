@@ -250,7 +250,7 @@ fn push_replacement(new: &str, found: &fancy_regex::Captures<'_, str>, out: &mut
 }
 
 /// The size of the longest text that a column can have.
-const BYTES_MAX: usize = 4 * TEXT_LENGTH_MAX as usize;
+pub(super) const BYTES_MAX: usize = 4 * TEXT_LENGTH_MAX as usize;
 
 pub(super) fn limited(text: String) -> Result<String, Fault> {
     match text.len() {

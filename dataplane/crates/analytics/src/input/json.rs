@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
 
-use super::{InputColumn, RowResult, SchemaError, fitted, from_text, mismatch};
+use super::{InputColumn, Reading, RowResult, SchemaError, fitted, from_text, mismatch};
+use crate::expression::quoted;
 use crate::rows::Scalar;
 use crate::types::Type;
 
@@ -33,16 +34,11 @@ struct Tree {
 }
 
 #[derive(Debug)]
-pub(crate) enum Segment {
+pub(super) enum Segment {
     Member(String),
     Item(usize),
     /// `[0:]`
     All,
-}
-
-struct Columns<'a> {
-    columns: &'a [InputColumn],
-    is_lenient: bool,
 }
 
 type Object<'a> = BTreeMap<String, &'a RawValue>;
@@ -88,52 +84,58 @@ impl Paths {
         Ok(paths)
     }
 
-    /// Reads the documents of a record, which follow one another or are in an array. In a lenient reading, a value that does
-    /// not fit its column is NULL.
+    /// Reads the documents of a record, which follow one another or are in an array.
     pub(super) fn read(
         &self,
         text: &str,
-        columns: &[InputColumn],
-        is_lenient: bool,
-    ) -> Vec<RowResult> {
-        let columns = Columns { columns, is_lenient };
-        let mut rows = Vec::new();
+        reading: &Reading<'_>,
+        receive: &mut dyn FnMut(RowResult),
+    ) {
+        let mut has_rows = false;
+        let mut emit = |row| {
+            has_rows = true;
+            receive(row);
+        };
         let mut has_documents = false;
         for document in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
             has_documents = true;
             let document = match document {
                 Ok(document) => document,
                 Err(error) => {
-                    rows.push(Err(format!("the record is not JSON: {error}")));
+                    emit(Err(format!("the record is not JSON: {error}")));
                     break;
                 }
             };
             let mut found = Vec::new();
             if !rows_of(document, &self.rows, &mut found) {
-                rows.push(Err("the record has nothing at the row path".to_owned()));
+                emit(Err("the record has nothing at the row path".to_owned()));
             }
-            found.iter().for_each(|row| self.add_rows(row, &columns, &mut rows));
+            found.iter().for_each(|row| self.add_rows(row, reading, &mut emit));
         }
         // A table can be empty, and so can the array of rows in a record.
-        let can_be_empty = is_lenient || has_documents && !self.rows.is_empty();
-        if rows.is_empty() && !can_be_empty {
-            rows.push(Err("the record is empty".to_owned()));
+        let can_be_empty = reading.problems.is_some() || has_documents && !self.rows.is_empty();
+        if !has_rows && !can_be_empty {
+            receive(Err("the record is empty".to_owned()));
         }
-        rows
     }
 
-    fn add_rows(&self, document: &RawValue, columns: &Columns<'_>, rows: &mut Vec<RowResult>) {
+    fn add_rows(
+        &self,
+        document: &RawValue,
+        reading: &Reading<'_>,
+        emit: &mut dyn FnMut(RowResult),
+    ) {
         if !document.get().starts_with('{') {
-            rows.push(Err("the record is not a JSON object".to_owned()));
+            emit(Err("the record is not a JSON object".to_owned()));
             return;
         }
-        let mut values = vec![Scalar::Null; columns.columns.len()];
-        if let Err(error) = self.single.read(document, columns, &mut values) {
-            rows.push(Err(error));
+        let mut values = vec![Scalar::Null; reading.columns.len()];
+        if let Err(error) = self.single.read(document, reading, &mut values) {
+            emit(Err(error));
             return;
         }
         let Some((path, tree)) = &self.elements else {
-            rows.push(Ok(values));
+            emit(Ok(values));
             return;
         };
         let array = path.iter().try_fold(document, |value, name| {
@@ -143,25 +145,25 @@ impl Paths {
             array.and_then(|array| serde_json::from_str::<Vec<&RawValue>>(array.get()).ok());
         let items = items.unwrap_or_default();
         if items.is_empty() {
-            rows.push(Ok(values));
+            emit(Ok(values));
             return;
         }
         let size = values.iter().map(|value| VALUE_BYTES + value.heap_bytes());
         if ROWS_BYTES_MAX < items.len() * size.sum::<usize>() {
             let count = items.len();
-            rows.push(Err(format!("{count} rows would repeat more than 64 MiB of the record")));
+            emit(Err(format!("{count} rows would repeat more than 64 MiB of the record")));
             return;
         }
         let read = |item: &&RawValue| {
             let mut row = values.clone();
-            tree.read(item, columns, &mut row).map(|()| row)
+            tree.read(item, reading, &mut row).map(|()| row)
         };
         let mut read: Vec<RowResult> = items.iter().map(read).collect();
         // If no element has a value, there is one row, as for an empty array.
         if read.iter().all(|row| row.as_ref() == Ok(&values)) {
             read.truncate(1);
         }
-        rows.append(&mut read);
+        read.into_iter().for_each(emit);
     }
 }
 
@@ -209,27 +211,39 @@ impl Tree {
     fn read(
         &self,
         value: &RawValue,
-        columns: &Columns<'_>,
+        reading: &Reading<'_>,
         values: &mut [Scalar],
     ) -> Result<(), String> {
         for column in &self.columns {
-            values[*column] = match scalar(value.get(), &columns.columns[*column]) {
-                Err(_) if columns.is_lenient => Scalar::Null,
-                value => value?,
-            };
+            values[*column] = reading.json_value(value.get(), *column)?;
         }
-        if !self.members.is_empty()
-            && let Ok(object) = serde_json::from_str::<Object<'_>>(value.get())
-        {
-            for (name, tree) in &self.members {
-                object.get(name).map_or(Ok(()), |member| tree.read(member, columns, values))?;
+        let object = || serde_json::from_str::<Object<'_>>(value.get()).ok();
+        match (!self.members.is_empty()).then(object) {
+            Some(Some(object)) => {
+                for (name, tree) in &self.members {
+                    match object.get(name) {
+                        Some(member) => tree.read(member, reading, values)?,
+                        None if reading.flink.is_some_and(|it| it.options.needs_all_members) => {
+                            return Err(format!("the member {name} is missing"));
+                        }
+                        None => {}
+                    }
+                }
             }
+            Some(None)
+                if reading.flink.is_some()
+                    && value.get() != "null"
+                    && !reading.ignores_errors() =>
+            {
+                return Err(format!("{} is not an object, as a ROW needs", quoted(value.get())));
+            }
+            _ => {}
         }
         if !self.items.is_empty()
             && let Ok(array) = serde_json::from_str::<Vec<&RawValue>>(value.get())
         {
             for (at, tree) in &self.items {
-                array.get(*at).map_or(Ok(()), |item| tree.read(item, columns, values))?;
+                array.get(*at).map_or(Ok(()), |item| tree.read(item, reading, values))?;
             }
         }
         Ok(())
@@ -237,7 +251,7 @@ impl Tree {
 }
 
 /// Parses a path: members as `.name` or `['name']`, items as `[1]`, and `[0:]` for all items.
-pub(crate) fn parse(path: &str) -> Option<Vec<Segment>> {
+pub(super) fn parse(path: &str) -> Option<Vec<Segment>> {
     let mut rest = path.strip_prefix('$')?;
     let mut steps = Vec::new();
     while !rest.is_empty() {

@@ -4,9 +4,9 @@
 
 use json_scanner::Scanner;
 
-use super::InputColumn;
 use super::builder::{BuiltValues, ColumnBuilder};
-use super::json::{Segment, parse, scalar};
+use super::json::{Segment, parse};
+use super::{InputColumn, Reading};
 use crate::rows::Scalar;
 use crate::time;
 use crate::types::Type;
@@ -33,7 +33,7 @@ struct Member {
 /// Reads the records of one batch.
 pub(super) struct ObjectReader<'a> {
     paths: &'a ObjectPaths,
-    columns: &'a [InputColumn],
+    reading: &'a Reading<'a>,
     /// The number of the current record, from 1, and that of the last one with each member.
     record: usize,
     last_records: Vec<usize>,
@@ -72,10 +72,10 @@ impl ObjectPaths {
         Some(paths)
     }
 
-    pub(super) fn reader<'a>(&'a self, columns: &'a [InputColumn]) -> ObjectReader<'a> {
+    pub(super) fn reader<'a>(&'a self, reading: &'a Reading<'a>) -> ObjectReader<'a> {
         ObjectReader {
             paths: self,
-            columns,
+            reading,
             record: 0,
             last_records: vec![0; self.count],
             scratch: String::new(),
@@ -138,14 +138,12 @@ impl ObjectReader<'_> {
                 (_, b'n') => scanner.literal("null").ok()?,
                 (Some(column), b'"')
                     if self.paths.skipped[column]
-                        && matches!(self.columns[column].kind, Type::Varchar(_)) =>
+                        && matches!(self.reading.columns[column].kind, Type::Varchar(_)) =>
                 {
                     scanner.string(&mut self.scratch).ok()?;
                     builders[column].push_bytes(&[]);
                 }
-                (Some(column), _) => {
-                    self.value(scanner, &self.columns[column], &mut builders[column])?
-                }
+                (Some(column), _) => self.value(scanner, column, &mut builders[column])?,
                 (None, _) => self.object(scanner, &member.members, builders)?,
             }
         }
@@ -155,11 +153,11 @@ impl ObjectReader<'_> {
     fn value(
         &mut self,
         scanner: &mut Scanner<'_>,
-        column: &InputColumn,
+        column: usize,
         builder: &mut ColumnBuilder,
     ) -> Option<()> {
         let start = scanner.position();
-        match (&column.kind, &mut builder.values) {
+        match (&self.reading.columns[column].kind, &mut builder.values) {
             (Type::BigInt, BuiltValues::Longs(values)) => {
                 values.extend(scanner.take_integer::<i64>())
             }
@@ -184,7 +182,8 @@ impl ObjectReader<'_> {
         }
         if scanner.position() == start {
             scanner.skip(&mut self.scratch).ok()?;
-            builder.push(scalar(str::from_utf8(scanner.text_from(start)).ok()?, column).ok()?);
+            let text = str::from_utf8(scanner.text_from(start)).ok()?;
+            builder.push(self.reading.json_value(text, column).ok()?);
         }
         Some(())
     }

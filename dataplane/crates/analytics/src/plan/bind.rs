@@ -8,7 +8,8 @@ use sqlparser::tokenizer::Span;
 use super::literal::{interval, literal, text_literal, typed_literal, unit_of};
 use super::operation::{
     ArgumentKind, argument, balanced, binary, boolean, both, cast, checked_size, choice,
-    comparison, either, extract, is_time, joined, longer, negate_if, not, operand, round, unary,
+    comparison, either, extract, in_list, is_time, joined, longer, negate_if, not, operand,
+    prefer_float, round, unary,
 };
 use super::scope::Scope;
 use super::{Catalog, type_of};
@@ -161,11 +162,9 @@ impl<'a> Binder<'a> {
             }
             Expr::In { expr, target: InTarget::List(items), negated, .. } => {
                 let value = self.bind(expr)?;
-                let equal = items
-                    .iter()
-                    .map(|item| comparison(&compare::EQUAL, value.clone(), self.bind(item)?));
-                let equal = equal.collect::<Result<Vec<Expression>, SqlError>>()?;
-                checked_size(negate_if(*negated, balanced(equal, &either)))
+                let items = items.iter().map(|item| self.bind(item));
+                let items = items.collect::<Result<Vec<Expression>, SqlError>>()?;
+                checked_size(negate_if(*negated, in_list(value, items)?))
             }
             Expr::Like { negated, any: false, expr, pattern, escape_char } => {
                 let like = self.pattern(&compare::LIKE, expr, pattern, escape_char.as_deref())?;
@@ -376,10 +375,14 @@ impl<'a> Binder<'a> {
             };
             branches.push((condition, self.bind(result)?));
         }
-        let otherwise = match otherwise {
+        let mut otherwise = match otherwise {
             Some(otherwise) => self.bind(otherwise)?,
             None => Expression::literal(Type::Null, Scalar::Null),
         };
+        if self.scope.dialect == Dialect::Flink {
+            let results = branches.iter_mut().map(|(_, result)| result);
+            prefer_float(results.chain([&mut otherwise]).collect());
+        }
         checked_size(choice(branches, otherwise)?)
     }
 

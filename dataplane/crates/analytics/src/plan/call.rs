@@ -11,6 +11,7 @@ use super::operation::{
     ArgumentKind, argument, balanced, checked_size, choice, comparison, convert, either,
     no_common_type,
 };
+use super::warnings::order_of_times;
 use super::{UserFunction, log_parse};
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::{SqlError, count};
@@ -189,6 +190,9 @@ impl Binder<'_> {
                 }
                 None => Ok(self.aggregated(call)),
             };
+        }
+        if let ("TSDIFF", [first, second]) = (name.as_str(), values.as_slice()) {
+            order_of_times(first, second).into_iter().for_each(|it| self.catalog.warn(it));
         }
         let is_window_function = ["LAG", "NTH_VALUE", "EXP_AVG"].contains(&name.as_str());
         let values = values.into_iter().map(|value| match is_window_function {

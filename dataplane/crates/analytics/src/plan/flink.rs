@@ -4,29 +4,34 @@
 //! time of a row is the bound that the watermark had reached before the row, so that windows end as in the other dialect.
 
 mod aggregate;
+mod arithmetic;
 mod call;
 mod cast;
 mod function;
 mod join;
+mod options;
 mod pattern;
 mod select;
 mod table;
 #[cfg(test)]
 mod tests;
+mod time;
 mod top;
 mod window;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 
 use crate::error::SqlError;
 use crate::input::InputSchema;
-use crate::output::OutputFormat;
+use crate::output::{OutputFormat, TableWriter};
 use crate::sql::Dialect;
 use crate::sql::flink::{Insert, parse_script};
 
 use super::{Application, Catalog, PlannedPump, on_large_stack};
 use crate::relation::{Column, Relation};
+pub(super) use cast::{converted, is_cast_for_column};
+use options::{Settings, TableOptions};
 pub(super) use table::Scan;
 
 /// An application in Flink SQL that can run.
@@ -54,9 +59,20 @@ pub struct TableSource {
 pub struct TableSink {
     pub name: String,
     pub connector: Option<SinkConnector>,
-    /// The positions of the columns whose values are the partition key of a record.
-    pub partition: Vec<usize>,
+    pub key: PartitionKey,
     pub format: OutputFormat,
+    pub writer: TableWriter,
+}
+
+/// The partition key of a result.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PartitionKey {
+    /// The id of the result, which spreads results over all shards.
+    Id,
+    /// The same key for all results, which keeps their order.
+    Fixed,
+    /// The values of the columns at these positions.
+    Columns { positions: Vec<usize>, delimiter: String },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +96,8 @@ pub fn plan_flink(
 
 fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplication, SqlError> {
     let script = parse_script(code)?;
-    let settings = table::Settings::new(&script)?;
+    let mut notes = Vec::new();
+    let settings = Settings::new(&script, &mut notes)?;
     let targets: BTreeSet<&str> =
         script.inserts.iter().map(|insert| &*insert.target.text).collect();
     let mut named = Vec::new();
@@ -95,15 +112,18 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
             return Err(SqlError::new(message).at(name.span));
         }
         if targets.contains(&*name.text) {
-            written.push(table::sink_relation(table)?);
-            sinks.push(table::sink(table)?);
+            let (sink, relation) =
+                table::sink(table, &TableOptions::new(table, &mut notes)?, &settings)?;
+            written.push(relation);
+            sinks.push(sink);
         } else if named.contains(&&*name.text) {
-            let source = table::source(table)?;
-            read.push((table, source.schema.stream(&name.text)));
+            let options = TableOptions::new(table, &mut notes)?;
+            let source = table::source(table, &options, &mut notes)?;
+            read.push((table, source.schema.stream(&name.text), options.idle_millis));
             sources.push(source);
         }
     }
-    let relations: Vec<Relation> = read.iter().map(|(_, relation)| relation.clone()).collect();
+    let relations: Vec<Relation> = read.iter().map(|(_, relation, _)| relation.clone()).collect();
     let first_own = relations.len() + tables.len();
     let table_places = relations.len()..first_own;
     let mut catalog = Catalog {
@@ -113,11 +133,15 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
         functions: Vec::new(),
         later_streams: Vec::new(),
         scans: Vec::new(),
+        fits_texts: settings.fits_texts,
         has_event_time: Cell::new(false),
         needs_event_time: Cell::new(false),
+        warnings: RefCell::new(notes),
         now,
     };
-    for (table, relation) in &read {
+    for (table, relation, idle_millis) in &read {
+        let settings =
+            Settings { idle_millis: idle_millis.unwrap_or(settings.idle_millis), ..settings };
         let scan = catalog.scan_of(table, relation, &settings)?;
         catalog.scans.push(scan);
     }
@@ -131,10 +155,11 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
         return Err(SqlError::new("the code writes to no table").hint("Add INSERT INTO … SELECT …"));
     }
     let application = Application {
+        dialect: catalog.dialect,
         relations: catalog.relations,
         tables: table_places,
         pumps,
-        warnings: Vec::new(),
+        warnings: catalog.warnings.take(),
     };
     Ok(FlinkApplication { application, sources, sinks })
 }

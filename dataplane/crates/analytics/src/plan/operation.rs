@@ -1,12 +1,15 @@
 //! Finds the functions and types of operators from those of their operands.
 
+use std::sync::Arc;
+
 use sqlparser::ast::{BinaryOperator, CeilFloorKind, DateTimeField, UnaryOperator};
 
 use super::literal::unit_of;
 use crate::error::SqlError;
 use crate::expression::convert::{Conversion, can_cast};
+use crate::expression::in_list::ValueSet;
 use crate::expression::{Expression, Function, Node, compare, datetime, number, text};
-use crate::rows::Scalar;
+use crate::rows::{Scalar, array};
 use crate::sql::dialect::STEP;
 use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type, Unit};
 
@@ -55,6 +58,9 @@ pub(super) fn argument(value: Expression, wanted: ArgumentKind) -> Result<Expres
 const SIZE_MAX: usize = 20_000;
 /// The largest number of levels then.
 const DEPTH_MAX: usize = 500;
+
+/// The value of a longer `IN` list is looked up.
+const COMPARED_ITEMS_MAX: usize = 16;
 
 /// Checks a part of `AND`, `OR` or `||`.
 pub(super) fn operand(
@@ -216,6 +222,34 @@ pub(super) fn comparison(
     Ok(Expression::call(function, comparable(left, right)?.into(), Type::Boolean))
 }
 
+/// `value IN (items)`
+pub(super) fn in_list(value: Expression, items: Vec<Expression>) -> Result<Expression, SqlError> {
+    if let Some(lookup) =
+        (COMPARED_ITEMS_MAX < items.len()).then(|| in_set(&value, &items)).flatten()
+    {
+        return Ok(lookup);
+    }
+    let equal = items.into_iter().map(|item| comparison(&compare::EQUAL, value.clone(), item));
+    Ok(balanced(equal.collect::<Result<_, SqlError>>()?, &either))
+}
+
+/// Returns `None` unless all items are constants of a common type.
+fn in_set(value: &Expression, items: &[Expression]) -> Option<Expression> {
+    let kind = items.iter().try_fold(value.kind.clone(), |kind, item| kind.common(&item.kind))?;
+    let like = |side: &Expression| {
+        let side = comparable(convert(side.clone(), &kind), value.clone());
+        side.ok().map(|[side, _]| side)
+    };
+    let constant = |item: &Expression| {
+        let mut is_variable =
+            |node: &Node| !matches!(node, Node::Literal(_) | Node::Call(..) | Node::Convert(..));
+        like(item).filter(|item| !item.any(&mut is_variable))?.constant()
+    };
+    let constants = items.iter().map(constant).collect::<Option<Vec<Scalar>>>()?;
+    let set = ValueSet::new(&array(&kind, constants)).ok()?;
+    Some(Expression { node: Node::In(Box::new(like(value)?), Arc::new(set)), kind: Type::Boolean })
+}
+
 /// Converts two values so that they can be compared.
 pub(super) fn comparable(left: Expression, right: Expression) -> Result<[Expression; 2], SqlError> {
     let common = left.kind.common(&right.kind);
@@ -244,6 +278,15 @@ pub(super) fn choice(
     let branches = branches.into_iter().map(|(holds, result)| (holds, convert(result, &kind)));
     let node = Node::Case(branches.collect(), Box::new(convert(otherwise, &kind)));
     Ok(Expression { node, kind })
+}
+
+/// In Flink SQL, the common type of `FLOAT` and integers is `FLOAT`.
+pub(super) fn prefer_float(values: Vec<&mut Expression>) {
+    if values.iter().any(|value| value.kind == Type::Real) {
+        for value in values.into_iter().filter(|value| value.kind.integer_bits().is_some()) {
+            *value = convert(value.clone(), &Type::Real);
+        }
+    }
 }
 
 pub(super) fn longer(one: &Type, other: &Type) -> u32 {

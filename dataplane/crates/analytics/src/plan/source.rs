@@ -124,7 +124,13 @@ impl Catalog {
                 Ok(part)
             }
             Source::Join { left, right, kind, condition } => {
-                let (left, right) = (self.part(left, windows)?, self.part(right, windows)?);
+                let side = |source: &Source| match source {
+                    Source::Relation { name, .. } if let Err(error) = self.find(name) => {
+                        Err(error.of_missing_table())
+                    }
+                    source => self.part(source, windows),
+                };
+                let (left, right) = (side(left)?, side(right)?);
                 self.join(left, right, *kind, condition)
             }
         }

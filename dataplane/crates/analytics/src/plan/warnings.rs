@@ -1,5 +1,7 @@
 //! Valid code that probably does not do what its author expects.
 
+use sqlparser::ast::Expr;
+
 use crate::sql::Statement;
 
 /// Functions by the start of their names, and what to know about them.
@@ -13,6 +15,25 @@ const FUNCTIONS: [(&[&str], &str); 2] = [
         "returns other numbers than on AWS. Check the thresholds that use them",
     ),
 ];
+
+/// Words of functions and names that suggest an earlier or a later time.
+const EARLIER: [&str; 9] =
+    ["MIN", "FIRST", "LAG", "START", "BEGIN", "PREV", "PICKUP", "OPEN", "OLD"];
+const LATER: [&str; 10] =
+    ["MAX", "LAST", "END", "STOP", "FINISH", "DROPOFF", "CLOSE", "ROWTIME", "CURRENT", "ARRIVAL"];
+
+/// Warns of `TSDIFF(later, earlier)`. Samples of AWS take that for a duration, and its documents say that it is negative.
+pub(super) fn order_of_times(first: &Expr, second: &Expr) -> Option<String> {
+    let lateness = |time: &Expr| {
+        let code = time.to_string().to_uppercase();
+        // The outermost function counts most.
+        let first_of = |words: &[&str]| words.iter().filter_map(|word| code.find(word)).min();
+        first_of(&EARLIER).unwrap_or(usize::MAX).cmp(&first_of(&LATER).unwrap_or(usize::MAX))
+    };
+    (lateness(second) < lateness(first)).then(|| {
+        format!("TSDIFF({first}, {second}) is the second time minus the first, so it is probably negative. Swap the arguments for a duration")
+    })
+}
 
 pub(super) fn warnings(code: &str, statements: &[Statement]) -> Vec<String> {
     let pumps = statements.iter().filter_map(|statement| match statement {
@@ -53,7 +74,18 @@ mod tests {
             format!("CREATE OR REPLACE PUMP P AS INSERT INTO {target} SELECT STREAM {query};")
         };
         assert_eq!(messages(&pump("A", "T FROM S").repeat(2)), [""; 0]);
+        let duration = |times: &str| {
+            let group = "FROM S GROUP BY STEP(S.ROWTIME BY INTERVAL '1' HOUR)";
+            pump("A", &format!("TO_TIMESTAMP(TSDIFF({times})) {group}"))
+        };
+        assert_eq!(messages(&duration("MIN(T), MAX(T)")), [""; 0]);
         for (pumps, want) in [
+            (
+                duration("MAX(T), MIN(T)"),
+                "TSDIFF(MAX(T), MIN(T)) is the second time minus the first",
+            ),
+            (duration("LAST_VALUE(T), FIRST_VALUE(T)"), "Swap the arguments"),
+            (pump("A", "TO_TIMESTAMP(TSDIFF(ROWTIME, T)) FROM S"), "probably negative"),
             (
                 pump("A", "T FROM S") + &pump("B", "T FROM S"),
                 "the one that writes to A does not run",

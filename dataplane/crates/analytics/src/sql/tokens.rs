@@ -71,7 +71,7 @@ pub(super) fn with_free_names(mut tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSp
     tokens
 }
 
-/// The same for Flink SQL: `INTERVAL '10' MINUTES`, and `TIMESTAMP(3) WITH LOCAL TIME ZONE`, which is one without a zone here.
+/// The same for Flink SQL: `INTERVAL '10' MINUTES`, and `TIMESTAMP(3) WITH LOCAL TIME ZONE`, which is `TIMESTAMP_LTZ(3)`.
 pub(super) fn rewrite_flink(tokens: Vec<TokenWithSpan>) -> Result<Vec<TokenWithSpan>, SqlError> {
     const UNITS: [&str; 4] = ["DAYS", "HOURS", "MINUTES", "SECONDS"];
     let tokens: Vec<TokenWithSpan> =
@@ -82,17 +82,29 @@ pub(super) fn rewrite_flink(tokens: Vec<TokenWithSpan>) -> Result<Vec<TokenWithS
         rest = after;
         let is_next =
             |at: usize, word| after.get(at).is_some_and(|next| is_word(&next.token, word));
-        let before = out.last().map(|last| &last.token);
         if is_word(&token.token, "WITH") && is_next(0, "LOCAL") && is_next(1, "TIME") {
             rest = &after[after.len().min(3)..];
+            // The name of the type stands before its precision.
+            if let Some(name) =
+                out.iter_mut().rev().take(4).find(|it| is_word(&it.token, "TIMESTAMP"))
+            {
+                name.token = Token::make_word("TIMESTAMP_LTZ", None);
+            }
             continue;
         }
+        let before = out.last().map(|last| &last.token);
         let unit = UNITS.iter().find(|unit| is_word(&token.token, unit));
         match (&token.token, unit, before) {
             (Token::Char('"') | Token::DoubleQuotedString(_), ..) => {
                 return Err(SqlError::new("double quotes have no meaning in Flink SQL")
                     .at(token.span)
                     .hint("Write texts as 'text', and names as `name`"));
+            }
+            (ceiling, ..)
+                if is_word(ceiling, "CEILING")
+                    && after.first().is_some_and(|it| it.token == Token::LParen) =>
+            {
+                out.push(TokenWithSpan::new(Token::make_word("CEIL", None), token.span));
             }
             // The end of ROW<a ROW<b INT>>
             (Token::ShiftRight, ..) => {

@@ -4,7 +4,7 @@
 
 use super::{DAY_MILLIS, Parts, date_of, days_before};
 
-const MONTHS: [&str; 12] = [
+pub(super) const MONTHS: [&str; 12] = [
     "January",
     "February",
     "March",
@@ -18,10 +18,26 @@ const MONTHS: [&str; 12] = [
     "November",
     "December",
 ];
-const DAYS: [&str; 7] =
+pub(super) const DAYS: [&str; 7] =
     ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 /// The letters with a meaning.
-pub(crate) const LETTERS: &str = "yYMdHhKkmsSaEuDwWFzZX";
+pub(crate) const LETTERS: &str = "GyYMdHhKkmsSaEuDwWFzZX";
+/// Names of time zones, with their hours after UTC.
+const ZONES: [(&str, i64); 13] = [
+    ("UTC", 0),
+    ("GMT", 0),
+    ("Z", 0),
+    ("CET", 1),
+    ("CEST", 2),
+    ("EST", -5),
+    ("EDT", -4),
+    ("CST", -6),
+    ("CDT", -5),
+    ("MST", -7),
+    ("MDT", -6),
+    ("PST", -8),
+    ("PDT", -7),
+];
 /// The largest number of times that a letter is repeated.
 const REPEATED_MAX: usize = 20;
 
@@ -29,16 +45,27 @@ const REPEATED_MAX: usize = 20;
 pub(crate) struct Pattern(Vec<PatternPart>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum PatternPart {
+pub(super) enum PatternPart {
     /// A letter, and how often it is repeated.
     Field(char, usize),
     Text(String),
+    /// `[` and `]`, which only a [`Formatter`](super::Formatter) has.
+    OptionalStart,
+    OptionalEnd,
 }
 
 impl Pattern {
     /// # Errors
     /// Returns the letter that has no meaning.
     pub(crate) fn parse(text: &str) -> Result<Pattern, char> {
+        Pattern::parts(text, LETTERS, false).map(Pattern)
+    }
+
+    pub(super) fn parts(
+        text: &str,
+        letters: &str,
+        has_optional_parts: bool,
+    ) -> Result<Vec<PatternPart>, char> {
         let mut parts: Vec<PatternPart> = Vec::new();
         let mut is_quoted = false;
         let mut characters = text.chars().peekable();
@@ -49,8 +76,17 @@ impl Pattern {
                     is_quoted = !is_quoted;
                     continue;
                 }
+                '[' | ']' if has_optional_parts && !is_quoted => {
+                    let is_start = character == '[';
+                    parts.push(if is_start {
+                        PatternPart::OptionalStart
+                    } else {
+                        PatternPart::OptionalEnd
+                    });
+                    continue;
+                }
                 letter if !is_quoted && letter.is_ascii_alphabetic() => {
-                    if !LETTERS.contains(letter) {
+                    if !letters.contains(letter) {
                         return Err(letter);
                     }
                     match parts.last_mut() {
@@ -68,11 +104,21 @@ impl Pattern {
                 _ => parts.push(PatternPart::Text(literal.to_string())),
             }
         }
-        Ok(Pattern(parts))
+        Ok(parts)
     }
 
     /// Reads a time. Returns `None` if the text does not match.
     pub(crate) fn read(&self, text: &str) -> Option<i64> {
+        self.read_checked(text).filter(|(_, is_valid)| *is_valid).map(|(millis, _)| millis)
+    }
+
+    /// As [`read`](Self::read), but a part beyond its range counts on, so that February 30 is in March.
+    pub(crate) fn read_leniently(&self, text: &str) -> Option<i64> {
+        self.read_checked(text).map(|(millis, _)| millis)
+    }
+
+    /// The time, and whether all parts are within their ranges.
+    fn read_checked(&self, text: &str) -> Option<(i64, bool)> {
         let mut rest = text;
         let mut parts = Parts::START;
         let (mut is_afternoon, mut is_day_of_year, mut zone_millis) = (false, false, 0);
@@ -83,11 +129,13 @@ impl Pattern {
                     continue;
                 }
                 PatternPart::Field(letter, count) => (*letter, *count),
+                PatternPart::OptionalStart | PatternPart::OptionalEnd => continue,
             };
             rest = rest.trim_start_matches([' ', '\t']);
             match letter {
                 'M' if 3 <= count => parts.month = take_name(&mut rest, &MONTHS)? + 1,
                 'E' => drop(take_name(&mut rest, &DAYS)?),
+                'G' => drop(take_name(&mut rest, &["AD"])?),
                 'a' => is_afternoon = take_name(&mut rest, &["AM", "PM"])? == 1,
                 'z' | 'Z' | 'X' => zone_millis = take_zone(&mut rest)?,
                 _ => {
@@ -124,7 +172,7 @@ impl Pattern {
         let millis = parts.millis()?;
         // The day of the year is the only part that counts on into other months.
         let is_valid = Parts::of(millis) == parts || is_day_of_year && parts.day <= 366;
-        millis.checked_sub(zone_millis).filter(|_| is_valid)
+        Some((millis.checked_sub(zone_millis)?, is_valid))
     }
 
     pub(crate) fn write(&self, millis: i64) -> String {
@@ -136,13 +184,14 @@ impl Pattern {
                 PatternPart::Field(letter, count) => {
                     out.push_str(&field(&parts, millis, *letter, *count))
                 }
+                PatternPart::OptionalStart | PatternPart::OptionalEnd => {}
             }
         }
         out
     }
 }
 
-fn field(parts: &Parts, millis: i64, letter: char, count: usize) -> String {
+pub(super) fn field(parts: &Parts, millis: i64, letter: char, count: usize) -> String {
     let days = millis.div_euclid(DAY_MILLIS);
     // From 0 for Monday; 1970-01-01 was a Thursday.
     let weekday = (days + 3).rem_euclid(7);
@@ -164,7 +213,8 @@ fn field(parts: &Parts, millis: i64, letter: char, count: usize) -> String {
         'M' => parts.month,
         'E' => return name(&DAYS, weekday),
         'a' => return if parts.hour < 12 { "AM" } else { "PM" }.to_owned(),
-        'z' => return "UTC".to_owned(),
+        'G' => return "AD".to_owned(),
+        'z' => return if count < 4 { "UTC" } else { "Coordinated Universal Time" }.to_owned(),
         'Z' => return "+0000".to_owned(),
         'X' => return "Z".to_owned(),
         'd' => parts.day,
@@ -185,7 +235,7 @@ fn field(parts: &Parts, millis: i64, letter: char, count: usize) -> String {
     format!("{number:0count$}")
 }
 
-fn take_number(rest: &mut &str, digits_max: usize) -> Option<(i64, usize)> {
+pub(super) fn take_number(rest: &mut &str, digits_max: usize) -> Option<(i64, usize)> {
     let digits = rest.bytes().take(digits_max).take_while(u8::is_ascii_digit).count();
     let number = rest[..digits].parse().ok()?;
     *rest = &rest[digits..];
@@ -206,12 +256,12 @@ fn take_name(rest: &mut &str, names: &[&str]) -> Option<i64> {
     Some(at)
 }
 
-/// Takes `Z`, `UTC`, `GMT`, `+01`, `+0100` or `+01:00`, and returns the difference to UTC.
-fn take_zone(rest: &mut &str) -> Option<i64> {
-    for name in ["UTC", "GMT", "Z"] {
-        if let Some(after) = rest.strip_prefix(name) {
-            *rest = after;
-            return Some(0);
+/// Takes a name such as `UTC`, or `+01`, `+0100`, `+01:00` or `GMT+01:00`, and returns the difference to UTC.
+pub(super) fn take_zone(rest: &mut &str) -> Option<i64> {
+    if let Some((name, hours)) = ZONES.iter().find(|(name, _)| rest.starts_with(name)) {
+        *rest = &rest[name.len()..];
+        if *name != "GMT" || !rest.starts_with(['+', '-']) {
+            return Some(hours * 3_600_000);
         }
     }
     let sign = if rest.starts_with('-') { -1 } else { 1 };

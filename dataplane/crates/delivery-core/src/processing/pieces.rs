@@ -21,8 +21,10 @@ pub(super) enum Splitter {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Split {
-    /// The record is not split. It has more than [`PIECES_MAX`] parts, or none.
-    Whole,
+    /// The record is not split, because it has no parts.
+    Empty,
+    /// The record is not split, because it has more than [`PIECES_MAX`] parts.
+    TooMany,
     At(Vec<Range<usize>>),
 }
 
@@ -60,7 +62,7 @@ fn split_json(data: &[u8]) -> Result<Split, String> {
         match data.get(at) {
             None if pieces.is_empty() => return Err("The record contains no JSON object".into()),
             None => return Ok(Split::At(pieces)),
-            Some(b'{') if pieces.len() == PIECES_MAX => return Ok(Split::Whole),
+            Some(b'{') if pieces.len() == PIECES_MAX => return Ok(Split::TooMany),
             Some(b'{') => {}
             Some(b'[') => return Err(format!("A JSON array at byte {at}, not a JSON object")),
             Some(_) => return Err(format!("No JSON object at byte {at}")),
@@ -89,12 +91,12 @@ fn split_delimited(data: &[u8], delimiter: &Finder<'_>) -> Split {
     for end in ends {
         if at < end {
             if pieces.len() == PIECES_MAX {
-                return Split::Whole;
+                return Split::TooMany;
             }
             pieces.push(at..end);
         }
         at = end + delimiter.needle().len();
     }
     // A record that is empty or has only delimiters is not split, so that it is not lost.
-    if pieces.is_empty() { Split::Whole } else { Split::At(pieces) }
+    if pieces.is_empty() { Split::Empty } else { Split::At(pieces) }
 }

@@ -73,8 +73,10 @@ impl Processor {
                 }
             }
         }
-        match self.splitter.as_ref().map(|splitter| splitter.split(&item.record.data)) {
-            None | Some(Ok(Split::Whole)) => {
+        let split = self.splitter.as_ref().map(|splitter| splitter.split(&item.record.data));
+        item.has_too_many_parts = split == Some(Ok(Split::TooMany));
+        match split {
+            None | Some(Ok(Split::Empty | Split::TooMany)) => {
                 item.record.origin.sub = source.take_sub();
                 out.passed.push(item);
             }

@@ -228,6 +228,18 @@ fn split_records_do_not_exceed_the_expected_size() {
 }
 
 #[test]
+fn the_failure_of_a_record_with_too_many_parts_names_the_limit() {
+    let processing = json!({ "deaggregation": {}, "metadataExtraction": {"query": "{a: .a}"} });
+    let processor = Processor::new(&settings(processing), false).unwrap();
+    let passed = processor.prepare(vec![record(0, b"{\"a\":1}\n".repeat(501))]).passed;
+    let failed = format!("{:?}", processor.finish(passed).unwrap().failed);
+    assert!(
+        failed.contains("did not split the record, because it has more than 500 parts"),
+        "{failed}"
+    );
+}
+
+#[test]
 fn parts_between_delimiters_are_records() {
     check(
         json!({ "deaggregation": { "subRecordType": "DELIMITED", "delimiter": "fHw=" } }),

@@ -44,6 +44,14 @@ pub struct Source {
     pub sharing: Sharing,
 }
 
+/// Says that a delivery stream waits for its source.
+#[must_use]
+pub fn missing_source(name: &StreamName) -> String {
+    format!(
+        "the source stream {name} does not exist; records are delivered as soon as it is created"
+    )
+}
+
 /// The distribution of shards over processes.
 #[derive(Clone)]
 pub struct Sharing {
@@ -68,12 +76,18 @@ pub struct Group {
 }
 
 impl Group {
-    pub(crate) fn start(pipeline: Arc<Pipeline>, options: ReaderOptions, source: Source) -> Group {
+    pub(crate) fn start(
+        pipeline: Arc<Pipeline>,
+        options: ReaderOptions,
+        source: Source,
+        is_direct_put: bool,
+    ) -> Group {
         let (stop, stopped) = watch::channel(Stop::No);
         let workers = Workers {
             options,
             pipeline,
             source,
+            is_direct_put,
             stopped,
             tasks: JoinSet::new(),
             compacting: JoinSet::new(),
@@ -106,6 +120,8 @@ struct Workers {
     options: ReaderOptions,
     pipeline: Arc<Pipeline>,
     source: Source,
+    /// True if Leat itself creates the source.
+    is_direct_put: bool,
     stopped: watch::Receiver<Stop>,
     tasks: JoinSet<(ShardId, WorkerEnd)>,
     compacting: JoinSet<()>,
@@ -123,10 +139,16 @@ impl Workers {
         let mut changes = self.source.catalog.changes();
         let mut stopped = self.stopped.clone();
         self.start_compaction();
+        let mut had_source = true;
         while *stopped.borrow_and_update() == Stop::No {
             changes.mark_unchanged();
             self.pipeline.update_freshness();
-            if let Some(stream) = self.source.catalog.get(&self.source.stream) {
+            let stream = self.source.catalog.get(&self.source.stream);
+            if had_source && stream.is_none() && !self.is_direct_put {
+                tracing::warn!(delivery_stream = %self.pipeline.name, "{}", missing_source(&self.source.stream));
+            }
+            had_source = stream.is_some();
+            if let Some(stream) = stream {
                 self.switch_to(stream.uid);
                 self.find_finished(&stream).await;
                 self.start(&stream);

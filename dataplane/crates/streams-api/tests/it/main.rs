@@ -9,6 +9,7 @@ mod data_keys;
 mod refused;
 mod reshard;
 mod subscriptions;
+mod throttling;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -68,3 +68,11 @@ fn nexmark_has_the_results_of_flink_and_of_a_batch() {
     let mut command = Command::new(python_bin("python"));
     succeeds(command.arg(script).arg(leat::programs().unwrap().join("leat")).spawn().unwrap());
 }
+
+/// The tests of the crate `analytics` compare Leat with these answers.
+#[test]
+fn functions_and_formats_of_flink_give_the_recorded_answers() {
+    let mut command = Command::new(python_bin("python"));
+    command.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."));
+    succeeds(command.args(["-m", "e2e.flink.answers.record"]).spawn().unwrap());
+}

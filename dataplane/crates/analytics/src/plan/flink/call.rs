@@ -5,6 +5,7 @@ use sqlparser::ast::{
     NullTreatment, WindowFrameBound, WindowFrameUnits, WindowSpec, WindowType,
 };
 
+use super::arithmetic::with_flink_type;
 use super::select::order_key;
 use super::table::ARRIVAL;
 use super::window::{check_time, endless};
@@ -74,7 +75,9 @@ impl Binder<'_> {
         }
         if let Some(aggregate) = aggregate(&name) {
             let aggregate = if is_all { Aggregate::CountAll } else { aggregate };
-            let mut call = self.aggregate(&name, aggregate, &values, true)?;
+            let call = self.aggregate(&name, aggregate, &values, true)?;
+            let written = values.first().map(|value| self.only(value, &name)).transpose()?;
+            let mut call = with_flink_type(call, &written.map_or(Type::Null, |it| it.kind));
             if let Some(filter) = &function.filter {
                 call = filtered(call, self.condition(filter, "FILTER")?);
             }

@@ -2,15 +2,22 @@
 
 use sqlparser::ast::{CastKind, CharacterLength, DataType, ExactNumberInfo, Expr};
 
+use super::function::STRING;
+use super::time::long;
 use crate::error::SqlError;
 use crate::expression::convert::{Conversion, can_cast_flink};
-use crate::expression::{Expression, Node};
+use crate::expression::flink::time::DATE_FORMAT;
+use crate::expression::{Expression, Node, number};
+use crate::output::TimeForm;
 use crate::plan::bind::Binder;
+use crate::plan::call::SAME;
+use crate::plan::literal::text_literal;
 use crate::plan::type_of;
 use crate::types::{STRING_LENGTH, Type};
 
 /// The precision of DECIMAL without one.
 const DECIMAL_DEFAULT: u8 = 10;
+const TIMESTAMP_DEFAULT: u64 = 6;
 
 /// The meaning of a type in Flink SQL. Times have milliseconds, whatever their precision.
 pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
@@ -38,15 +45,40 @@ pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
     })
 }
 
+/// The precision and the zone of a type of timestamps.
+pub(super) fn time_form(written: &DataType) -> Option<TimeForm> {
+    let (precision, has_zone) = match written {
+        DataType::Timestamp(precision, _) | DataType::TimestampNtz(precision) => {
+            (*precision, false)
+        }
+        DataType::Custom(name, digits)
+            if name.to_string().eq_ignore_ascii_case("TIMESTAMP_LTZ") =>
+        {
+            (digits.first().and_then(|digits| digits.to_string().parse().ok()), true)
+        }
+        _ => return None,
+    };
+    Some(TimeForm { precision: precision.unwrap_or(TIMESTAMP_DEFAULT), has_zone })
+}
+
+/// True if a value is stored in a column by Flink's `CAST`, and not as in the other dialect.
+pub(in crate::plan) fn is_cast_for_column(value: &Type, column: &Type) -> bool {
+    match column {
+        Type::Decimal { .. } => value.is_number() && value != column,
+        Type::Timestamp => *value == Type::Date,
+        _ => false,
+    }
+}
+
 impl Binder<'_> {
     /// `CAST(value AS type)` and `TRY_CAST(value AS type)`
     pub(super) fn flink_cast(
         &mut self,
         kind: &CastKind,
-        value: &Expr,
-        to: &DataType,
+        code: &Expr,
+        written: &DataType,
     ) -> Result<Expression, SqlError> {
-        let (value, to) = (self.bind(value)?, type_of_flink(to)?);
+        let (mut value, to) = (self.bind(code)?, type_of_flink(written)?);
         if !can_cast_flink(&value.kind, &to) {
             let error = SqlError::new(format!("a value of type {} cannot become {to}", value.kind));
             return Err(match (&value.kind, &to) {
@@ -59,14 +91,39 @@ impl Binder<'_> {
                 _ => error,
             });
         }
+        // Flink trusts the length of the value's type.
+        if matches!(to, Type::Varchar(_)) && to.covers_text(&value.kind) {
+            return Ok(Expression::call(&SAME, vec![value], to));
+        }
         let conversion = match kind {
             CastKind::TryCast | CastKind::SafeCast => Conversion::FlinkOrNull,
             _ => Conversion::Flink,
         };
-        Ok(converted(value, &to, conversion))
+        // Only the type of another CAST tells the precision of a time.
+        if let (Expr::Cast { data_type, .. }, true) = (code, to.is_text())
+            && let Some(TimeForm { precision, .. }) = time_form(data_type)
+        {
+            let pattern = format!("yyyy-MM-dd HH:mm:ss.{}", "S".repeat(precision.min(9) as usize));
+            let values = vec![value, text_literal(pattern.trim_end_matches('.'))];
+            value = Expression::call(&DATE_FORMAT, values, STRING);
+        }
+        let value = converted(value, &to, conversion);
+        Ok(match (to, time_form(written)) {
+            // Comparisons do not ignore the padding.
+            (Type::Char(length), _) => Expression::call(&SAME, vec![value], Type::Varchar(length)),
+            (to, Some(TimeForm { precision: precision @ ..3, .. })) => {
+                let step = long(10_i64.pow(3 - precision as u32));
+                Expression::call(&number::STEP, vec![value, step], to)
+            }
+            _ => value,
+        })
     }
 }
 
-pub(super) fn converted(value: Expression, to: &Type, conversion: Conversion) -> Expression {
+pub(in crate::plan) fn converted(
+    value: Expression,
+    to: &Type,
+    conversion: Conversion,
+) -> Expression {
     Expression { node: Node::Convert(Box::new(value), conversion), kind: to.clone() }
 }

@@ -1,25 +1,30 @@
 //! Scalar functions and operators of Flink SQL.
 
-use sqlparser::ast::{BinaryOperator, DateTimeField, Expr, TrimWhereField};
+use sqlparser::ast::{Expr, TrimWhereField};
 
-use super::cast::converted;
+use super::arithmetic::as_time;
+use super::time::{long, part_of_time};
 use crate::error::{SqlError, count};
-use crate::expression::convert::Conversion;
-use crate::expression::{Expression, Function, Node, compare, datetime, flink, number, text};
+use crate::expression::flink::json::{JSON_VALUE, parse_path};
+use crate::expression::flink::number::{ROUND, TRUNCATE};
+use crate::expression::flink::regex::{self, JavaPatterns};
+use crate::expression::flink::text as flink;
+use crate::expression::{Expression, Function, Node, compare, text};
 use crate::plan::bind::Binder;
-use crate::plan::literal::{text_literal, unit_of};
+use crate::plan::literal::text_literal;
 use crate::plan::operation::{
-    ArgumentKind, argument, balanced, binary, boolean, both, checked_size, choice, comparison,
-    convert, extract, is_time, joined, negate_if,
+    ArgumentKind, argument, balanced, boolean, both, checked_size, choice, comparison, joined,
+    negate_if, prefer_float,
 };
 use crate::rows::Scalar;
-use crate::types::{STRING_LENGTH, Type, Unit};
+use crate::types::{STRING_LENGTH, Type};
 
-const STRING: Type = Type::Varchar(STRING_LENGTH);
+pub(super) const STRING: Type = Type::Varchar(STRING_LENGTH);
 
 /// Functions whose arguments are texts and integers.
 const FUNCTIONS: &[(&str, &[ArgumentKind], usize, &Function, Type)] = &[
-    ("JSON_VALUE", &[ArgumentKind::Text; 2], 2, &flink::JSON_VALUE, STRING),
+    ("INITCAP", &[ArgumentKind::Text], 1, &flink::INITCAP, STRING),
+    ("JSON_VALUE", &[ArgumentKind::Text; 2], 2, &JSON_VALUE, STRING),
     ("LEFT", &[ArgumentKind::Text, ArgumentKind::Whole], 2, &flink::LEFT, STRING),
     (
         "LPAD",
@@ -28,14 +33,15 @@ const FUNCTIONS: &[(&str, &[ArgumentKind], usize, &Function, Type)] = &[
         &flink::LPAD,
         STRING,
     ),
-    ("REGEXP", &[ArgumentKind::Text; 2], 2, &flink::REGEXP, Type::Boolean),
+    ("REGEXP", &[ArgumentKind::Text; 2], 2, &regex::REGEXP, Type::Boolean),
     (
         "REGEXP_EXTRACT",
         &[ArgumentKind::Text, ArgumentKind::Text, ArgumentKind::Whole],
         2,
-        &flink::REGEXP_EXTRACT,
+        &regex::REGEXP_EXTRACT,
         STRING,
     ),
+    ("REGEXP_REPLACE", &[ArgumentKind::Text; 3], 3, &regex::REGEXP_REPLACE, STRING),
     ("REPEAT", &[ArgumentKind::Text, ArgumentKind::Whole], 2, &flink::REPEAT, STRING),
     ("REPLACE", &[ArgumentKind::Text; 3], 3, &flink::REPLACE, STRING),
     ("REVERSE", &[ArgumentKind::Text], 1, &flink::REVERSE, STRING),
@@ -54,17 +60,15 @@ const FUNCTIONS: &[(&str, &[ArgumentKind], usize, &Function, Type)] = &[
         &flink::SPLIT_INDEX,
         STRING,
     ),
-    ("TO_TIMESTAMP", &[ArgumentKind::Text; 2], 2, &flink::TO_TIMESTAMP, Type::Timestamp),
 ];
 
 /// Functions that both dialects have.
-const SHARED: [&str; 14] = [
+const SHARED: [&str; 13] = [
     "ABS",
     "CHARACTER_LENGTH",
     "CHAR_LENGTH",
     "COALESCE",
     "EXP",
-    "INITCAP",
     "LN",
     "LOG10",
     "LOWER",
@@ -76,32 +80,6 @@ const SHARED: [&str; 14] = [
 ];
 
 impl Binder<'_> {
-    /// An operator between two values.
-    pub(in crate::plan) fn flink_operator(
-        &self,
-        operator: &BinaryOperator,
-        left: Expression,
-        right: Expression,
-    ) -> Result<Expression, SqlError> {
-        match operator {
-            BinaryOperator::Modulo => self.scalar("MOD", vec![left, right]),
-            BinaryOperator::Minus if is_time(&left.kind) && is_time(&right.kind) => {
-                Err(SqlError::new("times have no difference without a unit")
-                    .hint("Write TIMESTAMPDIFF(SECOND, earlier, later)"))
-            }
-            BinaryOperator::Eq
-            | BinaryOperator::NotEq
-            | BinaryOperator::Lt
-            | BinaryOperator::LtEq
-            | BinaryOperator::Gt
-            | BinaryOperator::GtEq => {
-                let (left_kind, right_kind) = (left.kind.clone(), right.kind.clone());
-                binary(operator, as_time(left, &right_kind)?, as_time(right, &left_kind)?)
-            }
-            operator => binary(operator, left, right),
-        }
-    }
-
     /// Binds an expression that has other rules than in the other dialect.
     pub(in crate::plan) fn flink_expression(
         &mut self,
@@ -120,7 +98,7 @@ impl Binder<'_> {
             }
             Expr::Extract { field, expr, .. } => {
                 let value = self.bind(expr)?;
-                self.part_of_time(field, value)?
+                part_of_time(field, value)?
             }
             Expr::Trim { trim_where, trim_what, expr, .. } => {
                 let removed = match trim_what {
@@ -132,42 +110,27 @@ impl Binder<'_> {
                     Some(TrimWhereField::Trailing) => &flink::TRIM_TRAILING,
                     Some(TrimWhereField::Both) | None => &flink::TRIM,
                 };
-                Expression::call(function, vec![self.text(expr)?, removed], STRING)
+                part_of_text(function, vec![self.text(expr)?, removed])
             }
             Expr::Substring { expr, substring_from: Some(from), substring_for, .. } => {
                 let mut values = vec![self.text(expr)?, self.whole(from)?];
                 values.push(match substring_for {
                     Some(count) => self.whole(count)?,
-                    None => Expression::literal(Type::BigInt, Scalar::Long(i64::MAX)),
+                    None => long(i64::MAX),
                 });
-                Expression::call(&flink::SUBSTRING, values, STRING)
+                part_of_text(&flink::SUBSTRING, values)
+            }
+            Expr::Overlay { expr, overlay_what, overlay_from, overlay_for } => {
+                let (value, new) = (self.text(expr)?, self.text(overlay_what)?);
+                let count = match overlay_for {
+                    Some(count) => self.whole(count)?,
+                    None => Expression::call(&text::CHAR_LENGTH, vec![new.clone()], Type::BigInt),
+                };
+                let values = vec![value, new, self.whole(overlay_from)?, count];
+                Expression::call(&flink::OVERLAY, values, STRING)
             }
             _ => return Ok(None),
         }))
-    }
-
-    /// `EXTRACT(unit FROM time)`, which is a whole number.
-    fn part_of_time(
-        &self,
-        field: &DateTimeField,
-        value: Expression,
-    ) -> Result<Expression, SqlError> {
-        let number = |number| Expression::literal(Type::BigInt, Scalar::Long(number));
-        match field {
-            DateTimeField::Epoch if is_time(&value.kind) => {
-                let value = Expression { kind: Type::BigInt, ..value };
-                Ok(Expression::call(&number::DIVIDE, vec![value, number(1_000)], Type::BigInt))
-            }
-            DateTimeField::Quarter => {
-                let month = extract(Unit::Month, value)?;
-                let month = Expression::call(&number::ADD, vec![month, number(2)], Type::BigInt);
-                Ok(Expression::call(&number::DIVIDE, vec![month, number(3)], Type::BigInt))
-            }
-            field => {
-                let part = extract(unit_of(field)?, value)?;
-                Ok(converted(part, &Type::BigInt, Conversion::Flink))
-            }
-        }
     }
 
     /// Calls a function for single rows.
@@ -180,21 +143,16 @@ impl Binder<'_> {
             return self.time_arithmetic(name, unit, one, other);
         }
         let values = written.iter().map(|value| self.bind(value));
-        let values = values.collect::<Result<Vec<Expression>, SqlError>>()?;
-        let field = match name {
-            "YEAR" => Some(DateTimeField::Year),
-            "QUARTER" => Some(DateTimeField::Quarter),
-            "MONTH" => Some(DateTimeField::Month),
-            "DAYOFMONTH" => Some(DateTimeField::Day),
-            "HOUR" => Some(DateTimeField::Hour),
-            "MINUTE" => Some(DateTimeField::Minute),
-            "SECOND" => Some(DateTimeField::Second),
-            _ => None,
-        };
+        let mut values = values.collect::<Result<Vec<Expression>, SqlError>>()?;
+        if ["COALESCE", "GREATEST", "IF", "IFNULL", "LEAST", "NVL"].contains(&name) {
+            prefer_float(values.iter_mut().collect());
+        }
+        if let Some(call) = self.time_function(name, &values)? {
+            return Ok(call);
+        }
+        self.check_constants(name, &values)?;
         let text = |value: &Expression| argument(value.clone(), ArgumentKind::Text);
         match (name, values.as_slice()) {
-            (_, [time]) if let Some(field) = field => self.part_of_time(&field, time.clone()),
-            ("NOW" | "PROCTIME" | "CURRENT_ROW_TIMESTAMP", []) => self.current_time(name),
             ("CONCAT", [_, ..]) => {
                 let parts = values.iter().map(text).collect::<Result<Vec<_>, SqlError>>()?;
                 Ok(balanced(parts, &joined))
@@ -236,43 +194,6 @@ impl Binder<'_> {
                 vec![text(part)?, text(value)?],
                 Type::Integer,
             )),
-            ("REGEXP_REPLACE", [value, regex, new]) => {
-                let number = |number| Expression::literal(Type::BigInt, Scalar::Long(number));
-                let values = vec![text(value)?, text(regex)?, text(new)?, number(1), number(0)];
-                Ok(Expression::call(&text::REGEX_REPLACE, values, STRING))
-            }
-            ("DATE_FORMAT", [time, pattern]) => {
-                let time = match time.kind.is_text() {
-                    true => converted(time.clone(), &Type::Timestamp, Conversion::Flink),
-                    false => argument(time.clone(), ArgumentKind::Time)?,
-                };
-                Ok(Expression::call(&datetime::WRITE_DATE, vec![text(pattern)?, time], STRING))
-            }
-            ("TO_TIMESTAMP", [value]) => {
-                Ok(converted(text(value)?, &Type::Timestamp, Conversion::FlinkOrNull))
-            }
-            ("TO_DATE", [value]) => {
-                Ok(converted(text(value)?, &Type::Date, Conversion::FlinkOrNull))
-            }
-            (
-                "TO_TIMESTAMP_LTZ",
-                [value, Expression { node: Node::Literal(Scalar::Long(precision)), .. }],
-            ) => time_of(value, if *precision == 0 { 1_000 } else { 1 }),
-            ("UNIX_TIMESTAMP", [value]) => {
-                let time = converted(text(value)?, &Type::Timestamp, Conversion::Flink);
-                self.part_of_time(&DateTimeField::Epoch, time)
-            }
-            ("UNIX_TIMESTAMP", [_, _]) => {
-                self.part_of_time(&DateTimeField::Epoch, known("TO_TIMESTAMP", values)?)
-            }
-            ("FROM_UNIXTIME", [seconds, pattern @ ..]) if pattern.len() < 2 => {
-                let pattern = match pattern {
-                    [pattern] => text(pattern)?,
-                    _ => text_literal("yyyy-MM-dd HH:mm:ss"),
-                };
-                let time = time_of(seconds, 1_000)?;
-                Ok(Expression::call(&datetime::WRITE_DATE, vec![pattern, time], STRING))
-            }
             ("ROUND" | "TRUNCATE", [value]) => {
                 let zero = Expression::literal(Type::Integer, Scalar::Long(0));
                 rounded(name, value, zero)
@@ -283,55 +204,36 @@ impl Binder<'_> {
         }
     }
 
-    /// `TIMESTAMPDIFF(unit, earlier, later)` and `TIMESTAMPADD(unit, number, time)`
-    fn time_arithmetic(
-        &mut self,
-        name: &str,
-        unit: &Expr,
-        one: &Expr,
-        other: &Expr,
-    ) -> Result<Expression, SqlError> {
-        let units = [
-            ("SECOND", Unit::Second),
-            ("MINUTE", Unit::Minute),
-            ("HOUR", Unit::Hour),
-            ("DAY", Unit::Day),
-        ];
-        let written = unit.to_string().to_uppercase();
-        let unit = units.iter().find(|(known, _)| *known == written);
-        let length = unit.and_then(|(_, unit)| unit.millis()).ok_or_else(|| {
-            SqlError::new(format!("{name} has the units SECOND, MINUTE, HOUR and DAY"))
-        })?;
-        let (one, other) = (self.bind(one)?, self.bind(other)?);
-        let length = Expression::literal(Type::BigInt, Scalar::Long(length));
-        let time = |value| argument(value, ArgumentKind::Time);
-        if name == "TIMESTAMPDIFF" {
-            let values = vec![time(other)?, time(one)?];
-            let millis = Expression::call(&number::SUBTRACT, values, Type::BigInt);
-            return Ok(Expression::call(&number::DIVIDE, vec![millis, length], Type::Integer));
+    /// Refuses a constant path or regular expression with an error, which would otherwise be found for each row.
+    fn check_constants(&self, name: &str, values: &[Expression]) -> Result<(), SqlError> {
+        let constant = |at: usize| constant_text(values.get(at)?);
+        match constant(1) {
+            Some(path) if name == "JSON_VALUE" => _ = parse_path(path)?,
+            Some(regex) if name.starts_with("REGEXP") => {
+                _ = JavaPatterns::default().get(regex, "")?
+            }
+            _ => {}
         }
-        let count = convert(argument(one, ArgumentKind::Whole)?, &Type::BigInt);
-        let millis = Expression::call(&number::MULTIPLY, vec![count, length], Type::BigInt);
-        Ok(Expression::call(&number::ADD, vec![time(other)?, millis], Type::Timestamp))
+        let names_group = |new: &str| {
+            new.split('$').skip(1).any(|it| it.starts_with(|it: char| it.is_ascii_digit()))
+        };
+        if name == "REGEXP_REPLACE" && constant(2).is_some_and(names_group) {
+            let message =
+                "as in Flink, REGEXP_REPLACE takes $1 as text. REGEXP_EXTRACT returns a group";
+            self.catalog.warn(message.to_owned());
+        }
+        Ok(())
     }
 }
 
-/// The time that a text means which is compared with one: `time > '2024-01-01'`
-fn as_time(value: Expression, other: &Type) -> Result<Expression, SqlError> {
-    if !is_time(other) || !matches!(value.node, Node::Literal(Scalar::Text(_))) {
-        return Ok(value);
-    }
-    let time = converted(value, other, Conversion::Flink).constant();
-    let time = time.ok_or_else(|| SqlError::new(format!("the text is not a value of {other}")))?;
-    Ok(Expression::literal(other.clone(), time))
+pub(super) fn constant_text(value: &Expression) -> Option<&str> {
+    if let Node::Literal(Scalar::Text(text)) = &value.node { Some(text) } else { None }
 }
 
-/// The time that is a number of units of this length after the start of 1970.
-fn time_of(value: &Expression, millis: i64) -> Result<Expression, SqlError> {
-    let value = convert(argument(value.clone(), ArgumentKind::Whole)?, &Type::BigInt);
-    let length = Expression::literal(Type::BigInt, Scalar::Long(millis));
-    let millis = Expression::call(&number::MULTIPLY, vec![value, length], Type::BigInt);
-    Ok(Expression::call(&crate::plan::call::SAME, vec![millis], Type::Timestamp))
+/// A call whose result is not longer than its first argument.
+fn part_of_text(function: &'static Function, values: Vec<Expression>) -> Expression {
+    let kind = Type::Varchar(values[0].kind.text_length());
+    Expression::call(function, values, kind)
 }
 
 /// `ROUND(number, digits)` and `TRUNCATE(number, digits)`
@@ -345,7 +247,7 @@ fn rounded(name: &str, value: &Expression, digits: Expression) -> Result<Express
         }
         (kind, _) => kind.clone(),
     };
-    let function = if name == "ROUND" { &flink::ROUND } else { &flink::TRUNCATE };
+    let function = if name == "ROUND" { &ROUND } else { &TRUNCATE };
     Ok(Expression::call(function, vec![value, digits], kind))
 }
 

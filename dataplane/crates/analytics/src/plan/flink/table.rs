@@ -1,24 +1,23 @@
 //! `CREATE TABLE`: the stream of a table, its columns and its event time.
 
-use super::cast::type_of_flink;
-use super::{SinkConnector, TableSink, TableSource, column};
+use super::cast::{time_form, type_of_flink};
+use super::options::{Settings, TableOptions};
+use super::{PartitionKey, SinkConnector, TableSink, TableSource, column};
 use crate::error::SqlError;
 use crate::expression::Expression;
-use crate::input::{Format, InputColumn, InputSchema};
+use crate::input::{FlinkRules, InputColumn, InputSchema};
 use crate::operator::watermark::WatermarkSettings;
-use crate::output::OutputFormat;
+use crate::output::{Member, TableWriter};
 use crate::plan::bind::Binder;
 use crate::plan::scope::{ColumnRole, Scope, ScopeColumn, ScopeSource};
 use crate::plan::{Catalog, Plan};
 use crate::relation::{Column, Relation};
 use crate::sql::Name;
-use crate::sql::flink::{ColumnContent, Script, Table, TableOption, Watermark};
-use crate::types::Type;
+use crate::sql::flink::{ColumnContent, Table, Watermark};
+use crate::types::{STRING_LENGTH, Type};
 
 /// The hidden column with the time at which the record arrived.
 pub(super) const ARRIVAL: &str = "CURRENT_TIMESTAMP";
-/// A shard without records for this long does not hold back the others.
-const IDLE_MILLIS: i64 = 5_000;
 
 /// Reads a table.
 pub(in crate::plan) struct Scan {
@@ -28,67 +27,9 @@ pub(in crate::plan) struct Scan {
     watermark: Option<WatermarkSettings>,
 }
 
-/// The settings for all tables.
-pub(super) struct Settings {
-    idle_millis: i64,
-    silence_millis: Option<i64>,
-}
-
-impl Settings {
-    pub(super) fn new(script: &Script) -> Result<Settings, SqlError> {
-        let mut settings = Settings { idle_millis: IDLE_MILLIS, silence_millis: None };
-        for option in &script.settings {
-            match (option.key.as_str(), option.value.as_str()) {
-                ("table.exec.source.idle-timeout", _) => settings.idle_millis = millis(option)?,
-                ("leat.watermark.follow-clock-after", _) => {
-                    settings.silence_millis = Some(millis(option)?).filter(|millis| 0 < *millis);
-                }
-                ("execution.runtime-mode", mode) if !mode.eq_ignore_ascii_case("streaming") => {
-                    return Err(
-                        SqlError::new("an application runs in streaming mode").at(option.span)
-                    );
-                }
-                ("table.local-time-zone", zone) if !["UTC", "GMT"].contains(&zone) => {
-                    return Err(SqlError::new("all times are in UTC").at(option.span));
-                }
-                // The others concern the machines of Flink.
-                _ => {}
-            }
-        }
-        Ok(settings)
-    }
-}
-
-/// Reads a duration such as `5 s`.
-fn millis(option: &TableOption) -> Result<i64, SqlError> {
-    let text = option.value.trim();
-    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    let (number, unit) = text.split_at(digits);
-    let factor = match unit.trim() {
-        "ms" | "milli" | "millis" | "" => 1,
-        "s" | "sec" | "second" | "seconds" => 1_000,
-        "m" | "min" | "minute" | "minutes" => 60_000,
-        "h" | "hour" | "hours" => 3_600_000,
-        _ => 0,
-    };
-    let millis = number.parse::<i64>().ok().and_then(|number| number.checked_mul(factor));
-    millis.filter(|_| factor != 0).ok_or_else(|| {
-        SqlError::new(format!("{} needs a duration, such as '5 s'", option.key)).at(option.span)
-    })
-}
-
-fn option<'a>(table: &'a Table, keys: &[&str]) -> Option<&'a TableOption> {
-    table.options.iter().find(|option| keys.contains(&option.key.as_str()))
-}
-
-fn value<'a>(table: &'a Table, keys: &[&str]) -> Option<&'a str> {
-    option(table, keys).map(|option| option.value.as_str())
-}
-
 /// The name of the table's stream.
-fn stream(table: &Table) -> Result<String, SqlError> {
-    let name = value(table, &["stream", "stream.arn"]).unwrap_or_default();
-    let name = name.rsplit_once("stream/").map_or(name, |(_, name)| name);
+fn stream(table: &Table, options: &TableOptions<'_>) -> Result<String, SqlError> {
+    let name = options.stream.rsplit_once("stream/").map_or(options.stream, |(_, name)| name);
     match name.is_empty() {
         false => Ok(name.to_owned()),
         true => Err(SqlError::new(format!("the table {} has no stream", table.name.text))
@@ -97,8 +38,8 @@ fn stream(table: &Table) -> Result<String, SqlError> {
     }
 }
 
-fn unknown_connector(table: &Table) -> SqlError {
-    let (what, span) = match option(table, &["connector"]) {
+fn unknown_connector(table: &Table, options: &TableOptions<'_>) -> SqlError {
+    let (what, span) = match options.connector {
         Some(option) => (format!("the connector {:?} is not supported", option.value), option.span),
         None => (format!("the table {} has no connector", table.name.text), table.name.span),
     };
@@ -106,89 +47,91 @@ fn unknown_connector(table: &Table) -> SqlError {
     error.hint("Write 'connector' = 'kinesis' and 'stream' = the name of a stream. Tables for lookups are referenceDataSources of the resource")
 }
 
-/// The format of the table's records.
-fn format(table: &Table) -> Result<Format, SqlError> {
-    match option(table, &["format", "value.format"]) {
-        None => Ok(Format::Json),
-        Some(option) => match option.value.as_str() {
-            "json" => Ok(Format::Json),
-            "csv" => Ok(Format::Csv {
-                column_delimiter: value(table, &["csv.field-delimiter"]).unwrap_or(",").to_owned(),
-                row_delimiter: "\n".to_owned(),
-            }),
-            other => Err(SqlError::new(format!("the format {other:?} is not supported"))
-                .at(option.span)
-                .hint("There are json and csv")),
-        },
+/// Flink's formats do not look at the length of a type.
+fn without_length(kind: Type) -> Type {
+    match kind {
+        Type::Char(_) | Type::Varchar(_) => Type::Varchar(STRING_LENGTH),
+        Type::Binary(_) => Type::Binary(STRING_LENGTH),
+        kind => kind,
     }
 }
 
 /// The stream and the schema of a table that queries read.
-pub(super) fn source(table: &Table) -> Result<TableSource, SqlError> {
-    if value(table, &["connector"]).is_none_or(|name| !name.starts_with("kinesis")) {
-        return Err(unknown_connector(table));
+pub(super) fn source(
+    table: &Table,
+    options: &TableOptions<'_>,
+    notes: &mut Vec<String>,
+) -> Result<TableSource, SqlError> {
+    if options.connector.is_none_or(|option| !option.value.starts_with("kinesis")) {
+        return Err(unknown_connector(table, options));
     }
-    let start = option(table, &["scan.stream.initpos", "source.init.position"]);
-    let from_oldest = match start.map(|option| (option.value.as_str(), option.span)) {
-        None | Some(("LATEST", _)) => false,
-        Some(("TRIM_HORIZON", _)) => true,
-        Some((other, span)) => {
-            return Err(SqlError::new(format!("the position {other} is not supported"))
-                .at(span)
-                .hint("There are LATEST and TRIM_HORIZON"));
-        }
-    };
-    let mut columns = Vec::new();
+    let (mut columns, mut outermost) = (Vec::new(), Vec::new());
     for column in &table.columns {
-        if let ColumnContent::Record { path, kind, .. } = &column.content {
-            let kind = type_of_flink(kind).map_err(|error| error.at(column.name.span))?;
-            let path = path.iter().map(|name| format!("['{name}']")).collect::<String>();
-            let (name, path) = (column.name.text.clone(), Some(format!("${path}")));
-            columns.push(InputColumn { name, kind, path });
+        let ColumnContent::Record { path, kind, .. } = &column.content else { continue };
+        let name = column.name.text.clone();
+        if time_form(kind).is_some_and(|form| 3 < form.precision) {
+            let table = &table.name.text;
+            notes.push(format!("the column {name} of the table {table} keeps only milliseconds"));
         }
+        let kind = without_length(type_of_flink(kind).map_err(|error| error.at(column.name.span))?);
+        outermost.push(&path[0]);
+        let path = path.iter().map(|name| format!("['{name}']")).collect::<String>();
+        columns.push(InputColumn { name, kind, path: Some(format!("${path}")) });
     }
-    let schema = InputSchema::new(format(table)?, columns);
+    let field_widths = outermost.chunk_by(|one, next| one == next).map(<[_]>::len).collect();
+    let rules = FlinkRules { options: options.of_format.clone(), field_widths };
+    let schema = InputSchema::of_flink(options.format, columns, rules);
     let schema = schema.map_err(|error| SqlError::new(error.to_string()).at(table.name.span))?;
-    Ok(TableSource { name: table.name.text.clone(), stream: stream(table)?, from_oldest, schema })
+    let (name, stream) = (table.name.text.clone(), stream(table, options)?);
+    Ok(TableSource { name, stream, from_oldest: options.from_oldest, schema })
 }
 
-/// The destination of a table that queries write.
-pub(super) fn sink(table: &Table) -> Result<TableSink, SqlError> {
-    let connector = match value(table, &["connector"]) {
+/// The destination and the columns of a table that queries write.
+pub(super) fn sink(
+    table: &Table,
+    options: &TableOptions<'_>,
+    settings: &Settings,
+) -> Result<(TableSink, Relation), SqlError> {
+    let connector = match options.connector.map(|option| option.value.as_str()) {
         None => None,
         Some("firehose") => {
-            let name = value(table, &["delivery-stream"]).ok_or_else(|| {
+            let name = options.delivery_stream.ok_or_else(|| {
                 SqlError::new(format!("the table {} has no delivery stream", table.name.text))
                     .at(table.name.span)
                     .hint("Write 'delivery-stream' = 'name'")
             })?;
             Some(SinkConnector::DeliveryStream(name.to_owned()))
         }
-        Some(name) if name.starts_with("kinesis") => Some(SinkConnector::Stream(stream(table)?)),
-        Some(_) => return Err(unknown_connector(table)),
+        Some(name) if name.starts_with("kinesis") => {
+            Some(SinkConnector::Stream(stream(table, options)?))
+        }
+        Some(_) => return Err(unknown_connector(table, options)),
     };
-    let format = match format(table)? {
-        Format::Json => OutputFormat::Json,
-        Format::Csv { .. } => OutputFormat::Csv,
-    };
-    let columns = sink_relation(table)?.columns;
+    let (mut columns, mut members) = (Vec::<Column>::new(), Vec::new());
+    for it in &table.columns {
+        let ColumnContent::Record { path, kind, is_required } = &it.content else { continue };
+        Member::add(&mut members, path, columns.len(), time_form(kind).unwrap_or_default());
+        let kind = type_of_flink(kind).map_err(|error| error.at(it.name.span))?;
+        let kind = if settings.fits_texts || kind.is_text() { kind } else { without_length(kind) };
+        columns.push(column(&it.name.text, kind, *is_required));
+    }
     let position = |name: &Name| {
         let at = columns.iter().position(|column| column.name == name.text);
         let message = format!("the table {} has no column {}", table.name.text, name.text);
         at.ok_or_else(|| SqlError::new(message).at(name.span))
     };
-    let partition = table.partition.iter().map(position).collect::<Result<_, SqlError>>()?;
-    Ok(TableSink { name: table.name.text.clone(), connector, partition, format })
-}
-
-pub(super) fn sink_relation(table: &Table) -> Result<Relation, SqlError> {
-    let mut columns: Vec<Column> = Vec::new();
-    for it in &table.columns {
-        let ColumnContent::Record { kind, is_required, .. } = &it.content else { continue };
-        let kind = type_of_flink(kind).map_err(|error| error.at(it.name.span))?;
-        columns.push(column(&it.name.text, kind, *is_required));
-    }
-    Ok(Relation { name: table.name.text.clone(), columns })
+    let key = match table.partition.iter().map(position).collect::<Result<Vec<_>, SqlError>>()? {
+        positions if !positions.is_empty() => {
+            PartitionKey::Columns { positions, delimiter: options.key_delimiter.to_owned() }
+        }
+        _ if options.has_fixed_key => PartitionKey::Fixed,
+        _ => PartitionKey::Id,
+    };
+    let ends_lines = !matches!(connector, Some(SinkConnector::Stream(_)));
+    let writer = TableWriter { options: options.of_format.clone(), members, ends_lines };
+    let name = table.name.text.clone();
+    let sink = TableSink { name: name.clone(), connector, key, format: options.format, writer };
+    Ok((sink, Relation { name, columns }))
 }
 
 /// The column of the engine's input with this metadata.
@@ -241,7 +184,12 @@ impl Catalog {
                 return Err(SqlError::new(message).at(name.span));
             }
             let value = match &it.content {
-                ColumnContent::Record { .. } => find(&name.text),
+                ColumnContent::Record { kind, .. } => match type_of_flink(kind)? {
+                    Type::Char(length) | Type::Varchar(length) => {
+                        Expression { kind: Type::Varchar(length), ..find(&name.text) }
+                    }
+                    _ => find(&name.text),
+                },
                 ColumnContent::Metadata { key, .. } => find(metadata(key).unwrap_or_default()),
                 ColumnContent::Computed(code) => {
                     Binder::new(self, &scope, &[]).only(code, "a column")?
@@ -299,13 +247,11 @@ impl Catalog {
                 .at(column.span)
                 .hint(format!("Write {0} - INTERVAL '5' SECOND", column.text)));
         }
-        let idle = option(table, &["scan.watermark.idle-timeout"]);
-        let idle_millis = idle.map(millis).transpose()?.unwrap_or(settings.idle_millis);
         Ok(WatermarkSettings {
             input: self.scans.len(),
             time,
             value,
-            idle_millis: Some(idle_millis).filter(|millis| 0 < *millis),
+            idle_millis: Some(settings.idle_millis).filter(|millis| 0 < *millis),
             silence_millis: settings.silence_millis,
         })
     }
@@ -324,22 +270,5 @@ impl Catalog {
             None => plan,
             Some(settings) => Plan::Watermark { input: Box::new(plan), settings: settings.clone() },
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn durations_have_units() {
-        let millis = |value: &str| {
-            let span = sqlparser::tokenizer::Span::empty();
-            super::millis(&TableOption { key: "k".into(), value: value.into(), span }).ok()
-        };
-        let found = ["5 s", "500ms", "2 min", "7", "1 h", "", "5 x", "s"].map(millis);
-        let want =
-            [Some(5_000), Some(500), Some(120_000), Some(7), Some(3_600_000), None, None, None];
-        assert_eq!(found, want);
     }
 }

@@ -110,3 +110,34 @@ fn rows_wait_for_the_watermark_only_where_they_must() {
     assert!(plan.starts_with("accepted") && !plan.contains("event time"), "{plan}");
     assert!(error("SELECT DISTINCT userId FROM clicks ORDER BY ts").contains("event time"));
 }
+
+#[test]
+fn an_option_without_an_effect_is_noted_or_refused() {
+    let outcome = |setting: &str, option: &str| {
+        let code = format!(
+            "{setting} CREATE TABLE a (n INT) WITH ('connector' = 'kinesis', 'stream' = 'a', {option});
+             CREATE TABLE b (n INT); INSERT INTO b SELECT n FROM a"
+        );
+        plan_flink(&code, Vec::new(), 0).map_or_else(
+            |error| format!("refused: {error}"),
+            |it| it.application.warnings.join("; "),
+        )
+    };
+    let format = "'format' = 'json'";
+    assert_eq!(
+        outcome("", "'aws.region' = 'eu-west-1'"),
+        "the table a: aws.region has no effect in Leat"
+    );
+    assert_eq!(
+        outcome("SET 'parallelism.default' = '4';", format),
+        "SET: parallelism.default has no effect in Leat"
+    );
+    for (setting, option, want) in [
+        ("", "'json.ignore-parse-error' = 'true'", "there is no option json.ignore-parse-error"),
+        ("", "'scan.stream.initpos' = 'AT_TIMESTAMP'", "Write LATEST or TRIM_HORIZON"),
+        ("SET 'table.local-time-zone' = 'Europe/Berlin';", format, "Write UTC or GMT"),
+    ] {
+        let found = outcome(setting, option);
+        assert!(found.starts_with("refused") && found.contains(want), "{found}");
+    }
+}

@@ -21,7 +21,7 @@ const STATE_BYTES_MAX: usize = 8 << 20;
 /// For the batches on their way from one operator to the next.
 const BATCHES_BYTES_MAX: usize = 56 << 20;
 /// The number of combinations of a query and records in an ordinary run. A long run has all.
-const SAMPLE: usize = 12;
+const SAMPLE: usize = 20;
 
 /// The records that the queries read.
 #[derive(Clone, Copy, Debug)]
@@ -148,7 +148,7 @@ fn prepare(query: &Query) -> (Application, InputSchema, Vec<Rows>) {
             let lookup = schema(&[("k", "INTEGER"), ("v", "VARCHAR(9)")]);
             let rows = lookup.read_table(r#"{"k": 2, "v": "a"}"#.repeat(500).as_bytes()).unwrap();
             let mut planned = plan_flink(&code, vec![lookup.table("lookup")], 0).unwrap();
-            (planned.application, planned.sources.remove(0).schema, vec![rows])
+            (planned.application, planned.sources.remove(0).schema, vec![rows.rows])
         }
         Query::Kinesis(query) => {
             let schema = schema(&[("n", "INTEGER"), ("k", "INTEGER"), ("v", "VARCHAR")]);
@@ -220,18 +220,11 @@ impl StateFile for TemporaryFile {
 fn a_query_stays_within_its_memory_or_stops_only_its_application() {
     let visitors = "SELECT CAST(COUNT(DISTINCT v) AS STRING) FROM TABLE(CUMULATE(TABLE s, DESCRIPTOR(ts), \
         INTERVAL '1' MINUTE, INTERVAL '1' DAY)) GROUP BY window_start, window_end";
-    if std::env::var_os("ONLY").is_none() {
-        assert_eq!(run(&Query::Flink(visitors.to_owned()), Records::Different), Ok(()));
-    }
+    assert_eq!(run(&Query::Flink(visitors.to_owned()), Records::Different), Ok(()));
 
     let seed = std::env::var("LEAT_TEST_SEED").map_or(0, |seed| seed.parse().unwrap());
     let mut all: Vec<(Query, Records)> =
         queries().iter().flat_map(|query| Records::ALL.map(|it| (query.clone(), it))).collect();
-    if let Ok(only) = std::env::var("ONLY") {
-        let (query, records) = &all[only.parse::<usize>().unwrap()];
-        eprintln!("{:?}", run(query, *records));
-        return;
-    }
     if std::env::var_os("LEAT_TEST_LONG").is_none() {
         all.sort_by_cached_key(|case| XxHash64::oneshot(seed, format!("{case:?}").as_bytes()));
         all.truncate(SAMPLE);

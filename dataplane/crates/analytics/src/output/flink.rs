@@ -1,0 +1,272 @@
+//! Writes rows as Flink's formats `json` and `csv` do.
+
+use std::io::Write;
+
+use arrow_array::Array;
+use base64_simd::STANDARD;
+
+use super::{ColumnWriter, OutputFormat, write_text};
+use crate::expression::convert::shown;
+use crate::expression::decimal_digits::DecimalDigits;
+use crate::expression::flink::cast::{float_text, time_text};
+use crate::flink_format::FormatOptions;
+use crate::relation::Relation;
+use crate::rows::{Rows, Scalar, scalar};
+use crate::time::write_timestamp;
+use crate::types::Type;
+
+/// In CSV, a longer text always has quotes.
+const UNQUOTED_LENGTH_MAX: usize = 24;
+
+/// The form of the records of a table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TableWriter {
+    pub(crate) options: FormatOptions,
+    pub(crate) members: Vec<Member>,
+    /// Flink writes no line break after a CSV record. Destinations that join records to files need one.
+    pub(crate) ends_lines: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Member {
+    /// The name as a JSON text, and a colon.
+    key: String,
+    content: Content,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Content {
+    Column(usize, TimeForm),
+    /// A `ROW` is NULL if all its members are.
+    Row(Vec<Member>),
+}
+
+/// What the type of a column says beyond [`Type::Timestamp`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct TimeForm {
+    /// The number of digits after the point.
+    pub(crate) precision: u64,
+    pub(crate) has_zone: bool,
+}
+
+impl Member {
+    /// Adds a column, to which these names lead. The members of a `ROW` are consecutive.
+    pub(crate) fn add(members: &mut Vec<Member>, path: &[String], column: usize, form: TimeForm) {
+        let Some((name, rest)) = path.split_first() else { return };
+        let key = format!("{}:", serde_json::Value::from(name.as_str()));
+        if rest.is_empty() {
+            return members.push(Member { key, content: Content::Column(column, form) });
+        }
+        if members.last().is_none_or(|last| last.key != key) {
+            members.push(Member { key, content: Content::Row(Vec::new()) });
+        }
+        if let Some(Member { content: Content::Row(inner), .. }) = members.last_mut() {
+            Member::add(inner, rest, column, form);
+        }
+    }
+}
+
+/// Writes the rows of a batch.
+struct BatchWriter<'a> {
+    options: &'a FormatOptions,
+    format: OutputFormat,
+    rows: &'a Rows,
+    columns: Vec<ColumnWriter<'a>>,
+}
+
+impl TableWriter {
+    /// As [`Relation::records`].
+    #[must_use]
+    pub fn records(
+        &self,
+        relation: &Relation,
+        rows: &Rows,
+        format: OutputFormat,
+    ) -> (Vec<u8>, Vec<usize>) {
+        let columns = relation.columns.iter().zip(&rows.columns);
+        let columns = columns.map(|(column, values)| ColumnWriter::new(values, &column.kind));
+        let writer =
+            BatchWriter { options: &self.options, format, rows, columns: columns.collect() };
+        let names: usize = relation.columns.iter().map(|column| column.name.len() + 8).sum();
+        let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names);
+        let ends = (0..rows.len()).map(|row| {
+            match format {
+                OutputFormat::Json => writer.write_object(&self.members, row, &mut out),
+                OutputFormat::Csv => {
+                    writer.write_line(&self.members, row, &mut out);
+                    out.extend(self.ends_lines.then_some(b'\n'));
+                }
+            }
+            out.len()
+        });
+        let ends = ends.collect();
+        (out, ends)
+    }
+}
+
+impl BatchWriter<'_> {
+    fn is_null(&self, member: &Member, row: usize) -> bool {
+        match &member.content {
+            Content::Column(at, _) => self.rows.columns[*at].is_null(row),
+            Content::Row(members) => members.iter().all(|member| self.is_null(member, row)),
+        }
+    }
+
+    fn write_object(&self, members: &[Member], row: usize, out: &mut Vec<u8>) {
+        out.push(b'{');
+        let start = out.len();
+        for member in members {
+            let is_null = self.is_null(member, row);
+            if is_null && self.options.omits_nulls {
+                continue;
+            }
+            if start < out.len() {
+                out.push(b',');
+            }
+            out.extend_from_slice(member.key.as_bytes());
+            match &member.content {
+                _ if is_null => out.extend_from_slice(b"null"),
+                Content::Row(members) => self.write_object(members, row, out),
+                Content::Column(at, form) => self.write_json(&self.columns[*at], *form, row, out),
+            }
+        }
+        out.push(b'}');
+    }
+
+    fn write_json(&self, column: &ColumnWriter<'_>, form: TimeForm, row: usize, out: &mut Vec<u8>) {
+        let needs_quotes = match column {
+            ColumnWriter::Texts(texts) => return write_json_text(texts.value(row), out),
+            ColumnWriter::Integers(_) => false,
+            ColumnWriter::Timestamps(_) => true,
+            ColumnWriter::Other(_, kind) => !kind.is_number() && **kind != Type::Boolean,
+        };
+        out.extend(needs_quotes.then_some(b'"'));
+        self.write_value(column, form, row, out);
+        out.extend(needs_quotes.then_some(b'"'));
+    }
+
+    fn write_line(&self, members: &[Member], row: usize, out: &mut Vec<u8>) {
+        let mut field = Vec::new();
+        for (at, member) in members.iter().enumerate() {
+            if 0 < at {
+                out.extend_from_slice(self.options.csv.column_delimiter.as_bytes());
+            }
+            field.clear();
+            self.write_field(member, row, &mut field);
+            let is_plain = |at: usize| {
+                use {
+                    ColumnWriter::{Integers, Other},
+                    Type::{Boolean, Double, Real},
+                };
+                matches!(self.columns[at], Integers(_) | Other(_, Boolean | Double | Real))
+            };
+            match member.content {
+                _ if self.is_null(member, row) => out.append(&mut field),
+                Content::Column(at, _) if is_plain(at) => out.append(&mut field),
+                _ => self.write_quoted(&String::from_utf8_lossy(&field), out),
+            }
+        }
+    }
+
+    fn write_field(&self, member: &Member, row: usize, out: &mut Vec<u8>) {
+        match &member.content {
+            _ if self.is_null(member, row) => {
+                out.extend(self.options.null_literal.iter().flat_map(|text| text.bytes()));
+            }
+            Content::Column(at, form) => self.write_value(&self.columns[*at], *form, row, out),
+            Content::Row(members) => {
+                for (at, member) in members.iter().enumerate() {
+                    out.extend(self.options.member_delimiter.bytes().filter(|_| 0 < at));
+                    self.write_field(member, row, out);
+                }
+            }
+        }
+    }
+
+    /// A text has quotes if it is long, or has a character that does not come after both the delimiter and the quote.
+    fn write_quoted(&self, text: &str, out: &mut Vec<u8>) {
+        let csv = &self.options.csv;
+        let Some(quote) = csv.quote else { return out.extend_from_slice(text.as_bytes()) };
+        let last_unsafe = csv.column_delimiter.chars().fold(quote, char::max);
+        let needs_quotes = UNQUOTED_LENGTH_MAX < text.encode_utf16().count()
+            || text.contains(|it| it <= last_unsafe || it == csv.escape.unwrap_or('\\'))
+            || csv.has_comments && text.starts_with('#');
+        if !needs_quotes {
+            return out.extend_from_slice(text.as_bytes());
+        }
+        let count = |it| if it == quote || Some(it) == csv.escape { 2 } else { 1 };
+        let doubled: String =
+            text.chars().flat_map(|it| std::iter::repeat_n(it, count(it))).collect();
+        write!(out, "{quote}{doubled}{quote}").expect("writing to memory cannot fail");
+    }
+
+    /// Writes a value that is not NULL, without quotes.
+    fn write_value(
+        &self,
+        column: &ColumnWriter<'_>,
+        form: TimeForm,
+        row: usize,
+        out: &mut Vec<u8>,
+    ) {
+        match column {
+            ColumnWriter::Integers(values) => {
+                out.extend_from_slice(itoa::Buffer::new().format(values.value(row)).as_bytes());
+            }
+            ColumnWriter::Texts(values) => out.extend_from_slice(values.value(row).as_bytes()),
+            ColumnWriter::Timestamps(values) => self.write_time(values.value(row), form, out),
+            ColumnWriter::Other(values, kind) => {
+                out.extend_from_slice(self.text_of(scalar(*values, row), kind).as_bytes());
+            }
+        }
+    }
+
+    /// The fraction has no zeros at its end.
+    fn write_time(&self, millis: i64, form: TimeForm, out: &mut Vec<u8>) {
+        write_timestamp(millis, out);
+        let end = out.len();
+        if self.options.has_iso_times && self.format == OutputFormat::Json {
+            out[end - " 10:00:00.000".len()] = b'T';
+        }
+        let fraction = &out[end - 3..][..form.precision.min(3) as usize];
+        let last = fraction.iter().rposition(|digit| *digit != b'0');
+        out.truncate(last.map_or(end - 4, |last| end - 2 + last));
+        out.extend(form.has_zone.then_some(b'Z'));
+    }
+
+    fn text_of(&self, value: Scalar, kind: &Type) -> String {
+        match value {
+            Scalar::Boolean(value) => value.to_string(),
+            Scalar::Double(number) => float_text(number, kind),
+            Scalar::Bytes(bytes) => STANDARD.encode_to_string(bytes),
+            Scalar::Long(millis) if *kind == Type::Time => time_text(millis),
+            Scalar::Decimal(_) => {
+                let digits = DecimalDigits::parse(&shown(&value, kind)).expect("it is a number");
+                let has_exponents = self.options.has_exponents;
+                match has_exponents.unwrap_or(self.format == OutputFormat::Json) {
+                    true => digits.decimal_text(),
+                    false => digits.plain_text(),
+                }
+            }
+            value => shown(&value, kind),
+        }
+    }
+}
+
+/// Flink also escapes the characters for which Java needs two.
+fn write_json_text(text: &str, out: &mut Vec<u8>) {
+    let is_escaped = |it: char| '\u{ffff}' < it || it < ' ' && !"\n\r\t\u{8}\u{c}".contains(it);
+    let is_plain = text.is_ascii() && json_scanner::plain_length(text.as_bytes()) == text.len();
+    if is_plain || !text.contains(is_escaped) {
+        return write_text(text, OutputFormat::Json, out);
+    }
+    out.push(b'"');
+    for part in text.split_inclusive(is_escaped) {
+        let before = part.strip_suffix(is_escaped).unwrap_or(part);
+        let quoted = serde_json::Value::from(before).to_string();
+        out.extend_from_slice(&quoted.as_bytes()[1..quoted.len() - 1]);
+        for unit in part[before.len()..].encode_utf16() {
+            write!(out, "\\u{unit:04X}").expect("writing to memory cannot fail");
+        }
+    }
+    out.push(b'"');
+}

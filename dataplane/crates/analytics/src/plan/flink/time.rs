@@ -1,0 +1,196 @@
+//! Functions of times in Flink SQL.
+
+use sqlparser::ast::{DateTimeField, Expr};
+
+use super::cast::converted;
+use super::function::{STRING, constant_text};
+use crate::error::SqlError;
+use crate::expression::convert::Conversion;
+use crate::expression::datetime::{self, Compiled};
+use crate::expression::flink::time as flink;
+use crate::expression::{Expression, Node, number};
+use crate::plan::bind::Binder;
+use crate::plan::call::SAME;
+use crate::plan::literal::{text_literal, unit_of};
+use crate::plan::operation::{ArgumentKind, argument, convert, extract, is_time};
+use crate::rows::Scalar;
+use crate::time::{Formatter, Pattern};
+use crate::types::{Type, Unit};
+
+const SQL_PATTERN: &str = "yyyy-MM-dd HH:mm:ss";
+
+pub(super) fn long(number: i64) -> Expression {
+    Expression::literal(Type::BigInt, Scalar::Long(number))
+}
+
+/// `EXTRACT(unit FROM time)`, which is a whole number.
+pub(super) fn part_of_time(
+    field: &DateTimeField,
+    value: Expression,
+) -> Result<Expression, SqlError> {
+    match field {
+        DateTimeField::Epoch if is_time(&value.kind) => {
+            Ok(Expression::call(&number::DIVIDE, vec![value, long(1_000)], Type::BigInt))
+        }
+        DateTimeField::Quarter => {
+            let month = extract(Unit::Month, value)?;
+            let month = Expression::call(&number::ADD, vec![month, long(2)], Type::BigInt);
+            Ok(Expression::call(&number::DIVIDE, vec![month, long(3)], Type::BigInt))
+        }
+        field => Ok(converted(extract(unit_of(field)?, value)?, &Type::BigInt, Conversion::Flink)),
+    }
+}
+
+impl Binder<'_> {
+    /// Calls a function of times. Returns `None` if there is none with this name and number of arguments.
+    pub(super) fn time_function(
+        &self,
+        name: &str,
+        values: &[Expression],
+    ) -> Result<Option<Expression>, SqlError> {
+        let field = match name {
+            "YEAR" => Some(DateTimeField::Year),
+            "QUARTER" => Some(DateTimeField::Quarter),
+            "MONTH" => Some(DateTimeField::Month),
+            "DAYOFMONTH" => Some(DateTimeField::Day),
+            "HOUR" => Some(DateTimeField::Hour),
+            "MINUTE" => Some(DateTimeField::Minute),
+            "SECOND" => Some(DateTimeField::Second),
+            _ => None,
+        };
+        let text = |value: &Expression| argument(value.clone(), ArgumentKind::Text);
+        Ok(Some(match (name, values) {
+            (_, [time]) if let Some(field) = field => part_of_time(&field, time.clone())?,
+            ("NOW" | "PROCTIME" | "CURRENT_ROW_TIMESTAMP", []) => self.current_time(name)?,
+            ("DATE_FORMAT", [written, pattern]) if written.kind.is_text() => {
+                let values = vec![written.clone(), text_literal(SQL_PATTERN)];
+                let time = Expression::call(&flink::READ_LENIENTLY, values, Type::Timestamp);
+                Expression::call(
+                    &datetime::WRITE_DATE,
+                    vec![old_pattern(Some(pattern))?, time],
+                    STRING,
+                )
+            }
+            ("DATE_FORMAT", [time, pattern]) => {
+                formatter(pattern)?;
+                let values = vec![argument(time.clone(), ArgumentKind::Time)?, text(pattern)?];
+                Expression::call(&flink::DATE_FORMAT, values, STRING)
+            }
+            ("TO_TIMESTAMP", [value]) => {
+                converted(text(value)?, &Type::Timestamp, Conversion::FlinkOrNull)
+            }
+            ("TO_TIMESTAMP", [value, pattern]) => {
+                formatter(pattern)?.iter().for_each(|it| self.warn_of_ignored_letters(it));
+                let values = vec![text(value)?, text(pattern)?];
+                Expression::call(&flink::TO_TIMESTAMP, values, Type::Timestamp)
+            }
+            ("TO_DATE", [value]) => converted(text(value)?, &Type::Date, Conversion::FlinkOrNull),
+            ("TO_TIMESTAMP_LTZ", [value, precision]) => time_of_number(value, precision)?,
+            ("UNIX_TIMESTAMP", [value, pattern @ ..]) if pattern.len() < 2 => {
+                let values = vec![text(value)?, old_pattern(pattern.first())?];
+                Expression::call(&flink::UNIX_TIMESTAMP, values, Type::BigInt)
+            }
+            ("FROM_UNIXTIME", [seconds, pattern @ ..]) if pattern.len() < 2 => {
+                let seconds =
+                    convert(argument(seconds.clone(), ArgumentKind::Whole)?, &Type::BigInt);
+                let millis =
+                    Expression::call(&number::MULTIPLY, vec![seconds, long(1_000)], Type::BigInt);
+                let time = Expression::call(&SAME, vec![millis], Type::Timestamp);
+                Expression::call(
+                    &datetime::WRITE_DATE,
+                    vec![old_pattern(pattern.first())?, time],
+                    STRING,
+                )
+            }
+            _ => return Ok(None),
+        }))
+    }
+
+    fn warn_of_ignored_letters(&self, pattern: &Formatter) {
+        let ignored = [
+            (
+                pattern.has_letter("XxZz"),
+                "the time zone of the text. UNIX_TIMESTAMP(text, pattern) applies it",
+            ),
+            (
+                pattern.has_letter("hK") && !pattern.has_letter("a"),
+                "the hour h without a. Write HH",
+            ),
+            (pattern.has_letter("Y"), "the year Y. Write yyyy"),
+        ];
+        for (_, what) in ignored.iter().filter(|(is_ignored, _)| *is_ignored) {
+            self.catalog.warn(format!("as in Flink, TO_TIMESTAMP ignores {what}"));
+        }
+    }
+
+    /// `TIMESTAMPDIFF(unit, earlier, later)` and `TIMESTAMPADD(unit, number, time)`
+    pub(super) fn time_arithmetic(
+        &mut self,
+        name: &str,
+        unit: &Expr,
+        one: &Expr,
+        other: &Expr,
+    ) -> Result<Expression, SqlError> {
+        let units = [
+            ("SECOND", Unit::Second),
+            ("MINUTE", Unit::Minute),
+            ("HOUR", Unit::Hour),
+            ("DAY", Unit::Day),
+        ];
+        let written = unit.to_string().to_uppercase();
+        let unit = units.iter().find(|(known, _)| *known == written);
+        let length = unit.and_then(|(_, unit)| unit.millis()).ok_or_else(|| {
+            SqlError::new(format!("{name} has the units SECOND, MINUTE, HOUR and DAY"))
+        })?;
+        let (one, other) = (self.bind(one)?, argument(self.bind(other)?, ArgumentKind::Time)?);
+        if name == "TIMESTAMPDIFF" {
+            let values = vec![other, argument(one, ArgumentKind::Time)?];
+            let millis = Expression::call(&number::SUBTRACT, values, Type::BigInt);
+            return Ok(Expression::call(
+                &number::DIVIDE,
+                vec![millis, long(length)],
+                Type::Integer,
+            ));
+        }
+        let count = convert(argument(one, ArgumentKind::Whole)?, &Type::BigInt);
+        let millis = Expression::call(&number::MULTIPLY, vec![count, long(length)], Type::BigInt);
+        let kind = match other.kind {
+            Type::Date if written != "DAY" => Type::Timestamp,
+            ref kind => kind.clone(),
+        };
+        Ok(Expression::call(&number::ADD, vec![other, millis], kind))
+    }
+}
+
+/// Checks a constant pattern of `DateTimeFormatter`.
+fn formatter(pattern: &Expression) -> Result<Option<Formatter>, SqlError> {
+    let parse = |text| Compiled::new(Formatter::parse).get(text).cloned();
+    Ok(constant_text(pattern).map(parse).transpose()?)
+}
+
+/// Checks a pattern of `SimpleDateFormat`.
+fn old_pattern(pattern: Option<&Expression>) -> Result<Expression, SqlError> {
+    let pattern = pattern.cloned().unwrap_or_else(|| text_literal(SQL_PATTERN));
+    constant_text(&pattern)
+        .map_or(Ok(()), |text| Compiled::new(Pattern::parse).get(text).map(drop))?;
+    argument(pattern, ArgumentKind::Text)
+}
+
+/// `TO_TIMESTAMP_LTZ(number, precision)`
+fn time_of_number(value: &Expression, precision: &Expression) -> Result<Expression, SqlError> {
+    let millis = match precision.node {
+        Node::Literal(Scalar::Long(0)) => 1_000.0,
+        Node::Literal(Scalar::Long(3)) => 1.0,
+        _ => {
+            return Err(SqlError::new("TO_TIMESTAMP_LTZ has the precisions 0 and 3")
+                .hint("Write 0 for seconds, or 3 for milliseconds"));
+        }
+    };
+    let count = match value.kind {
+        Type::Decimal { .. } => converted(value.clone(), &Type::BigInt, Conversion::Flink),
+        _ => value.clone(),
+    };
+    let millis = Expression::literal(Type::Double, Scalar::Double(millis));
+    let values = vec![argument(count, ArgumentKind::Double)?, millis];
+    Ok(Expression::call(&flink::TO_TIMESTAMP_LTZ, values, Type::Timestamp))
+}

@@ -1,0 +1,80 @@
+//! Applications in Flink SQL on the shards of a running server.
+
+use std::time::{Duration, Instant};
+
+use aws_sdk_kinesis::primitives::Blob;
+use aws_sdk_kinesis::types::{PutRecordsRequestEntry, ShardIteratorType};
+use e2e::{Leat, Start};
+
+use crate::clients::rust_sdk;
+
+const RESOURCES: &str = "
+{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {name: taps}, spec: {shardCount: 4}}
+---
+{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {name: counts}, spec: {shardCount: 1}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {name: counts}
+spec:
+  runtime: SQL
+  sql:
+    dialect: Flink
+    code: |
+      CREATE TABLE taps (ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'kinesis', 'stream' = 'taps', 'format' = 'csv');
+      CREATE TABLE counts (n BIGINT, m BIGINT) PARTITIONED BY (m, n) WITH ('connector' = 'kinesis', 'stream' = 'counts',
+        'format' = 'csv', 'csv.field-delimiter' = ';', 'sink.partitioner-field-delimiter' = '/');
+      INSERT INTO counts SELECT COUNT(*), MINUTE(window_start)
+        FROM TABLE(TUMBLE(TABLE taps, DESCRIPTOR(ts), INTERVAL '1' MINUTE)) GROUP BY window_start, window_end;
+";
+
+#[tokio::test]
+async fn events_that_are_written_in_order_to_four_shards_are_all_counted() {
+    let directory = tempfile::tempdir().unwrap();
+    let manifest = directory.path().join("counts.yaml");
+    std::fs::write(&manifest, RESOURCES).unwrap();
+    let start = Start::on(&directory.path().join("data")).with(&["-f", manifest.to_str().unwrap()]);
+    let leat = Leat::start(&start).unwrap();
+    let client = rust_sdk(&leat.endpoint());
+    // The events of the last minute end the window before it in all shards.
+    for minutes in [0..4, 4..6] {
+        let seconds = minutes.flat_map(|minute| (0..60).map(move |second| (minute, second)));
+        let records = seconds.map(|(minute, second)| {
+            let data = Blob::new(format!("2026-03-01 09:{minute:02}:{second:02}"));
+            PutRecordsRequestEntry::builder()
+                .data(data)
+                .partition_key(second.to_string())
+                .build()
+                .unwrap()
+        });
+        client
+            .put_records()
+            .stream_name("taps")
+            .set_records(Some(records.collect()))
+            .send()
+            .await
+            .unwrap();
+    }
+    let iterator =
+        client.get_shard_iterator().stream_name("counts").shard_id("shardId-000000000000");
+    let iterator = iterator
+        .shard_iterator_type(ShardIteratorType::TrimHorizon)
+        .send()
+        .await
+        .unwrap()
+        .shard_iterator;
+    let deadline = Instant::now() + Duration::from_secs(120);
+    let records = loop {
+        let records =
+            client.get_records().set_shard_iterator(iterator.clone()).send().await.unwrap().records;
+        if 5 <= records.len() {
+            break records;
+        }
+        assert!(Instant::now() < deadline, "{records:?}\n{}", leat.log());
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    };
+    for (minute, record) in records.iter().enumerate() {
+        assert_eq!(String::from_utf8_lossy(record.data.as_ref()), format!("60;{minute}"));
+        assert_eq!(record.partition_key(), Some(&*format!("{minute}/60")));
+    }
+}
