@@ -160,7 +160,10 @@ def untested(service: str) -> Iterator[str]:
             names = [step for step in steps if step not in (0, "key")]
             if kind in ("structure", "list", "map") or (operation, tuple(map(stem, names))) in sent:
                 continue
-            is_tested = any(xform_name(operation) in text and names[-1] in text for text in tests)
+            # Paginators send these themselves, and a request has a version or a token.
+            word = {"Limit": "PageSize", "NextToken": "PageSize"}.get(names[-1], stem(names[-1]))
+            word = "CurrentApplicationVersionId" if word == "ConditionalToken" else word
+            is_tested = any(xform_name(operation) in text and word in text for text in tests)
             is_listed = any(f"`{name.removesuffix('Update')}`" in differences for name in names)
             if not is_tested and not is_listed:
                 yield f"{service} {operation} {'.'.join(names)}"

@@ -208,6 +208,7 @@ def snapshots() -> None:
     wait("the first sums", lambda: prices(sink) == [1, 3])
     analytics.create_application_snapshot(ApplicationName=name, SnapshotName="three")
     wait("the snapshot", lambda: listed() == [("three", "READY")])
+    assert analytics.describe_application_snapshot(ApplicationName=name, SnapshotName="three")["SnapshotDetails"]["ApplicationVersionId"] == 1
     refused("ResourceInUseException", analytics.create_application_snapshot, ApplicationName=name, SnapshotName="three")
     put(source, 4)
     want = [1, 3, 7]
@@ -252,6 +253,14 @@ def version_1_step_by_step() -> None:
     wait("a result", lambda: prices(sink) == [1.0])
 
 
+def pages() -> None:
+    found = analytics.get_paginator("list_applications").paginate(PaginationConfig={"PageSize": 1})
+    names = [it["ApplicationName"] for page in found for it in page["ApplicationSummaries"]]
+    assert names == [f"steps-{RUN}", f"sums-{RUN}"], names
+    after = version_1.list_applications(ExclusiveStartApplicationName=names[0])["ApplicationSummaries"]
+    assert [it["ApplicationName"] for it in after] == names[1:]
+
+
 def command_line() -> None:
     done = subprocess.run(["aws", "kinesisanalyticsv2", "list-applications", "--output", "json"],
                           capture_output=True, text=True, check=True)
@@ -261,4 +270,5 @@ def command_line() -> None:
 version_2()
 snapshots()
 version_1_step_by_step()
+pages()
 command_line()

@@ -67,12 +67,28 @@ def create(source: str, sink: str) -> None:
     assert (detail["ApplicationStatus"], detail["RuntimeEnvironment"]) == ("READY", "FLINK-1_20"), detail
     assert detail["ApplicationConfigurationDescription"]["ApplicationSnapshotConfigurationDescription"] == SNAPSHOTS, detail
     check_settings_without_effect()
+    move_code(4, {"BucketARN": "arn:aws:s3:::other", "FileKey": "other.jar", "ObjectVersion": "7"})
+    move_code(5, {"BucketARN": "arn:aws:s3:::lake", "FileKey": "page-views.jar"})
     try:
-        analytics.update_application(ApplicationName=NAME, CurrentApplicationVersionId=1, ApplicationConfigurationUpdate={
+        analytics.update_application(ApplicationName=NAME, CurrentApplicationVersionId=6, ApplicationConfigurationUpdate={
             "ApplicationCodeConfigurationUpdate": {"CodeContentUpdate": {"TextContentUpdate": "SELECT 1"}}})
         raise AssertionError("a text replaced the JAR")
     except analytics.exceptions.InvalidArgumentException as error:
         assert "S3ContentLocation" in str(error), error
+
+
+def move_code(version: int, location: dict[str, str]) -> None:
+    update = {"CodeContentUpdate": {"S3ContentLocationUpdate": {f"{name}Update": it for name, it in location.items()}}}
+    detail = analytics.update_application(
+        ApplicationName=NAME, CurrentApplicationVersionId=version,
+        ApplicationConfigurationUpdate={"ApplicationCodeConfigurationUpdate": update})["ApplicationDetail"]
+    code = detail["ApplicationConfigurationDescription"]["ApplicationCodeConfigurationDescription"]
+    assert code["CodeContentDescription"] == {"S3ApplicationCodeLocationDescription": location}, code
+
+
+def listed(operation: str, member: str) -> list[dict[str, Any]]:
+    pages = analytics.get_paginator(operation).paginate(ApplicationName=NAME, PaginationConfig={"PageSize": 2})
+    return [entry for page in pages for entry in page[member]]
 
 
 def check_settings_without_effect() -> None:
@@ -80,14 +96,16 @@ def check_settings_without_effect() -> None:
     def vpcs() -> list[dict[str, Any]]:
         return list(described()["ApplicationConfigurationDescription"].get("VpcConfigurationDescriptions", []))
 
-    current = {"ApplicationName": NAME, "CurrentApplicationVersionId": 1}
     vpc = analytics.add_application_vpc_configuration(
-        **current, VpcConfiguration={"SubnetIds": ["subnet-1"], "SecurityGroupIds": ["sg-1"]})["VpcConfigurationDescription"]
-    update = {"VpcConfigurationId": vpc["VpcConfigurationId"], "SubnetIdUpdates": ["subnet-2"]}
-    updated = analytics.update_application(**current, ApplicationConfigurationUpdate={"VpcConfigurationUpdates": [update]})
+        ApplicationName=NAME, ConditionalToken="1",
+        VpcConfiguration={"SubnetIds": ["subnet-1"], "SecurityGroupIds": ["sg-1"]})["VpcConfigurationDescription"]
+    update = {"VpcConfigurationId": vpc["VpcConfigurationId"], "SubnetIdUpdates": ["subnet-2"], "SecurityGroupIdUpdates": ["sg-2"]}
+    updated = analytics.update_application(
+        ApplicationName=NAME, CurrentApplicationVersionId=2, ApplicationConfigurationUpdate={"VpcConfigurationUpdates": [update]})
     assert "OperationId" not in updated, updated
-    wait("the changed VPC", lambda: vpcs() == [vpc | {"SubnetIds": ["subnet-2"]}])
-    analytics.delete_application_vpc_configuration(**current, VpcConfigurationId=vpc["VpcConfigurationId"])
+    wait("the changed VPC", lambda: vpcs() == [vpc | {"SubnetIds": ["subnet-2"], "SecurityGroupIds": ["sg-2"]}])
+    analytics.delete_application_vpc_configuration(
+        ApplicationName=NAME, CurrentApplicationVersionId=3, VpcConfigurationId=vpc["VpcConfigurationId"])
     wait("no VPC", lambda: not vpcs())
     analytics.update_application_maintenance_configuration(
         ApplicationName=NAME, ApplicationMaintenanceConfigurationUpdate={"ApplicationMaintenanceWindowStartTimeUpdate": "22:30"})
@@ -159,7 +177,7 @@ def look_at_dashboard() -> None:
 
 def return_to_last_version() -> None:
     """The last change could not start, so the operator has returned to the version before. The API does the same."""
-    operations = analytics.list_application_operations(ApplicationName=NAME)["ApplicationOperationInfoList"]
+    operations = listed("list_application_operations", "ApplicationOperationInfoList")
     failed = next(operation for operation in operations if operation["OperationStatus"] == "FAILED")
     details = analytics.describe_application_operation(ApplicationName=NAME, OperationId=failed["OperationId"])
     failure = details["ApplicationOperationInfoDetails"]["OperationFailureDetails"]
@@ -171,14 +189,14 @@ def return_to_last_version() -> None:
     assert detail["ApplicationVersionId"] == version + 1, detail
     assert "fail" not in str(detail["ApplicationConfigurationDescription"]), detail
     wait("the versions", lambda: version + 1 == described()["ApplicationVersionId"])
-    versions = analytics.list_application_versions(ApplicationName=NAME)["ApplicationVersionSummaries"]
+    versions = listed("list_application_versions", "ApplicationVersionSummaries")
     assert [entry["ApplicationVersionId"] for entry in versions[:2]] == [version + 1, version], versions
     earlier = analytics.describe_application_version(ApplicationName=NAME, ApplicationVersionId=version)
     assert "'fail': 'now'" in str(earlier["ApplicationVersionDetail"]), earlier
 
 
 def snapshots() -> list[str]:
-    found = analytics.list_application_snapshots(ApplicationName=NAME)["SnapshotSummaries"]
+    found = listed("list_application_snapshots", "SnapshotSummaries")
     return [snapshot["SnapshotName"] for snapshot in found if snapshot["SnapshotStatus"] == "READY"]
 
 

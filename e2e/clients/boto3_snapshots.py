@@ -56,12 +56,13 @@ def refused(code: str, call: Callable[..., Any], **request: Any) -> None:
 
 def import_from(name: str, prefix: str) -> dict[str, Any]:
     source = {"SourceType": "S3", "ImportRoleArn": ROLE, "SourceS3PrefixLocation": {"BucketARN": BUCKET, "KeyPrefix": prefix}}
-    return operation(name, analytics.import_snapshot(SnapshotName=name, ImportSourceConfiguration=source))
+    return operation(name, analytics.import_snapshot(SnapshotName=name, ImportSourceConfiguration=source, SnapshotFormat="CANONICAL"))
 
 
 def exported_prefix() -> str:
-    listed = analytics.list_snapshot_operations(SnapshotName="Kept", SnapshotOperation="ExportSnapshot")
-    details = operation("Kept", listed["SnapshotOperationInfoList"][0])
+    pages = analytics.get_paginator("list_snapshot_operations").paginate(
+        SnapshotName="Kept", SnapshotOperation="ExportSnapshot", PaginationConfig={"PageSize": 1})
+    details = operation("Kept", pages.build_full_result()["SnapshotOperationInfoList"][0])
     assert details["SnapshotOperationStatus"] == "SUCCESSFUL", details
     return str(details["SnapshotDestinationLocationDescription"]["S3PrefixLocation"]["ExportedPrefix"])
 
@@ -84,6 +85,7 @@ def take() -> None:
     failure = import_from("empty", "exports")["SnapshotOperationFailureDetails"]
     assert "no file _metadata" in failure["ErrorInfo"]["ErrorString"], failure
     assert (names(SnapshotStatus="FAILED"), names(SourceApplicationName="views")) == (["empty"], ["Kept"])
+    assert names(SnapshotInitiatorOperation="ImportSnapshot") and "Kept" not in names(SnapshotInitiatorOperation="ImportSnapshot")
     refused("ResourceInUseException", analytics.create_snapshot, **request)
     refused("ResourceInUseException", analytics.export_snapshot, SnapshotName="empty", ExportDestinationConfiguration=destination)
     refused("InvalidArgumentException", analytics.list_snapshots, SnapshotStatus="READY", SnapshotInitiator="USER")
