@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use arrow_array::cast::AsArray;
-use arrow_array::types::Int64Type;
+use arrow_array::types::{Decimal128Type, Int64Type};
 use arrow_array::{Array, ArrayRef, Float64Array};
 
 use super::datetime::{interval_text, parse_interval};
-use super::digits::{check_range, decimal_text, number, real, too_large};
+use super::digits::{check_range, decimal_text, fits, number, real, too_large};
 use super::{Fault, check_size, flink, quoted};
 use crate::rows::{Scalar, array, scalar};
 use crate::time::{self, time_of_day};
@@ -80,6 +80,18 @@ pub(crate) fn convert(
             match check_range(&values, to) {
                 Err(_) if conversion == Conversion::FlinkOrNull => {}
                 checked => return checked.map(|()| values),
+            }
+        }
+        (Type::Decimal { scale: before, .. }, Type::Decimal { precision, scale })
+            if before == scale =>
+        {
+            if values
+                .as_primitive::<Decimal128Type>()
+                .values()
+                .iter()
+                .all(|it| fits(*it, *precision))
+            {
+                return Ok(values);
             }
         }
         (Type::Real, Type::Double) | (Type::Interval { .. }, Type::Interval { .. }) => {

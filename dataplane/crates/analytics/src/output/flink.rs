@@ -2,7 +2,9 @@
 
 use std::io::Write;
 
-use arrow_array::Array;
+use arrow_array::cast::AsArray;
+use arrow_array::types::Decimal128Type;
+use arrow_buffer::NullBuffer;
 use base64_simd::STANDARD;
 
 use super::{ColumnWriter, OutputFormat, write_text};
@@ -70,7 +72,7 @@ impl Member {
 struct BatchWriter<'a> {
     options: &'a FormatOptions,
     format: OutputFormat,
-    rows: &'a Rows,
+    nulls: Vec<Option<&'a NullBuffer>>,
     columns: Vec<ColumnWriter<'a>>,
 }
 
@@ -85,8 +87,9 @@ impl TableWriter {
     ) -> (Vec<u8>, Vec<usize>) {
         let columns = relation.columns.iter().zip(&rows.columns);
         let columns = columns.map(|(column, values)| ColumnWriter::new(values, &column.kind));
+        let nulls = rows.columns.iter().map(|values| values.nulls()).collect();
         let writer =
-            BatchWriter { options: &self.options, format, rows, columns: columns.collect() };
+            BatchWriter { options: &self.options, format, nulls, columns: columns.collect() };
         let names: usize = relation.columns.iter().map(|column| column.name.len() + 8).sum();
         let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names);
         let ends = (0..rows.len()).map(|row| {
@@ -105,9 +108,10 @@ impl TableWriter {
 }
 
 impl BatchWriter<'_> {
+    #[inline]
     fn is_null(&self, member: &Member, row: usize) -> bool {
         match &member.content {
-            Content::Column(at, _) => self.rows.columns[*at].is_null(row),
+            Content::Column(at, _) => self.nulls[*at].is_some_and(|nulls| nulls.is_null(row)),
             Content::Row(members) => members.iter().all(|member| self.is_null(member, row)),
         }
     }
@@ -201,6 +205,7 @@ impl BatchWriter<'_> {
     }
 
     /// Writes a value that is not NULL, without quotes.
+    #[inline]
     fn write_value(
         &self,
         column: &ColumnWriter<'_>,
@@ -214,8 +219,11 @@ impl BatchWriter<'_> {
             }
             ColumnWriter::Texts(values) => out.extend_from_slice(values.value(row).as_bytes()),
             ColumnWriter::Timestamps(values) => self.write_time(values.value(row), form, out),
+            ColumnWriter::Other(values, Type::Decimal { scale, .. }) => {
+                self.write_decimal(values.as_primitive::<Decimal128Type>().value(row), *scale, out);
+            }
             ColumnWriter::Other(values, kind) => {
-                out.extend_from_slice(self.text_of(scalar(*values, row), kind).as_bytes());
+                out.extend_from_slice(Self::text_of(scalar(*values, row), kind).as_bytes());
             }
         }
     }
@@ -233,20 +241,32 @@ impl BatchWriter<'_> {
         out.extend(form.has_zone.then_some(b'Z'));
     }
 
-    fn text_of(&self, value: Scalar, kind: &Type) -> String {
+    /// The number has no zeros at its end.
+    fn write_decimal(&self, digits: i128, scale: u8, out: &mut Vec<u8>) {
+        let mut buffer = itoa::Buffer::new();
+        let text = buffer.format(digits);
+        let (whole, fraction) = text.split_at(text.len().saturating_sub(scale.into()));
+        let fraction = fraction.trim_end_matches('0');
+        // Most numbers are at least 1, and no multiple of ten.
+        if whole.ends_with(|it: char| it.is_ascii_digit() && (it != '0' || !fraction.is_empty())) {
+            out.extend_from_slice(whole.as_bytes());
+            out.extend((!fraction.is_empty()).then_some(b'.'));
+            return out.extend_from_slice(fraction.as_bytes());
+        }
+        let digits = DecimalDigits::parse(&format!("{text}e-{scale}")).expect("it is a number");
+        let text = match self.options.has_exponents.unwrap_or(self.format == OutputFormat::Json) {
+            true => digits.decimal_text(),
+            false => digits.plain_text(),
+        };
+        out.extend_from_slice(text.as_bytes());
+    }
+
+    fn text_of(value: Scalar, kind: &Type) -> String {
         match value {
             Scalar::Boolean(value) => value.to_string(),
             Scalar::Double(number) => float_text(number, kind),
             Scalar::Bytes(bytes) => STANDARD.encode_to_string(bytes),
             Scalar::Long(millis) if *kind == Type::Time => time_text(millis),
-            Scalar::Decimal(_) => {
-                let digits = DecimalDigits::parse(&shown(&value, kind)).expect("it is a number");
-                let has_exponents = self.options.has_exponents;
-                match has_exponents.unwrap_or(self.format == OutputFormat::Json) {
-                    true => digits.decimal_text(),
-                    false => digits.plain_text(),
-                }
-            }
             value => shown(&value, kind),
         }
     }
@@ -255,8 +275,12 @@ impl BatchWriter<'_> {
 /// Flink also escapes the characters for which Java needs two.
 fn write_json_text(text: &str, out: &mut Vec<u8>) {
     let is_escaped = |it: char| '\u{ffff}' < it || it < ' ' && !"\n\r\t\u{8}\u{c}".contains(it);
-    let is_plain = text.is_ascii() && json_scanner::plain_length(text.as_bytes()) == text.len();
-    if is_plain || !text.contains(is_escaped) {
+    if text.is_ascii() && json_scanner::plain_length(text.as_bytes()) == text.len() {
+        out.push(b'"');
+        out.extend_from_slice(text.as_bytes());
+        return out.push(b'"');
+    }
+    if !text.contains(is_escaped) {
         return write_text(text, OutputFormat::Json, out);
     }
     out.push(b'"');
