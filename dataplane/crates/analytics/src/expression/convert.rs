@@ -83,16 +83,14 @@ pub(crate) fn convert(
             }
         }
         (Type::Decimal { scale: before, .. }, Type::Decimal { precision, scale })
-            if before == scale =>
+            if before == scale
+                && values
+                    .as_primitive::<Decimal128Type>()
+                    .values()
+                    .iter()
+                    .all(|it| fits(*it, *precision)) =>
         {
-            if values
-                .as_primitive::<Decimal128Type>()
-                .values()
-                .iter()
-                .all(|it| fits(*it, *precision))
-            {
-                return Ok(values);
-            }
+            return Ok(values);
         }
         (Type::Real, Type::Double) | (Type::Interval { .. }, Type::Interval { .. }) => {
             return Ok(values);
