@@ -261,6 +261,17 @@ def pages() -> None:
     assert [it["ApplicationName"] for it in after] == names[1:]
 
 
+def missing_source() -> None:
+    """boto3 drops the member with the reason, so the test reads the reply itself."""
+    name, replies = f"typo-{RUN}", []
+    source = {"ResourceARN": "arn:aws:kinesis:us-east-1:000000000000:stream/typo", "RoleARN": ROLE}
+    version_1.create_application(ApplicationName=name, ApplicationCode=CODE.format(least=0), Inputs=[{
+        "NamePrefix": "SOURCE_SQL_STREAM", "KinesisStreamsInput": source, "InputSchema": SCHEMA}])
+    analytics.start_application(ApplicationName=name)
+    analytics.meta.events.register("after-call", lambda http_response, **_: replies.append(http_response.text))
+    wait("the reason", lambda: described(name) and "the stream typo does not exist" in replies[-1])
+
+
 def command_line() -> None:
     done = subprocess.run(["aws", "kinesisanalyticsv2", "list-applications", "--output", "json"],
                           capture_output=True, text=True, check=True)
@@ -271,4 +282,5 @@ version_2()
 snapshots()
 version_1_step_by_step()
 pages()
+missing_source()
 command_line()

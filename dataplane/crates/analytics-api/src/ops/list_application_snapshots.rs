@@ -12,14 +12,14 @@ use super::pages::page;
 use super::{check_request, snapshots};
 use crate::service::AnalyticsService;
 use crate::target::{ApplicationTarget, Call, parse_name};
-use crate::texts::{NAME, SNAPSHOT};
+use crate::texts::{NAME, TOKEN};
 
 shapes! {
     Request {
         ApplicationName: String, Always, NAME;
         Limit: i64, Never, Within(1..=50);
         /// The name of the last snapshot of the page before.
-        NextToken: String, Never, SNAPSHOT;
+        NextToken: String, Never, TOKEN;
     }
 }
 
