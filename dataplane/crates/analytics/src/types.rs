@@ -11,6 +11,7 @@ use arrow_schema::{DataType, Field, Fields};
 pub(crate) const TEXT_LENGTH_MAX: u32 = 65_535;
 /// The length of STRING in Flink SQL.
 pub(crate) const STRING_LENGTH: u32 = 2_147_483_647;
+pub(crate) const STRING: Type = Type::Varchar(STRING_LENGTH);
 /// The precision of all decimals in memory. Results are checked against the precision of their type.
 pub(crate) const DECIMAL_PRECISION: u8 = 38;
 

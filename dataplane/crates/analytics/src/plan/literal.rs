@@ -5,7 +5,7 @@ use sqlparser::ast::{DateTimeField, Expr, Interval, TypedString, Value};
 use super::type_of;
 use crate::error::SqlError;
 use crate::expression::convert::{parse_decimal, parsed};
-use crate::expression::{Expression, datetime};
+use crate::expression::{Expression, Node, datetime};
 use crate::rows::Scalar;
 use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type, Unit};
 
@@ -49,6 +49,14 @@ pub(super) fn literal(value: &Value) -> Result<Expression, SqlError> {
 pub(super) fn text_literal(text: &str) -> Expression {
     let length = u32::try_from(text.chars().count()).unwrap_or(TEXT_LENGTH_MAX).max(1);
     Expression::literal(Type::Varchar(length), Scalar::Text(text.to_owned()))
+}
+
+pub(super) fn long(number: i64) -> Expression {
+    Expression::literal(Type::BigInt, Scalar::Long(number))
+}
+
+pub(super) fn constant_text(value: &Expression) -> Option<&str> {
+    if let Node::Literal(Scalar::Text(text)) = &value.node { Some(text) } else { None }
 }
 
 pub(super) fn boolean_literal(value: bool) -> Expression {

@@ -37,7 +37,7 @@ enum Records {
 impl Records {
     const ALL: [Records; 3] = [Records::Different, Records::SomeLong, Records::Scattered];
 
-    fn texts(self) -> Vec<String> {
+    fn texts(self, count: usize) -> Vec<String> {
         let record = |number: usize| {
             let (length, year) = match self {
                 Records::SomeLong if number % 100 == 50 => (200_000, 2_026),
@@ -48,7 +48,7 @@ impl Records {
             let time = format!("{year}-03-01 00:00:{:02}.{:03}", number / 100, number % 100);
             format!(r#"{{"n": {number}, "k": {key}, "v": "{text}", "ts": "{time}"}}"#)
         };
-        (0..1_000).map(record).collect()
+        (0..count).map(record).collect()
     }
 }
 
@@ -56,6 +56,19 @@ impl Records {
 enum Query {
     Flink(String),
     Kinesis(String),
+}
+
+impl Query {
+    /// A text in each of 400 overlapping windows exceeds the cap with few records. More would take minutes.
+    fn record_count(&self) -> usize {
+        let (Query::Flink(code) | Query::Kinesis(code)) = self;
+        let has = |words: &[&str]| words.iter().any(|word| code.contains(word));
+        if has(&["HOP(", "CUMULATE("]) && has(&["MAX(", "MIN(", "LAST_VALUE("]) {
+            60
+        } else {
+            1_000
+        }
+    }
 }
 
 /// Each query returns one text. A filter then drops it, so that the test needs little disk.
@@ -162,7 +175,8 @@ fn prepare(query: &Query) -> (Application, InputSchema, Vec<Rows>) {
 /// Returns the error with which the application stopped.
 fn run(query: &Query, records: Records) -> Result<(), StateError> {
     eprintln!("{records:?}: {query:?}");
-    let ((application, schema, tables), texts) = (prepare(query), records.texts());
+    let ((application, schema, tables), texts) =
+        (prepare(query), records.texts(query.record_count()));
     let record = |(number, text): (i64, _)| Record {
         time: number,
         data: String::as_bytes(text),

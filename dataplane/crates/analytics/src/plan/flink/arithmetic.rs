@@ -3,12 +3,12 @@
 use sqlparser::ast::BinaryOperator;
 
 use super::cast::converted;
-use super::time::long;
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
 use crate::expression::{Expression, Node, number};
 use crate::plan::bind::Binder;
+use crate::plan::literal::long;
 use crate::plan::operation::{binary, convert, is_time};
 use crate::rows::Scalar;
 use crate::time::DAY_MILLIS;

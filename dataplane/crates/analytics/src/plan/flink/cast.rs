@@ -2,8 +2,6 @@
 
 use sqlparser::ast::{CastKind, CharacterLength, DataType, ExactNumberInfo, Expr};
 
-use super::function::STRING;
-use super::time::long;
 use crate::error::SqlError;
 use crate::expression::convert::{Conversion, can_cast_flink};
 use crate::expression::flink::time::DATE_FORMAT;
@@ -11,9 +9,9 @@ use crate::expression::{Expression, Node, number};
 use crate::output::TimeForm;
 use crate::plan::bind::Binder;
 use crate::plan::call::SAME;
-use crate::plan::literal::text_literal;
+use crate::plan::literal::{long, text_literal};
 use crate::plan::type_of;
-use crate::types::{STRING_LENGTH, Type};
+use crate::types::{STRING, STRING_LENGTH, Type};
 
 /// The precision of DECIMAL without one.
 const DECIMAL_DEFAULT: u8 = 10;

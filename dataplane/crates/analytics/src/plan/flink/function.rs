@@ -3,7 +3,7 @@
 use sqlparser::ast::{Expr, TrimWhereField};
 
 use super::arithmetic::as_time;
-use super::time::{long, part_of_time};
+use super::time::part_of_time;
 use crate::error::{SqlError, count};
 use crate::expression::flink::json::{JSON_VALUE, parse_path};
 use crate::expression::flink::number::{ROUND, TRUNCATE};
@@ -11,15 +11,13 @@ use crate::expression::flink::regex::{self, JavaPatterns};
 use crate::expression::flink::text as flink;
 use crate::expression::{Expression, Function, Node, compare, text};
 use crate::plan::bind::Binder;
-use crate::plan::literal::text_literal;
+use crate::plan::literal::{constant_text, long, text_literal};
 use crate::plan::operation::{
     ArgumentKind, argument, balanced, boolean, both, checked_size, choice, comparison, joined,
     negate_if, prefer_float,
 };
 use crate::rows::Scalar;
-use crate::types::{STRING_LENGTH, Type};
-
-pub(super) const STRING: Type = Type::Varchar(STRING_LENGTH);
+use crate::types::{STRING, Type};
 
 /// Functions whose arguments are texts and integers.
 const FUNCTIONS: &[(&str, &[ArgumentKind], usize, &Function, Type)] = &[
@@ -224,10 +222,6 @@ impl Binder<'_> {
         }
         Ok(())
     }
-}
-
-pub(super) fn constant_text(value: &Expression) -> Option<&str> {
-    if let Node::Literal(Scalar::Text(text)) = &value.node { Some(text) } else { None }
 }
 
 /// A call whose result is not longer than its first argument.

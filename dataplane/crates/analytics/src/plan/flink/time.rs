@@ -3,7 +3,6 @@
 use sqlparser::ast::{DateTimeField, Expr};
 
 use super::cast::converted;
-use super::function::{STRING, constant_text};
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
 use crate::expression::datetime::{self, Compiled};
@@ -11,17 +10,13 @@ use crate::expression::flink::time as flink;
 use crate::expression::{Expression, Node, number};
 use crate::plan::bind::Binder;
 use crate::plan::call::SAME;
-use crate::plan::literal::{text_literal, unit_of};
+use crate::plan::literal::{constant_text, long, text_literal, unit_of};
 use crate::plan::operation::{ArgumentKind, argument, convert, extract, is_time};
 use crate::rows::Scalar;
 use crate::time::{Formatter, Pattern};
-use crate::types::{Type, Unit};
+use crate::types::{STRING, Type, Unit};
 
 const SQL_PATTERN: &str = "yyyy-MM-dd HH:mm:ss";
-
-pub(super) fn long(number: i64) -> Expression {
-    Expression::literal(Type::BigInt, Scalar::Long(number))
-}
 
 /// `EXTRACT(unit FROM time)`, which is a whole number.
 pub(super) fn part_of_time(
