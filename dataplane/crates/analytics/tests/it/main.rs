@@ -21,7 +21,7 @@ const STATE_BYTES_MAX: usize = 8 << 20;
 /// For the batches on their way from one operator to the next.
 const BATCHES_BYTES_MAX: usize = 56 << 20;
 /// The number of combinations of a query and records in an ordinary run. A long run has all.
-const SAMPLE: usize = 20;
+const SAMPLE: usize = 12;
 
 /// The records that the queries read.
 #[derive(Clone, Copy, Debug)]
