@@ -1474,6 +1474,11 @@ spec:
                     description: Why the analysis does not go on. Not set while it does.
                     nullable: true
                     type: string
+                  leftOut:
+                    description: What the recording of the camera lacks since its connection began, such as sound with another codec.
+                    items:
+                      type: string
+                    type: array
                   observedGeneration:
                     description: The generation of the spec that the pod carries out.
                     format: int64

@@ -23,7 +23,7 @@ pub(crate) struct Budgets {
     pub(crate) events: usize,
     /// For records that were read but not delivered.
     pub(crate) delivery: usize,
-    /// For fragments that are converted for players, and as much for those from warm storage.
+    /// For fragments that are converted for players, and as much for video that waits for clients.
     playback: usize,
 }
 
@@ -39,8 +39,8 @@ impl Budgets {
         Budgets::within(limit_mib().map_or(STANDARD_MIB, |limit| limit.min(STANDARD_MIB)))
     }
 
-    pub(crate) fn playback_kib(self) -> u32 {
-        u32::try_from(self.playback << 10).unwrap_or(u32::MAX)
+    pub(crate) fn video_memory(self) -> video_api::VideoMemory {
+        video_api::VideoMemory::new(u32::try_from(self.playback << 10).unwrap_or(u32::MAX))
     }
 
     fn within(limit_mib: usize) -> Budgets {

@@ -7,6 +7,9 @@ use std::time::Duration;
 
 use aws_protocol::dispatch::CORS_HEADERS;
 use aws_protocol::{Encoding, RequestId};
+use aws_service::MediaReply;
+use bytes::Bytes;
+use futures_util::stream::BoxStream;
 use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -15,7 +18,7 @@ use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use prometheus_client::registry::Registry;
 use telemetry::Readiness;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::{Notify, Semaphore, oneshot};
 
 use crate::accounts::Accounts;
 use crate::services;
@@ -88,6 +91,31 @@ struct ClientInfo {
 struct Connection {
     peer: ClientInfo,
     disconnect: Arc<Notify>,
+}
+
+impl Connection {
+    /// Closes the connection if the signal comes.
+    fn close_on(&self, signal: oneshot::Receiver<()>) {
+        let disconnect = Arc::clone(&self.disconnect);
+        tokio::spawn(async move {
+            if signal.await.is_ok() {
+                disconnect.notify_one();
+            }
+        });
+    }
+
+    fn send_media(
+        &self,
+        MediaReply { content_type, length, pieces, disconnect }: MediaReply,
+        body: impl FnOnce(BoxStream<'static, Bytes>) -> ReplyBody,
+    ) -> Response<ReplyBody> {
+        self.close_on(disconnect);
+        let mut response = typed(content_type, body(pieces));
+        if let Some(length) = length {
+            response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
+        }
+        response
+    }
 }
 
 #[derive(Clone)]
@@ -249,7 +277,7 @@ impl Server {
             _ if VideoEndpoint::serves(&method, &path) => {
                 self.video.respond(request, connection).await
             }
-            _ => match SignalingEndpoint::role(&method, &path) {
+            _ => match SignalingEndpoint::role(&request) {
                 Some(role) => self.signaling.respond(role, request, connection).await,
                 None => self.endpoint.respond(request, connection).await,
             },

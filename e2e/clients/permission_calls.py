@@ -124,9 +124,9 @@ class Api:
             SigV4Auth(credentials, "kinesisvideo", REGION).add_auth(request)
             more = {"transfer-encoding": "chunked"}
         else:
-            role = operation.removeprefix("ConnectAs").lower()
-            query = {"X-Amz-ChannelARN": self.arns["door"], "X-Amz-ClientId": key}
-            request = AWSRequest("GET", f"{self.endpoint}/signaling/{role}", params=query)
+            client = "MASTER" if operation == "ConnectAsMaster" else key
+            query = {"X-Amz-ChannelARN": self.arns["door"], "X-Amz-ClientId": client}
+            request = AWSRequest("GET", f"{self.endpoint}/", params=query)
             SigV4QueryAuth(credentials, "kinesisvideo", REGION, expires=299).add_auth(request)
             more = {"connection": "upgrade", "upgrade": "websocket", "sec-websocket-version": "13"}
             more["sec-websocket-key"] = "A" * 22 + "=="

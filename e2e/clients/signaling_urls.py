@@ -24,12 +24,13 @@ def main(endpoint: str, name: str, role: str, addresses: list[str]) -> None:
         arn = video.describe_signaling_channel(ChannelName=name)["ChannelInfo"]["ChannelARN"]
     wanted = {"Protocols": ["WSS"], "Role": role}
     found = video.get_signaling_channel_endpoint(ChannelARN=arn, SingleMasterChannelEndpointConfiguration=wanted)
-    path = found["ResourceEndpointList"][0]["ResourceEndpoint"].split("/", 3)[3]
+    # AWS's library for Android fails with a path.
+    assert found["ResourceEndpointList"][0]["ResourceEndpoint"].count("/") == 2, found
     parameters = {"X-Amz-ChannelARN": arn} | ({"X-Amz-ClientId": CLIENT} if role == "VIEWER" else {})
     signer = SigV4QueryAuth(session.get_credentials(), "kinesisvideo", session.region_name, expires=299)
     urls = []
     for address in addresses:
-        request = AWSRequest(method="GET", url=f"http://{address}/{path}", params=parameters)
+        request = AWSRequest(method="GET", url=f"http://{address}/", params=parameters)
         signer.add_auth(request)
         urls.append(request.url.replace("http:", "ws:", 1))
     print(json.dumps(urls))

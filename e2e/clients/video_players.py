@@ -11,7 +11,9 @@ import time
 from pathlib import Path
 
 from video_cases import Server
-from video_client import ffmpeg
+from video_client import client, ffmpeg, put_media
+from video_playback import Recording
+from video_samples import AAC, Media, encode, h264
 
 SECONDS = 12
 # The test picture has its second in large digits, in this area.
@@ -32,6 +34,17 @@ def read_second(screenshot: str) -> int:
     digits = ffmpeg(*PICTURES, "-vf", f"framestep=25,{DIGITS}", "-f", "rawvideo", "-")
     differences = [sum(abs(a - b) for a, b in zip(shown, digits[second * len(shown):])) for second in range(SECONDS)]
     return differences.index(min(differences))
+
+
+def with_gap(endpoint: str) -> Recording:
+    """The producer was away for a minute in the middle."""
+    sound = encode(f"-f lavfi -i sine=sample_rate=48000:duration={SECONDS}", AAC)
+    media = encode(*PICTURES, h264(50)).with_audio(sound)
+    halves = [Media(media.tracks, [it for it in media.frames if (it.time_ms < 6000) == is_first]) for is_first in (True, False)]
+    recording = Recording(endpoint, "gap")
+    client("kinesisvideo", endpoint).create_stream(**recording.stream, DataRetentionInHours=1)
+    put_media(endpoint, "gap", [halves[0].body(), halves[1].shifted(60_000).body()], time.time())
+    return recording
 
 
 def main() -> None:
@@ -60,6 +73,7 @@ def main() -> None:
     for kind, url in [
         ("hls", hls["HLSStreamingSessionURL"]),
         ("dash", dash["DASHStreamingSessionURL"]),
+        ("dash", with_gap(endpoint).dash()),
     ]:
         command = ["node", "player.mjs", kind, url]
         done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=90)

@@ -14,12 +14,12 @@ const MESSAGE_MAX: Duration = Duration::from_secs(30);
 pub struct SignalingPeer(pub WebSocket<TcpStream>);
 
 impl SignalingPeer {
-    /// Connects to a signed URL, such as `ws://127.0.0.1:4567/signaling/master?...`.
+    /// Connects to a signed URL, such as `ws://127.0.0.1:4567/?X-Amz-ChannelARN=...`.
     ///
     /// # Errors
     /// The server does not accept the connection.
     pub fn connect(url: &str) -> anyhow::Result<SignalingPeer> {
-        let address = url.split('/').nth(2).unwrap_or_default();
+        let address = url.split(['/', '?']).nth(2).unwrap_or_default();
         let socket = TcpStream::connect(address)?;
         socket.set_read_timeout(Some(MESSAGE_MAX))?;
         Ok(SignalingPeer(client(url, socket)?.0))

@@ -38,6 +38,7 @@ fuzz_target!(
         let video = Track { codec_private: header.to_vec(), ..parsed.tracks[0].clone() };
         let audio = Track { kind: TrackKind::Audio, codec_id: "A_AAC".to_owned(), ..video.clone() };
         damage(&mut parsed.tracks[0].codec_private, &in_header);
+        damage(&mut bytes[..parsed.frames[0].bytes.start], &in_header);
         damage(&mut bytes[parsed.frames[0].bytes.start..], &in_frames);
         for track in [&video, &audio, &parsed.tracks[0]] {
             let Ok(codec) = Codec::of(track) else { continue };
@@ -46,7 +47,9 @@ fuzz_target!(
         }
         let frames = parsed.frames[..2].to_vec();
         let _ = sound::decode(&Fragment { tracks: vec![audio], frames, tags: Vec::new() }, &bytes, |_, _| {});
-        let _ = pictures::decode(&parsed, &bytes, |_, _| true, |shown| {
+        let Ok(video) = pictures::VideoFragment::parse(bytes, 0) else { return };
+        let times = parsed.frames.iter().map(|frame| frame.time_ms).collect();
+        let _ = pictures::decode(&video.into(), &times, |shown| {
             let pictures::Picture { width, height, y, .. } = shown.picture;
             assert_eq!(y.len(), width * height);
         });

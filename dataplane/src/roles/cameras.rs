@@ -1,11 +1,11 @@
 //! The cameras of video streams. Each has a task that fetches its media, stores it like that of a producer, and connects again
 //! whenever the connection ends.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use camera::{Camera, CameraError, CameraSettings, Credentials, Transport};
+use camera::{Camera, CameraError, CameraSettings, Credentials, Omission, Transport};
 use catalog::StreamUid;
 use delivery::{MissingSecret, Secrets};
 use futures_util::future::join_all;
@@ -38,6 +38,8 @@ pub(crate) struct CameraStatus {
     /// The reason why the last connection ended.
     pub(crate) last_error: Option<String>,
     pub(crate) key_frame_distance: Option<Duration>,
+    /// What the recording lacks since the last connection began.
+    pub(crate) omissions: BTreeSet<Omission>,
 }
 
 /// The cameras that this process fetches media from.
@@ -194,9 +196,9 @@ impl Recorder {
                 Ok(fragment) => self.store(&fragment).await?,
                 Err(error) => break Err(error.into()),
             }
-            self.report(camera.key_frame_distance());
+            self.report(&camera);
         };
-        if let Some(rest) = camera.finish() {
+        for rest in camera.finish() {
             self.store(&rest).await?;
         }
         ended
@@ -222,6 +224,7 @@ impl Recorder {
             },
             fragment_length: Duration::from_secs(seconds.into()),
             has_audio: rtsp.video_only != Some(true),
+            clock: Arc::new(SystemClock),
         })
     }
 
@@ -255,7 +258,8 @@ impl Recorder {
     }
 
     /// Records that media arrives.
-    fn report(&self, key_frame_distance: Option<Duration>) {
+    fn report(&self, camera: &Camera) {
+        let key_frame_distance = camera.key_frame_distance();
         let mut status = self.status.lock();
         let name = &self.stream.name;
         if status.connected_since.is_none() {
@@ -271,6 +275,10 @@ impl Recorder {
             );
         }
         status.key_frame_distance = key_frame_distance;
+        for omission in camera.omissions().difference(&status.omissions) {
+            tracing::warn!(video_stream = %name, "the recording of the camera is not complete: {omission}");
+        }
+        status.omissions.clone_from(camera.omissions());
     }
 }
 

@@ -143,10 +143,12 @@ impl Pod {
                 fragments: status.fragments,
                 detections: status.detections,
                 last_error: status.error.map(|it| it.chars().take(ERROR_CHARS_MAX).collect()),
+                left_out: self.tasks.omissions(stream.uid),
             };
             let patch = json!({ "analysis": progress });
-            let state =
-                |it: &VideoAnalysisProgress| (it.observed_generation, it.last_error.clone());
+            let state = |it: &VideoAnalysisProgress| {
+                (it.observed_generation, it.last_error.clone(), it.left_out.clone())
+            };
             self.reporter.report(resource, progress, state, patch).await;
         }
         self.reporter.retain(|resource| assigned.iter().any(|(name, _)| name == resource));

@@ -79,6 +79,13 @@ impl VideoTasks {
         Some(status)
     }
 
+    /// What the recording of a video stream's camera lacks.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn omissions(&self, stream: StreamUid) -> Vec<String> {
+        let omissions = self.cameras.status(stream).unwrap_or_default().omissions;
+        omissions.iter().map(ToString::to_string).collect()
+    }
+
     pub(crate) async fn stop(&mut self) {
         join_all(self.analyses.drain().map(|(_, (_, analysis))| analysis.stop(None))).await;
         self.cameras.stop().await;

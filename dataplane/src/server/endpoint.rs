@@ -79,20 +79,11 @@ impl Endpoint {
                 typed(call.encoding.content_type(), ReplyBody::whole(reply, Some(memory)))
             }
             Ok(Outcome::Events(EventStream { events, disconnect }, revoked)) => {
-                let connection = connection.clone();
-                tokio::spawn(async move {
-                    if disconnect.await.is_ok() {
-                        connection.disconnect.notify_one();
-                    }
-                });
+                connection.close_on(disconnect);
                 typed(event_stream::CONTENT_TYPE, ReplyBody::Revocable(events, revoked))
             }
-            Ok(Outcome::Media(MediaReply { content_type, length, pieces }, revoked)) => {
-                let mut response = typed(content_type, ReplyBody::Revocable(pieces, revoked));
-                if let Some(length) = length {
-                    response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
-                }
-                response
+            Ok(Outcome::Media(media, revoked)) => {
+                connection.send_media(media, |pieces| ReplyBody::Revocable(pieces, revoked))
             }
             Err(refusal) => error(&refusal, call.service.status(refusal.code), call.encoding),
         }

@@ -70,7 +70,7 @@ impl VideoEndpoint {
         connection: &Connection,
     ) -> Response<ReplyBody> {
         if let Some(page) = page(request.uri().path()) {
-            return self.play(page, request.uri().query().unwrap_or_default()).await;
+            return self.play(page, request.uri().query().unwrap_or_default(), connection).await;
         }
         let response = self.put_media(request, connection).await;
         response.unwrap_or_else(|refusal| {
@@ -78,13 +78,13 @@ impl VideoEndpoint {
         })
     }
 
-    async fn play(&self, page: &str, query: &str) -> Response<ReplyBody> {
+    async fn play(&self, page: &str, query: &str, connection: &Connection) -> Response<ReplyBody> {
         let service = session_account(query).and_then(|account| self.accounts.video(&account));
         let Some(service) = service else {
             return plain(StatusCode::FORBIDDEN, "The streaming session token is not valid.\n");
         };
         match service.play(page, query).await {
-            Ok(played) => typed(played.content_type, ReplyBody::whole(played.body, played.memory)),
+            Ok(media) => connection.send_media(media, ReplyBody::Events),
             Err(refusal) => plain(refusal.status, refusal.message + "\n"),
         }
     }

@@ -1,16 +1,19 @@
 //! Kinesis Video Streams of a namespace.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use aws_service::{Authorizer, Identity};
 use catalog_kube::{MediaStreams, Streams, VideoNamespace, VideoStreams};
 use resource_rules::names::account_id;
-use video_api::{Buckets, VideoOptions, VideoService};
+use video_api::{Buckets, VideoMemory, VideoOptions, VideoService};
 use video_catalog::SessionKey;
 
 use crate::budgets::Budgets;
 use crate::roles::groups::find_shard;
 use crate::services::Shared;
+
+/// The limit of the container applies to all namespaces together.
+static MEMORY: LazyLock<VideoMemory> = LazyLock::new(|| Budgets::of_pod().video_memory());
 
 /// Creates the service for the video streams of a namespace. `url` is the one that GetDataEndpoint returns.
 pub(crate) fn of_namespace(
@@ -32,7 +35,7 @@ pub(crate) fn of_namespace(
         clock: Arc::clone(&shared.clock),
         identity: Identity { region: shared.region.clone(), account: account_id(namespace) },
         random: rand::random,
-        playback_kib: Budgets::of_pod().playback_kib(),
+        memory: MEMORY.clone(),
         endpoint: Arc::new(move || url.clone()),
         session_key: Arc::new(move |stream| {
             let purpose = format!("video sessions of {of}/{:016x}", stream.uid.0);

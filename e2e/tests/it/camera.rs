@@ -99,8 +99,12 @@ fn a_camera_is_recorded_and_played_also_after_it_was_away() {
     let times = times(session["HLSStreamingSessionURL"].as_str().unwrap());
     assert!(25 <= times.len() && times.is_sorted(), "{times:?}");
     assert!(0.9 < times.last().unwrap() - times[0], "{times:?}");
-    // G.711 plays in clips only.
+    // Players get the pictures without G.711, and clips have both.
     wait("media arrives over UDP", || has_logged(&format!("{stored}yard")));
+    let session =
+        post(leat.address(), "/getHLSStreamingSessionURL", &json!({"StreamName": "yard"}));
+    let session: Value = serde_json::from_slice(&session).unwrap();
+    assert!(!self::times(session["HLSStreamingSessionURL"].as_str().unwrap()).is_empty());
     let now = SystemClock.now().0 / 1000;
     let range = json!({"StartTimestamp": now - 3600, "EndTimestamp": now + 1});
     let selector = json!({"FragmentSelectorType": "SERVER_TIMESTAMP", "TimestampRange": range});

@@ -16,6 +16,11 @@ fn connect(leat: &Leat, channel: &str, role: &str, id: Option<&str>) -> Signalin
     });
     let endpoint = call(leat, "/getSignalingChannelEndpoint", &request);
     let endpoint = endpoint["ResourceEndpointList"][0]["ResourceEndpoint"].as_str().unwrap();
+    assert_eq!(endpoint, format!("ws://{}", leat.address()));
+    connect_to(&format!("{endpoint}/"), channel, id)
+}
+
+fn connect_to(endpoint: &str, channel: &str, id: Option<&str>) -> SignalingPeer {
     let id = id.map(|id| format!("&X-Amz-ClientId={id}")).unwrap_or_default();
     let url = format!(
         "{endpoint}?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-ChannelARN={}{id}&X-Amz-Credential=\
@@ -87,8 +92,9 @@ fn viewers_and_masters_of_a_channel_reach_each_other() {
     assert_eq!(receive_status(&mut viewer, "8"), "InvalidArgumentException");
     viewer.0.send(Message::text("no JSON")).unwrap();
 
-    // A second master takes over.
-    let mut second = connect(&leat, &channel, "MASTER", None);
+    // A second master takes over, at the endpoint with a path. There, the id does not tell the role.
+    let with_path = format!("ws://{}/signaling/master", leat.address());
+    let mut second = connect_to(&with_path, &channel, Some("camera"));
     assert_eq!(master.receive(), None);
     viewer.send(&json!({"action": "ICE_CANDIDATE", "messagePayload": "aWNl"}));
     assert_eq!(second.receive().unwrap()["messageType"], "ICE_CANDIDATE");
@@ -96,8 +102,8 @@ fn viewers_and_masters_of_a_channel_reach_each_other() {
     // The server ends the connection, because the message is too long.
     let mut other = connect(&leat, &channel, "VIEWER", Some("laptop"));
     let _ = other.0.send(Message::text("x".repeat(64 << 10)));
-    while other.0.read().is_ok_and(|message| message.is_ping()) {}
-    assert!(other.0.send(Message::text("x")).is_err());
+    let closed = std::iter::from_fn(|| other.0.read().ok()).find(Message::is_close);
+    assert!(matches!(closed, Some(Message::Close(Some(frame))) if u16::from(frame.code) == 1009));
 
     call(&leat, "/deleteSignalingChannel", &json!({"ChannelARN": channel}));
     assert_eq!((viewer.receive(), second.receive()), (None, None));

@@ -74,6 +74,84 @@ fn loud_sound_and_silence_are_reported() {
 }
 
 #[test]
+fn unusual_video_gives_the_pictures_of_ffmpeg() {
+    let events = video_stream("events", "shardCount: 1").replace("VideoStream", "Stream");
+    let spec = "retentionHours: 1, detectors: [{name: eye, motion: {}, stream: {name: events}}]";
+    let directory = tempfile::tempdir().unwrap();
+    let leat = leat_with(directory.path(), &(events + &video_stream("watched", spec)));
+    succeeds(&mut script("video_pictures.py", &leat));
+}
+
+#[test]
+fn players_that_do_not_read_stop_no_others() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    succeeds(&mut script("video_stalled.py", &leat));
+}
+
+#[test]
+fn cameras_with_faults_lose_no_picture() {
+    let port = e2e::free_port().unwrap();
+    let names = String::from_utf8(python("video_cameras.py").output().unwrap().stdout).unwrap();
+    let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: camera}\n\
+                  stringData: {user: admin, password: secret}\n";
+    let cameras = names.split_whitespace().map(|name| {
+        let spec = format!(
+            "retentionHours: 1, ingest: {{rtsp: {{url: 'rtsp://127.0.0.1:{port}/{name}', fragmentSeconds: 1, \
+             credentials: {{usernameRef: {{name: camera, key: user}}, passwordRef: {{name: camera, key: password}}}}}}}}"
+        );
+        video_stream(name, &spec)
+    });
+    let directory = tempfile::tempdir().unwrap();
+    let leat = leat_with(directory.path(), &(secret.to_owned() + &cameras.collect::<String>()));
+    succeeds(script("video_cameras.py", &leat).arg(port.to_string()));
+    let log = leat.stop().unwrap();
+    for (camera, text) in [
+        ("opus", "its codec is OPUS"),
+        ("refused-sound", "does not start it"),
+        ("damaged-sound", "damaged packets of sound"),
+        ("paused-g711", "has silence there"),
+    ] {
+        let is_it = |line: &str| line.contains(text) && line.ends_with(camera);
+        assert!(log.lines().any(is_it), "{camera}: {log}");
+    }
+    assert!(!log.contains("password") && !log.contains("packets of video"), "{log}");
+}
+
+#[test]
+fn tags_leave_the_version_alone() {
+    let directory = tempfile::tempdir().unwrap();
+    let start = Start::on(directory.path());
+    let call = |leat: &Leat, path: &str, request: Value| -> Value {
+        serde_json::from_slice(&post(leat.address(), path, &request)).unwrap()
+    };
+    let versions = |leat: &Leat| {
+        let stream = call(leat, "/describeStream", json!({"StreamName": "gate"}));
+        let channel = call(leat, "/describeSignalingChannel", json!({"ChannelName": "door"}));
+        [stream["StreamInfo"]["Version"].clone(), channel["ChannelInfo"]["Version"].clone()]
+    };
+    let leat = Leat::start(&start).unwrap();
+    call(&leat, "/createStream", json!({"StreamName": "gate"}));
+    let door =
+        &call(&leat, "/createSignalingChannel", json!({"ChannelName": "door"}))["ChannelARN"];
+    let before = versions(&leat);
+    call(&leat, "/tagStream", json!({"StreamName": "gate", "Tags": {"a": "1"}}));
+    call(&leat, "/TagResource", json!({"ResourceARN": door, "Tags": [{"Key": "a", "Value": "1"}]}));
+    leat.stop().unwrap();
+
+    let leat = Leat::start(&start).unwrap();
+    assert_eq!(versions(&leat), before);
+    call(&leat, "/updateStream", json!({"StreamName": "gate", "CurrentVersion": before[0]}));
+    call(
+        &leat,
+        "/updateSignalingChannel",
+        json!({"ChannelARN": door, "CurrentVersion": before[1]}),
+    );
+    let after = versions(&leat);
+    assert!(after[0] != before[0] && after[1] != before[1], "{after:?}");
+}
+
+#[test]
 fn all_operations_of_boto3_get_an_answer() {
     let directory = tempfile::tempdir().unwrap();
     let leat = Leat::start(&Start::on(directory.path())).unwrap();
@@ -329,7 +407,7 @@ mod browsers {
     fn browsers_show_the_right_pictures_with_sound() {
         let directory = tempfile::tempdir().unwrap();
         let leat = Leat::start(&Start::on(directory.path())).unwrap();
-        succeeds(python("video_players.py").arg(leat.endpoint()));
+        succeeds(&mut script("video_players.py", &leat));
     }
 
     #[test]

@@ -134,7 +134,7 @@ const DEPENDENCIES: &[(&str, &[&str])] = &[
     ("kinesis-client", &["auth", "model"]),
     ("load-generator", &["kinesis-client", "model"]),
     ("media", &[]),
-    ("camera", &["media"]),
+    ("camera", &["media", "model"]),
     ("decoder-process", &["media", "pictures", "sound"]),
     ("pictures", &["media"]),
     ("sound", &["media"]),

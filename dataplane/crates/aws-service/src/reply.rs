@@ -24,6 +24,8 @@ pub struct MediaReply {
     /// The size of all pieces, if it is known.
     pub length: Option<u64>,
     pub pieces: Pin<Box<dyn Stream<Item = Bytes> + Send>>,
+    /// As in [`EventStream`].
+    pub disconnect: oneshot::Receiver<()>,
 }
 
 impl IntoReply for MediaReply {

@@ -1,73 +1,60 @@
 //! The connection to a camera.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
 
-use futures_util::StreamExt;
-use media::{Limits, Track};
-use retina::PacketContext;
-use retina::client::{
-    Demuxed, InitialTimestampPolicy, PlayOptions, Session, SessionOptions, SetupOptions, Stream,
-    TcpTransportOptions, UdpTransportOptions,
-};
-use retina::codec::{CodecItem, FrameFormat};
-use tokio::time::{Instant, timeout, timeout_at};
+use model::Clock;
+use tokio::time::{Instant, timeout_at};
+use url::Url;
 
-use crate::clock::CameraClock;
-use crate::error::CameraError;
-use crate::fragments::{Fragments, Picture};
-use crate::limits::{CONNECT_MAX, KEY_FRAME_MAX, SILENCE_MAX};
-use crate::tracks;
+use crate::error::{CameraError, quoted};
+use crate::limits::{KEY_FRAME_MAX, REDIRECTS_MAX, SILENCE_MAX};
+use crate::omission::Omission;
+use crate::recorder::Recorder;
+use crate::rtp::Sequencer;
+use crate::rtsp::{OpenError, Session};
+use crate::settings::{CameraSettings, Credentials};
+use crate::sound::SoundPackets;
 
-/// The settings of a camera.
-#[derive(Clone)]
-pub struct CameraSettings {
-    /// As in `rtsp://camera:554/stream1`.
-    pub url: String,
-    pub credentials: Option<Credentials>,
-    pub transport: Transport,
-    /// A fragment ends at the first key frame after this time.
-    pub fragment_length: Duration,
-    pub has_audio: bool,
-}
-
-#[derive(Clone)]
-pub struct Credentials {
-    pub username: String,
-    pub password: String,
-}
-
-/// How the media is sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Transport {
-    /// In the RTSP connection.
-    Tcp,
-    /// In separate datagrams.
-    Udp,
-}
+/// The position of the video in the session.
+const VIDEO: usize = 0;
 
 /// A camera that sends media.
 pub struct Camera {
-    frames: Demuxed,
-    /// The index of the video in the camera's list.
-    video_at: usize,
-    video: Option<Track>,
-    clock: CameraClock,
-    fragments: Fragments,
+    session: Session,
+    recorder: Recorder,
+    clock: Arc<dyn Clock>,
     connected: Instant,
     last_picture: Instant,
-    last_key_ms: Option<i64>,
-    key_frame_distance: Option<Duration>,
-    has_credentials: bool,
 }
 
 impl Camera {
-    /// Connects, and starts the video and the audio.
+    /// Connects, and starts the video and the audio. It follows redirects, and goes on without audio that does not start.
     ///
     /// # Errors
     /// See [`CameraError`].
     pub async fn connect(settings: &CameraSettings) -> Result<Camera, CameraError> {
-        let connected = timeout(CONNECT_MAX, Box::pin(open(settings))).await;
-        connected.unwrap_or(Err(CameraError::NoResponse))
+        let first = Url::parse(&settings.url);
+        let first = first.map_err(|error| CameraError::InvalidUrl(error.to_string()))?;
+        let (mut url, mut refused_sound) = (first.clone(), None);
+        for _ in 0..=REDIRECTS_MAX {
+            let is_other_host = url.host() != first.host();
+            let credentials = settings.credentials.clone().filter(|_| !is_other_host);
+            let credentials = take_credentials(&mut url)?.or(credentials);
+            let had_sound = refused_sound.is_none();
+            match open(settings, &url, credentials, &mut refused_sound).await {
+                Ok(camera) => return Ok(camera),
+                Err(OpenError::Redirect(location)) => url = location,
+                Err(OpenError::Failed(_)) if had_sound && refused_sound.is_some() => {}
+                Err(OpenError::Failed(CameraError::NoCredentials)) if is_other_host => {
+                    let host = quoted(url.host_str().unwrap_or_default());
+                    return Err(CameraError::CredentialsForOtherHost(host));
+                }
+                Err(OpenError::Failed(error)) => return Err(error),
+            }
+        }
+        Err(CameraError::TooManyRedirects)
     }
 
     /// Waits for the next complete fragment, which is a Matroska document.
@@ -79,125 +66,99 @@ impl Camera {
     /// Dropping the future loses no media.
     pub async fn next_fragment(&mut self) -> Result<Vec<u8>, CameraError> {
         loop {
-            let next = timeout_at(self.last_picture + SILENCE_MAX, self.frames.next()).await;
-            let next = next.map_err(|_| CameraError::Silent)?.ok_or(CameraError::Ended)?;
-            let item = next.map_err(|error| CameraError::of(&error, self.has_credentials))?;
-            if let Some(fragment) = self.add(item)? {
+            if let Some(fragment) = self.recorder.complete.pop_front() {
                 return Ok(fragment);
+            }
+            let deadline = self.last_picture + SILENCE_MAX;
+            let next = timeout_at(deadline, self.session.next_packet()).await;
+            let (track, packet) = next.map_err(|_| CameraError::Silent)??;
+            let pictures = self.recorder.pictures;
+            let now_ms = i64::try_from(self.clock.now().0).unwrap_or(0);
+            match track {
+                VIDEO => self.recorder.add_video(&packet, now_ms)?,
+                _ => self.recorder.add_sound(&packet, now_ms),
+            }
+            if pictures < self.recorder.pictures {
+                self.last_picture = Instant::now();
+            }
+            if !self.recorder.has_key_frame() && KEY_FRAME_MAX < self.connected.elapsed() {
+                return Err(CameraError::NoKeyFrame);
             }
         }
     }
 
-    /// Ends the connection. Returns the frames after the last fragment.
-    #[must_use]
-    pub fn finish(mut self) -> Option<Vec<u8>> {
-        self.fragments.finish()
+    /// Ends the connection. Returns the remaining fragments.
+    pub fn finish(mut self) -> impl Iterator<Item = Vec<u8>> {
+        self.recorder.finish();
+        self.recorder.complete.into_iter()
     }
 
     /// The time between the last two key frames.
     #[must_use]
     pub fn key_frame_distance(&self) -> Option<Duration> {
-        self.key_frame_distance
+        self.recorder.key_frame_distance
     }
 
-    fn add(&mut self, item: CodecItem) -> Result<Option<Vec<u8>>, CameraError> {
-        let camera_ms = |time: retina::Timestamp| (time.elapsed_secs() * 1000.0).round() as i64;
-        match item {
-            CodecItem::VideoFrame(frame) => {
-                self.last_picture = Instant::now();
-                if frame.has_new_parameters() || self.video.is_none() {
-                    self.video = tracks::video(&self.frames.streams()[self.video_at]);
-                }
-                let Some(video) = &self.video else { return Ok(None) };
-                let is_key =
-                    tracks::is_key_frame(video, frame.is_random_access_point(), frame.data());
-                let (time, arrived) = (camera_ms(frame.timestamp()), arrival_ms(frame.start_ctx()));
-                let time_ms = self.clock.picture(time, arrived, is_key)?;
-                if is_key {
-                    let distance = self.last_key_ms.replace(time_ms).map(|last| time_ms - last);
-                    let distance = distance.and_then(|distance| u64::try_from(distance).ok());
-                    self.key_frame_distance = distance.map(Duration::from_millis);
-                }
-                let picture = Picture { time_ms, is_key, data: frame.data() };
-                let complete = self.fragments.add_picture(video, picture);
-                if self.fragments.is_waiting() && KEY_FRAME_MAX < self.connected.elapsed() {
-                    return Err(CameraError::NoKeyFrame);
-                }
-                Ok(complete)
-            }
-            CodecItem::AudioFrame(frame) => {
-                let (time, arrived) = (camera_ms(frame.timestamp()), arrival_ms(frame.ctx()));
-                if let Some(time_ms) = self.clock.sound(time, arrived) {
-                    self.fragments.add_sound(time_ms, frame.data());
-                }
-                Ok(None)
-            }
-            _ => Ok(None),
-        }
+    /// What was left out since the connection began.
+    #[must_use]
+    pub fn omissions(&self) -> &BTreeSet<Omission> {
+        &self.recorder.omissions
     }
 }
 
-async fn open(settings: &CameraSettings) -> Result<Camera, CameraError> {
-    if settings.url.starts_with("rtsps:") {
-        return Err(CameraError::Tls);
+/// Checks the scheme of a URL, and removes the credentials that a redirect can have in it.
+fn take_credentials(url: &mut Url) -> Result<Option<Credentials>, CameraError> {
+    match url.scheme() {
+        "rtsp" => {}
+        "rtsps" => return Err(CameraError::Tls),
+        _ => return Err(CameraError::InvalidUrl("it must begin with rtsp://".to_owned())),
     }
-    let url = settings.url.parse();
-    let url = url.map_err(|error| CameraError::InvalidUrl(format!("{error}")))?;
-    let credentials = settings
-        .credentials
-        .clone()
-        .map(|it| retina::client::Credentials { username: it.username, password: it.password });
-    let has_credentials = credentials.is_some();
-    let failed = |error: retina::Error| CameraError::of(&error, has_credentials);
-    let options = SessionOptions::default().user_agent("Leat".to_owned()).creds(credentials);
-    let mut session = Session::describe(url, options).await.map_err(failed)?;
+    let decode = |text| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
+    let username = decode(url.username());
+    let credentials = url.password().map(|it| Credentials { username, password: decode(it) });
+    // These fail only without a host.
+    let _ = (url.set_username(""), url.set_password(None));
+    Ok(credentials)
+}
 
-    let streams = session.streams();
-    let video_at = streams.iter().position(tracks::is_video);
-    let video_at = video_at.ok_or_else(|| CameraError::NoVideo(list(streams)))?;
-    let mut audio = streams
-        .iter()
-        .enumerate()
-        .filter(|_| settings.has_audio)
-        .filter_map(|(at, stream)| Some((at, tracks::audio(stream)?)));
-    let audio = audio.next();
-    let audio_at = audio.as_ref().map(|(at, _)| *at);
-    for at in [video_at].into_iter().chain(audio_at) {
-        let transport = match settings.transport {
-            Transport::Tcp => retina::client::Transport::Tcp(TcpTransportOptions::default()),
-            Transport::Udp => retina::client::Transport::Udp(UdpTransportOptions::default()),
-        };
-        let options = SetupOptions::default().transport(transport).frame_format(FrameFormat::MP4);
-        session.setup(at, options).await.map_err(failed)?;
+/// Starts a session. If the setup of the sound fails, the error is also in `refused_sound`, and the next one has no sound.
+async fn open(
+    settings: &CameraSettings,
+    url: &Url,
+    credentials: Option<Credentials>,
+    refused_sound: &mut Option<Omission>,
+) -> Result<Camera, OpenError> {
+    let (mut session, description) = Session::describe(url, credentials).await?;
+    let video = description.tracks.iter().find_map(|track| Some((track, track.standard()?)));
+    let (video, standard) = video.ok_or_else(|| CameraError::NoVideo(description.encodings()))?;
+    session.set_up(video, settings.transport).await?;
+
+    let mut offers =
+        description.tracks.iter().filter(|it| settings.has_audio && it.kind == "audio");
+    let sound = offers.clone().find_map(|track| Some((track, SoundPackets::new(track)?)));
+    let other_codec = offers.next().filter(|_| sound.is_none());
+    let other_codec = other_codec.map(|track| Omission::SoundCodec(track.encoding.clone()));
+    let sound = sound.filter(|_| refused_sound.is_none());
+    if let Some((track, _)) = sound {
+        session.set_up(track, settings.transport).await.inspect_err(|error| {
+            if let OpenError::Failed(error) = error {
+                *refused_sound = Some(Omission::SoundRefused(error.to_string()));
+            }
+        })?;
     }
-    let options = PlayOptions::default().initial_timestamp(InitialTimestampPolicy::Permissive);
-    let playing = session.play(options).await.map_err(failed)?;
+
+    let starts = session.play().await?.unwrap_or_default();
+    let sequencer = |track, at| Sequencer::new(track, settings.transport, starts.get(at).copied());
+    let sound = sound.map(|(track, packets)| (sequencer(track, VIDEO + 1), packets));
+    let video = (sequencer(video, VIDEO), standard, video);
+    let mut recorder = Recorder::new(video, sound, settings.fragment_length);
+    recorder.omissions.extend(other_codec.or(refused_sound.take()));
     let now = Instant::now();
     Ok(Camera {
-        frames: playing.demuxed().map_err(failed)?,
-        video_at,
-        video: None,
-        clock: CameraClock::default(),
-        fragments: Fragments::new(
-            settings.fragment_length,
-            Limits::STANDARD,
-            audio.map(|(_, track)| track),
-        ),
+        session,
+        recorder,
+        clock: Arc::clone(&settings.clock),
         connected: now,
         last_picture: now,
-        last_key_ms: None,
-        key_frame_distance: None,
-        has_credentials,
     })
-}
-
-/// The codecs that the camera offers.
-fn list(streams: &[Stream]) -> String {
-    let names: Vec<&str> = streams.iter().map(Stream::encoding_name).collect();
-    if names.is_empty() { "nothing".to_owned() } else { names.join(", ") }
-}
-
-fn arrival_ms(packet: &PacketContext) -> i64 {
-    let arrived = SystemTime::from(packet.received_wall()).duration_since(UNIX_EPOCH);
-    i64::try_from(arrived.unwrap_or_default().as_millis()).unwrap_or(0)
 }

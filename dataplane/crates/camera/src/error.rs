@@ -1,7 +1,9 @@
 //! The reasons why a camera delivers no media.
 
+use std::io;
+
 use crate::clock::ClockJump;
-use crate::limits::{CONNECT_MAX, KEY_FRAME_MAX, SILENCE_MAX};
+use crate::limits::{CONNECT_MAX, KEY_FRAME_MAX, PICTURE_BYTES_MAX, REDIRECTS_MAX, SILENCE_MAX};
 
 /// A connection to a camera failed or ended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -16,8 +18,18 @@ pub enum CameraError {
     WrongCredentials,
     #[error("the camera requires a user name and a password: set credentials")]
     NoCredentials,
+    #[error(
+        "the camera redirects to {0}, which requires a password; Leat sends it only to the host of the url, so write that host there"
+    )]
+    CredentialsForOtherHost(String),
+    #[error("the camera redirects more than {REDIRECTS_MAX} times")]
+    TooManyRedirects,
     #[error("the camera has no media at the path of the url")]
     NotFound,
+    #[error("the camera answers {method} with the status {status}")]
+    Refused { method: &'static str, status: u16 },
+    #[error("the camera does not support this transport: set the other one in transport")]
+    UnsupportedTransport,
     #[error("the camera has no H.264 or H.265 video at this url, but {0}")]
     NoVideo(String),
     #[error("the camera has sent no picture for {} seconds", SILENCE_MAX.as_secs())]
@@ -27,26 +39,27 @@ pub enum CameraError {
         KEY_FRAME_MAX.as_secs()
     )]
     NoKeyFrame,
+    #[error("the camera has sent a picture of more than {} MiB", PICTURE_BYTES_MAX >> 20)]
+    PictureTooLarge,
+    #[error("the camera mixes the video of several sessions: set transport to UDP")]
+    SeveralSources,
     #[error("the camera ended the connection")]
     Ended,
     #[error(transparent)]
     ClockJump(#[from] ClockJump),
-    #[error("{0}")]
-    Rtsp(String),
+    #[error("the camera's answer is not valid: {0}")]
+    Invalid(&'static str),
+    #[error("the connection to the camera failed: {0}")]
+    Network(String),
 }
 
-impl CameraError {
-    pub(crate) fn of(error: &retina::Error, has_credentials: bool) -> CameraError {
-        match error.status_code() {
-            Some(401 | 403) if has_credentials => CameraError::WrongCredentials,
-            Some(401 | 403) => CameraError::NoCredentials,
-            Some(404) => CameraError::NotFound,
-            _ => {
-                // The rest has addresses and times, which differ in each attempt.
-                let text = error.to_string();
-                let first = text.split("\n\n").next().unwrap_or_default();
-                CameraError::Rtsp(first.split_whitespace().collect::<Vec<_>>().join(" "))
-            }
-        }
+impl From<io::Error> for CameraError {
+    fn from(error: io::Error) -> CameraError {
+        CameraError::Network(error.to_string())
     }
+}
+
+/// The start of a camera's text, without characters that could forge a line of the log.
+pub(crate) fn quoted(text: &str) -> String {
+    text.chars().filter(char::is_ascii_graphic).take(64).collect()
 }

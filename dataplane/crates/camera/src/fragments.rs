@@ -1,15 +1,22 @@
 //! Cuts frames into fragments.
 //!
-//! A fragment is collected as a whole, because its header must have only tracks with frames: the sound of a camera can pause.
+//! Each track of a header needs frames in the fragment, and players stop when a track vanishes. So a pause in the sound is filled
+//! with silence. If the codec has no known frame for that, the header has no audio track.
 
 use std::time::Duration;
 
 use media::{Limits, Track, recording};
 
+use crate::sound::Sound;
+
 /// Key frames come a little earlier or later than the interval that is set in the camera.
 const EARLY_MS_MAX: i64 = 100;
 /// Sound can be ahead of the pictures by this much, so fragments end before their limit.
 const SOUND_AHEAD_MS_MAX: i64 = 2_000;
+/// A shorter distance between two frames of sound can come from a camera's inexact times.
+const SOUND_GAP_MS_MIN: f64 = 200.0;
+/// Sound that is further behind the pictures has paused.
+const SOUND_BEHIND_MS_MAX: f64 = 1_500.0;
 /// The part of a fragment's largest size that its header can use.
 const HEADER_BYTES_MAX: usize = 256 << 10;
 
@@ -19,7 +26,15 @@ pub(crate) struct Fragments {
     /// A fragment ends at the first key frame after this time.
     length_ms: i64,
     limits: Limits,
-    audio: Option<Track>,
+    /// With a frame of silence.
+    audio: Option<(Track, Option<Sound>)>,
+    /// The end of the last frame of sound, and that of the last silence.
+    sound_end_ms: f64,
+    silence_end_ms: f64,
+    /// The duration of the silence since the last frame of the camera.
+    silent_ms: f64,
+    /// True once a pause was filled.
+    pub(crate) has_pause: bool,
     current: Option<OpenFragment>,
     /// When the last fragment began.
     last_start_ms: i64,
@@ -29,6 +44,8 @@ pub(crate) struct Fragments {
 struct OpenFragment {
     video: Track,
     start_ms: i64,
+    /// The time of its latest picture.
+    last_ms: i64,
     blocks: Vec<u8>,
     has_sound: bool,
 }
@@ -43,14 +60,22 @@ pub(crate) struct Picture<'a> {
 }
 
 impl Fragments {
-    pub(crate) fn new(length: Duration, limits: Limits, audio: Option<Track>) -> Fragments {
-        let length_ms = i64::try_from(length.as_millis()).unwrap_or(i64::MAX);
-        Fragments { length_ms, limits, audio, current: None, last_start_ms: i64::MIN }
-    }
-
-    /// True before the first key frame. Other frames cannot be decoded without it.
-    pub(crate) fn is_waiting(&self) -> bool {
-        self.current.is_none()
+    pub(crate) fn new(
+        length: Duration,
+        limits: Limits,
+        audio: Option<(Track, Option<Sound>)>,
+    ) -> Fragments {
+        Fragments {
+            length_ms: i64::try_from(length.as_millis()).unwrap_or(i64::MAX),
+            limits,
+            audio,
+            sound_end_ms: f64::MIN,
+            silence_end_ms: f64::MIN,
+            silent_ms: 0.0,
+            has_pause: false,
+            current: None,
+            last_start_ms: i64::MIN,
+        }
     }
 
     /// Adds a picture of this track. Returns the fragment before it, if it is complete.
@@ -59,17 +84,22 @@ impl Fragments {
             .current
             .as_ref()
             .map_or(picture.is_key, |open| self.is_complete(open, video, picture));
-        let complete = if is_first { self.finish() } else { None };
+        let complete = if is_first { self.finish_at(picture.time_ms) } else { None };
         if is_first {
             self.last_start_ms = self.last_start_ms.max(picture.time_ms);
+            if self.sound_end_ms < (self.last_start_ms - SOUND_AHEAD_MS_MAX) as f64 {
+                self.sound_end_ms = self.last_start_ms as f64;
+            }
             self.current = Some(OpenFragment {
                 video: video.clone(),
                 start_ms: self.last_start_ms,
+                last_ms: self.last_start_ms,
                 blocks: Vec::new(),
                 has_sound: false,
             });
         }
         if let Some(open) = &mut self.current {
+            open.last_ms = open.last_ms.max(picture.time_ms);
             let after = after(open.start_ms, picture.time_ms);
             recording::block(&mut open.blocks, video.number, after, picture.is_key, picture.data);
         }
@@ -87,20 +117,59 @@ impl Fragments {
     }
 
     /// Adds a frame of the audio track. Sound that is not near the pictures is left out.
-    pub(crate) fn add_sound(&mut self, time_ms: i64, data: &[u8]) {
-        let (Some(open), Some(audio)) = (&mut self.current, &self.audio) else { return };
-        let after_ms = time_ms - open.start_ms;
-        if (-SOUND_AHEAD_MS_MAX..=self.limits.fragment_ms_max).contains(&after_ms) {
+    pub(crate) fn add_sound(&mut self, time_ms: i64, sound: &Sound) {
+        let time_ms = time_ms as f64;
+        if SOUND_GAP_MS_MIN <= time_ms - self.sound_end_ms {
+            self.add_silence(time_ms);
+        }
+        if self.silence_end_ms <= time_ms + sound.duration_ms / 2.0 {
+            self.write_sound(time_ms, sound);
+            self.silent_ms = 0.0;
+        }
+    }
+
+    /// Returns false if the frame is outside the limits of the fragment.
+    fn write_sound(&mut self, time_ms: f64, sound: &Sound) -> bool {
+        let (Some(open), Some((audio, _))) = (&mut self.current, &self.audio) else { return false };
+        let after = after(open.start_ms, time_ms.round() as i64);
+        let bytes = (open.blocks.len() + sound.data.len() + HEADER_BYTES_MAX) as u64;
+        let fits = (-SOUND_AHEAD_MS_MAX..=self.limits.fragment_ms_max).contains(&after.into())
+            && bytes <= self.limits.fragment_bytes_max;
+        if fits {
             open.has_sound = true;
-            let after = after(open.start_ms, time_ms);
-            recording::block(&mut open.blocks, audio.number, after, true, data);
+            recording::block(&mut open.blocks, audio.number, after, true, &sound.data);
+            self.sound_end_ms = time_ms + sound.duration_ms;
+        }
+        fits
+    }
+
+    /// Adds at least one frame of silence, and more until this time.
+    fn add_silence(&mut self, until_ms: f64) {
+        let Some((_, Some(silence))) = self.audio.clone() else { return };
+        while self.write_sound(self.sound_end_ms, &silence) {
+            self.silence_end_ms = self.sound_end_ms;
+            self.silent_ms += silence.duration_ms;
+            self.has_pause |= SOUND_BEHIND_MS_MAX < self.silent_ms;
+            if until_ms < self.sound_end_ms + silence.duration_ms / 2.0 {
+                break;
+            }
         }
     }
 
     /// Ends the current fragment.
     pub(crate) fn finish(&mut self) -> Option<Vec<u8>> {
+        self.finish_at(self.current.as_ref()?.last_ms)
+    }
+
+    /// `next_ms` is the start of the next fragment.
+    fn finish_at(&mut self, next_ms: i64) -> Option<Vec<u8>> {
+        let open = self.current.as_ref()?;
+        let end_ms = next_ms.min(open.last_ms + SOUND_AHEAD_MS_MAX) as f64;
+        if !open.has_sound || SOUND_BEHIND_MS_MAX < end_ms - self.sound_end_ms {
+            self.add_silence(end_ms);
+        }
         let open = self.current.take()?;
-        let audio = self.audio.as_ref().filter(|_| open.has_sound);
+        let audio = self.audio.as_ref().filter(|_| open.has_sound).map(|(track, _)| track);
         let tracks: Vec<&Track> = [&open.video].into_iter().chain(audio).collect();
         let timecode = u64::try_from(open.start_ms).unwrap_or(0);
         let mut document = recording::start(&tracks, timecode);
@@ -128,7 +197,15 @@ mod tests {
     /// Records pictures, and sound if it is not silent at that time. A picture is its time, `k` for a key frame, and `w` after
     /// the camera was set to another width. Returns the fragments as the server splits them.
     fn check(frames: &str, is_silent: fn(i64) -> bool, want: &[&str]) {
-        let audio = track(TrackKind::Audio, 0);
+        check_with(None, frames, is_silent, want);
+    }
+
+    fn sound(duration_ms: f64) -> Sound {
+        Sound { data: b"sound".to_vec(), duration_ms }
+    }
+
+    fn check_with(silence: Option<Sound>, frames: &str, is_silent: fn(i64) -> bool, want: &[&str]) {
+        let audio = (track(TrackKind::Audio, 0), silence);
         let limits = Limits { fragment_bytes_max: 300 << 10, ..Limits::STANDARD };
         let mut fragments = Fragments::new(Duration::from_secs(2), limits, Some(audio));
         let mut documents = Vec::new();
@@ -140,7 +217,7 @@ mod tests {
             let picture = Picture { time_ms, is_key: frame.contains('k'), data: &data };
             documents.extend(fragments.add_picture(&video, picture));
             if !is_silent(time_ms) {
-                fragments.add_sound(time_ms + 5, b"sound");
+                fragments.add_sound(time_ms + 5, &sound(500.0));
             }
         }
         documents.extend(fragments.finish());
@@ -176,6 +253,16 @@ mod tests {
         let frames = "1000k 1500 2000kw 3000w 4500kw 5000w";
         let want = ["1000: 2+2 of 640", "2000: 2+2 of 1920", "4500: 2+0 of 1920"];
         check(frames, |time| 4000 < time, &want);
+    }
+
+    #[test]
+    fn pauses_in_the_sound_are_filled_with_silence() {
+        let frames = "1000k 1500 2000 2500 3000k 3500 4000 4500 5000k 5500 6000 6500 7000k";
+        let want =
+            ["1000: 4+4 of 640", "3000: 4+20 of 640", "5000: 4+12 of 640", "7000: 1+1 of 640"];
+        check_with(Some(sound(100.0)), frames, |time| (3000..6000).contains(&time), &want);
+        let want = ["1000: 1+20 of 640", "3000: 1+1 of 640"];
+        check_with(Some(sound(100.0)), "1000k 3000k", |_| true, &want);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The time limits of a connection.
+//! The limits of a connection.
 
 use std::time::Duration;
 
@@ -8,3 +8,6 @@ pub(crate) const CONNECT_MAX: Duration = Duration::from_secs(10);
 pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(15);
 /// The longest wait for the first key frame.
 pub(crate) const KEY_FRAME_MAX: Duration = Duration::from_secs(30);
+pub(crate) const REDIRECTS_MAX: usize = 5;
+/// A picture must fit into a fragment.
+pub(crate) const PICTURE_BYTES_MAX: usize = 32 << 20;

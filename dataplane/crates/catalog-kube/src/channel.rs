@@ -28,6 +28,7 @@ impl CatalogResource for SignalingChannel {
         Ok(CatalogChannel {
             name: name.parse().map_err(|error| format!("name: {error}"))?,
             version: self.resource_version().unwrap_or_default().parse().unwrap_or_default(),
+            revision: aws_only::revision(self),
             created: UnixMillis(created.unwrap_or_default()),
             message_ttl: message_ttl
                 .map_or(CatalogChannel::MESSAGE_TTL, |ttl| Duration::from_secs(ttl.into())),
@@ -54,6 +55,9 @@ impl CatalogResource for SignalingChannel {
         let rest = (current != wanted).then(|| {
             let mut changed = self.clone();
             write(&mut changed, wanted);
+            if current.revision != wanted.revision && changed.spec == self.spec {
+                aws_only::count_update(&mut changed);
+            }
             changed
         });
         ResourceEdit { status: None, rest }
@@ -98,6 +102,7 @@ mod tests {
         let value = CatalogChannel {
             name: "Front_Door".parse().unwrap(),
             version: 7,
+            revision: 1,
             created: UnixMillis(0),
             message_ttl: Duration::from_secs(30),
             tags: BTreeMap::from([("site".to_owned(), "north".to_owned())]),

@@ -33,6 +33,7 @@ impl CatalogResource for VideoStream {
             name: name.parse().map_err(|error| format!("name: {error}"))?,
             uid: StreamUid(resource_rules::uid(metadata).ok_or("metadata.uid is no UUID")?),
             version: self.resource_version().unwrap_or_default().parse().unwrap_or_default(),
+            revision: aws_only::revision(self),
             created: UnixMillis(created.and_then(|ms| u64::try_from(ms).ok()).unwrap_or_default()),
             spec: self.spec.clone(),
             tags: aws_only
@@ -61,6 +62,9 @@ impl CatalogResource for VideoStream {
         let rest = (current != wanted).then(|| {
             let mut changed = VideoStream { spec: wanted.spec.clone(), ..self.clone() };
             write_aws_only(&mut changed, wanted);
+            if current.revision != wanted.revision && changed.spec == self.spec {
+                aws_only::count_update(&mut changed);
+            }
             changed
         });
         ResourceEdit { status: None, rest }
@@ -180,6 +184,7 @@ mod tests {
             name: "Gate_1".parse().unwrap(),
             uid: StreamUid(0x6f96_19ff_8b86_d011),
             version: 7,
+            revision: 1,
             created: UnixMillis(0),
             spec: serde_json::from_str(r#"{"retentionHours": 24}"#).unwrap(),
             tags: BTreeMap::from([("site".to_owned(), "north".to_owned())]),
@@ -193,5 +198,12 @@ mod tests {
         let changed = CatalogVideoStream { tags: BTreeMap::new(), ..value.clone() };
         let edited = resource.edit(&value, &changed).rest.unwrap();
         assert_eq!(edited.to_catalog().unwrap(), changed);
+        let renamed = CatalogVideoStream {
+            device_name: Some("door".to_owned()),
+            revision: 2,
+            ..value.clone()
+        };
+        let edited = resource.edit(&value, &renamed).rest.unwrap();
+        assert_eq!(edited.to_catalog().unwrap(), renamed);
     }
 }

@@ -5,13 +5,13 @@ use std::io::{self, BufWriter, Read, Write};
 use std::os::fd::AsFd;
 
 use media::Fragment;
-use pictures::{Picture, Shown};
+use pictures::{Colours, DecodeError, Footage, Picture, Shown, VideoFragment};
 use sound::Power;
 
 use crate::message::{self, Job, Reply};
 use crate::sandbox;
 
-/// Restricts this process, and decodes one fragment. The process must have no other thread. `available_bytes` is the
+/// Restricts this process, and runs one job. The process must have no other thread. `available_bytes` is the
 /// memory of its container or machine.
 ///
 /// # Errors
@@ -34,10 +34,6 @@ pub fn serve(available_bytes: u64) -> io::Result<()> {
 
 /// The inner error is that of the decoder.
 fn decode(job: &Job, bytes: &[u8], output: &mut impl Write) -> io::Result<Result<(), String>> {
-    let fragment = match Fragment::parse(bytes) {
-        Ok(fragment) => fragment,
-        Err(error) => return Ok(Err(error.to_string())),
-    };
     let mut written = Ok(());
     let mut send = |reply: Reply, planes: &[Vec<u8>]| {
         if written.is_ok() {
@@ -46,24 +42,34 @@ fn decode(job: &Job, bytes: &[u8], output: &mut impl Write) -> io::Result<Result
         }
     };
     let decoded = match job {
-        Job::Pictures(times) => {
-            let each = |Shown { time_ms, picture: Picture { width, height, y, u, v } }| {
-                send(
-                    Reply::Picture { time_ms, width: width as u32, height: height as u32 },
-                    &[y, u, v],
-                );
+        Job::Pictures { fragments, times } => {
+            let each = |Shown { time_ms, picture }| {
+                let Picture { width, height, y, u, v, colours } = picture;
+                let Colours { matrix, is_full_range } = colours;
+                let (width, height) = (width as u32, height as u32);
+                send(Reply::Picture { time_ms, width, height, matrix, is_full_range }, &[y, u, v]);
             };
-            match pictures::decode(&fragment, bytes, |time, _| times.contains(&time), each) {
-                Ok(()) | Err(pictures::DecodeError::NoVideo) => Ok(()),
-                Err(error) => Err(error.to_string()),
-            }
+            let footage = footage(fragments, bytes);
+            let decoded = footage.and_then(|footage| pictures::decode(&footage, times, each));
+            decoded.map_err(|error| error.to_string())
         }
         Job::Sound => {
             let each = |time_ms, Power { squares, samples }| {
                 send(Reply::Power { time_ms, squares, samples: samples as u32 }, &[]);
             };
-            sound::decode(&fragment, bytes, each).map_err(|error| error.to_string())
+            Fragment::parse(bytes).map_err(|error| error.to_string()).and_then(|fragment| {
+                sound::decode(&fragment, bytes, each).map_err(|error| error.to_string())
+            })
         }
     };
     written.map(|()| decoded)
+}
+
+fn footage(fragments: &[(i64, usize)], bytes: &[u8]) -> Result<Footage, DecodeError> {
+    let (mut footage, mut rest) = (Footage::default(), bytes);
+    for (start_ms, size) in fragments {
+        let fragment = rest.split_off(..*size).unwrap_or_default();
+        footage.push_back(VideoFragment::parse(fragment.to_vec(), *start_ms)?);
+    }
+    Ok(footage)
 }

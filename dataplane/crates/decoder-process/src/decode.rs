@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use media::Fragment;
-use pictures::{ImageSettings, PIXELS_MAX, Picture, Shown, select_times};
+use pictures::{Colours, Footage, ImageSettings, PIXELS_MAX, Picture, Shown};
 use sound::Power;
 
 use crate::message::{Job, Reply, invalid, read_bytes};
@@ -18,24 +18,26 @@ mod tests;
 /// # Errors
 /// See [`DecodeError`]. The pictures before the error were passed on.
 pub fn pictures(
-    fragment: &[u8],
+    footage: &Footage,
     times: BTreeSet<i64>,
     each: impl FnMut(Shown),
 ) -> Result<(), DecodeError> {
     match times.is_empty() {
         true => Ok(()),
-        false => pictures_from(Program::own(), fragment, times, each),
+        false => pictures_from(Program::own(), footage, times, each),
     }
 }
 
 fn pictures_from(
     program: Program,
-    fragment: &[u8],
+    footage: &Footage,
     mut times: BTreeSet<i64>,
     mut each: impl FnMut(Shown),
 ) -> Result<(), DecodeError> {
-    program.run(&Job::Pictures(times.clone()), fragment, |reply, input| {
-        let Reply::Picture { time_ms, width, height } = reply else {
+    let fragments = footage.fragments().map(|it| (it.start_ms, it.bytes.len())).collect();
+    let bytes: Vec<&[u8]> = footage.fragments().map(|it| &it.bytes[..]).collect();
+    program.run(&Job::Pictures { fragments, times: times.clone() }, &bytes, |reply, input| {
+        let Reply::Picture { time_ms, width, height, matrix, is_full_range } = reply else {
             return Err(invalid("it is no picture"));
         };
         if !times.remove(&time_ms) {
@@ -48,7 +50,8 @@ fn pictures_from(
         let colours = width.div_ceil(2) * height.div_ceil(2);
         let y = read_bytes(input, width * height)?;
         let (u, v) = (read_bytes(input, colours)?, read_bytes(input, colours)?);
-        each(Shown { time_ms, picture: Picture { width, height, y, u, v } });
+        let colours = Colours { matrix, is_full_range };
+        each(Shown { time_ms, picture: Picture { width, height, y, u, v, colours } });
         Ok(())
     })
 }
@@ -63,7 +66,7 @@ pub fn sound(
     mut each: impl FnMut(i64, Power),
 ) -> Result<(), DecodeError> {
     let mut times = parsed.frames.iter().map(|frame| frame.time_ms);
-    Program::own().run(&Job::Sound, fragment, |reply, _| match reply {
+    Program::own().run(&Job::Sound, &[fragment], |reply, _| match reply {
         Reply::Power { time_ms, squares, samples }
             if (0.0..=samples.into()).contains(&squares) && times.any(|time| time == time_ms) =>
         {
@@ -74,25 +77,16 @@ pub fn sound(
     })
 }
 
-/// Makes an image for each time, in milliseconds after the start of the fragment: the picture that is shown then. `None`
-/// means that there is none. After an error, the images that were made before it remain.
+/// Makes an image for each time: the picture that is shown then. `None` means that there is none. After an error, the other
+/// images remain.
 pub fn images_at(
-    fragment: &[u8],
+    footage: &Footage,
     times_ms: &[i64],
     settings: &ImageSettings,
 ) -> (Vec<Option<Vec<u8>>>, Result<(), DecodeError>) {
     let mut images = vec![None; times_ms.len()];
-    let frames = match Fragment::parse(fragment) {
-        Ok(parsed) => select_times(&parsed, |_, _| true),
-        Err(error) => return (images, Err(DecodeError::Media(error.to_string()))),
-    };
-    let Some(first) = frames.first() else {
-        return (images, Err(DecodeError::Media(pictures::DecodeError::NoVideo.to_string())));
-    };
-    // The first picture is also shown before its time, by which sound can begin earlier.
-    let shown_at = |time: &i64| *frames.range(..=time).next_back().unwrap_or(first);
-    let wanted: Vec<i64> = times_ms.iter().map(shown_at).collect();
-    let decoded = pictures(fragment, wanted.iter().copied().collect(), |shown| {
+    let wanted: Vec<i64> = times_ms.iter().filter_map(|time| footage.shown_at(*time)).collect();
+    let decoded = pictures(footage, wanted.iter().copied().collect(), |shown| {
         let image = settings.write(&shown.picture).ok();
         for (slot, _) in images.iter_mut().zip(&wanted).filter(|(_, it)| **it == shown.time_ms) {
             slot.clone_from(&image);

@@ -9,11 +9,14 @@ use serde::{Deserialize, Serialize};
 /// The limit for a [`Reply`], without the planes of a picture.
 pub(crate) const REPLY_BYTES_MAX: usize = 4 << 10;
 
-/// The bytes of the fragment follow it, until the end of the input.
+/// The bytes of the fragments follow it, until the end of the input.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Job {
-    /// With their times in the fragment.
-    Pictures(BTreeSet<i64>),
+    /// The start and the size of each fragment, and the times of the pictures.
+    Pictures {
+        fragments: Vec<(i64, usize)>,
+        times: BTreeSet<i64>,
+    },
     Sound,
 }
 
@@ -22,7 +25,7 @@ pub(crate) enum Reply {
     /// The system cannot restrict the system calls of the process, for this reason.
     Unrestricted(String),
     /// The planes Y, U and V follow it.
-    Picture { time_ms: i64, width: u32, height: u32 },
+    Picture { time_ms: i64, width: u32, height: u32, matrix: u8, is_full_range: bool },
     /// The sound of one frame.
     Power { time_ms: i64, squares: f64, samples: u32 },
     /// The last reply. The error is a message for people.

@@ -51,13 +51,13 @@ impl Program {
     pub(crate) fn run(
         self,
         job: &Job,
-        fragment: &[u8],
+        fragments: &[&[u8]],
         mut each: impl FnMut(Reply, &mut BufReader<Socket>) -> io::Result<()>,
     ) -> Result<(), DecodeError> {
         let (mut process, mut socket) = self.start().map_err(DecodeError::Start)?;
         let exchange = || {
             message::write(&mut socket, job)?;
-            socket.write_all(fragment)?;
+            fragments.iter().try_for_each(|fragment| socket.write_all(fragment))?;
             socket.stream.shutdown(Shutdown::Write)?;
             let mut socket = BufReader::new(socket);
             loop {

@@ -1,5 +1,6 @@
 //! Rewrites frames as decoders read them: Matroska has the length of each NAL unit before it, decoders need start codes.
 
+use crate::nal::Standard;
 use crate::tracks::Track;
 
 const START: [u8; 4] = [0, 0, 0, 1];
@@ -12,9 +13,16 @@ pub struct CodecHeader {
 }
 
 impl CodecHeader {
-    /// Reads an AVCDecoderConfigurationRecord. Without one, the frames must have the parameter sets.
     #[must_use]
-    pub fn of_h264(track: &Track) -> CodecHeader {
+    pub fn of(standard: Standard, track: &Track) -> CodecHeader {
+        match standard {
+            Standard::H264 => CodecHeader::of_h264(track),
+            Standard::H265 => CodecHeader::of_h265(track),
+        }
+    }
+
+    /// Reads an AVCDecoderConfigurationRecord. Without one, the frames must have the parameter sets.
+    pub(crate) fn of_h264(track: &Track) -> CodecHeader {
         let record = &track.codec_private;
         let mut header = CodecHeader { length_bytes: 4, units: Vec::new() };
         let (Some(length), Some(sequences)) = (record.get(4), record.get(5)) else { return header };
@@ -27,8 +35,7 @@ impl CodecHeader {
     }
 
     /// Reads an HEVCDecoderConfigurationRecord.
-    #[must_use]
-    pub fn of_h265(track: &Track) -> CodecHeader {
+    pub(crate) fn of_h265(track: &Track) -> CodecHeader {
         let record = &track.codec_private;
         let mut header = CodecHeader { length_bytes: 4, units: Vec::new() };
         let (Some(length), Some(arrays)) = (record.get(21), record.get(22)) else { return header };
@@ -70,6 +77,6 @@ impl CodecHeader {
 }
 
 /// Joins NAL units with start codes.
-pub fn join<'a>(units: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
+pub(crate) fn join<'a>(units: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
     units.flat_map(|unit| START.iter().chain(unit)).copied().collect()
 }

@@ -1,5 +1,6 @@
 //! The codecs that players can read, and their headers.
 
+use crate::nal::Standard;
 use crate::tracks::{Track, TrackKind};
 
 /// The codec of a track, with what players must know of it.
@@ -35,11 +36,11 @@ impl Codec {
     /// See [`CodecError`].
     pub fn of(track: &Track) -> Result<Codec, CodecError> {
         type Parse = fn(&[u8]) -> Option<Codec>;
-        let parse: Parse = match (track.codec_id.as_str(), track.kind) {
-            ("V_MPEG4/ISO/AVC" | "V_MPEG/ISO/AVC", TrackKind::Video) => parse_avc,
-            ("V_MPEGH/ISO/HEVC" | "V_MPEG/ISO/HEVC", TrackKind::Video) => parse_hevc,
-            ("A_AAC", TrackKind::Audio) => parse_aac,
-            ("A_MS/ACM", TrackKind::Audio) => parse_g711,
+        let parse: Parse = match (track.kind, Standard::of(track), track.codec_id.as_str()) {
+            (TrackKind::Video, Some(Standard::H264), _) => parse_avc,
+            (TrackKind::Video, Some(Standard::H265), _) => parse_hevc,
+            (TrackKind::Audio, _, "A_AAC") => parse_aac,
+            (TrackKind::Audio, _, "A_MS/ACM") => parse_g711,
             _ => return Err(CodecError::Unsupported),
         };
         if track.codec_private.is_empty() {

@@ -68,6 +68,9 @@ pub struct Refusal {
 pub enum MediaError {
     #[error("not valid Matroska at byte {at}: {what}")]
     InvalidMatroska { at: u64, what: &'static str },
+    /// AWS's producer library for C begins so after it has lost a connection.
+    #[error("the media begins within a stream, without an EBML header")]
+    NoHeader,
     #[error("the fragment is larger than 50 MB or has more than {FRAMES_MAX} frames")]
     FragmentTooLarge,
     #[error("the fragment is longer than 20 seconds")]

@@ -12,6 +12,7 @@
 //! producer announces.
 
 pub mod annex_b;
+mod bits;
 mod codec;
 pub mod document;
 mod ebml;
@@ -20,14 +21,19 @@ mod fragment;
 mod ids;
 pub mod mp4;
 pub mod mpeg_ts;
+pub mod nal;
 pub mod recording;
+mod sequence;
 mod splitter;
 mod tags;
 mod time;
 mod tracks;
+mod video_track;
 
 pub use codec::{Codec, CodecError};
 pub use event::{Event, FragmentSummary, Limits, MediaError, Refusal};
 pub use fragment::{Fragment, Frame, FrameError, read_tracks};
+pub use nal::{Standard, UnitKind};
+pub use sequence::Sequence;
 pub use splitter::Splitter;
 pub use tracks::{Track, TrackKind};

@@ -185,6 +185,9 @@ impl Splitter {
         let is_document = matches!(self.level, Level::Start | Level::Document);
         let most = match head.id {
             ids::EBML => 4096,
+            ids::CLUSTER | ids::SIMPLE_BLOCK | ids::TAGS if self.level == Level::Start => {
+                return Err(MediaError::NoHeader);
+            }
             _ if self.level == Level::Start => {
                 return Err(self.invalid("it does not begin with an EBML header"));
             }

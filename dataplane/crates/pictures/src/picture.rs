@@ -1,15 +1,25 @@
 //! Pictures in memory.
 
-/// A picture in YUV 4:2:0 with 8 bits for each value, in the limited range of video.
+/// A picture in YUV 4:2:0 with 8 bits for each value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture {
     pub width: usize,
     pub height: usize,
-    /// The brightness of each pixel, 16 to 235. Rows follow each other without gaps.
+    /// The brightness of each pixel. Rows follow each other without gaps.
     pub y: Vec<u8>,
     /// The colours of 2 × 2 pixels. Odd sizes are rounded up.
     pub u: Vec<u8>,
     pub v: Vec<u8>,
+    pub colours: Colours,
+}
+
+/// What the values of a picture mean. The default is BT.601 in the limited range.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Colours {
+    /// The `MatrixCoefficients` of ITU-T H.273.
+    pub matrix: u8,
+    /// True if brightness goes from 0 to 255, instead of from 16 to 235.
+    pub is_full_range: bool,
 }
 
 /// A picture with three bytes for each pixel: red, green and blue.
@@ -20,8 +30,36 @@ pub struct Rgb {
     pub pixels: Vec<u8>,
 }
 
-/// From this height on, the colours are those of high-definition video.
+/// From this height on, video that names no matrix has that of BT.709, as players assume.
 const HIGH_DEFINITION: usize = 720;
+const BT_709: u8 = 1;
+
+impl Colours {
+    /// The colours of video with this height.
+    pub(crate) fn new(matrix: u8, is_full_range: bool, height: usize) -> Colours {
+        let is_named = !matches!(matrix, 0 | 2);
+        let matrix = if !is_named && HIGH_DEFINITION <= height { BT_709 } else { matrix };
+        Colours { matrix, is_full_range }
+    }
+
+    /// The value of black, and factors with 16 bits after the point: for Y, for V in red, for U and V in green, for U in blue.
+    fn factors(self) -> (i32, [i32; 5]) {
+        // The parts of red and blue in the brightness.
+        let (red, blue): (f64, f64) = match self.matrix {
+            BT_709 => (0.2126, 0.0722),
+            4 => (0.30, 0.11),
+            7 => (0.212, 0.087),
+            9 | 10 => (0.2627, 0.0593),
+            _ => (0.299, 0.114),
+        };
+        let (black, of_y, of_colour) =
+            if self.is_full_range { (0, 1.0, 1.0) } else { (16, 255.0 / 219.0, 255.0 / 224.0) };
+        let (r_v, b_u) = (2.0 * (1.0 - red) * of_colour, 2.0 * (1.0 - blue) * of_colour);
+        let green = 1.0 - red - blue;
+        let factors = [of_y, r_v, b_u * blue / green, r_v * red / green, b_u];
+        (black, factors.map(|factor| (factor * 65_536.0).round() as i32))
+    }
+}
 
 impl Picture {
     /// Scales the picture. Each new pixel is the mean of the pixels that it covers.
@@ -41,17 +79,13 @@ impl Picture {
             y: scale(&self.y, from, to),
             u: scale(&self.u, half(from), half(to)),
             v: scale(&self.v, half(from), half(to)),
+            colours: self.colours,
         }
     }
 
     #[must_use]
     pub fn to_rgb(&self) -> Rgb {
-        // Factors of ITU-R BT.709 and BT.601, for values in the limited range, with 16 bits after the point.
-        let [of_y, r_v, g_u, g_v, b_u] = if HIGH_DEFINITION <= self.height {
-            [76_309, 117_489, 13_975, 34_925, 138_438]
-        } else {
-            [76_309, 104_597, 25_675, 53_279, 132_201]
-        };
+        let (black, [of_y, r_v, g_u, g_v, b_u]) = self.colours.factors();
         let colours = self.width.div_ceil(2);
         let mut pixels = Vec::with_capacity(self.width * self.height * 3);
         for row in 0..self.height {
@@ -59,7 +93,7 @@ impl Picture {
             let (u, v) = (&self.u[start..start + colours], &self.v[start..start + colours]);
             let line = &self.y[row * self.width..][..self.width];
             for (column, y) in line.iter().enumerate() {
-                let y = (i32::from(*y) - 16) * of_y + (1 << 15);
+                let y = (i32::from(*y) - black) * of_y + (1 << 15);
                 let (u, v) = (i32::from(u[column / 2]) - 128, i32::from(v[column / 2]) - 128);
                 let colour = |value: i32| (value >> 16).clamp(0, 255) as u8;
                 pixels.extend_from_slice(&[
@@ -110,6 +144,7 @@ mod tests {
             y: vec![y; width * height],
             u: vec![u; colours],
             v: vec![v; colours],
+            colours: Colours::new(2, false, height),
         }
     }
 
@@ -121,6 +156,17 @@ mod tests {
             assert!(250 < pixel[0] && pixel[1] < 5 && pixel[2] < 5, "{height}: {pixel:?}");
             assert_eq!(uniform(2, height, [235, 128, 128]).to_rgb().pixels[..3], [255, 255, 255]);
         }
+    }
+
+    #[test]
+    fn colours_follow_the_video_and_not_the_size_of_the_image() {
+        let red = uniform(2, 720, [63, 102, 240]);
+        assert_eq!(red.scaled(2, 2).to_rgb().pixels[..3], red.to_rgb().pixels[..3]);
+        let colours = Colours::new(6, true, 720);
+        let dark = Picture { colours, ..uniform(2, 720, [10, 128, 128]) };
+        assert_eq!(dark.to_rgb().pixels[..3], [10, 10, 10]);
+        let red = Picture { colours, ..uniform(2, 720, [76, 85, 255]) };
+        assert_eq!(red.to_rgb().pixels[..3], [254, 0, 0]);
     }
 
     #[test]

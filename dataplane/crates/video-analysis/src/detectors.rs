@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use delivery::Environment;
 use media::Fragment;
-use pictures::{Picture, Shown, select_times};
+use pictures::{DecodeError, Footage, Picture, Shown, VideoFragment};
 use resources::video_stream::{Detector, VideoStreamSpec};
 use sound::LevelMeter;
 use tokio::runtime::Handle;
@@ -31,6 +31,8 @@ pub(crate) struct Detectors {
     part: String,
     samplers: Vec<Sampler>,
     detectors: Vec<RunningDetector>,
+    /// The video from the last key frame on.
+    footage: Footage,
     status: Arc<StatusReport>,
     /// Why the last fragment was not analysed, so that each reason is logged once.
     skipped: Option<String>,
@@ -49,7 +51,7 @@ struct RunningDetector {
     settings: Detector,
     detection: Detection,
     server: Option<ModelServer>,
-    /// The pictures that wait for the model server, with their times in the fragment.
+    /// The pictures that wait for the model server, with their times.
     batch: Vec<(i64, Picture)>,
     meter: LevelMeter,
     receivers: Receivers,
@@ -107,6 +109,7 @@ impl Detectors {
             part: part.to_owned(),
             samplers: settings.iter().map(|it| Sampler::new(it.sampling.as_ref())).collect(),
             detectors: settings.iter().map(run).collect::<Result<_, _>>()?,
+            footage: Footage::default(),
             reporter: Reporter {
                 name: shared.name.to_owned(),
                 arn: shared.arn.to_owned(),
@@ -129,14 +132,10 @@ impl Detectors {
     ) -> Found {
         let mut found = Found::default();
         let is_audio = self.detectors.iter().any(|it| it.settings.audio.is_some());
-        let analysed = Fragment::parse(&fragment.bytes)
-            .map_err(|error| error.to_string())
-            .and_then(|parsed| match is_audio {
-                true => self.analyse_sound(fragment, &parsed, &mut found),
-                false => {
-                    self.analyse_pictures(fragment, &parsed, (runtime, is_stopped), &mut found)
-                }
-            });
+        let analysed = match is_audio {
+            true => self.analyse_sound(fragment, &mut found),
+            false => self.analyse_pictures(fragment, (runtime, is_stopped), &mut found),
+        };
         self.note_skipped(fragment, analysed.err());
         found
     }
@@ -145,46 +144,51 @@ impl Detectors {
     fn analyse_pictures(
         &mut self,
         fragment: &StoredFragment,
-        parsed: &Fragment,
         (runtime, is_stopped): (&Handle, &AtomicBool),
         found: &mut Found,
     ) -> Result<(), String> {
         let start_ms = i64::try_from(fragment.producer_ms).unwrap_or(i64::MAX);
+        match VideoFragment::parse(fragment.bytes.clone(), start_ms) {
+            Ok(video) => self.footage.advance(video),
+            Err(DecodeError::NoVideo) => return Ok(()),
+            Err(error) => return Err(error.to_string()),
+        }
+        let decodable = self.footage.newest_times();
+        if decodable.is_empty() {
+            return Err(DecodeError::NoKeyFrame.to_string());
+        }
         let mut selected: HashMap<i64, Vec<usize>> = HashMap::new();
-        let samplers = &mut self.samplers;
-        let times = select_times(parsed, |offset_ms, is_key| {
-            let time_ms = start_ms.saturating_add(offset_ms);
-            let by = samplers.iter_mut().enumerate();
-            let by = by.filter_map(|(at, sampler)| sampler.take(time_ms, is_key).then_some(at));
-            let by: Vec<usize> = by.collect();
-            let is_selected = !by.is_empty();
-            selected.insert(offset_ms, by);
-            is_selected
-        });
+        for (time_ms, is_key) in decodable {
+            for (at, sampler) in self.samplers.iter_mut().enumerate() {
+                if sampler.take(time_ms, is_key) {
+                    selected.entry(time_ms).or_default().push(at);
+                }
+            }
+        }
+        let times = selected.keys().copied().collect();
         let (reporter, part) = (&self.reporter, &self.part);
         let wait = Waiting { runtime, is_stopped, status: &self.status };
-        let mut follow = |detector: &mut RunningDetector, offset_ms: i64, objects| {
-            let events = detector.detection.follow(start_ms.saturating_add(offset_ms), objects);
-            reporter.report(&reporter.source(fragment, offset_ms), detector, &events, found);
+        let mut follow = |detector: &mut RunningDetector, time_ms: i64, objects| {
+            let events = detector.detection.follow(time_ms, objects);
+            let source = reporter.source(fragment, time_ms.saturating_sub(start_ms));
+            reporter.report(&source, detector, &events, found);
         };
-        let decoded = decoder_process::pictures(&fragment.bytes, times, |shown| {
+        let decoded = decoder_process::pictures(&self.footage, times, |shown| {
             for at in selected.remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
                 if let Method::Motion(motion) = &mut detector.detection.method {
-                    let objects =
-                        motion.find(start_ms.saturating_add(shown.time_ms), &shown.picture);
+                    let objects = motion.find(shown.time_ms, &shown.picture);
                     follow(detector, shown.time_ms, objects);
                 } else if detector.add_to_batch(&shown) {
-                    for (offset_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait)
-                    {
-                        follow(detector, offset_ms, objects);
+                    for (time_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {
+                        follow(detector, time_ms, objects);
                     }
                 }
             }
         });
         for detector in self.detectors.iter_mut().filter(|it| !it.batch.is_empty()) {
-            for (offset_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {
-                follow(detector, offset_ms, objects);
+            for (time_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {
+                follow(detector, time_ms, objects);
             }
         }
         decoded.map_err(|error| error.to_string())
@@ -193,10 +197,10 @@ impl Detectors {
     fn analyse_sound(
         &mut self,
         fragment: &StoredFragment,
-        parsed: &Fragment,
         found: &mut Found,
     ) -> Result<(), String> {
-        let decoded = decoder_process::sound(parsed, &fragment.bytes, |offset_ms, power| {
+        let parsed = Fragment::parse(&fragment.bytes).map_err(|error| error.to_string())?;
+        let decoded = decoder_process::sound(&parsed, &fragment.bytes, |offset_ms, power| {
             let source = self.reporter.source(fragment, offset_ms);
             let time_ms = source.producer_ms.saturating_add(offset_ms);
             for detector in &mut self.detectors {

@@ -117,13 +117,14 @@ impl Part {
             }
             Work::Tagged(tagged, bucket) => {
                 let Ok(parsed) = Fragment::parse(&fragment.bytes) else { return };
+                let notifications = {
+                    let mut tagged = tagged.lock().unwrap_or_else(PoisonError::into_inner);
+                    tagged.images.iter_mut().for_each(|images| images.advance(fragment));
+                    tagged.notifications(fragment, &parsed.tags)
+                };
                 if parsed.tags.is_empty() {
                     return;
                 }
-                let notifications = {
-                    let tagged = tagged.lock().unwrap_or_else(PoisonError::into_inner);
-                    tagged.notifications(fragment, &parsed.tags)
-                };
                 let (made, fragment) = (Arc::clone(tagged), Arc::clone(fragment));
                 let make = move || {
                     let mut tagged = made.lock().unwrap_or_else(PoisonError::into_inner);

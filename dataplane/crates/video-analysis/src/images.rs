@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use delivery::{Environment, Store};
-use media::Fragment;
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, PutOptions};
-use pictures::{ImageFormat, ImageSettings};
+use pictures::{DecodeError, Footage, ImageFormat, ImageSettings, VideoFragment};
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::video_stream::{ImageFormat as FormatName, ImageGeneration, ImageSelectorType};
 use video_api::StoredFragment;
@@ -29,6 +28,8 @@ pub(crate) struct Images {
     settings: ImageSettings,
     by_server_clock: bool,
     sampler: Sampler,
+    /// The video from the last key frame on, by the clock of the producer.
+    footage: Result<Footage, DecodeError>,
 }
 
 /// Opens the bucket for images.
@@ -61,25 +62,44 @@ impl Images {
             },
             by_server_clock: images.image_selector_type == Some(ImageSelectorType::ServerTimestamp),
             sampler: Sampler::each(interval),
+            footage: Err(DecodeError::NoVideo),
         }
     }
 
-    /// Makes the images of a fragment. It decodes, which takes long.
+    /// Receives each fragment, because a tagged one can need those before it.
+    pub(crate) fn advance(&mut self, fragment: &StoredFragment) {
+        let video = VideoFragment::parse(fragment.bytes.clone(), signed(fragment.producer_ms));
+        let before = std::mem::replace(&mut self.footage, Err(DecodeError::NoVideo));
+        self.footage = video.map(|video| {
+            let mut footage = before.unwrap_or_default();
+            footage.advance(video);
+            footage
+        });
+    }
+
+    /// Makes the images of the last fragment. It decodes, which takes long.
     pub(crate) fn make<'a>(
         &mut self,
         fragment: &StoredFragment,
         prefix: &str,
         tags: impl Iterator<Item = &'a (String, String)>,
     ) -> Vec<Image> {
-        let Ok(parsed) = Fragment::parse(&fragment.bytes) else { return Vec::new() };
-        let start = if self.by_server_clock { fragment.server_ms } else { fragment.producer_ms };
-        let start = i64::try_from(start).unwrap_or(i64::MAX);
-        let mut times: Vec<i64> = parsed.frames.iter().map(|frame| frame.time_ms).collect();
-        times.sort_unstable();
-        times.retain(|time| self.sampler.take(start.saturating_add(*time), true));
-        let (made, decoded) = decoder_process::images_at(&fragment.bytes, &times, &self.settings);
-        if let Err(error) = decoded {
+        let warn = |error: &dyn std::fmt::Display| {
             tracing::warn!(fragment = fragment.number, "an image cannot be made: {error}");
+        };
+        let Ok(footage) = self.footage.as_ref().inspect_err(|error| warn(error)) else {
+            return Vec::new();
+        };
+        let start = if self.by_server_clock { fragment.server_ms } else { fragment.producer_ms };
+        let ahead = signed(start).saturating_sub(signed(fragment.producer_ms));
+        let mut times: Vec<i64> = footage.newest_times().iter().map(|(time, _)| *time).collect();
+        if times.is_empty() {
+            warn(&DecodeError::NoKeyFrame);
+        }
+        times.retain(|time| self.sampler.take(time.saturating_add(ahead), true));
+        let (made, decoded) = decoder_process::images_at(footage, &times, &self.settings);
+        if let Err(error) = decoded {
+            warn(&error);
         }
         let (extension, content_type) = match self.settings.format {
             ImageFormat::Jpeg(_) => ("jpg", "image/jpeg"),
@@ -117,12 +137,16 @@ impl Images {
             prefix.chars().map(|it| if is_in_key(it) { it } else { '_' }).collect();
         let separator = if prefix.is_empty() { "" } else { "_" };
         let image = |(time, content): (&i64, Option<Vec<u8>>)| {
-            let time = start.saturating_add(*time);
+            let time = time.saturating_add(ahead);
             let key = format!("{}{prefix}{separator}{owner}_{time}_{id}.{extension}", self.prefix);
             Some(Image { key, content: content?.into(), attributes: attributes.clone() })
         };
         times.iter().zip(made).filter_map(image).collect()
     }
+}
+
+fn signed(time_ms: u64) -> i64 {
+    i64::try_from(time_ms).unwrap_or(i64::MAX)
 }
 
 impl Image {

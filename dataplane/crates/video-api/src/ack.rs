@@ -33,7 +33,7 @@ pub(crate) fn of_error(
         MediaError::FragmentTooLarge => (4001, "MAX_FRAGMENT_SIZE_REACHED"),
         MediaError::FragmentTooLong => (4002, "MAX_FRAGMENT_DURATION_REACHED"),
         MediaError::TimecodeWentBack => (4004, "FRAGMENT_TIMECODE_LESSER_THAN_PREVIOUS"),
-        MediaError::InvalidMatroska { .. } => (4006, "INVALID_MKV_DATA"),
+        MediaError::InvalidMatroska { .. } | MediaError::NoHeader => (4006, "INVALID_MKV_DATA"),
         MediaError::TooManyTags => (4009, "FRAGMENT_METADATA_LIMIT_REACHED"),
         MediaError::UnknownTrack(_) => (4010, "TRACK_NUMBER_MISMATCH"),
         MediaError::MissingFrames(_) => (4011, "FRAMES_MISSING_FOR_TRACK"),

@@ -4,11 +4,11 @@ use aws_protocol::ApiError;
 #[cfg(feature = "images")]
 pub(crate) use pictures::{ImageFormat, ImageSettings};
 
-use crate::entry::FragmentEntry;
-#[cfg(feature = "images")]
-use crate::errors::read_error;
 use crate::service::VideoService;
-use crate::store::FragmentStore;
+use crate::store::{FragmentStore, Indexed};
+
+#[cfg(feature = "images")]
+mod footage;
 
 #[cfg(not(feature = "images"))]
 #[derive(Clone, Copy, Debug)]
@@ -32,18 +32,20 @@ impl VideoService {
     pub(crate) async fn images(
         &self,
         store: &FragmentStore,
-        entry: &FragmentEntry,
+        indexed: &Indexed,
         times_ms: Vec<i64>,
         settings: ImageSettings,
     ) -> Result<Vec<Option<Vec<u8>>>, ApiError> {
-        let decoding = self.decoding().await;
-        let memory = self.reserve(entry.bytes).await;
-        let count = times_ms.len();
-        let fragment = store.read_fragment(entry).await.map_err(|error| read_error(&error))?;
-        let Some(fragment) = fragment else { return Ok(vec![None; count]) };
+        let decoding = self.options.memory.decoding().await;
+        let (entry, count) = (&indexed.entry, times_ms.len());
+        let start_ms = footage::start_ms(entry);
+        let times_ms: Vec<i64> = times_ms.iter().map(|it| start_ms.saturating_add(*it)).collect();
+        let Some(footage) = footage::read(store, indexed, &times_ms).await? else {
+            return Ok(vec![None; count]);
+        };
         let make = move || {
-            let _held = (memory, decoding);
-            decoder_process::images_at(&fragment, &times_ms, &settings)
+            let _held = decoding;
+            decoder_process::images_at(&footage, &times_ms, &settings)
         };
         Ok(match tokio::task::spawn_blocking(make).await {
             Ok((images, decoded)) => {
@@ -64,7 +66,7 @@ impl VideoService {
     pub(crate) async fn images(
         &self,
         _: &FragmentStore,
-        _: &FragmentEntry,
+        _: &Indexed,
         _: Vec<i64>,
         _: ImageSettings,
     ) -> Result<Vec<Option<Vec<u8>>>, ApiError> {

@@ -16,11 +16,13 @@
 
 mod ack;
 mod bucket;
+mod documents;
 mod entry;
 mod errors;
 mod fragment_number;
 mod hold;
 mod images;
+mod memory;
 mod ops;
 mod playback;
 mod put_media;
@@ -35,13 +37,14 @@ mod target;
 mod texts;
 
 pub use bucket::{Buckets, ObjectKeys};
+pub use memory::VideoMemory;
 pub use ops::{DECLARATION, OPERATIONS};
-pub use playback::{PlayError, Played, session_account};
+pub use playback::{PlayError, session_account};
 pub use put_media::{Progress, PutMedia, StorageError};
 pub use reader::{FragmentReader, FragmentReaderError, StoredFragment};
 pub use service::{FindShard, VideoOptions, VideoService};
 pub use signaling::{
-    ChannelAccess, ChannelConnector, ReceivedTexts, Role, RoomError, SignalingClient,
+    ChannelAccess, ChannelConnector, Dismissal, ReceivedTexts, Role, RoomError, SignalingClient,
     SignalingOptions, SignalingRooms, TurnServer, channel_arn,
 };
 pub use store::MediaReadError;

@@ -181,7 +181,7 @@ fn reference(
 
 /// The version in the API has only letters and digits.
 fn version(stream: &VideoStream) -> String {
-    format!("v{:019}", stream.version)
+    format!("v{:019}", stream.revision)
 }
 
 fn check_version(stream: &VideoStream, expected: Option<&String>) -> Result<(), ApiError> {

@@ -2,30 +2,31 @@
 
 mod low_latency;
 mod manifest;
+mod periods;
 mod playlist;
 mod renditions;
+mod segments;
 mod session;
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use aws_service::MediaReply;
 use http::StatusCode;
-use media::{Codec, Fragment, Track, mp4, mpeg_ts, read_tracks};
+use media::{Codec, Track, mp4, read_tracks};
 use model::Offset;
 use shard::ReadError;
-use tokio::sync::OwnedSemaphorePermit;
 use video_catalog::VideoStream;
 
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{codec_error, frame_error, read_error};
-use crate::fragment_number::FragmentNumber;
 use crate::service::VideoService;
 use crate::store::{FragmentStore, Indexed, MediaReadError};
+use periods::{LivePeriods, Period};
 use playlist::PlaylistEnd;
 
-pub(crate) use playlist::seconds_rounded;
+pub(crate) use playlist::target_seconds;
 pub(crate) use renditions::Renditions;
 pub use session::session_account;
 pub(crate) use session::{DiscontinuityMode, PlaybackMode, Session};
@@ -33,19 +34,12 @@ pub(crate) use session::{DiscontinuityMode, PlaybackMode, Session};
 const PLAYLIST: &str = "application/vnd.apple.mpegurl";
 const MANIFEST: &str = "application/dash+xml";
 const MP4: &str = "video/mp4";
-const TRANSPORT_STREAM: &str = "video/MP2T";
+/// A longer distance between two fragments is a gap, which recordings leave out.
+pub(crate) const GAP_MS_MIN: u64 = 1_000;
 /// A longer time without fragments ends the part of a stream that a live session shows.
 const PAUSE_MS_MIN: u64 = 30_000;
 /// A replay begins with fragments of this many target durations, because players start three before the end.
 const REPLAY_AHEAD: u64 = 4;
-
-/// A response for a player.
-pub struct Played {
-    pub content_type: &'static str,
-    pub body: Bytes,
-    /// The memory of the body.
-    pub memory: Option<OwnedSemaphorePermit>,
-}
 
 /// An error for a player.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,6 +83,8 @@ struct Parameters {
     track: u64,
     fragment: String,
     sequence: u64,
+    /// The time of the segment in a Period whose gaps have vanished. `sequence` is then that of its initialization.
+    start_ms: Option<u64>,
     /// The position of a partial segment in its fragment.
     part: Option<usize>,
     /// The player waits for a playlist with this sequence number, and with this partial segment of it.
@@ -106,6 +102,7 @@ impl Parameters {
                 "TrackNumber" => parameters.track = value.parse().unwrap_or(0),
                 "FragmentNumber" => parameters.fragment = value.into_owned(),
                 "SequenceNumber" => parameters.sequence = value.parse().unwrap_or(0),
+                "Time" => parameters.start_ms = value.parse().ok(),
                 "Part" => parameters.part = Some(value.parse().unwrap_or(usize::MAX)),
                 "_HLS_msn" => parameters.awaited_sequence = value.parse().ok(),
                 "_HLS_part" => parameters.awaited_part = value.parse().ok(),
@@ -130,7 +127,7 @@ impl VideoService {
     ///
     /// # Errors
     /// The session token is invalid or expired, or there is no such media.
-    pub async fn play(&self, page: &str, query: &str) -> Result<Played, PlayError> {
+    pub async fn play(&self, page: &str, query: &str) -> Result<MediaReply, PlayError> {
         let parameters = Parameters::parse(query);
         let (stream, session) = self.open_session(&parameters.token)?;
         let store = self.store(&stream)?;
@@ -151,30 +148,81 @@ impl VideoService {
 }
 
 impl Player {
-    async fn master_playlist(&self) -> Result<Played, PlayError> {
+    async fn master_playlist(&self) -> Result<MediaReply, PlayError> {
         let (entries, _) = self.entries().await?;
         let newest = entries.last().ok_or_else(|| PlayError::not_found(NO_FRAGMENTS))?;
-        let tracks = tracks_of(&self.store, &newest.entry).await?;
-        let renditions = Renditions::of(&tracks)?;
+        let (renditions, _) = self.renditions(&entries).await?;
         let entry = &newest.entry;
         let bits_per_second = entry.bytes * 8000 / entry.length_ms.max(1);
-        Ok(text(renditions.playlist(
-            &self.parameters.token,
-            bits_per_second,
-            self.session.is_transport_stream,
-        )))
+        let (token, is_transport_stream) =
+            (&self.parameters.token, self.session.is_transport_stream);
+        Ok(self.whole(PLAYLIST, renditions.playlist(token, bits_per_second, is_transport_stream)))
     }
 
-    async fn manifest(&self) -> Result<Played, PlayError> {
-        let (entries, _) = self.entries().await?;
-        let newest = entries.last().ok_or_else(|| PlayError::not_found(NO_FRAGMENTS))?;
-        let renditions = Renditions::of(&tracks_of(&self.store, &newest.entry).await?)?;
+    /// The tracks of the newest fragment, without sound if another one lacks it. Returns also the hashes of all tracks that
+    /// have the same video.
+    async fn renditions(&self, entries: &[Indexed]) -> Result<(Renditions, Vec<u64>), PlayError> {
+        let sets =
+            track_sets(&self.store, entries.iter().rev().map(|it| &it.entry).collect()).await?;
+        let (_, newest) = sets.first().ok_or_else(|| PlayError::not_found(NO_FRAGMENTS))?;
+        let mut renditions = Renditions::of(&self.stream, newest)?;
+        let Some((video, _)) = &renditions.video else { return Ok((renditions, Vec::new())) };
+        let has_video = sets.iter().filter(|(_, tracks)| tracks.contains(video));
+        let same_video = has_video.map(|(hash, _)| *hash).collect();
+        renditions.audio.take_if(|(audio, _)| {
+            sets.iter().any(|(_, tracks)| tracks.iter().all(|it| it.number != audio.number))
+        });
+        Ok((renditions, same_video))
+    }
+
+    async fn periods(&self) -> Result<(Renditions, Vec<Period>), PlayError> {
+        let (mut entries, _) = self.entries().await?;
+        let (renditions, same_video) = self.renditions(&entries).await?;
+        if self.session.mode != PlaybackMode::OnDemand {
+            return Ok((renditions, self.live_periods(entries).await?));
+        }
+        // Sound that is not played must not begin a Period.
+        let is_same = |it: &&mut Indexed| same_video.contains(&it.entry.tracks_hash);
+        let mut first = None;
+        for it in entries.iter_mut().filter(|it| renditions.audio.is_none() && is_same(it)) {
+            it.entry.initialization = *first.get_or_insert(it.entry.initialization);
+        }
+        Ok((renditions, periods::recorded(entries)))
+    }
+
+    async fn manifest(&self) -> Result<MediaReply, PlayError> {
+        let (renditions, periods) = self.periods().await?;
         let (token, now) = (&self.parameters.token, self.service.now().0);
-        let manifest = manifest::write(&self.session, token, &renditions, &entries, now);
-        Ok(Played { content_type: MANIFEST, ..text(manifest) })
+        Ok(self.whole(MANIFEST, manifest::write(&self.session, token, &renditions, &periods, now)))
     }
 
-    async fn media_playlist(&self) -> Result<Played, PlayError> {
+    async fn live_periods(&self, listed: Vec<Indexed>) -> Result<Vec<Period>, PlayError> {
+        let mut live = LivePeriods::new(&self.session);
+        if let Some(first) = listed.first() {
+            let mut is_start = true;
+            let scanned = self.store.scan(self.session.start(), |indexed, _| {
+                // Without a break since the start, the first Period goes on.
+                let goes_on =
+                    std::mem::take(&mut is_start) && indexed.entry.breaks == first.entry.breaks;
+                if goes_on || first.offset <= indexed.offset {
+                    return ControlFlow::Break(());
+                }
+                if self.session.covers(&indexed) {
+                    live.add(indexed, false);
+                }
+                ControlFlow::Continue(())
+            });
+            scanned.await?;
+        }
+        listed.into_iter().for_each(|indexed| live.add(indexed, true));
+        Ok(live.finish())
+    }
+
+    fn whole(&self, content_type: &'static str, body: impl Into<Vec<u8>>) -> MediaReply {
+        self.service.options.memory.respond_with(content_type, body.into())
+    }
+
+    async fn media_playlist(&self) -> Result<MediaReply, PlayError> {
         // With a mark before each fragment, players stall at each one.
         let can_have_parts = self.session.can_have_parts()
             && self.session.discontinuities != DiscontinuityMode::Always;
@@ -189,9 +237,9 @@ impl Player {
         ))
     }
 
-    fn playlist(&self, entries: &[Indexed], end: PlaylistEnd<'_>) -> Played {
+    fn playlist(&self, entries: &[Indexed], end: PlaylistEnd<'_>) -> MediaReply {
         let Parameters { token, track, .. } = &self.parameters;
-        text(playlist::write(&self.session, token, *track, entries, end))
+        self.whole(PLAYLIST, playlist::write(&self.session, token, *track, entries, end))
     }
 
     /// The fragments of the playlist, and whether no others follow.
@@ -234,7 +282,7 @@ impl Player {
         }
     }
 
-    async fn initialization(&self) -> Result<Played, PlayError> {
+    async fn initialization(&self) -> Result<MediaReply, PlayError> {
         let sequence = self.parameters.sequence;
         let is_it = |it: &Indexed| it.entry.initialization == sequence && self.session.covers(it);
         let from = self.session.start().max(Offset(sequence));
@@ -255,55 +303,7 @@ impl Player {
         let found = found.ok_or_else(|| PlayError::not_found(EXPIRED))?;
         let tracks = tracks_of(&self.store, &found.entry).await?;
         let (track, codec) = self.track(&tracks)?;
-        let body = mp4::initialization(track, &codec).into();
-        Ok(Played { content_type: MP4, body, memory: None })
-    }
-
-    async fn media(&self) -> Result<Played, PlayError> {
-        let Indexed { offset, entry } = self.requested_fragment().await?;
-        let memory = self.service.reserve(entry.bytes).await;
-        let bytes = self.store.read_fragment(&entry).await?;
-        let bytes = bytes.ok_or_else(|| PlayError::not_found(EXPIRED))?;
-        let fragment = Fragment::parse(&bytes).map_err(frame_error)?;
-        let (track, codec) = self.track(&fragment.tracks)?;
-        // The last picture lasts until the next fragment. Sound has frames of equal length.
-        let next = match codec.is_video() {
-            true => self.store.entry_from(offset.advance(1)).await?,
-            false => None,
-        };
-        let next_ms = next.and_then(|next| next_start(&entry, &next.entry));
-        let frames: Vec<_> = fragment.frames_of(track.number).collect();
-        let (start_ms, samples) = mp4::samples(&frames, next_ms);
-        let start_ms = entry.producer_ms.saturating_add_signed(start_ms);
-        let sequence = u32::try_from(offset.0 % u64::from(u32::MAX)).unwrap_or(0) + 1;
-        let body = mp4::media(sequence, start_ms, &samples, &bytes).into();
-        Ok(Played { content_type: MP4, body, memory: Some(memory) })
-    }
-
-    async fn transport_stream(&self) -> Result<Played, PlayError> {
-        let Indexed { entry, .. } = self.requested_fragment().await?;
-        let memory = self.service.reserve(entry.bytes).await;
-        let bytes = self.store.read_fragment(&entry).await?;
-        let bytes = bytes.ok_or_else(|| PlayError::not_found(EXPIRED))?;
-        let fragment = Fragment::parse(&bytes).map_err(frame_error)?;
-        let Renditions { video, audio } = Renditions::of(&fragment.tracks)?;
-        let tracks: Vec<_> = video.iter().chain(&audio).collect();
-        let body = mpeg_ts::write(&tracks, &fragment, &bytes, entry.producer_ms).into();
-        Ok(Played { content_type: TRANSPORT_STREAM, body, memory: Some(memory) })
-    }
-
-    /// HLS names fragments by their numbers, and DASH by their offsets in the index.
-    async fn requested_fragment(&self) -> Result<Indexed, PlayError> {
-        let Parameters { fragment, sequence, .. } = &self.parameters;
-        let found = match fragment.parse::<FragmentNumber>() {
-            Ok(number) if number.stream == self.stream.uid => self.store.find(number).await?,
-            Ok(_) => None,
-            Err(_) => {
-                let found = self.store.entry_from(Offset(*sequence)).await?;
-                found.filter(|found| fragment.is_empty() && found.offset.0 == *sequence)
-            }
-        };
-        found.filter(|it| self.session.covers(it)).ok_or_else(|| PlayError::not_found(EXPIRED))
+        Ok(self.whole(MP4, mp4::initialization(track, &codec)))
     }
 
     fn track<'a>(&self, tracks: &'a [Track]) -> Result<(&'a Track, Codec), PlayError> {
@@ -353,6 +353,20 @@ pub(crate) async fn tracks_of(
     read_tracks(&header.unwrap_or_default()).map_err(frame_error)
 }
 
+/// The different tracks that these fragments have, with their hashes, in the order in which they first occur.
+pub(crate) async fn track_sets(
+    store: &FragmentStore,
+    entries: Vec<&FragmentEntry>,
+) -> Result<Vec<(u64, Vec<Track>)>, aws_protocol::ApiError> {
+    let mut sets = Vec::new();
+    for entry in entries {
+        if sets.iter().all(|(hash, _)| *hash != entry.tracks_hash) {
+            sets.push((entry.tracks_hash, tracks_of(store, entry).await?));
+        }
+    }
+    Ok(sets)
+}
+
 /// The time from the start of a fragment to the next one, in milliseconds.
 pub(crate) fn next_start(entry: &FragmentEntry, next: &FragmentEntry) -> Option<i64> {
     let is_same = entry.initialization == next.initialization;
@@ -366,8 +380,4 @@ pub(crate) fn order_by_producer(entries: &mut Vec<Indexed>) {
     entries.reverse();
     entries.dedup_by_key(|indexed| indexed.entry.producer_ms);
     entries.reverse();
-}
-
-fn text(playlist: String) -> Played {
-    Played { content_type: PLAYLIST, body: playlist.into(), memory: None }
 }

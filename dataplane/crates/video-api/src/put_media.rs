@@ -11,7 +11,7 @@ use aws_service::{Permission, authorize, invalid_argument};
 use bytes::Bytes;
 use consumer::ReaderError;
 use http::HeaderMap;
-use media::{Event, Limits, Refusal, Splitter};
+use media::{Event, Limits, MediaError, Refusal, Splitter};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use video_catalog::VideoStream;
 
@@ -207,6 +207,10 @@ impl PutMedia {
                     for step in [AckStage::Received, AckStage::Persisted] {
                         self.acknowledge(ack::of_step(step, timecode, number)).await;
                     }
+                }
+                // After an error code, kvssink skips the rest of its fragment. Without one, it sends all again with a header.
+                Event::Refused(Refusal { error: error @ MediaError::NoHeader, .. }) => {
+                    return Err(storage_error(error));
                 }
                 Event::Refused(Refusal { error, timecode }) => {
                     tracing::warn!(stream = %self.stream.name, "refused the media of a producer: {error}");

@@ -1,109 +1,257 @@
-//! Sends stored fragments as the documents of GetMedia.
+//! Sends a response in pieces, as fast as its client reads.
+//!
+//! Only a few pieces wait for a client, and they are in a budget. A client that reads nothing is disconnected when others need
+//! that memory. It cannot keep a whole fragment in memory either: that is dropped, and made again when the client goes on.
 
-use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use aws_service::MediaReply;
 use bytes::Bytes;
 use futures_util::stream;
-use media::document::{self, FragmentIdentity};
-use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
+use tokio::time::sleep;
 
-use crate::entry::FragmentEntry;
-use crate::service::VideoService;
-use crate::store::FragmentStore;
+use crate::memory::{Budget, Reservation, VideoMemory};
 
-/// The pieces that wait for the client.
-const PIECES_MAX: usize = 2;
-const PIECE_BYTES_MAX: usize = 512 << 10;
-/// A response ends if the client takes no piece of a fragment from warm storage for this long, which frees its memory.
-const PIECE_WAIT_MAX: Duration = Duration::from_secs(60);
-const CONTENT_TYPE: &str = "video/webm";
+const PIECE_BYTES: usize = 64 << 10;
+/// Small fragments make many small pieces.
+const PIECES_MAX: usize = 16;
+/// No further piece is made while this much waits for the client.
+const UNSENT_BYTES_MAX: usize = 2 * PIECE_BYTES;
+/// The time for which a response keeps its fragment although others wait for memory.
+const KEEP_MIN: Duration = Duration::from_millis(250);
+/// A client that has taken no piece for this time is disconnected if others wait for memory.
+const UNREAD_MIN: Duration = Duration::from_secs(2);
+/// After this time it is disconnected anyway, unless its response is endless: a consumer can need minutes for a fragment.
+const UNREAD_MAX: Duration = Duration::from_secs(60);
 
-/// The receiving end of a response. Sending fails when the client has gone.
-pub(crate) type Pieces = mpsc::Sender<Bytes>;
-
-/// Why a fragment was not sent as a whole.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SendError {
-    ClientGone,
-    /// Its media does not exist any more. Nothing was sent.
-    Missing,
-    /// A part of the fragment has expired or cannot be read.
-    Unreadable,
+/// What was made of a fragment.
+pub(crate) struct Converted {
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) memory: Reservation,
 }
 
-/// The position of a consumer after a fragment.
-pub(crate) struct Position {
-    pub(crate) millis_behind_now: u64,
+pub(crate) struct Sender {
+    pieces: mpsc::Sender<Bytes>,
+    progress: watch::Sender<Progress>,
+    memory: Budget,
 }
 
-/// A response whose pieces are sent by a task.
-pub(crate) fn streamed(content_type: &'static str, length: Option<u64>) -> (Pieces, MediaReply) {
-    let (pieces, receiver) = mpsc::channel(PIECES_MAX);
-    let next = |mut receiver: mpsc::Receiver<Bytes>| async {
-        let piece = receiver.recv().await?;
-        Some((piece, receiver))
-    };
-    let pieces_received: Pin<Box<dyn stream::Stream<Item = Bytes> + Send>> =
-        Box::pin(stream::unfold(receiver, next));
-    (pieces, MediaReply { content_type, length, pieces: pieces_received })
+#[derive(Clone, Copy, Default)]
+struct Progress {
+    /// The size of the pieces that the server has not written to the socket.
+    unsent: usize,
+    /// The number of those that it has written.
+    written: u64,
 }
 
-/// The response of GetMedia.
-pub(crate) fn documents() -> (Pieces, MediaReply) {
-    streamed(CONTENT_TYPE, None)
+/// The server drops a piece when it is written.
+struct Piece {
+    bytes: Bytes,
+    progress: watch::Sender<Progress>,
+    _memory: Arc<OwnedSemaphorePermit>,
 }
 
-/// Sends a fragment. The producer's bytes are unchanged.
-pub(crate) async fn send_fragment(
-    service: &VideoService,
-    store: &FragmentStore,
-    entry: &FragmentEntry,
-    position: Option<Position>,
-    pieces: &Pieces,
-) -> Result<(), SendError> {
-    let number = entry.number.to_string();
-    let send = async |piece: Bytes| pieces.send(piece).await.map_err(|_| SendError::ClientGone);
-    let send_media = async |start: usize, mut media: Bytes| {
-        if start == 0 {
-            send(media.split_to(entry.header_bytes.min(media.len()))).await?;
-            let identity = FragmentIdentity {
-                number: &number,
-                server_ms: entry.server_ms,
-                producer_ms: entry.producer_ms,
+impl AsRef<[u8]> for Piece {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl Drop for Piece {
+    fn drop(&mut self) {
+        self.progress.send_modify(|progress| {
+            progress.unsent -= self.bytes.len();
+            progress.written += 1;
+        });
+    }
+}
+
+impl VideoMemory {
+    /// A response whose pieces a task sends. The task is cancelled when the client has gone. If it sends less than `length`,
+    /// the client notices.
+    pub(crate) fn respond<F: Future<Output: Send> + Send + 'static>(
+        &self,
+        content_type: &'static str,
+        length: Option<u64>,
+        send: impl FnOnce(Sender) -> F,
+    ) -> MediaReply {
+        let (pieces, mut receiver) = mpsc::channel(PIECES_MAX);
+        let (progress, mut flushed) = watch::channel(Progress::default());
+        let (disconnect, disconnected) = oneshot::channel();
+        let stalled = stalled(flushed.clone(), self.pieces.clone(), length.is_some());
+        let client = pieces.clone();
+        let sending = send(Sender { pieces, progress, memory: self.pieces.clone() });
+        tokio::spawn(async move {
+            let sent = async {
+                tokio::select! {
+                    _ = sending => {}
+                    () = client.closed() => {}
+                }
+                drop(client);
+                // It fails only if no piece is left.
+                let _ = flushed.wait_for(|progress| progress.unsent == 0).await;
             };
-            send(document::identity(identity).into()).await?;
-        }
-        send(media).await
-    };
-    let mut sent = 0;
-    for offset in entry.offsets() {
-        let Some(part) = store.read_media(offset).await.map_err(unreadable)? else { break };
-        let start = sent;
-        sent += part.len();
-        send_media(start, part).await?;
+            tokio::select! {
+                biased;
+                () = sent => {}
+                () = stalled => {
+                    tracing::info!("a client is disconnected, because it does not read its video");
+                    let _ = disconnect.send(());
+                }
+            }
+        });
+        let pieces = Box::pin(stream::poll_fn(move |context| receiver.poll_recv(context)));
+        MediaReply { content_type, length, pieces, disconnect: disconnected }
     }
-    if (sent as u64) < entry.bytes {
-        let _memory = service.reserve_copy(entry.bytes).await;
-        let copy = store.read_copy(entry, entry.bytes).await.map_err(unreadable)?;
-        let copy =
-            copy.ok_or(if sent == 0 { SendError::Missing } else { SendError::Unreadable })?;
-        // Pieces that wait for the client must not keep the whole fragment in memory.
-        for piece in copy[sent..].chunks(PIECE_BYTES_MAX) {
-            let sending = send_media(sent, Bytes::copy_from_slice(piece));
-            timeout(PIECE_WAIT_MAX, sending).await.unwrap_or(Err(SendError::ClientGone))?;
-            sent += piece.len();
-        }
+
+    /// See [`Sender::put_whole`].
+    pub(crate) fn respond_with(&self, content_type: &'static str, body: Vec<u8>) -> MediaReply {
+        let length = Some(body.len() as u64);
+        self.respond(content_type, length, |sender| async move { sender.put_whole(body).await })
     }
-    if let Some(position) = position {
-        send(document::position(position.millis_behind_now, &number).into()).await?;
-    }
-    Ok(())
 }
 
-fn unreadable(error: impl std::error::Error) -> SendError {
-    tracing::warn!(%error, "a response with media ended early: a fragment cannot be read");
-    SendError::Unreadable
+/// Completes when the client must be disconnected.
+async fn stalled(mut progress: watch::Receiver<Progress>, memory: Budget, has_end: bool) {
+    while let Ok(written) = progress.wait_for(|it| 0 < it.unsent).await.map(|it| it.written) {
+        let needed = async {
+            sleep(UNREAD_MIN).await;
+            memory.is_needed().await;
+        };
+        tokio::select! {
+            _ = progress.wait_for(|it| written < it.written) => {}
+            () = needed => return,
+            () = sleep(UNREAD_MAX), if has_end => return,
+        }
+    }
+    std::future::pending().await
+}
+
+impl Sender {
+    /// Waits until the client has taken enough for another piece.
+    pub(crate) async fn ready(&self) {
+        // The sender is in `self`, so this cannot fail.
+        let _ = self.progress.subscribe().wait_for(|it| it.unsent < UNSENT_BYTES_MAX).await;
+    }
+
+    /// Adds a piece. Wait until the client is [`ready`](Sender::ready) before reading a large one.
+    pub(crate) async fn put(&self, bytes: Bytes) {
+        let memory = self.memory.reserve(bytes.len() as u64).await;
+        self.queue(bytes, Arc::new(memory)).await;
+    }
+
+    async fn queue(&self, bytes: Bytes, memory: Arc<OwnedSemaphorePermit>) {
+        self.progress.send_modify(|progress| progress.unsent += bytes.len());
+        let piece = Piece { bytes, progress: self.progress.clone(), _memory: memory };
+        // If the client has gone, the task is cancelled.
+        let _ = self.pieces.send(Bytes::from_owner(piece)).await;
+    }
+
+    /// Sends bytes that cannot be made again. They are in the budget as a whole until the client has taken the last piece.
+    pub(crate) async fn put_whole(&self, bytes: Vec<u8>) {
+        let memory = Arc::new(self.memory.reserve(bytes.len() as u64).await);
+        for piece in bytes.chunks(PIECE_BYTES) {
+            self.ready().await;
+            self.queue(Bytes::copy_from_slice(piece), Arc::clone(&memory)).await;
+        }
+    }
+
+    /// Sends what was made of a fragment. `again` must make the same bytes.
+    pub(crate) async fn send_converted<E, F: Future<Output = Result<Converted, E>>>(
+        &self,
+        mut converted: Converted,
+        again: impl Fn() -> F,
+    ) -> Result<(), E> {
+        let mut sent = 0;
+        while !self.send_until_needed(converted, &mut sent).await {
+            self.ready().await;
+            converted = again().await?;
+        }
+        Ok(())
+    }
+
+    /// Returns true if all is sent, and false if others need the memory.
+    async fn send_until_needed(&self, converted: Converted, sent: &mut usize) -> bool {
+        let mut needed = std::pin::pin!(async {
+            sleep(KEEP_MIN).await;
+            converted.memory.is_needed().await;
+        });
+        for piece in converted.bytes.get(*sent..).unwrap_or_default().chunks(PIECE_BYTES) {
+            tokio::select! {
+                biased;
+                () = self.ready() => self.put(Bytes::copy_from_slice(piece)).await,
+                () = &mut needed => return false,
+            }
+            *sent += piece.len();
+        }
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::StreamExt;
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::memory::StreamMemory;
+
+    const FRAGMENT_BYTES: usize = 1 << 20;
+
+    fn content() -> Vec<u8> {
+        (0..FRAGMENT_BYTES).map(|at| (at / 1000) as u8).collect()
+    }
+
+    fn fragment(memory: &VideoMemory, share: &StreamMemory, length: Option<u64>) -> MediaReply {
+        let share = share.clone();
+        memory.respond("", length, |sender| async move {
+            let make = || async {
+                let memory = share.reserve(FRAGMENT_BYTES as u64).await;
+                Ok::<_, ()>(Converted { bytes: content(), memory })
+            };
+            sender.send_converted(make().await?, make).await
+        })
+    }
+
+    async fn read(reply: MediaReply) -> Vec<u8> {
+        reply.pieces.map(|piece| piece.to_vec()).concat().await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clients_that_do_not_read_keep_no_fragment_from_others_and_can_go_on() {
+        let memory = VideoMemory::new(4 << 10);
+        let (busy, other) = (memory.new_share(), memory.new_share());
+        let stalled: Vec<_> = (0..20).map(|_| fragment(&memory, &busy, None)).collect();
+        sleep(Duration::from_millis(1)).await;
+        let started = Instant::now();
+        assert_eq!(read(fragment(&memory, &other, None)).await, content());
+        assert_eq!(started.elapsed(), Duration::ZERO);
+        assert_eq!(read(fragment(&memory, &busy, None)).await, content());
+        assert!(started.elapsed() <= 20 * KEEP_MIN);
+        sleep(10 * UNREAD_MAX).await;
+        for mut reply in stalled {
+            assert!(reply.disconnect.try_recv().is_err());
+            assert_eq!(read(reply).await, content());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_that_does_not_read_is_disconnected() {
+        let memory = VideoMemory::new(128);
+        let started = Instant::now();
+        let MediaReply { disconnect, pieces, .. } = fragment(&memory, &memory.new_share(), Some(0));
+        disconnect.await.unwrap();
+        assert_eq!(started.elapsed(), UNREAD_MAX);
+        drop(pieces);
+
+        let MediaReply { disconnect, pieces, .. } = fragment(&memory, &memory.new_share(), None);
+        sleep(Duration::from_millis(1)).await;
+        let other = memory.respond_with("", content());
+        disconnect.await.unwrap();
+        assert_eq!(started.elapsed(), UNREAD_MAX + UNREAD_MIN);
+        drop(pieces);
+        assert_eq!(read(other).await, content());
+    }
 }

@@ -8,11 +8,12 @@ use aws_service::{Authorizer, Changes, Identity};
 use catalog::{ChangeError, Entries, Phase, Stream, StreamUid};
 use model::{Clock, ShardId, StreamName, UnixMillis};
 use shard::ShardHandle;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::{Semaphore, watch};
 use video_catalog::{SessionKey, VideoCatalog, VideoStream};
 
 use crate::bucket::{Buckets, WarmBucket};
 use crate::errors::{VIDEO_STREAM, not_ready};
+use crate::memory::VideoMemory;
 use crate::signaling::SignalingOptions;
 use crate::signaling::state::Signaling;
 use crate::store::{FragmentStore, INDEX_SHARD, MEDIA_SHARD};
@@ -20,9 +21,6 @@ use crate::stream_state::StreamStates;
 
 /// The longest time that CreateStream waits until the stream accepts media. Producers send it at once.
 const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
-/// The fragments that are decoded at a time for images.
-#[cfg(feature = "images")]
-const DECODING_MAX: usize = 2;
 /// The limit for PutMedia requests at a time. Each needs about a MiB.
 const PRODUCERS_MAX: usize = 1_000;
 
@@ -42,9 +40,7 @@ pub struct VideoOptions {
     /// The owner of the video streams.
     pub identity: Identity,
     pub random: fn() -> u64,
-    /// The memory for fragments that are converted for players, in KiB. A larger fragment takes all of it. Fragments from
-    /// warm storage that wait for a consumer have as much again, because slow consumers must not stop players.
-    pub playback_kib: u32,
+    pub memory: VideoMemory,
     /// The URL of this service, without a slash at the end.
     pub endpoint: Arc<dyn Fn() -> String + Send + Sync>,
     /// The key that signs the session tokens of a video stream.
@@ -61,10 +57,6 @@ pub struct VideoService {
     pub(crate) options: Arc<VideoOptions>,
     pub(crate) states: Arc<StreamStates>,
     changes: Arc<Changes>,
-    playback_memory: Arc<Semaphore>,
-    copies_memory: Arc<Semaphore>,
-    #[cfg(feature = "images")]
-    decoding: Arc<Semaphore>,
     pub(crate) producers: Arc<Semaphore>,
     stopping: Arc<watch::Sender<bool>>,
     signaling: Option<Arc<Signaling>>,
@@ -73,15 +65,10 @@ pub struct VideoService {
 impl VideoService {
     #[must_use]
     pub fn new(options: VideoOptions) -> VideoService {
-        let kib = options.playback_kib as usize;
         VideoService {
+            states: Arc::new(StreamStates::new(options.memory.clone())),
             options: Arc::new(options),
-            states: Arc::default(),
             changes: Arc::new(Changes::new(VIDEO_STREAM)),
-            playback_memory: Arc::new(Semaphore::new(kib)),
-            copies_memory: Arc::new(Semaphore::new(kib)),
-            #[cfg(feature = "images")]
-            decoding: Arc::new(Semaphore::new(DECODING_MAX)),
             producers: Arc::new(Semaphore::new(PRODUCERS_MAX)),
             stopping: Arc::new(watch::Sender::new(false)),
             signaling: None,
@@ -124,8 +111,22 @@ impl VideoService {
         &self.options.identity
     }
 
-    /// Changes a video stream.
+    /// Changes the settings of a video stream, which raises its version in the API.
     pub(crate) async fn change(
+        &self,
+        name: &StreamName,
+        decide: impl Fn(&mut VideoStream) -> Result<bool, ApiError>,
+    ) -> Result<Arc<VideoStream>, ApiError> {
+        let decide = |stream: &mut VideoStream| {
+            let is_changed = decide(stream)?;
+            stream.revision += u64::from(is_changed);
+            Ok(is_changed)
+        };
+        self.change_tags(name, decide).await
+    }
+
+    /// Leaves the version alone, because tools change tags between reading the version and using it.
+    pub(crate) async fn change_tags(
         &self,
         name: &StreamName,
         decide: impl Fn(&mut VideoStream) -> Result<bool, ApiError>,
@@ -140,7 +141,13 @@ impl VideoService {
         let hidden = hidden.ok_or_else(not_ready)?;
         let handle = |shard| (self.options.find_shard)(hidden.uid, shard).ok_or_else(not_ready);
         let bucket = WarmBucket::of(stream, &self.options.buckets);
-        Ok(FragmentStore { media: handle(MEDIA_SHARD)?, index: handle(INDEX_SHARD)?, bucket })
+        let (media, index) = (handle(MEDIA_SHARD)?, handle(INDEX_SHARD)?);
+        Ok(FragmentStore {
+            media,
+            index,
+            bucket,
+            memory: self.states.get(stream.uid).memory.clone(),
+        })
     }
 
     /// Waits until a video stream accepts media, but at most ten seconds.
@@ -155,27 +162,6 @@ impl VideoService {
         };
         // The next request finds out if the stream is ready.
         let _ = tokio::time::timeout(CREATE_WAIT_MAX, ready).await;
-    }
-
-    /// Waits for the memory of a fragment and its converted copy.
-    pub(crate) async fn reserve(&self, fragment_bytes: u64) -> OwnedSemaphorePermit {
-        let kib = (fragment_bytes / 512 + 1).min(self.options.playback_kib.into()) as u32;
-        let reserved = Arc::clone(&self.playback_memory).acquire_many_owned(kib).await;
-        reserved.expect("the budget is never closed")
-    }
-
-    /// Waits for the memory of a fragment from warm storage that is sent to a consumer.
-    pub(crate) async fn reserve_copy(&self, fragment_bytes: u64) -> OwnedSemaphorePermit {
-        let kib = (fragment_bytes / 1024 + 1).min(self.options.playback_kib.into()) as u32;
-        let reserved = Arc::clone(&self.copies_memory).acquire_many_owned(kib).await;
-        reserved.expect("the budget is never closed")
-    }
-
-    /// Waits until few enough fragments are decoded.
-    #[cfg(feature = "images")]
-    pub(crate) async fn decoding(&self) -> OwnedSemaphorePermit {
-        let permit = Arc::clone(&self.decoding).acquire_owned().await;
-        permit.expect("the semaphore is never closed")
     }
 
     /// Completes when the process stops.

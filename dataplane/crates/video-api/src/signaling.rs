@@ -24,7 +24,7 @@ pub use access::Role;
 pub use client::SignalingClient;
 pub use connector::{ChannelConnector, ReceivedTexts};
 pub use permit::ChannelAccess;
-pub use room::{RoomError, SignalingRooms};
+pub use room::{Dismissal, RoomError, SignalingRooms};
 pub use state::SignalingOptions;
 pub use target::arn as channel_arn;
 pub use turn::TurnServer;

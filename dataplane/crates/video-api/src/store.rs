@@ -11,6 +11,7 @@ use shard_log::RecordBuffer;
 use crate::bucket::WarmBucket;
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::fragment_number::FragmentNumber;
+use crate::memory::StreamMemory;
 
 pub(crate) const MEDIA_SHARD: ShardId = ShardId(0);
 pub(crate) const INDEX_SHARD: ShardId = ShardId(1);
@@ -36,6 +37,8 @@ pub(crate) struct FragmentStore {
     pub(crate) media: ShardHandle,
     pub(crate) index: ShardHandle,
     pub(crate) bucket: Option<WarmBucket>,
+    /// For the fragments that clients read.
+    pub(crate) memory: StreamMemory,
 }
 
 /// Media cannot be read at the moment.
@@ -48,7 +51,7 @@ pub enum MediaReadError {
 }
 
 /// An entry with its position in the index.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Indexed {
     pub(crate) offset: Offset,
     pub(crate) entry: FragmentEntry,

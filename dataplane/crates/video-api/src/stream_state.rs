@@ -11,29 +11,44 @@ use shard::{AppendError, ReadError};
 
 use crate::entry::FragmentEntry;
 use crate::fragment_number::FragmentNumber;
+use crate::memory::{StreamMemory, VideoMemory};
 use crate::store::{FragmentStore, Indexed};
 
 /// Producers connect again at once when their connection is closed. After a failure, they have to wait this long.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
-/// The states of the video streams that received media since the start of the process.
-#[derive(Debug, Default)]
-pub(crate) struct StreamStates(Mutex<HashMap<StreamUid, Arc<StreamState>>>);
+/// The states of the video streams that were used since the start of the process.
+#[derive(Debug)]
+pub(crate) struct StreamStates {
+    states: Mutex<HashMap<StreamUid, Arc<StreamState>>>,
+    memory: VideoMemory,
+}
 
 impl StreamStates {
+    pub(crate) fn new(memory: VideoMemory) -> StreamStates {
+        StreamStates { states: Mutex::default(), memory }
+    }
+
     pub(crate) fn get(&self, stream: StreamUid) -> Arc<StreamState> {
-        let mut states = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        Arc::clone(states.entry(stream).or_default())
+        let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
+        let new = || StreamState {
+            memory: self.memory.new_share(),
+            last_millis: Mutex::default(),
+            last: tokio::sync::Mutex::default(),
+            failed_ms: AtomicU64::default(),
+        };
+        Arc::clone(states.entry(stream).or_insert_with(|| Arc::new(new())))
     }
 
     /// Removes the state of a deleted stream.
     pub(crate) fn remove(&self, stream: StreamUid) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&stream);
+        self.states.lock().unwrap_or_else(PoisonError::into_inner).remove(&stream);
     }
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct StreamState {
+    pub(crate) memory: StreamMemory,
     /// The time in the latest fragment number.
     last_millis: Mutex<u64>,
     /// The last entry, once it was read. The lock makes sure that entries are in the order of their `breaks`.

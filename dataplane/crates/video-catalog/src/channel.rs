@@ -15,6 +15,8 @@ pub struct SignalingChannel {
     pub name: StreamName,
     /// Increases with each stored change.
     pub version: u64,
+    /// The version in the AWS API. Tags leave it alone.
+    pub revision: u64,
     pub created: UnixMillis,
     /// The time that messages wait for an absent master.
     pub message_ttl: Duration,
@@ -39,6 +41,9 @@ struct ChannelFile {
     format: u32,
     name: String,
     version: u64,
+    /// Only if it differs from `version`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    revision: Option<u64>,
     created_ms: u64,
     message_ttl_seconds: u64,
     tags: BTreeMap<String, String>,
@@ -62,6 +67,7 @@ impl Stored for SignalingChannel {
             format: FORMAT,
             name: self.name.to_string(),
             version: self.version,
+            revision: (self.revision != self.version).then_some(self.revision),
             created_ms: self.created.0,
             message_ttl_seconds: self.message_ttl.as_secs(),
             tags: self.tags.clone(),
@@ -77,6 +83,7 @@ impl Stored for SignalingChannel {
         Ok(SignalingChannel {
             name: file.name.parse().map_err(|error| format!("name: {error}"))?,
             version: file.version,
+            revision: file.revision.unwrap_or(file.version),
             created: UnixMillis(file.created_ms),
             message_ttl: Duration::from_secs(file.message_ttl_seconds),
             tags: file.tags,
@@ -93,6 +100,7 @@ mod tests {
         let channel = SignalingChannel {
             name: "door".parse().unwrap(),
             version: 3,
+            revision: 2,
             created: UnixMillis(1_700_000_000_000),
             message_ttl: Duration::from_secs(60),
             tags: BTreeMap::from([("site".to_owned(), "north".to_owned())]),

@@ -23,6 +23,9 @@ struct VideoStreamFile {
     name: String,
     uid: u64,
     version: u64,
+    /// Only if it differs from `version`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    revision: Option<u64>,
     created_ms: u64,
     tags: BTreeMap<String, String>,
     device_name: Option<String>,
@@ -49,6 +52,7 @@ impl Stored for VideoStream {
             name: self.name.to_string(),
             uid: self.uid.0,
             version: self.version,
+            revision: (self.revision != self.version).then_some(self.revision),
             created_ms: self.created.0,
             tags: self.tags.clone(),
             device_name: self.device_name.clone(),
@@ -69,6 +73,7 @@ impl Stored for VideoStream {
             name: file.name.parse().map_err(|error| format!("name: {error}"))?,
             uid: StreamUid(file.uid),
             version: file.version,
+            revision: file.revision.unwrap_or(file.version),
             created: UnixMillis(file.created_ms),
             spec: file.spec,
             tags: file.tags,

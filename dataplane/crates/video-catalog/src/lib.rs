@@ -21,6 +21,8 @@ pub struct VideoStream {
     pub uid: StreamUid,
     /// Increases with each stored change.
     pub version: u64,
+    /// The version in the AWS API. Tags leave it alone.
+    pub revision: u64,
     pub created: UnixMillis,
     /// The desired configuration, which `resource-rules` has validated.
     pub spec: VideoStreamSpec,
@@ -85,6 +87,7 @@ mod tests {
             name: "gate".parse().unwrap(),
             uid: StreamUid(7),
             version: 0,
+            revision: 5,
             created: UnixMillis(1_700_000_000_000),
             spec: serde_json::from_str(r#"{"retentionHours": 24}"#).unwrap(),
             tags: BTreeMap::from([("site".to_owned(), "north".to_owned())]),

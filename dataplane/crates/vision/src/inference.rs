@@ -8,6 +8,7 @@
 //! | `POST v2/models/M/infer` | [`Model::request`] writes the body, [`Model::read`] reads the response |
 
 mod error;
+mod grid;
 mod input;
 mod metadata;
 mod objects;

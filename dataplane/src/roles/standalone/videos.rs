@@ -77,7 +77,7 @@ impl Videos {
             clock: Arc::new(SystemClock),
             identity,
             random: rand::random,
-            playback_kib: Budgets::of_standalone().playback_kib(),
+            memory: Budgets::of_standalone().video_memory(),
             endpoint: Arc::new(move || endpoint.0.get().cloned().unwrap_or_default()),
             session_key: Arc::new(|stream| stream.session_key),
             has_key: Arc::new(move |id: &str| keys.contains(id)),
@@ -187,6 +187,7 @@ impl Videos {
                 name: name.clone(),
                 uid: StreamUid(rand::random()),
                 version: 0,
+                revision: 1,
                 created: SystemClock.now(),
                 spec: spec.clone(),
                 tags: Default::default(),
@@ -199,7 +200,11 @@ impl Videos {
         if current.spec == *spec {
             return Ok("unchanged");
         }
-        let changed = VideoStream { spec: spec.clone(), ..(*current).clone() };
+        let changed = VideoStream {
+            spec: spec.clone(),
+            revision: current.revision + 1,
+            ..(*current).clone()
+        };
         self.catalog.replace(changed).await?;
         Ok("configured")
     }
@@ -220,13 +225,18 @@ pub(super) async fn apply_channels(
             None => {
                 let (created, tags) = (SystemClock.now(), Default::default());
                 let name = name.clone();
-                let new = SignalingChannel { name, version: 0, created, message_ttl, tags };
+                let new =
+                    SignalingChannel { name, version: 0, revision: 1, created, message_ttl, tags };
                 catalog.create(new).await?;
                 "created"
             }
             Some(current) if current.message_ttl == message_ttl => "unchanged",
             Some(current) => {
-                let changed = SignalingChannel { message_ttl, ..(*current).clone() };
+                let changed = SignalingChannel {
+                    message_ttl,
+                    revision: current.revision + 1,
+                    ..(*current).clone()
+                };
                 catalog.replace(changed).await?;
                 "configured"
             }

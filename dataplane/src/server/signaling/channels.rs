@@ -59,7 +59,7 @@ impl ChannelConnector for Channels {
                 Connected::Here(client) => {
                     let refusal = client.receive(&text, SystemClock.now());
                     let next = |mut client: SignalingClient| async {
-                        Some((client.next().await?, client))
+                        Some((client.next().await.ok()?, client))
                     };
                     Ok(stream::iter(refusal).chain(stream::unfold(client, next)).boxed())
                 }

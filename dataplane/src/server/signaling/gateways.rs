@@ -39,7 +39,7 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::protocol::Role;
 use video_api::{ChannelAccess, ReceivedTexts, SignalingRooms};
 
-use super::serve;
+use super::socket::serve;
 use crate::tls::{NodeTls, is_named};
 
 /// The Service of the gateways.

@@ -363,4 +363,7 @@ pub struct VideoAnalysisProgress {
     /// Why the analysis does not go on. Not set while it does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,
+    /// What the recording of the camera lacks since its connection began, such as sound with another codec.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
 }

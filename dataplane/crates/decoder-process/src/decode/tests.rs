@@ -17,7 +17,7 @@ fn send(reply: &Reply) -> String {
 }
 
 fn picture(time_ms: i64, width: u32) -> String {
-    send(&Reply::Picture { time_ms, width, height: 2 })
+    send(&Reply::Picture { time_ms, width, height: 2, matrix: 1, is_full_range: false })
 }
 
 /// Asks for the pictures at 0 and 40 ms. Returns the times of those that arrive, and the error.
@@ -29,7 +29,8 @@ fn run(script: &str, time_max: Duration, pause: Duration) -> (Vec<i64>, String) 
         times.push(shown.time_ms);
         std::thread::sleep(pause);
     };
-    let decoded = pictures_from(Program { command, time_max }, b"fragment", [0, 40].into(), each);
+    let decoded =
+        pictures_from(Program { command, time_max }, &Footage::default(), [0, 40].into(), each);
     (times, decoded.err().map(|error| error.to_string()).unwrap_or_default())
 }
 

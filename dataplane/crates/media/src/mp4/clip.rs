@@ -9,6 +9,9 @@ use super::track::{NumberedTrack, write_movie_header, write_track};
 use crate::codec::Codec;
 use crate::tracks::Track;
 
+/// A shorter distance between the fragments of a track comes from rounding.
+const PAUSE_MS_MIN: u64 = 100;
+
 /// The header of an MP4 file. It needs about 16 bytes for each frame.
 #[derive(Debug)]
 pub struct Clip {
@@ -65,7 +68,13 @@ impl Clip {
             return;
         }
         let track = &mut self.tracks[track];
-        track.start_ms.get_or_insert(start_ms);
+        let end_ms = *track.start_ms.get_or_insert(start_ms) + track.duration_ms;
+        // After a pause, the track must be in time with the others again.
+        let pause_ms = start_ms.saturating_sub(end_ms);
+        if let Some(last) = track.samples.last_mut().filter(|_| PAUSE_MS_MIN <= pause_ms) {
+            last.duration = last.duration.saturating_add(pause_ms as u32);
+            track.duration_ms += pause_ms;
+        }
         let count = samples.len() as u32;
         track.chunks.push(Chunk { position: self.frame_bytes, samples: count });
         for sample in samples {

@@ -3,6 +3,7 @@
 use media::{Event, Fragment, Limits, Splitter};
 
 use super::{DecodeError, Shown, decode};
+use crate::footage::{Footage, VideoFragment};
 use crate::picture::Picture;
 
 const WIDTH: usize = 64;
@@ -24,11 +25,21 @@ fn fragment(file: &[u8]) -> Vec<u8> {
     bytes
 }
 
-fn pictures(bytes: &[u8], select: impl FnMut(i64, bool) -> bool) -> Vec<Shown> {
+fn try_pictures(
+    bytes: &[u8],
+    select: impl Fn(i64, bool) -> bool,
+) -> (Vec<Shown>, Result<(), DecodeError>) {
+    let footage = Footage::from(VideoFragment::parse(bytes.to_vec(), 0).unwrap());
+    let frames = Fragment::parse(bytes).unwrap().frames.into_iter();
+    let times = frames.filter(|it| select(it.time_ms, it.is_key)).map(|it| it.time_ms).collect();
     let mut pictures = Vec::new();
-    let fragment = Fragment::parse(bytes).unwrap();
-    decode(&fragment, bytes, select, |shown| pictures.push(shown)).unwrap();
-    pictures
+    let result = decode(&footage, &times, |shown| pictures.push(shown));
+    (pictures, result)
+}
+
+fn pictures(bytes: &[u8], select: impl Fn(i64, bool) -> bool) -> Vec<Shown> {
+    let (pictures, result) = try_pictures(bytes, select);
+    result.map(|()| pictures).unwrap()
 }
 
 fn check(file: &[u8], want: &[u8]) {
@@ -61,9 +72,21 @@ fn damaged_video_is_an_error() {
     for frame in &fragment.frames {
         bytes[frame.bytes.clone()].fill(0xFF);
     }
-    let all = |fragment, bytes: &[u8]| decode(fragment, bytes, |_, _| true, |it| panic!("{it:?}"));
-    assert_eq!(all(&fragment, &bytes), Ok(()));
-    assert_eq!(all(&Fragment::default(), &bytes), Err(DecodeError::NoVideo));
+    assert_eq!(try_pictures(&bytes, |_, _| true), (Vec::new(), Err(DecodeError::NoKeyFrame)));
+}
+
+#[test]
+fn pictures_after_a_missing_frame_are_left_out() {
+    let mut bytes = fragment(include_bytes!("data/h264.mkv"));
+    let intact = pictures(&bytes, |_, _| true);
+    let frames = Fragment::parse(&bytes).unwrap().frames;
+    // The slice of the third frame that others refer to becomes filler data.
+    let mut references = frames.iter().filter(|it| bytes[it.bytes.start + 4] & 0x60 != 0).skip(1);
+    let lost = references.nth(1).unwrap().clone();
+    bytes[lost.bytes.start + 4] = 12;
+    let (shown, result) = try_pictures(&bytes, |time, _| time != lost.time_ms);
+    assert_eq!(result, Err(DecodeError::damaged("a frame is missing")));
+    assert!(!shown.is_empty() && shown.iter().all(|picture| intact.contains(picture)));
 }
 
 #[test]

@@ -40,7 +40,7 @@ pub(super) fn check_version(
 
 /// The version in the API has only letters and digits.
 fn version(channel: &SignalingChannel) -> String {
-    format!("v{:019}", channel.version)
+    format!("v{:019}", channel.revision)
 }
 
 /// AWS's ChannelInfo.

@@ -52,6 +52,7 @@ pub(crate) async fn run(
     let channel = SignalingChannel {
         name,
         version: 0,
+        revision: 1,
         created: service.now(),
         message_ttl: ttl.map_or(SignalingChannel::MESSAGE_TTL, Duration::from_secs),
         tags: tags::to_map(&request.Tags.unwrap_or_default()),

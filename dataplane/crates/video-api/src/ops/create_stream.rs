@@ -55,6 +55,7 @@ pub(crate) async fn run(
         name,
         uid: StreamUid(random()),
         version: 0,
+        revision: 1,
         created: service.now(),
         spec: VideoStreamSpec {
             retention_hours: retention,

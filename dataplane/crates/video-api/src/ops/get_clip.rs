@@ -5,18 +5,19 @@ use std::sync::Arc;
 use aws_protocol::shapes::{Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{MediaReply, Permission, invalid_argument};
-use bytes::Bytes;
 use media::mp4::{Clip, Sample, samples};
 use media::{Codec, Fragment, Track};
-use tokio::sync::OwnedSemaphorePermit;
 use video_catalog::VideoStream;
 
 use super::selector::FragmentSelector;
 use super::{check_request, reference};
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{frame_error, no_retention, read_error};
-use crate::playback::{NO_FRAGMENTS, Renditions, next_start, order_by_producer, tracks_of};
-use crate::send::{Pieces, streamed};
+use crate::memory::Reservation;
+use crate::playback::{
+    GAP_MS_MIN, NO_FRAGMENTS, Renditions, next_start, order_by_producer, track_sets,
+};
+use crate::send::{Converted, Sender};
 use crate::service::VideoService;
 use crate::store::{FragmentRange, FragmentStore};
 use crate::target::{Call, VideoTarget};
@@ -25,8 +26,6 @@ use crate::texts::{ARN, NAME};
 const FRAGMENTS_MAX: usize = 200;
 const BYTES_MAX: u64 = 100 << 20;
 const RANGE_MS_MAX: u64 = 24 * 3600 * 1000;
-/// A larger distance between fragments is a gap, which the clip leaves out.
-const GAP_MS_MIN: u64 = 1_000;
 
 shapes! {
     Request {
@@ -61,8 +60,7 @@ pub(crate) async fn run(
     }
     let store = service.store(&stream)?;
     let entries = select(&store, &range).await?;
-    let tracks = tracks_of(&store, &entries[0]).await?;
-    let renditions = Renditions::with_g711(&tracks)?;
+    let renditions = renditions(&store, &entries).await?;
     if renditions.video.is_none() && matches!(renditions.audio, Some((_, Codec::G711 { .. }))) {
         return Err(unsupported(
             "G.711 audio alone cannot be played; the first track must be video or AAC.",
@@ -70,7 +68,7 @@ pub(crate) async fn run(
     }
     let tracks: Vec<(Track, Codec)> =
         [renditions.video, renditions.audio].into_iter().flatten().collect();
-    let parts = ClipFragments { service: service.clone(), store, entries, tracks };
+    let parts = ClipFragments { store, entries, tracks };
 
     let mut clip = Clip::new(parts.tracks.clone());
     let mut start_ms = 0;
@@ -83,15 +81,28 @@ pub(crate) async fn run(
     }
     let header = clip.header();
     let length = header.len() as u64 + clip.frame_bytes();
-    let (pieces, reply) = streamed("video/mp4", Some(length));
-    let stopped = service.stopped();
-    tokio::spawn(async move {
-        tokio::select! {
-            () = parts.send(header, &pieces) => {}
-            () = stopped => {}
+    Ok(service.options.memory.respond("video/mp4", Some(length), |sender| async move {
+        parts.send(header, &sender).await
+    }))
+}
+
+/// The video, which must be the same in all fragments, and the first sound. Fragments without that sound give only pictures.
+async fn renditions(
+    store: &FragmentStore,
+    entries: &[FragmentEntry],
+) -> Result<Renditions, ApiError> {
+    let sets = track_sets(store, entries.iter().collect()).await?;
+    let mut clip = Renditions::with_g711(&sets[0].1)?;
+    for (_, tracks) in &sets[1..] {
+        let Renditions { video, audio } = Renditions::with_g711(tracks)?;
+        if video != clip.video || video.is_none() {
+            return Err(unsupported(
+                "The codec or the size of the picture changes in this range; choose a shorter one.",
+            ));
         }
-    });
-    Ok(reply)
+        clip.audio = clip.audio.or(audio);
+    }
+    Ok(clip)
 }
 
 fn unsupported(message: &str) -> ApiError {
@@ -117,20 +128,14 @@ async fn select(
         bytes <= BYTES_MAX
     });
     let entries: Vec<FragmentEntry> = entries.collect();
-    let Some(first) = entries.first() else {
+    if entries.is_empty() {
         return Err(ApiError::new(ErrorCode::ResourceNotFoundException, NO_FRAGMENTS));
-    };
-    if entries.iter().any(|entry| entry.initialization != first.initialization) {
-        return Err(unsupported(
-            "The codec or the size of the picture changes in this range; choose a shorter one.",
-        ));
     }
     Ok(entries)
 }
 
 /// The fragments of a clip.
 struct ClipFragments {
-    service: VideoService,
     store: FragmentStore,
     entries: Vec<FragmentEntry>,
     tracks: Vec<(Track, Codec)>,
@@ -141,7 +146,7 @@ struct ReadFragment {
     bytes: Vec<u8>,
     /// The samples of each track, with the time of the first one after the start of the fragment.
     tracks: Vec<(i64, Vec<Sample>)>,
-    _memory: OwnedSemaphorePermit,
+    memory: Reservation,
 }
 
 impl ClipFragments {
@@ -154,33 +159,36 @@ impl ClipFragments {
 
     async fn read(&self, at: usize) -> Result<ReadFragment, ApiError> {
         let entry = &self.entries[at];
-        let memory = self.service.reserve(entry.bytes).await;
+        let memory = self.store.memory.reserve(entry.bytes).await;
         let bytes = self.store.read_fragment(entry).await.map_err(|error| read_error(&error))?;
         let missing = || ApiError::new(ErrorCode::ResourceNotFoundException, NO_FRAGMENTS);
         let bytes = bytes.ok_or_else(missing)?;
         let fragment = Fragment::parse(&bytes).map_err(frame_error)?;
         let next_ms = self.distance(at).and_then(|distance| i64::try_from(distance).ok());
         let of_track = |(track, codec): &(Track, Codec)| {
-            let frames: Vec<_> = fragment.frames_of(track.number).collect();
+            let has_track = codec.is_video() || fragment.tracks.contains(track);
+            let frames: Vec<_> = fragment.frames_of(track.number).filter(|_| has_track).collect();
             samples(&frames, next_ms.filter(|_| codec.is_video()))
         };
         let tracks = self.tracks.iter().map(of_track).collect();
-        Ok(ReadFragment { bytes, tracks, _memory: memory })
+        Ok(ReadFragment { bytes, tracks, memory })
     }
 
     /// Sends the file. If it ends early, the client notices by its length.
-    async fn send(&self, header: Vec<u8>, pieces: &Pieces) {
-        if pieces.send(header.into()).await.is_err() {
-            return;
-        }
+    async fn send(&self, header: Vec<u8>, sender: &Sender) -> Result<(), ApiError> {
+        sender.put_whole(header).await;
         for at in 0..self.entries.len() {
-            let Ok(read) = self.read(at).await else { return };
-            let frames = read.tracks.iter().flat_map(|(_, samples)| samples);
-            let frames: Vec<u8> =
-                frames.flat_map(|sample| &read.bytes[sample.bytes.clone()]).copied().collect();
-            if pieces.send(Bytes::from(frames)).await.is_err() {
-                return;
-            }
+            sender.ready().await;
+            sender.send_converted(self.frames(at).await?, || self.frames(at)).await?;
         }
+        Ok(())
+    }
+
+    /// The frames of a fragment, one track after the other.
+    async fn frames(&self, at: usize) -> Result<Converted, ApiError> {
+        let ReadFragment { bytes, tracks, memory } = self.read(at).await?;
+        let samples = tracks.iter().flat_map(|(_, samples)| samples);
+        let frames: Vec<&[u8]> = samples.map(|sample| &bytes[sample.bytes.clone()]).collect();
+        Ok(Converted { bytes: frames.concat(), memory })
     }
 }

@@ -50,7 +50,7 @@ pub(crate) async fn run(
         count: request.MaxManifestFragmentResults,
     };
     let (session, tracks) = start(service, &stream, wanted).await?;
-    Renditions::of(&tracks)?;
+    Renditions::of(&stream, &tracks)?;
     let session = Session {
         has_times: request.DisplayFragmentTimestamp.as_deref() == Some("ALWAYS"),
         has_numbers: request.DisplayFragmentNumber.as_deref() == Some("ALWAYS"),

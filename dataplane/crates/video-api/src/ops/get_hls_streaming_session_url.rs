@@ -52,7 +52,7 @@ pub(crate) async fn run(
         count: request.MaxMediaPlaylistFragmentResults,
     };
     let (session, tracks) = start(service, &stream, wanted).await?;
-    Renditions::of(&tracks)?;
+    Renditions::of(&stream, &tracks)?;
     let is_transport_stream = request.ContainerFormat.as_deref() == Some("MPEG_TS");
     let session = Session { is_transport_stream, ..session };
     let has_parts = session.can_have_parts() && stream.partial_segment_ms().is_some();

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use aws_protocol::shapes::{Anything, Mapping, OneOf, Within, shapes};
-use aws_protocol::{ApiError, Timestamp};
-use aws_service::{Body, Permission, invalid_argument};
-use serde_json::{Value, json};
+use aws_protocol::{ApiError, Encoding, Timestamp};
+use aws_service::{MediaReply, Permission, invalid_argument};
+use serde_json::json;
 use video_catalog::VideoStream;
 
 use super::{check_request, page_token, parse_page_token, reference};
-use crate::entry::{FragmentEntry, SelectorClock};
+use crate::entry::SelectorClock;
 use crate::errors::{no_retention, read_error};
 use crate::images::{ImageFormat, ImageSettings};
 use crate::service::VideoService;
-use crate::store::{FragmentRange, FragmentStore};
+use crate::store::{FragmentRange, FragmentStore, Indexed};
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME, TOKEN};
 
@@ -127,7 +127,7 @@ pub(crate) async fn run(
     service: &VideoService,
     stream: Arc<VideoStream>,
     request: Images,
-) -> Result<Body<Value>, ApiError> {
+) -> Result<MediaReply, ApiError> {
     if stream.retention_hours() == 0 {
         return Err(no_retention());
     }
@@ -138,19 +138,19 @@ pub(crate) async fn run(
     let mut bytes = 0;
     while images.len() < times.len() && bytes < PAGE_BYTES {
         let time = times[images.len()];
-        let Some(entry) = shown_at(&entries, request.clock, time) else {
+        let Some(indexed) = shown_at(&entries, request.clock, time) else {
             images.push(json!({"TimeStamp": seconds(time), "Error": "NO_MEDIA"}));
             continue;
         };
         // The times of the same fragment, so that it is decoded once.
         let same = times[images.len()..].iter();
         let same = same.take_while(|time| {
-            shown_at(&entries, request.clock, **time).is_some_and(|it| it.number == entry.number)
+            shown_at(&entries, request.clock, **time).is_some_and(|it| it.offset == indexed.offset)
         });
         let same = same.take(IMAGES_AT_ONCE_MAX);
-        let start = entry.start(request.clock);
+        let start = indexed.entry.start(request.clock);
         let offsets = same.map(|time| i64::try_from(time.saturating_sub(start)).unwrap_or(0));
-        let made = service.images(&store, entry, offsets.collect(), request.settings).await?;
+        let made = service.images(&store, indexed, offsets.collect(), request.settings).await?;
         for (image, time) in made.into_iter().zip(&times[images.len()..]) {
             let content = image.map(|image| base64_simd::STANDARD.encode_to_string(image));
             let content = content.filter(|content| content.len() + PAGE_BYTES <= REPLY_BYTES_MAX);
@@ -169,7 +169,9 @@ pub(crate) async fn run(
     if let Some(next) = next {
         output["NextToken"] = json!(next);
     }
-    Ok(Body(output))
+    // So a client that does not read its images keeps no memory from the responses of other services.
+    let body = output.to_string().into_bytes();
+    Ok(service.options.memory.respond_with(Encoding::RestJson.content_type(), body))
 }
 
 fn seconds(time_ms: u64) -> f64 {
@@ -181,7 +183,7 @@ async fn fragments(
     store: &FragmentStore,
     clock: SelectorClock,
     times: &[u64],
-) -> Result<Vec<FragmentEntry>, ApiError> {
+) -> Result<Vec<Indexed>, ApiError> {
     let (Some(first), Some(last)) = (times.first(), times.last()) else { return Ok(Vec::new()) };
     let start_ms = first.saturating_sub(FRAGMENT_MS_MAX + LAST_SHOWN_MS);
     let range = FragmentRange { clock, start_ms, end_ms: *last };
@@ -190,14 +192,14 @@ async fn fragments(
         store.select(&range, from, FRAGMENTS_MAX).await
     };
     let (selected, _) = selected.await.map_err(|error| read_error(&error))?;
-    Ok(selected.into_iter().map(|indexed| indexed.entry).collect())
+    Ok(selected)
 }
 
 /// The newest fragment that has a picture of this time.
-fn shown_at(entries: &[FragmentEntry], clock: SelectorClock, time: u64) -> Option<&FragmentEntry> {
-    let is_shown = |entry: &&FragmentEntry| {
+fn shown_at(entries: &[Indexed], clock: SelectorClock, time: u64) -> Option<&Indexed> {
+    let is_shown = |Indexed { entry, .. }: &&Indexed| {
         let start = entry.start(clock);
         (start..start + entry.length_ms + LAST_SHOWN_MS).contains(&time)
     };
-    entries.iter().filter(is_shown).max_by_key(|entry| (entry.start(clock), entry.number))
+    entries.iter().filter(is_shown).max_by_key(|it| (it.entry.start(clock), it.entry.number))
 }

@@ -10,15 +10,16 @@ use model::Offset;
 use video_catalog::VideoStream;
 
 use super::{check_request, reference};
+use crate::documents::{CONTENT_TYPE, Position, SendError, send_fragment};
 use crate::entry::SelectorClock;
-use crate::send::{Pieces, Position, SendError, documents, send_fragment};
+use crate::send::Sender;
 use crate::service::VideoService;
 use crate::start::Start;
 use crate::store::FragmentStore;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME, TOKEN};
 
-/// How long a consumer waits for a fragment before it checks again whether the client is still there.
+/// How long a consumer waits for a fragment before it checks again whether the stream still exists.
 const WAIT: Duration = Duration::from_secs(5);
 
 const START_TYPES: &[&str] = &[
@@ -78,16 +79,13 @@ pub(crate) async fn run(
 ) -> Result<MediaReply, ApiError> {
     let store = service.store(&stream)?;
     let from = start.find(&store).await?;
-    let (pieces, reply) = documents();
-    let (service, stopped) = (service.clone(), service.stopped());
-    tokio::spawn(async move {
+    let (own, stopped) = (service.clone(), service.stopped());
+    Ok(service.options.memory.respond(CONTENT_TYPE, None, |sender| async move {
         tokio::select! {
-            () = send_from(&service, &store, from, &pieces) => {}
-            () = pieces.closed() => {}
+            () = send_from(&own, &store, from, &sender) => {}
             () = stopped => {}
         }
-    });
-    Ok(reply)
+    }))
 }
 
 /// Sends all fragments from an offset of the index on, then new ones.
@@ -95,7 +93,7 @@ async fn send_from(
     service: &VideoService,
     store: &FragmentStore,
     mut from: Offset,
-    pieces: &Pieces,
+    sender: &Sender,
 ) {
     loop {
         store.index.wait_beyond(from, WAIT).await;
@@ -118,9 +116,8 @@ async fn send_from(
         let is_newest = store.end() <= from;
         let behind = service.now().0.saturating_sub(next.entry.server_ms);
         let position = Position { millis_behind_now: if is_newest { 0 } else { behind } };
-        match send_fragment(service, store, &next.entry, Some(position), pieces).await {
+        match send_fragment(store, &next.entry, Some(position), sender).await {
             Ok(()) | Err(SendError::Missing) => {}
-            Err(SendError::ClientGone) => return,
             // It expired while it was read. What was sent of it is incomplete, so the response ends.
             Err(SendError::Unreadable) => return,
         }

@@ -9,9 +9,9 @@ use media::document;
 use video_catalog::VideoStream;
 
 use super::{check_request, reference};
+use crate::documents::{CONTENT_TYPE, SendError, send_fragment};
 use crate::errors::no_retention;
 use crate::fragment_number::FragmentNumber;
-use crate::send::{SendError, documents, send_fragment};
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, FRAGMENT_NUMBER, NAME};
@@ -51,23 +51,21 @@ pub(crate) async fn run(
     });
     let numbers = numbers.collect::<Result<Vec<_>, _>>()?;
     let store = service.store(&stream)?;
-    let (pieces, reply) = documents();
-    let (service, stopped) = (service.clone(), service.stopped());
-    tokio::spawn(async move {
+    let stopped = service.stopped();
+    Ok(service.options.memory.respond(CONTENT_TYPE, None, |sender| async move {
         let sending = async {
             for number in numbers {
                 let found = store.find(number).await;
                 let mut sent = match found {
-                    Ok(Some(found)) => {
-                        send_fragment(&service, &store, &found.entry, None, &pieces).await
-                    }
+                    Ok(Some(found)) => send_fragment(&store, &found.entry, None, &sender).await,
                     Ok(None) => Err(SendError::Missing),
                     Err(_) => Err(SendError::Unreadable),
                 };
                 if sent == Err(SendError::Missing) {
                     let (code, id) = NOT_FOUND;
                     let missing = document::error(&number.to_string(), code, id);
-                    sent = pieces.send(missing.into()).await.map_err(|_| SendError::ClientGone);
+                    sender.put(missing.into()).await;
+                    sent = Ok(());
                 }
                 if sent.is_err() {
                     return;
@@ -78,6 +76,5 @@ pub(crate) async fn run(
             () = sending => {}
             () = stopped => {}
         }
-    });
-    Ok(reply)
+    }))
 }

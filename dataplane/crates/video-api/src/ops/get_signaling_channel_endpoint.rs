@@ -1,4 +1,4 @@
-//! GetSignalingChannelEndpoint. The path of the endpoint for WebSocket connections determines the role of the client.
+//! GetSignalingChannelEndpoint. Masters and viewers get the same endpoints.
 
 use std::sync::Arc;
 
@@ -10,7 +10,6 @@ use video_catalog::SignalingChannel;
 
 use super::{channels, check_request};
 use crate::service::VideoService;
-use crate::signaling::Role;
 use crate::signaling::target::ChannelTarget;
 use crate::target::Call;
 use crate::texts::ARN;
@@ -47,14 +46,10 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     let wanted = request.SingleMasterChannelEndpointConfiguration;
-    let role = match wanted.as_ref().and_then(|it| it.Role.as_deref()) {
-        Some("MASTER") => Role::Master,
-        _ => Role::Viewer,
-    };
     let protocols = wanted.and_then(|it| it.Protocols);
     let protocols = protocols.unwrap_or_else(|| vec!["WSS".to_owned(), "HTTPS".to_owned()]);
     let https = (service.options.endpoint)();
-    let wss = format!("{}{}", https.replacen("http", "ws", 1), role.path());
+    let wss = https.replacen("http", "ws", 1);
     let endpoint = |protocol: &String| {
         let url = if protocol == "WSS" { &wss } else { &https };
         json!({"Protocol": protocol, "ResourceEndpoint": url})

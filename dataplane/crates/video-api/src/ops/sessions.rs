@@ -10,8 +10,7 @@ use video_catalog::VideoStream;
 use super::selector::FragmentSelector;
 use crate::errors::{no_retention, read_error};
 use crate::playback::{
-    DiscontinuityMode, NO_FRAGMENTS, PlaybackMode, Session, live_entries, seconds_rounded,
-    tracks_of,
+    DiscontinuityMode, NO_FRAGMENTS, PlaybackMode, Session, live_entries, target_seconds, tracks_of,
 };
 use crate::service::VideoService;
 use crate::store::{FragmentRange, FragmentStore, Indexed};
@@ -23,6 +22,8 @@ const FIRST_WAIT_MAX: Duration = Duration::from_secs(5);
 const RANGE_MS_MAX: u64 = 24 * 3600 * 1000;
 const EXPIRES_DEFAULT: u64 = 300;
 const LIVE_COUNT_DEFAULT: usize = 5;
+/// The target duration is that of the longest among this many fragments, because some cameras vary their key frames.
+const MEASURED_COUNT: usize = 30;
 const ON_DEMAND_COUNT_DEFAULT: usize = 1_000;
 
 /// The members that both operations have.
@@ -61,14 +62,12 @@ pub(super) async fn start(
     let is_on_demand = mode == PlaybackMode::OnDemand;
     let count_default = if is_on_demand { ON_DEMAND_COUNT_DEFAULT } else { LIVE_COUNT_DEFAULT };
     let count_max = count.unwrap_or(count_default);
-    let oldest = match mode {
-        PlaybackMode::Live => {
-            let shown = live_entries(&store, Offset(0), count_max).await;
-            let shown = shown.map_err(|error| read_error(&error))?;
-            shown.first().map(|it| it.offset.0)
-        }
-        _ => None,
+    let near = match &range {
+        None => live_entries(&store, Offset(0), count_max.max(MEASURED_COUNT)).await,
+        Some(range) => store.select(range, first.offset, MEASURED_COUNT).await.map(|it| it.0),
     };
+    let near = near.map_err(|error| read_error(&error))?;
+    let oldest = near.get(near.len().saturating_sub(count_max)).filter(|_| range.is_none());
     let session = Session {
         account: service.identity().account.clone(),
         stream: stream.name.to_string(),
@@ -78,14 +77,14 @@ pub(super) async fn start(
         clock: request.selector.map(FragmentSelector::clock).unwrap_or_default(),
         range: range.map(|range| (range.start_ms, range.end_ms)),
         first: first.offset.0,
-        oldest,
+        oldest: oldest.map(|it| it.offset.0),
         first_producer_ms: first.entry.producer_ms,
         first_server_ms: first.entry.server_ms,
         discontinuities: DiscontinuityMode::Never,
         has_times: false,
         has_numbers: false,
         count_max,
-        target_seconds: seconds_rounded(first.entry.length_ms).max(1),
+        target_seconds: target_seconds(&near),
         is_transport_stream: false,
         generation: stream.spec.session_generation.unwrap_or(0),
     };

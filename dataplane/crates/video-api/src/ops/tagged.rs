@@ -80,7 +80,7 @@ impl Tagged {
         match self {
             Tagged::Stream(stream) => {
                 let change = |stream: &mut VideoStream| change(&mut stream.tags).map(|()| true);
-                service.change(&stream.name, change).await.map(drop)
+                service.change_tags(&stream.name, change).await.map(drop)
             }
             Tagged::Channel(channel) => {
                 let signaling = service.signaling()?;

@@ -41,6 +41,7 @@ pub(crate) async fn run(
     let update = |channel: &mut SignalingChannel| {
         channels::check_version(channel, request.CurrentVersion.as_ref())?;
         channel.message_ttl = ttl.map_or(channel.message_ttl, Duration::from_secs);
+        channel.revision += 1;
         Ok(true)
     };
     let signaling = service.signaling()?;

@@ -1,14 +1,11 @@
-//! Low-latency HLS: playlists that wait for the next partial segment, and the media of partial segments.
+//! Low-latency HLS: playlists that wait for the next partial segment.
 
 use std::time::Duration;
 
 use http::StatusCode;
-use media::{Fragment, mp4};
 use tokio::time::Instant;
 
-use super::{DiscontinuityMode, EXPIRED, MP4, PlayError, Played, Player};
-use crate::entry::{FragmentEntry, PartialSegment};
-use crate::errors::frame_error;
+use super::{DiscontinuityMode, PlayError, Player};
 use crate::store::Indexed;
 
 /// HLS lets a request for a playlist wait for this many target durations.
@@ -80,38 +77,5 @@ impl Player {
         };
         newest.is_some_and(|newest| awaited <= sequence(newest))
             || open.zip(self.parameters.awaited_part).is_some_and(has_part)
-    }
-
-    pub(super) async fn partial_segment(&self, part: usize) -> Result<Played, PlayError> {
-        let is_requested = |open: &FragmentEntry| {
-            self.session.can_have_parts()
-                && open.number.to_string() == self.parameters.fragment
-                && part < open.partial_segments.len()
-        };
-        let entry = match self.store.open_entry().await?.filter(is_requested) {
-            Some(open) => open,
-            None => self.requested_fragment().await?.entry,
-        };
-        let missing = || PlayError::not_found(EXPIRED);
-        let end = *entry.partial_segments.get(part).ok_or_else(missing)?;
-        let start =
-            part.checked_sub(1).map_or(PartialSegment::default(), |at| entry.partial_segments[at]);
-        let memory = self.service.reserve(entry.bytes).await;
-        // The first partial segment has the header itself.
-        let mut bytes = match part {
-            0 => Vec::new(),
-            _ => self.store.read_header(&entry).await?.ok_or_else(missing)?.to_vec(),
-        };
-        for at in entry.offsets().take(end.records).skip(start.records) {
-            bytes.extend_from_slice(&self.store.read_media(at).await?.ok_or_else(missing)?);
-        }
-        let fragment = Fragment::parse(&bytes).map_err(frame_error)?;
-        let (track, codec) = self.track(&fragment.tracks)?;
-        let frames: Vec<_> = fragment.frames_of(track.number).collect();
-        let next_ms = i64::try_from(end.end_ms).ok().filter(|_| codec.is_video());
-        let (start_ms, samples) = mp4::samples(&frames, next_ms);
-        let start_ms = entry.producer_ms.saturating_add_signed(start_ms);
-        let body = mp4::media(part as u32 + 1, start_ms, &samples, &bytes).into();
-        Ok(Played { content_type: MP4, body, memory: Some(memory) })
     }
 }

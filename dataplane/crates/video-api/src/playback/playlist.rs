@@ -6,9 +6,9 @@ use super::session::{DiscontinuityMode, PlaybackMode, Session};
 use crate::entry::FragmentEntry;
 use crate::store::Indexed;
 
-/// The duration of a fragment in whole seconds, as the target duration counts it.
-pub(crate) fn seconds_rounded(length_ms: u64) -> u64 {
-    (length_ms + 500) / 1000
+/// The duration of the longest fragment, rounded as the target duration counts it.
+pub(crate) fn target_seconds(entries: &[Indexed]) -> u64 {
+    entries.iter().map(|it| (it.entry.length_ms + 500) / 1000).fold(1, u64::max)
 }
 
 /// The newest fragments whose partial segments are listed. Players need only those that they are reading.
@@ -31,8 +31,11 @@ pub(super) fn write(
     entries: &[Indexed],
     end: PlaylistEnd<'_>,
 ) -> String {
-    let longest = entries.iter().map(|it| seconds_rounded(it.entry.length_ms)).max().unwrap_or(1);
-    let target = longest.max(session.target_seconds).max(1);
+    // The target duration of a playlist that changes must stay the same (RFC 8216, 6.2.1).
+    let target = match session.mode {
+        PlaybackMode::OnDemand => target_seconds(entries),
+        PlaybackMode::Live | PlaybackMode::LiveReplay => session.target_seconds,
+    };
     let first = entries.first();
     // While a playlist changes, players recognise fragments by their sequence numbers.
     let sequence = match session.mode {
@@ -122,7 +125,7 @@ fn seconds(millis: u64) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::collections::BTreeMap;
 
     use catalog::StreamUid;
@@ -133,7 +136,7 @@ mod tests {
     use crate::fragment_number::FragmentNumber;
 
     /// Fragments of a second. After the third one, the codec changes; after the fifth one, there is a gap.
-    fn entries() -> Vec<Indexed> {
+    pub(crate) fn entries() -> Vec<Indexed> {
         let entry = |at: u64| {
             let server_ms = 1_700_000_000_000 + 1000 * at;
             let entry = FragmentEntry {
@@ -155,7 +158,7 @@ mod tests {
         (0..8).map(entry).collect()
     }
 
-    fn session(discontinuities: DiscontinuityMode) -> Session {
+    pub(crate) fn session(discontinuities: DiscontinuityMode) -> Session {
         Session {
             account: String::new(),
             stream: "gate".to_owned(),
@@ -210,6 +213,17 @@ mod tests {
                 }
             }
             assert_eq!(known.len(), entries.len());
+        }
+    }
+
+    #[test]
+    fn the_target_duration_of_a_live_playlist_stays_the_same() {
+        let mut entries = entries();
+        entries[4].entry.length_ms = 3_000;
+        let session = Session { target_seconds: 2, ..session(DiscontinuityMode::Never) };
+        for window in entries.windows(3) {
+            let playlist = write(&session, "t", 1, window, PlaylistEnd::Open);
+            assert!(playlist.contains("#EXT-X-TARGETDURATION:2\n"), "{playlist}");
         }
     }
 

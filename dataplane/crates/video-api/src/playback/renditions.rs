@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use aws_protocol::{ApiError, ErrorCode};
 use media::{Codec, Track};
+use video_catalog::VideoStream;
 
 use crate::errors::codec_error;
 
@@ -15,9 +16,11 @@ pub(crate) struct Renditions {
 }
 
 impl Renditions {
-    /// Finds the tracks, which must all be playable with HLS.
-    pub(crate) fn of(tracks: &[Track]) -> Result<Renditions, ApiError> {
-        let renditions = Renditions::with_g711(tracks)?;
+    /// Finds the tracks, which must all be playable with HLS. Most cameras have G.711, so theirs is left out instead.
+    pub(crate) fn of(stream: &VideoStream, tracks: &[Track]) -> Result<Renditions, ApiError> {
+        let mut renditions = Renditions::with_g711(tracks)?;
+        let is_camera = stream.spec.ingest.is_some() && renditions.video.is_some();
+        renditions.audio.take_if(|(_, codec)| is_camera && matches!(codec, Codec::G711 { .. }));
         match &renditions.audio {
             Some((track, Codec::G711 { .. })) => Err(ApiError::new(
                 ErrorCode::UnsupportedStreamMediaTypeException,

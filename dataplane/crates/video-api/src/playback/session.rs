@@ -39,7 +39,7 @@ pub(crate) struct Session {
     pub(crate) has_numbers: bool,
     /// The number of fragments in a playlist.
     pub(crate) count_max: usize,
-    /// The duration of the longest fragment at the start.
+    /// The duration of the longest fragment near the start.
     pub(crate) target_seconds: u64,
     /// True for MPEG-TS instead of fragmented MP4.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -10,11 +10,13 @@ use super::target::{ChannelTarget, arn};
 use crate::service::VideoService;
 use crate::texts::is_client_id;
 
+const CHANNEL: &str = "X-Amz-ChannelARN";
+const CLIENT: &str = "X-Amz-ClientId";
 /// Masters send media, and viewers receive it.
 const MASTER: Permission = Permission::new("create").on("connections");
 const VIEWER: Permission = Permission::new("get").on("connections");
 
-/// The role of a client. Its endpoint determines it.
+/// The role of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     Master,
@@ -22,12 +24,20 @@ pub enum Role {
 }
 
 impl Role {
-    /// The path of the endpoint for WebSocket connections.
+    /// The role that a URL asks for; `None` if it is not that of a channel. The permission for it is checked later.
+    ///
+    /// On AWS, the host name tells the role, and libraries rely on endpoints without a path. Here the client id tells it: a
+    /// master sends none, or `MASTER`.
     #[must_use]
-    pub fn path(self) -> &'static str {
-        match self {
-            Role::Master => "/signaling/master",
-            Role::Viewer => "/signaling/viewer",
+    pub fn of_url(path: &str, query: &str) -> Option<Role> {
+        match path {
+            "/signaling/master" => Some(Role::Master),
+            "/signaling/viewer" => Some(Role::Viewer),
+            "/" => parameter(query, CHANNEL).map(|_| match parameter(query, CLIENT).as_deref() {
+                None | Some("MASTER") => Role::Master,
+                Some(_) => Role::Viewer,
+            }),
+            _ => None,
         }
     }
 }
@@ -44,13 +54,12 @@ impl VideoService {
         query: &str,
     ) -> Result<ChannelAccess, ApiError> {
         let signaling = self.signaling()?;
-        let named = parameter(query, "X-Amz-ChannelARN");
+        let named = parameter(query, CHANNEL);
         let named = named.ok_or_else(|| invalid_argument("X-Amz-ChannelARN is required."))?;
         let (action, permission, member) = match role {
-            // Some clients send the id MASTER.
             Role::Master => ("kinesisvideo:ConnectAsMaster", MASTER, Member::Master),
             Role::Viewer => {
-                let id = parameter(query, "X-Amz-ClientId").filter(|id| is_client_id(id));
+                let id = parameter(query, CLIENT).filter(|id| is_client_id(id));
                 let id = id.ok_or_else(|| {
                     invalid_argument(
                         "X-Amz-ClientId is required: 1 to 256 letters, digits, '_', '.' and '-'.",

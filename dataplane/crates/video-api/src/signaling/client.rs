@@ -8,7 +8,7 @@ use model::UnixMillis;
 
 use super::message::{ClientMessage, failure, go_away};
 use super::permit::ChannelAccess;
-use super::room::{Member, RoomError, Seat, SignalingRooms};
+use super::room::{Dismissal, Member, RoomError, Seat, SignalingRooms};
 
 /// The connection of a client. Dropping it removes the client from the channel.
 pub struct SignalingClient {
@@ -32,12 +32,14 @@ impl SignalingRooms {
 }
 
 impl SignalingClient {
-    /// Waits for the next text for the client. `None` means that the client must be disconnected: another one took its place,
-    /// or the channel was deleted.
+    /// Waits for the next text for the client.
+    ///
+    /// # Errors
+    /// The client must be disconnected.
     ///
     /// # Cancel safety
     /// Dropping the future loses no text.
-    pub async fn next(&mut self) -> Option<String> {
+    pub async fn next(&mut self) -> Result<String, Dismissal> {
         self.seat.next().await
     }
 
@@ -54,7 +56,7 @@ impl SignalingClient {
         let delivered = message.check().and_then(|()| self.deliver(&message, now));
         let error = delivered.err()?;
         tracing::debug!(channel = %self.access.channel, error = %error.message, "a signaling message was not delivered");
-        message.correlation_id.as_ref().map(|id| failure(id, &error))
+        message.correlation_id().map(|id| failure(id, &error))
     }
 
     /// Asks the client to connect again, because the server will end the connection.

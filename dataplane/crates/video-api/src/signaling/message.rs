@@ -26,10 +26,15 @@ pub(super) struct ClientMessage {
     pub(super) recipient_client_id: Option<String>,
     /// With it, the client wants to know if the message was not delivered.
     #[serde(alias = "CorrelationId")]
-    pub(super) correlation_id: Option<String>,
+    correlation_id: Option<String>,
 }
 
 impl ClientMessage {
+    /// Some libraries send an empty one instead of none.
+    pub(super) fn correlation_id(&self) -> Option<&str> {
+        self.correlation_id.as_deref().filter(|id| !id.is_empty())
+    }
+
     pub(super) fn check(&self) -> Result<(), ApiError> {
         if !ACTIONS.contains(&self.action.as_str()) {
             return Err(invalid_argument(format!("action must be one of {}.", ACTIONS.join(", "))));
@@ -37,7 +42,7 @@ impl ClientMessage {
         if self.message_payload.is_empty() {
             return Err(invalid_argument("messagePayload is required."));
         }
-        if self.correlation_id.as_ref().is_some_and(|id| !is_client_id(id)) {
+        if self.correlation_id().is_some_and(|id| !is_client_id(id)) {
             return Err(invalid_argument(
                 "correlationId must have 1 to 256 letters, digits, '_', '.' and '-'.",
             ));

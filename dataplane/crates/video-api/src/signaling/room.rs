@@ -83,6 +83,15 @@ pub enum RoomError {
     QueueFull,
 }
 
+/// Why a client has lost its place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dismissal {
+    /// Another master has connected, or another viewer with the same id.
+    Replaced,
+    /// The channel was deleted, or has moved to another process.
+    ChannelGone,
+}
+
 impl Default for SignalingRooms {
     fn default() -> SignalingRooms {
         SignalingRooms {
@@ -150,8 +159,11 @@ impl SignalingRooms {
 impl Seat {
     /// # Cancel safety
     /// Dropping the future loses no message.
-    pub(super) async fn next(&mut self) -> Option<String> {
-        self.messages.recv().await.map(|message| message.text)
+    pub(super) async fn next(&mut self) -> Result<String, Dismissal> {
+        let message = self.messages.recv().await;
+        let has_room = || self.rooms.lock().rooms.contains_key(&self.channel);
+        let dismissal = || if has_room() { Dismissal::Replaced } else { Dismissal::ChannelGone };
+        message.map(|message| message.text).ok_or_else(dismissal)
     }
 
     /// Sends a message to another client of the channel. For an absent master, it is kept until `keep_until`.

@@ -1,37 +1,44 @@
 //! The metadata of servers and models.
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
 
 use super::error::InferenceError;
 
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct ServerMetadata {
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     pub(super) extensions: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
 pub(super) struct ModelMetadata {
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     pub(super) inputs: Vec<TensorMetadata>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     pub(super) outputs: Vec<TensorMetadata>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct TensorMetadata {
     pub(super) name: String,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     pub(super) datatype: String,
     /// -1 is any size.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     pub(super) shape: Vec<i64>,
 }
 
 #[derive(Deserialize)]
 struct ErrorMessage {
     error: String,
+}
+
+/// KServe writes `null` for members that other servers leave out.
+pub(super) fn or_default<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
 /// Reads a response with JSON. All servers report errors in the same form.

@@ -3,6 +3,7 @@
 use resources::video_stream::{CornerOrder, ModelOutput, ModelOutputFormat, OpenInferenceDetector};
 
 use super::error::InferenceError;
+use super::grid;
 use super::input::Placement;
 use super::metadata::{TensorMetadata, names};
 use super::objects::{Candidate, Selection};
@@ -77,7 +78,7 @@ impl Output {
         };
         let candidates = match self.format {
             ModelOutputFormat::Classification => return Ok(self.selection.classify(&whole.values)),
-            ModelOutputFormat::Yolo => self.read_yolo(whole)?,
+            ModelOutputFormat::Yolo => self.read_yolo(whole, placement.size)?,
             ModelOutputFormat::Rows => self.read_rows(whole)?,
             ModelOutputFormat::Detr => self.read_detr(whole, named(&self.scores, SCORES)?)?,
             ModelOutputFormat::BoxesScoresClasses => {
@@ -91,7 +92,11 @@ impl Output {
 
     /// YOLOv8 and later have a column for each candidate: centre, size, and a score for each class. YOLOv5 and YOLOX have a row
     /// for each, with a score for the box before those of the classes. The number of labels tells whether it is there.
-    fn read_yolo(&self, tensor: &Tensor) -> Result<Vec<Candidate>, InferenceError> {
+    fn read_yolo(
+        &self,
+        tensor: &Tensor,
+        input: (usize, usize),
+    ) -> Result<Vec<Candidate>, InferenceError> {
         let (rows, columns) = matrix(tensor)?;
         let labels = self.selection.label_count();
         let is_exact = |size: usize| labels.is_some_and(|it| size == 4 + it || size == 5 + it);
@@ -112,18 +117,21 @@ impl Output {
         }
         let has_box_score = labels.is_some() && fields == 5 + classes;
         let scores_at = if has_box_score { 5 } else { 4 };
+        let value = |at: usize, field: usize| match is_column {
+            true => tensor.values[field * columns + at],
+            false => tensor.values[at * columns + field],
+        };
+        let mut boxes: Vec<_> = (0..count).map(|at| [0, 1, 2, 3].map(|it| value(at, it))).collect();
+        if !is_column {
+            grid::decode(&mut boxes, input);
+        }
         let candidate = |at: usize| {
-            let value = |field: usize| match is_column {
-                true => tensor.values[field * columns + at],
-                false => tensor.values[at * columns + field],
-            };
+            let value = |field: usize| value(at, field);
             let scores = (0..classes).map(|class| (value(scores_at + class), class));
             let (score, class) = scores.max_by(|a, b| a.0.total_cmp(&b.0))?;
             let confidence = if has_box_score { score * value(4) } else { score };
-            self.selection.is_certain(confidence).then(|| {
-                let [x, y, width, height] = [0, 1, 2, 3].map(value);
-                Candidate { class, confidence, edges: from_centre([x, y, width, height]) }
-            })
+            let candidate = Candidate { class, confidence, edges: from_centre(boxes[at]) };
+            self.selection.is_certain(confidence).then_some(candidate)
         };
         Ok((0..count).filter_map(candidate).collect())
     }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, SeqAccess, Visitor};
 
 use super::error::InferenceError;
-use super::metadata::parse;
+use super::metadata::{or_default, parse};
 
 /// An output of a model, with its elements as numbers.
 #[derive(Clone, Debug)]
@@ -42,9 +42,9 @@ struct Output {
     name: String,
     datatype: String,
     shape: Vec<usize>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     parameters: Parameters,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "or_default")]
     data: Numbers,
 }
 

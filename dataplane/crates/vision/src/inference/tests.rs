@@ -34,6 +34,7 @@ fn picture() -> Picture {
         y: [16, 16, 235, 235].repeat(2),
         u: vec![128; 2],
         v: vec![128; 2],
+        colours: Default::default(),
     }
 }
 
@@ -185,6 +186,23 @@ fn yolo_has_columns_or_rows() {
     let outputs = json!([output("o", &[1, 7, 1], parts)]);
     check(json!({"labels": ["a", "b", "c"]}), outputs.clone(), &[("b", 60.0, QUARTER)]);
     check(json!({"labels": ["a", "b", "c"], "classes": ["a"]}), outputs, &[]);
+}
+
+#[test]
+fn yolox_has_boxes_relative_to_its_cells() {
+    // The grids have 13, 7 and 4 cells in a row. The object is in the first cell of the second row of the last grid.
+    let mut rows = vec![[0.0; 7]; 13 * 13 + 7 * 7 + 4 * 4];
+    let (width, height) = (f64::ln(50.0 / 32.0), f64::ln(25.0 / 32.0));
+    rows[13 * 13 + 7 * 7 + 4] = [25.0 / 32.0, 5.5 / 32.0, width, height, 0.9, 0.1, 0.8];
+    let outputs = json!([output("o", &[1, rows.len(), 7], json!(rows))]);
+    check(json!({"labels": ["cat", "dog"]}), outputs, &[("dog", 72.0, QUARTER)]);
+}
+
+#[test]
+fn members_can_be_null() {
+    let mut tensor = output("o", &[1, 6, 1], json!([25.0, 37.5, 50.0, 25.0, 0.1, 0.9]));
+    tensor["parameters"] = Value::Null;
+    check(json!({"labels": ["cat", "dog"]}), json!([tensor]), &[("dog", 90.0, QUARTER)]);
 }
 
 #[test]

@@ -121,7 +121,14 @@ impl Scene {
         };
         let y = levels.into_iter().enumerate().map(pixel).collect();
         let colours = vec![128; WIDTH / 2 * HEIGHT / 2];
-        Picture { width: WIDTH, height: HEIGHT, y, u: colours.clone(), v: colours }
+        Picture {
+            width: WIDTH,
+            height: HEIGHT,
+            y,
+            u: colours.clone(),
+            v: colours,
+            colours: Default::default(),
+        }
     }
 }
 

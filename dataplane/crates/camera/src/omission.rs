@@ -1,0 +1,18 @@
+//! What a recording lacks, although its camera is connected.
+
+/// A part of a camera's media that is not stored.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub enum Omission {
+    #[error("the sound is left out, because its codec is {0}: choose AAC in the camera")]
+    SoundCodec(String),
+    #[error("the sound is left out, because the camera does not start it: {0}")]
+    SoundRefused(String),
+    #[error("damaged packets of sound are left out")]
+    DamagedSound,
+    #[error("the camera sent no sound for a while, so the recording has silence there")]
+    SoundPause,
+    #[error(
+        "packets of video were lost or damaged, which damages pictures up to the next key frame"
+    )]
+    DamagedVideo,
+}

@@ -1,0 +1,132 @@
+//! Reads what a camera sends in its connection: responses, requests, and packets between them.
+
+use crate::error::CameraError;
+
+/// The limit for the headers of a message, and for its body.
+const BYTES_MAX: usize = 256 << 10;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Message {
+    Response(Response),
+    /// With its method.
+    Request(String, Headers),
+    Packet {
+        channel: u8,
+        bytes: Vec<u8>,
+    },
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Response {
+    pub(super) status: u16,
+    pub(super) headers: Headers,
+    pub(super) body: String,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Headers(Vec<(String, String)>);
+
+impl Headers {
+    pub(super) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        let named = self.0.iter().filter(move |(key, _)| key.eq_ignore_ascii_case(name));
+        named.map(|(_, value)| value.as_str())
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&str> {
+        self.all(name).next()
+    }
+}
+
+/// A parameter of a value such as `RTP/AVP;unicast;server_port=6970-6971`.
+pub(super) fn parameter<'a>(value: &'a str, name: &str) -> Option<&'a str> {
+    let mut pairs = value.split(';').filter_map(|pair| pair.split_once('='));
+    pairs.find(|(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+}
+
+/// Takes the first message from `bytes`. Returns `None` if it is not complete yet.
+pub(super) fn take(bytes: &mut &[u8]) -> Result<Option<Message>, CameraError> {
+    // Some cameras end a body with bytes that its length does not count.
+    while let [b'\r' | b'\n' | b' ' | 0, rest @ ..] = *bytes {
+        *bytes = rest;
+    }
+    match **bytes {
+        [b'$', channel, high, low, ref rest @ ..] => {
+            let length = u16::from_be_bytes([high, low]).into();
+            let Some((packet, rest)) = rest.split_at_checked(length) else { return Ok(None) };
+            *bytes = rest;
+            Ok(Some(Message::Packet { channel, bytes: packet.to_vec() }))
+        }
+        [] | [b'$', ..] => Ok(None),
+        _ => take_text(bytes),
+    }
+}
+
+fn take_text(bytes: &mut &[u8]) -> Result<Option<Message>, CameraError> {
+    let too_large = CameraError::Invalid("a message is too large");
+    let (mut lines, mut head_bytes, mut is_complete) = (Vec::new(), 0, false);
+    for line in bytes.split_inclusive(|byte| *byte == b'\n').filter(|it| it.ends_with(b"\n")) {
+        head_bytes += line.len();
+        is_complete = line.trim_ascii().is_empty();
+        if is_complete {
+            break;
+        }
+        // Values go into later requests, where a control character could begin a header.
+        lines.push(String::from_utf8_lossy(line).replace(char::is_control, " "));
+    }
+    let words: Vec<&str> = lines.iter().take(1).flat_map(|it| it.split_whitespace()).collect();
+    if !lines.is_empty() && !words.iter().any(|word| word.starts_with("RTSP/")) {
+        return Err(CameraError::Invalid("it is not RTSP; check the port of the url"));
+    }
+    if !is_complete || lines.is_empty() {
+        return if BYTES_MAX < bytes.len() { Err(too_large) } else { Ok(None) };
+    }
+    let pairs = lines[1..].iter().filter_map(|line| line.split_once(':'));
+    let headers = Headers(pairs.map(|(key, it)| (key.trim().into(), it.trim().into())).collect());
+    let length = headers.get("Content-Length").and_then(|it| it.parse().ok()).unwrap_or(0);
+    if BYTES_MAX < length {
+        return Err(too_large);
+    }
+    let Some((body, rest)) = bytes[head_bytes..].split_at_checked(length) else { return Ok(None) };
+    *bytes = rest;
+    if !words[0].starts_with("RTSP/") {
+        return Ok(Some(Message::Request(words[0].to_owned(), headers)));
+    }
+    let status = words.get(1).and_then(|status| status.parse().ok());
+    let status = status.ok_or(CameraError::Invalid("a response has no status"))?;
+    let body = String::from_utf8_lossy(body).into_owned();
+    Ok(Some(Message::Response(Response { status, headers, body })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SENT: &[u8] = b"RTSP/1.0 200 OK\nCseq: 1 \r\ncontent-length: 3\r\n\r\nv=0\r\n\
+        $\x02\0\x02\r\nOPTIONS * RTSP/1.0\r\nCSeq: 7\r\n\r\n";
+
+    #[test]
+    fn messages_are_read_wherever_the_bytes_are_divided() {
+        for cut in 0..SENT.len() {
+            let (mut messages, mut first) = (Vec::new(), &SENT[..cut]);
+            messages.extend(std::iter::from_fn(|| take(&mut first).unwrap()));
+            let mut rest = &SENT[cut - first.len()..];
+            messages.extend(std::iter::from_fn(|| take(&mut rest).unwrap()));
+            let [Message::Response(response), packet, Message::Request(method, _)] = &messages[..]
+            else {
+                panic!("{cut}: {messages:?}");
+            };
+            assert_eq!((response.headers.get("CSeq"), &*response.body), (Some("1"), "v=0"));
+            assert_eq!(*packet, Message::Packet { channel: 2, bytes: b"\r\n".to_vec() });
+            assert_eq!(method, "OPTIONS");
+        }
+    }
+
+    #[test]
+    fn other_protocols_and_large_messages_are_refused() {
+        let endless = vec![b'a'; BYTES_MAX + 1];
+        let long = b"RTSP/1.0 200 OK\r\nContent-Length: 999999999\r\n\r\n";
+        for mut bytes in [&b"HTTP/1.1 400 Bad Request\r\n"[..], &endless, long] {
+            assert!(matches!(take(&mut bytes), Err(CameraError::Invalid(_))));
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! The settings of a camera.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::Clock;
+
+#[derive(Clone)]
+pub struct CameraSettings {
+    /// As in `rtsp://camera:554/stream1`.
+    pub url: String,
+    pub credentials: Option<Credentials>,
+    pub transport: Transport,
+    /// A fragment ends at the first key frame after this time.
+    pub fragment_length: Duration,
+    pub has_audio: bool,
+    /// For the times of the recording.
+    pub clock: Arc<dyn Clock>,
+}
+
+#[derive(Clone)]
+pub struct Credentials {
+    pub username: String,
+    pub password: String,
+}
+
+/// How the media is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Transport {
+    /// In the RTSP connection.
+    Tcp,
+    /// In separate datagrams.
+    Udp,
+}

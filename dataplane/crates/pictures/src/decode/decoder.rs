@@ -1,0 +1,24 @@
+//! What the decoders of both standards have in common.
+
+use crate::error::DecodeError;
+use crate::picture::Picture;
+
+/// A frame for a decoder.
+pub(super) struct CodedFrame<'a> {
+    pub(super) time_ms: i64,
+    pub(super) units: Vec<&'a [u8]>,
+    pub(super) is_selected: bool,
+    /// True if it is shown before the frame at which decoding started. It cannot be decoded, and no later one needs it.
+    pub(super) is_leading: bool,
+}
+
+/// Receives selected pictures with their times.
+pub(super) type Emit<'a> = &'a mut dyn FnMut(i64, Picture);
+
+pub(super) trait Decoder {
+    /// After an error, only [`finish`](Decoder::finish) may follow.
+    fn push(&mut self, frame: &CodedFrame<'_>, emit: Emit<'_>) -> Result<(), DecodeError>;
+
+    /// Emits the pictures that the decoder still has.
+    fn finish(&mut self, _: Emit<'_>) {}
+}

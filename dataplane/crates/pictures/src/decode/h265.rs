@@ -1,0 +1,87 @@
+//! The decoder of H.265.
+
+use std::collections::BTreeSet;
+
+use media::{Standard, UnitKind};
+use rusty_h265::{Frame, Plane};
+
+use super::decoder::{CodedFrame, Decoder, Emit};
+use crate::error::DecodeError;
+use crate::picture::{Colours, Picture};
+
+/// The value of `matrix_coeffs` for video that does not tell.
+const UNSPECIFIED: u8 = 2;
+
+pub(super) struct H265 {
+    decoder: rusty_h265::Decoder,
+    colours: Colours,
+    /// The times of the selected frames that the decoder has accepted. It returns them later.
+    selected: BTreeSet<i64>,
+}
+
+impl Default for H265 {
+    fn default() -> H265 {
+        let decoder = rusty_h265::Decoder::new();
+        H265 { decoder, colours: Colours::default(), selected: BTreeSet::new() }
+    }
+}
+
+impl Decoder for H265 {
+    fn push(&mut self, frame: &CodedFrame<'_>, emit: Emit<'_>) -> Result<(), DecodeError> {
+        for unit in &frame.units {
+            match Standard::H265.kind(unit) {
+                UnitKind::Other => continue,
+                UnitKind::Slice if frame.is_leading => continue,
+                UnitKind::SequenceParameters => self.colours = colours_of(unit)?,
+                _ => {}
+            }
+            self.decoder.push_nal(unit, Some(frame.time_ms)).map_err(DecodeError::damaged)?;
+        }
+        self.selected.extend(frame.is_selected.then_some(frame.time_ms));
+        self.take(emit);
+        Ok(())
+    }
+
+    fn finish(&mut self, emit: Emit<'_>) {
+        self.decoder.flush();
+        self.take(emit);
+    }
+}
+
+impl H265 {
+    fn take(&mut self, emit: Emit<'_>) {
+        while let Ok(frame) = self.decoder.next_frame() {
+            if let Some(time_ms) = frame.pts.filter(|time| self.selected.remove(time)) {
+                emit(time_ms, picture_of(&frame, self.colours));
+            }
+        }
+    }
+}
+
+fn colours_of(sequence: &[u8]) -> Result<Colours, DecodeError> {
+    let plain = rusty_h265::nal::unescape(&sequence[2..]);
+    let sequence = rusty_h265::ps::parse_sps(&plain.data).map_err(DecodeError::damaged)?;
+    let height = sequence.output_size().1 as usize;
+    let stated = sequence.vui.map(|vui| (vui.matrix_coeffs, vui.video_full_range_flag));
+    let (matrix, is_full_range) = stated.unwrap_or((UNSPECIFIED, false));
+    Ok(Colours::new(matrix, is_full_range, height))
+}
+
+/// Cuts the edges that are not shown, and reduces values to 8 bits.
+fn picture_of(frame: &Frame, colours: Colours) -> Picture {
+    let source = &frame.picture;
+    let (left, top, width, height) = source.crop;
+    let cut = |plane: &Plane, depth: u8, [left, top, width, height]: [usize; 4]| {
+        let rows = (top..top + height).flat_map(|row| &plane.row(row)[left..left + width]);
+        rows.map(|value| (value >> (depth - 8)) as u8).collect::<Vec<u8>>()
+    };
+    let half = [left / 2, top / 2, width.div_ceil(2), height.div_ceil(2)];
+    let [y, u, v] = &source.planes;
+    // Video in shades of grey has no colours.
+    let chroma = |plane| match source.chroma_format_idc {
+        0 => vec![128; half[2] * half[3]],
+        _ => cut(plane, source.bit_depth_chroma, half),
+    };
+    let y = cut(y, source.bit_depth_luma, [left, top, width, height]);
+    Picture { width, height, y, u: chroma(u), v: chroma(v), colours }
+}

@@ -1,0 +1,73 @@
+//! Sends stored fragments as the documents of GetMedia.
+
+use bytes::Bytes;
+use media::document::{self, FragmentIdentity};
+
+use crate::entry::FragmentEntry;
+use crate::send::{Converted, Sender};
+use crate::store::FragmentStore;
+
+pub(crate) const CONTENT_TYPE: &str = "video/webm";
+
+/// Why a fragment was not sent as a whole.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SendError {
+    /// Its media does not exist any more. Nothing was sent.
+    Missing,
+    /// A part of the fragment has expired or cannot be read.
+    Unreadable,
+}
+
+/// The position of a consumer after a fragment.
+pub(crate) struct Position {
+    pub(crate) millis_behind_now: u64,
+}
+
+/// Sends a fragment. The producer's bytes are unchanged.
+pub(crate) async fn send_fragment(
+    store: &FragmentStore,
+    entry: &FragmentEntry,
+    position: Option<Position>,
+    sender: &Sender,
+) -> Result<(), SendError> {
+    let number = entry.number.to_string();
+    let (server_ms, producer_ms) = (entry.server_ms, entry.producer_ms);
+    let identity = document::identity(FragmentIdentity { number: &number, server_ms, producer_ms });
+    // The identity follows the header, which is at the start of the media.
+    let pieces_of = |start: usize, mut media: Bytes| match start {
+        0 => {
+            let header = media.split_to(entry.header_bytes.min(media.len()));
+            vec![[&header, &identity[..]].concat().into(), media]
+        }
+        _ => vec![media],
+    };
+    let mut sent = 0;
+    for offset in entry.offsets() {
+        sender.ready().await;
+        let Some(part) = store.read_media(offset).await.map_err(unreadable)? else { break };
+        let start = sent;
+        sent += part.len();
+        for piece in pieces_of(start, part) {
+            sender.put(piece).await;
+        }
+    }
+    if (sent as u64) < entry.bytes {
+        let read = |missing| async move {
+            let memory = store.memory.reserve(entry.bytes).await;
+            let copy = store.read_copy(entry, entry.bytes).await.map_err(unreadable)?;
+            let bytes = pieces_of(sent, copy.ok_or(missing)?.slice(sent..)).concat();
+            Ok(Converted { bytes, memory })
+        };
+        let copy = read(if sent == 0 { SendError::Missing } else { SendError::Unreadable }).await?;
+        sender.send_converted(copy, || read(SendError::Unreadable)).await?;
+    }
+    if let Some(position) = position {
+        sender.put(document::position(position.millis_behind_now, &number).into()).await;
+    }
+    Ok(())
+}
+
+fn unreadable(error: impl std::error::Error) -> SendError {
+    tracing::warn!(%error, "a response with media ended early: a fragment cannot be read");
+    SendError::Unreadable
+}

@@ -1,0 +1,119 @@
+//! The memory for reading video, which all accounts of a process share.
+//!
+//! ```text
+//!  fragments   whole fragments and what is made of them    a stream gets half at most; see `Reservation::is_needed`
+//!  pieces      what waits for a client's socket            see `send`
+//! ```
+
+use std::sync::Arc;
+
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+
+/// The requests for images that decode at a time.
+#[cfg(feature = "images")]
+const DECODING_MAX: usize = 2;
+
+/// Clones share the memory.
+#[derive(Clone, Debug)]
+pub struct VideoMemory {
+    fragments: Budget,
+    pub(crate) pieces: Budget,
+    #[cfg(feature = "images")]
+    decoding: Arc<Semaphore>,
+}
+
+impl VideoMemory {
+    /// Each of the two budgets has this size. What is larger than a budget takes all of it.
+    #[must_use]
+    pub fn new(kib: u32) -> VideoMemory {
+        VideoMemory {
+            fragments: Budget::new(kib),
+            pieces: Budget::new(kib),
+            #[cfg(feature = "images")]
+            decoding: Arc::new(Semaphore::new(DECODING_MAX)),
+        }
+    }
+
+    pub(crate) fn new_share(&self) -> StreamMemory {
+        StreamMemory { own: Budget::new(self.fragments.kib / 2), all: self.fragments.clone() }
+    }
+
+    /// Waits until few enough requests decode.
+    #[cfg(feature = "images")]
+    pub(crate) async fn decoding(&self) -> OwnedSemaphorePermit {
+        let permit = Arc::clone(&self.decoding).acquire_owned().await;
+        permit.expect("the semaphore is never closed")
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Budget {
+    kib: u32,
+    free: Arc<Semaphore>,
+    /// The number of requests that wait.
+    waiting: watch::Sender<usize>,
+}
+
+/// Counts as waiting until it is dropped.
+struct Waiting<'a>(&'a watch::Sender<usize>);
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        self.0.send_modify(|count| *count -= 1);
+    }
+}
+
+impl Budget {
+    fn new(kib: u32) -> Budget {
+        let kib = kib.max(1);
+        Budget { kib, free: Arc::new(Semaphore::new(kib as usize)), waiting: watch::Sender::new(0) }
+    }
+
+    pub(crate) async fn reserve(&self, bytes: u64) -> OwnedSemaphorePermit {
+        let kib = bytes.div_ceil(1024).min(self.kib.into()) as u32;
+        if let Ok(reserved) = Arc::clone(&self.free).try_acquire_many_owned(kib) {
+            return reserved;
+        }
+        self.waiting.send_modify(|count| *count += 1);
+        let _waiting = Waiting(&self.waiting);
+        let reserved = Arc::clone(&self.free).acquire_many_owned(kib).await;
+        reserved.expect("the budget is never closed")
+    }
+
+    /// Completes when a request waits for this memory.
+    pub(crate) async fn is_needed(&self) {
+        // The sender is in `self`, so this cannot fail.
+        let _ = self.waiting.subscribe().wait_for(|count| 0 < *count).await;
+    }
+}
+
+/// The share of a video stream in the memory for fragments. Its viewers wait here first, and not before those of others.
+#[derive(Clone, Debug)]
+pub(crate) struct StreamMemory {
+    own: Budget,
+    all: Budget,
+}
+
+impl StreamMemory {
+    /// Waits for the memory of a fragment and of its converted copy.
+    pub(crate) async fn reserve(&self, fragment_bytes: u64) -> Reservation {
+        let bytes = fragment_bytes.saturating_mul(2);
+        let own = self.own.reserve(bytes).await;
+        Reservation { memory: self.clone(), _permits: [own, self.all.reserve(bytes).await] }
+    }
+}
+
+pub(crate) struct Reservation {
+    memory: StreamMemory,
+    _permits: [OwnedSemaphorePermit; 2],
+}
+
+impl Reservation {
+    /// Completes when another request waits for this memory.
+    pub(crate) async fn is_needed(&self) {
+        tokio::select! {
+            () = self.memory.own.is_needed() => {}
+            () = self.memory.all.is_needed() => {}
+        }
+    }
+}
