@@ -107,7 +107,7 @@ fn cameras_with_faults_lose_no_picture() {
     succeeds(script("video_cameras.py", &leat).arg(port.to_string()));
     let log = leat.stop().unwrap();
     for (camera, text) in [
-        ("opus", "its codec is OPUS"),
+        ("opus", "its format OPUS"),
         ("refused-sound", "does not start it"),
         ("damaged-sound", "damaged packets of sound"),
         ("paused-g711", "has silence there"),

@@ -1,16 +1,17 @@
 //! Converts the times of a camera, which begin anywhere, to milliseconds since 1970.
 //!
 //! The first picture has the time of its arrival. From there on, the clock of the camera counts. It can be a little slower or
-//! faster than ours, so the difference is corrected in steps that no player notices.
+//! faster than ours, so the difference is corrected in steps that no player notices. If it jumps, the times go on by the
+//! arrival of the pictures.
+
+use std::ops::RangeInclusive;
 
 /// The correction begins at this difference. Smaller ones come from the network.
 const DRIFT_MS: i64 = 1_000;
 /// The largest correction at a key frame. A longer gap between two fragments would be a break for players.
 const STEP_MS: i64 = 10;
-/// A picture can be this much earlier than the one before, because of B-frames.
-const BACK_MS_MAX: i64 = 2_000;
-/// Without pictures for a longer time, the connection ends anyway.
-const AHEAD_MS_MAX: i64 = 20_000;
+/// The distances from one picture to the next. B-frames go back, and after a longer pause the connection ends anyway.
+const STEPS_MS: RangeInclusive<i64> = -2_000..=20_000;
 /// A larger difference means that one of the clocks was set.
 const DIFFERENCE_MS_MAX: i64 = 60_000;
 /// Sound whose clock differs more than this from that of the pictures gets the time of its arrival.
@@ -34,9 +35,9 @@ struct Pictures {
     delay_ms: i64,
 }
 
-/// The clock of the camera or of this machine was set.
+/// The pictures are far from the time of their arrival, such as when the clock of this machine was set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the clock of the camera jumped")]
+#[error("the clock of the camera and that of this machine have moved apart")]
 pub struct ClockJump;
 
 impl CameraClock {
@@ -56,6 +57,11 @@ impl CameraClock {
             self.sound_base_ms = base_ms;
             return Ok(arrived_ms);
         };
+        let step_ms = pictures.base_ms.saturating_add(camera_ms).saturating_sub(pictures.last_ms);
+        if !STEPS_MS.contains(&step_ms) {
+            let time_ms = arrived_ms.saturating_sub(pictures.delay_ms).max(pictures.last_ms + 1);
+            pictures.base_ms = time_ms.saturating_sub(camera_ms);
+        }
         let delay_ms = arrived_ms.saturating_sub(pictures.base_ms.saturating_add(camera_ms));
         if is_key && DRIFT_MS < delay_ms.abs() {
             let step_ms = delay_ms.clamp(-STEP_MS, STEP_MS);
@@ -64,7 +70,7 @@ impl CameraClock {
         }
         let time_ms = pictures.base_ms.saturating_add(camera_ms);
         let step_ms = time_ms.saturating_sub(pictures.last_ms);
-        if !(-BACK_MS_MAX..=AHEAD_MS_MAX).contains(&step_ms) || DIFFERENCE_MS_MAX < delay_ms.abs() {
+        if !STEPS_MS.contains(&step_ms) || DIFFERENCE_MS_MAX < delay_ms.abs() {
             return Err(ClockJump);
         }
         (pictures.last_ms, pictures.delay_ms) = (time_ms, delay_ms);
@@ -99,8 +105,11 @@ mod tests {
         assert_eq!(clock.picture(5_120, NOW + 300, false), Ok(NOW + 120));
         assert_eq!(clock.picture(5_040, NOW + 310, false), Ok(NOW + 40));
         assert_eq!(clock.sound(5_060, NOW + 320), Some(NOW + 60));
-        assert_eq!(clock.picture(2_900, NOW + 320, false), Err(ClockJump));
-        assert_eq!(clock.picture(90_000, NOW + 400, false), Err(ClockJump));
+        // The clock of the camera is set back and forth, and then ours.
+        assert_eq!(clock.picture(2_900, NOW + 350, false), Ok(NOW + 80));
+        assert_eq!(clock.picture(90_000, NOW + 390, false), Ok(NOW + 120));
+        assert_eq!(clock.picture(90_040, NOW + 400, false), Ok(NOW + 160));
+        assert_eq!(clock.picture(90_080, NOW + 3_600_000, false), Err(ClockJump));
     }
 
     #[test]

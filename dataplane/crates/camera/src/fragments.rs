@@ -17,6 +17,8 @@ const SOUND_AHEAD_MS_MAX: i64 = 2_000;
 const SOUND_GAP_MS_MIN: f64 = 200.0;
 /// Sound that is further behind the pictures has paused.
 const SOUND_BEHIND_MS_MAX: f64 = 1_500.0;
+/// A frame for each millisecond. With many more, the fragment would be refused together with its pictures.
+const SOUNDS_MAX: usize = 20_000;
 /// The part of a fragment's largest size that its header can use.
 const HEADER_BYTES_MAX: usize = 256 << 10;
 
@@ -47,7 +49,7 @@ struct OpenFragment {
     /// The time of its latest picture.
     last_ms: i64,
     blocks: Vec<u8>,
-    has_sound: bool,
+    sounds: usize,
 }
 
 /// An encoded picture.
@@ -95,7 +97,7 @@ impl Fragments {
                 start_ms: self.last_start_ms,
                 last_ms: self.last_start_ms,
                 blocks: Vec::new(),
-                has_sound: false,
+                sounds: 0,
             });
         }
         if let Some(open) = &mut self.current {
@@ -134,9 +136,10 @@ impl Fragments {
         let after = after(open.start_ms, time_ms.round() as i64);
         let bytes = (open.blocks.len() + sound.data.len() + HEADER_BYTES_MAX) as u64;
         let fits = (-SOUND_AHEAD_MS_MAX..=self.limits.fragment_ms_max).contains(&after.into())
+            && open.sounds < SOUNDS_MAX
             && bytes <= self.limits.fragment_bytes_max;
         if fits {
-            open.has_sound = true;
+            open.sounds += 1;
             recording::block(&mut open.blocks, audio.number, after, true, &sound.data);
             self.sound_end_ms = time_ms + sound.duration_ms;
         }
@@ -165,11 +168,11 @@ impl Fragments {
     fn finish_at(&mut self, next_ms: i64) -> Option<Vec<u8>> {
         let open = self.current.as_ref()?;
         let end_ms = next_ms.min(open.last_ms + SOUND_AHEAD_MS_MAX) as f64;
-        if !open.has_sound || SOUND_BEHIND_MS_MAX < end_ms - self.sound_end_ms {
+        if open.sounds == 0 || SOUND_BEHIND_MS_MAX < end_ms - self.sound_end_ms {
             self.add_silence(end_ms);
         }
         let open = self.current.take()?;
-        let audio = self.audio.as_ref().filter(|_| open.has_sound).map(|(track, _)| track);
+        let audio = self.audio.as_ref().filter(|_| 0 < open.sounds).map(|(track, _)| track);
         let tracks: Vec<&Track> = [&open.video].into_iter().chain(audio).collect();
         let timecode = u64::try_from(open.start_ms).unwrap_or(0);
         let mut document = recording::start(&tracks, timecode);

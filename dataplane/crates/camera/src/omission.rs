@@ -3,7 +3,9 @@
 /// A part of a camera's media that is not stored.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum Omission {
-    #[error("the sound is left out, because its codec is {0}: choose AAC in the camera")]
+    #[error(
+        "the sound is left out, because Leat cannot read its format {0}: choose AAC in the camera"
+    )]
     SoundCodec(String),
     #[error("the sound is left out, because the camera does not start it: {0}")]
     SoundRefused(String),

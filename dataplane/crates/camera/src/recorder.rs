@@ -21,7 +21,7 @@ pub(crate) struct Recorder {
     parameters: Parameters,
     clock: CameraClock,
     fragments: Fragments,
-    first_key_ticks: Option<i64>,
+    first_key_ms: Option<i64>,
     last_key_ms: Option<i64>,
     /// The number of pictures so far, also before the first key frame.
     pub(crate) pictures: u64,
@@ -44,7 +44,7 @@ impl Recorder {
             parameters: Parameters::new(standard, offered),
             clock: CameraClock::default(),
             fragments: Fragments::new(fragment_length, Limits::STANDARD, audio),
-            first_key_ticks: None,
+            first_key_ms: None,
             last_key_ms: None,
             pictures: 0,
             key_frame_distance: None,
@@ -54,7 +54,7 @@ impl Recorder {
     }
 
     pub(crate) fn has_key_frame(&self) -> bool {
-        self.first_key_ticks.is_some()
+        self.first_key_ms.is_some()
     }
 
     pub(crate) fn add_video(&mut self, bytes: &[u8], arrived_ms: i64) -> Result<(), CameraError> {
@@ -77,8 +77,8 @@ impl Recorder {
             let camera_ms = self.video.0.to_ms(picture.ticks);
             let time_ms = self.clock.picture(camera_ms, picture.arrived_ms, is_key)?;
             // In an open group, the pictures before the key frame refer to the group before it.
-            let first_ticks = *self.first_key_ticks.get_or_insert(picture.ticks);
-            if picture.ticks < first_ticks && self.key_frame_distance.is_none() {
+            let first_ms = *self.first_key_ms.get_or_insert(time_ms);
+            if time_ms < first_ms {
                 continue;
             }
             if is_key {
@@ -119,5 +119,80 @@ impl Recorder {
         // A last picture with a wrong time is left out.
         let _ = self.add_pictures();
         self.complete.extend(self.fragments.finish());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use media::{Event, Splitter};
+    use rand::rngs::StdRng;
+    use rand::{RngExt, SeedableRng};
+
+    use super::*;
+    use crate::description::Description;
+    use crate::settings::Transport;
+    use crate::sound::from_hex;
+
+    const OFFER: &str = "m=video 0 RTP/AVP 96\na=rtpmap:96 H264/90000\n\
+        m=audio 0 RTP/AVP 97\na=rtpmap:97 MPEG4-GENERIC/16000\na=fmtp:97 config=1408";
+    /// Parameter sets and a key frame in two parts.
+    const KEY_FRAME: [&str; 3] =
+        ["7800186742c028da01e0089f961000000300100000030320f1832a000268c1", "7c8588", "7c4511"];
+
+    /// Records 100 pictures with sound, of which `damage` can change each packet. Returns the number of stored pictures.
+    fn record(mut damage: impl FnMut(bool, &mut Vec<u8>)) -> usize {
+        let tracks = Description::parse(OFFER).tracks;
+        let sequencer = |at: usize| Sequencer::new(&tracks[at], Transport::Tcp, None);
+        let sound = SoundPackets::new(&tracks[1]).map(|packets| (sequencer(1), packets));
+        let mut recorder =
+            Recorder::new((sequencer(0), Standard::H264, &tracks[0]), sound, Duration::ZERO);
+        let mut numbers = [0_u16; 2];
+        for at in 0..100_u32 {
+            let video = if at % 10 == 0 { &KEY_FRAME[..] } else { &["4199"] };
+            for (track, payload) in video.iter().map(|it| (0, *it)).chain([(1, "001000100102")]) {
+                numbers[track] += 1;
+                let (kind, timestamp) = (0xE0 + track as u8, at * 64 * [90, 16][track]);
+                let head = [
+                    &[0x80, kind][..],
+                    &numbers[track].to_be_bytes(),
+                    &timestamp.to_be_bytes(),
+                    &[0; 4],
+                ];
+                let mut packet = [head.concat(), from_hex(payload).unwrap()].concat();
+                damage(track == 1, &mut packet);
+                let arrived_ms = 1_700_000_000_000 + 64 * i64::from(at);
+                match track {
+                    0 => drop(recorder.add_video(&packet, arrived_ms)),
+                    _ => recorder.add_sound(&packet, arrived_ms),
+                }
+            }
+        }
+        recorder.finish();
+        let pictures = recorder.complete.iter().map(|document| {
+            let mut splitter = Splitter::new(Limits::STANDARD);
+            splitter.push(document);
+            splitter.finish();
+            let last = std::iter::from_fn(|| splitter.next_event()).last();
+            assert!(matches!(last, Some(Event::Ended(_))), "{last:?}");
+            media::Fragment::parse(document).unwrap().frames_of(1).count()
+        });
+        pictures.sum()
+    }
+
+    #[test]
+    fn damaged_packets_give_valid_fragments_and_those_of_sound_cost_no_picture() {
+        for seed in 0..200 {
+            let (mut random, is_only_sound) = (StdRng::seed_from_u64(seed), seed % 2 == 0);
+            let pictures = record(|is_sound, packet| {
+                if (is_sound || !is_only_sound) && random.random_ratio(1, 4) {
+                    let at = random.random_range(0..packet.len());
+                    match random.random_ratio(1, 4) {
+                        true => packet.truncate(at),
+                        false => packet[at] = random.random(),
+                    }
+                }
+            });
+            assert!(pictures == 100 || !is_only_sound, "seed {seed}: {pictures}");
+        }
     }
 }

@@ -133,7 +133,13 @@ impl Client {
                 self.unsent.drain(..sent);
             }
             let mut rest = &self.received[self.taken..];
-            let message = message::take(&mut rest)?;
+            let message = loop {
+                match message::take(&mut rest) {
+                    // Cameras under load send packets that are cut short.
+                    Err(_) if self.session.is_some() => message::skip_to_packet(&mut rest),
+                    taken => break taken?,
+                }
+            };
             self.taken = self.received.len() - rest.len();
             if let Some(Message::Request(method, headers)) = &message {
                 let is_ping = matches!(method.as_str(), "OPTIONS" | "GET_PARAMETER");

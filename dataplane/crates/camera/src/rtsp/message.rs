@@ -61,6 +61,13 @@ pub(super) fn take(bytes: &mut &[u8]) -> Result<Option<Message>, CameraError> {
     }
 }
 
+/// Skips at least one byte, and all up to what looks like the start of a packet.
+pub(super) fn skip_to_packet(bytes: &mut &[u8]) {
+    let is_start = |it: &[u8]| matches!(it, [b'$', 0..16, _, _, 0x80..0xC0]);
+    let skipped = bytes.windows(5).skip(1).position(is_start);
+    *bytes = &bytes[skipped.map_or(bytes.len(), |skipped| skipped + 1)..];
+}
+
 fn take_text(bytes: &mut &[u8]) -> Result<Option<Message>, CameraError> {
     let too_large = CameraError::Invalid("a message is too large");
     let (mut lines, mut head_bytes, mut is_complete) = (Vec::new(), 0, false);
@@ -119,6 +126,14 @@ mod tests {
             assert_eq!(*packet, Message::Packet { channel: 2, bytes: b"\r\n".to_vec() });
             assert_eq!(method, "OPTIONS");
         }
+    }
+
+    #[test]
+    fn reading_can_go_on_after_stray_bytes() {
+        let mut bytes = &b"\x12$stray\n$\0\0\x01\x80"[..];
+        assert!(take(&mut bytes).is_err());
+        skip_to_packet(&mut bytes);
+        assert_eq!(take(&mut bytes), Ok(Some(Message::Packet { channel: 0, bytes: vec![0x80] })));
     }
 
     #[test]
