@@ -92,8 +92,7 @@ impl OfferedTrack {
 
     /// A parameter of the format.
     pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
-        let mut pairs = self.parameters.split(';').filter_map(|pair| pair.split_once('='));
-        pairs.find(|(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+        parameter(&self.parameters, name)
     }
 
     /// `None` if this is no video that can be stored.
@@ -104,6 +103,12 @@ impl OfferedTrack {
             _ => None,
         }
     }
+}
+
+/// A parameter of a value such as `RTP/AVP;unicast;server_port=6970-6971`.
+pub(crate) fn parameter<'a>(value: &'a str, name: &str) -> Option<&'a str> {
+    let mut pairs = value.split(';').filter_map(|pair| pair.split_once('='));
+    pairs.find(|(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
 }
 
 #[cfg(test)]

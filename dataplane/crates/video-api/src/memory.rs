@@ -1,9 +1,7 @@
 //! The memory for reading video, which all accounts of a process share.
 //!
-//! ```text
-//!  fragments   whole fragments and what is made of them    a stream gets half at most; see `Reservation::is_needed`
-//!  pieces      what waits for a client's socket            see `send`
-//! ```
+//! One budget is for whole fragments and what is made of them, and one for the pieces that wait for a client's socket. A video
+//! stream gets at most half of each, so its viewers wait behind each other and not before those of other streams.
 
 use std::sync::Arc;
 
@@ -17,7 +15,7 @@ const DECODING_MAX: usize = 2;
 #[derive(Clone, Debug)]
 pub struct VideoMemory {
     fragments: Budget,
-    pub(crate) pieces: Budget,
+    pieces: Budget,
     #[cfg(feature = "images")]
     decoding: Arc<Semaphore>,
 }
@@ -35,7 +33,8 @@ impl VideoMemory {
     }
 
     pub(crate) fn new_share(&self) -> StreamMemory {
-        StreamMemory { own: Budget::new(self.fragments.kib / 2), all: self.fragments.clone() }
+        let half = |all: &Budget| Share { own: Budget::new(all.kib / 2), all: all.clone() };
+        StreamMemory { fragments: half(&self.fragments), pieces: half(&self.pieces) }
     }
 
     /// Waits until few enough requests decode.
@@ -47,7 +46,7 @@ impl VideoMemory {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Budget {
+struct Budget {
     kib: u32,
     free: Arc<Semaphore>,
     /// The number of requests that wait.
@@ -69,7 +68,7 @@ impl Budget {
         Budget { kib, free: Arc::new(Semaphore::new(kib as usize)), waiting: watch::Sender::new(0) }
     }
 
-    pub(crate) async fn reserve(&self, bytes: u64) -> OwnedSemaphorePermit {
+    async fn reserve(&self, bytes: u64) -> OwnedSemaphorePermit {
         let kib = bytes.div_ceil(1024).min(self.kib.into()) as u32;
         if let Ok(reserved) = Arc::clone(&self.free).try_acquire_many_owned(kib) {
             return reserved;
@@ -80,40 +79,48 @@ impl Budget {
         reserved.expect("the budget is never closed")
     }
 
-    /// Completes when a request waits for this memory.
-    pub(crate) async fn is_needed(&self) {
+    async fn is_needed(&self) {
         // The sender is in `self`, so this cannot fail.
         let _ = self.waiting.subscribe().wait_for(|count| 0 < *count).await;
     }
 }
 
-/// The share of a video stream in the memory for fragments. Its viewers wait here first, and not before those of others.
+/// The shares of a video stream.
 #[derive(Clone, Debug)]
 pub(crate) struct StreamMemory {
-    own: Budget,
-    all: Budget,
+    fragments: Share,
+    pub(crate) pieces: Share,
 }
 
 impl StreamMemory {
     /// Waits for the memory of a fragment and of its converted copy.
     pub(crate) async fn reserve(&self, fragment_bytes: u64) -> Reservation {
-        let bytes = fragment_bytes.saturating_mul(2);
+        self.fragments.reserve(fragment_bytes.saturating_mul(2)).await
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Share {
+    own: Budget,
+    all: Budget,
+}
+
+impl Share {
+    pub(crate) async fn reserve(&self, bytes: u64) -> Reservation {
         let own = self.own.reserve(bytes).await;
-        Reservation { memory: self.clone(), _permits: [own, self.all.reserve(bytes).await] }
+        Reservation { share: self.clone(), _permits: [own, self.all.reserve(bytes).await] }
+    }
+
+    /// Completes when a request waits for this memory.
+    pub(crate) async fn is_needed(&self) {
+        tokio::select! {
+            () = self.own.is_needed() => {}
+            () = self.all.is_needed() => {}
+        }
     }
 }
 
 pub(crate) struct Reservation {
-    memory: StreamMemory,
+    pub(crate) share: Share,
     _permits: [OwnedSemaphorePermit; 2],
-}
-
-impl Reservation {
-    /// Completes when another request waits for this memory.
-    pub(crate) async fn is_needed(&self) {
-        tokio::select! {
-            () = self.memory.own.is_needed() => {}
-            () = self.memory.all.is_needed() => {}
-        }
-    }
 }

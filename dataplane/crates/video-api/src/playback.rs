@@ -219,7 +219,7 @@ impl Player {
     }
 
     fn whole(&self, content_type: &'static str, body: impl Into<Vec<u8>>) -> MediaReply {
-        self.service.options.memory.respond_with(content_type, body.into())
+        self.store.memory.respond_with(content_type, body.into())
     }
 
     async fn media_playlist(&self) -> Result<MediaReply, PlayError> {

@@ -9,10 +9,10 @@ use std::time::Duration;
 use aws_service::MediaReply;
 use bytes::Bytes;
 use futures_util::stream;
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep;
 
-use crate::memory::{Budget, Reservation, VideoMemory};
+use crate::memory::{Reservation, Share, StreamMemory};
 
 const PIECE_BYTES: usize = 64 << 10;
 /// Small fragments make many small pieces.
@@ -21,9 +21,10 @@ const PIECES_MAX: usize = 16;
 const UNSENT_BYTES_MAX: usize = 2 * PIECE_BYTES;
 /// The time for which a response keeps its fragment although others wait for memory.
 const KEEP_MIN: Duration = Duration::from_millis(250);
-/// A client that has taken no piece for this time is disconnected if others wait for memory.
+/// A client that has freed no memory for this time is disconnected if others wait for that memory.
 const UNREAD_MIN: Duration = Duration::from_secs(2);
-/// After this time it is disconnected anyway, unless its response is endless: a consumer can need minutes for a fragment.
+/// One that has read nothing for this time is disconnected anyway, unless its response has no length: a consumer can need
+/// minutes for a fragment.
 const UNREAD_MAX: Duration = Duration::from_secs(60);
 
 /// What was made of a fragment.
@@ -35,7 +36,7 @@ pub(crate) struct Converted {
 pub(crate) struct Sender {
     pieces: mpsc::Sender<Bytes>,
     progress: watch::Sender<Progress>,
-    memory: Budget,
+    memory: Share,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -44,13 +45,16 @@ struct Progress {
     unsent: usize,
     /// The number of those that it has written.
     written: u64,
+    /// The number of reservations that have ended.
+    freed: u64,
 }
 
 /// The server drops a piece when it is written.
 struct Piece {
     bytes: Bytes,
     progress: watch::Sender<Progress>,
-    _memory: Arc<OwnedSemaphorePermit>,
+    /// The pieces of [`Sender::put_whole`] share it.
+    memory: Option<Arc<Reservation>>,
 }
 
 impl AsRef<[u8]> for Piece {
@@ -64,11 +68,12 @@ impl Drop for Piece {
         self.progress.send_modify(|progress| {
             progress.unsent -= self.bytes.len();
             progress.written += 1;
+            progress.freed += u64::from(self.memory.take().and_then(Arc::into_inner).is_some());
         });
     }
 }
 
-impl VideoMemory {
+impl StreamMemory {
     /// A response whose pieces a task sends. The task is cancelled when the client has gone. If it sends less than `length`,
     /// the client notices.
     pub(crate) fn respond<F: Future<Output: Send> + Send + 'static>(
@@ -114,16 +119,27 @@ impl VideoMemory {
 }
 
 /// Completes when the client must be disconnected.
-async fn stalled(mut progress: watch::Receiver<Progress>, memory: Budget, has_end: bool) {
-    while let Ok(written) = progress.wait_for(|it| 0 < it.unsent).await.map(|it| it.written) {
-        let needed = async {
-            sleep(UNREAD_MIN).await;
-            memory.is_needed().await;
-        };
+async fn stalled(progress: watch::Receiver<Progress>, memory: Share, has_length: bool) {
+    let needed = || async {
+        sleep(UNREAD_MIN).await;
+        memory.is_needed().await;
+    };
+    tokio::select! {
+        () = without_progress(progress.clone(), |it| it.freed, needed) => {}
+        () = without_progress(progress, |it| it.written, || sleep(UNREAD_MAX)), if has_length => {}
+    }
+}
+
+/// Completes when pieces wait, and `limit` completes before the counter changes.
+async fn without_progress<F: Future<Output = ()>>(
+    mut progress: watch::Receiver<Progress>,
+    counter: fn(&Progress) -> u64,
+    limit: impl Fn() -> F,
+) {
+    while let Ok(count) = progress.wait_for(|it| 0 < it.unsent).await.map(|it| counter(&it)) {
         tokio::select! {
-            _ = progress.wait_for(|it| written < it.written) => {}
-            () = needed => return,
-            () = sleep(UNREAD_MAX), if has_end => return,
+            _ = progress.wait_for(|it| count < counter(it)) => {}
+            () = limit() => return,
         }
     }
     std::future::pending().await
@@ -142,9 +158,9 @@ impl Sender {
         self.queue(bytes, Arc::new(memory)).await;
     }
 
-    async fn queue(&self, bytes: Bytes, memory: Arc<OwnedSemaphorePermit>) {
+    async fn queue(&self, bytes: Bytes, memory: Arc<Reservation>) {
         self.progress.send_modify(|progress| progress.unsent += bytes.len());
-        let piece = Piece { bytes, progress: self.progress.clone(), _memory: memory };
+        let piece = Piece { bytes, progress: self.progress.clone(), memory: Some(memory) };
         // If the client has gone, the task is cancelled.
         let _ = self.pieces.send(Bytes::from_owner(piece)).await;
     }
@@ -176,7 +192,7 @@ impl Sender {
     async fn send_until_needed(&self, converted: Converted, sent: &mut usize) -> bool {
         let mut needed = std::pin::pin!(async {
             sleep(KEEP_MIN).await;
-            converted.memory.is_needed().await;
+            converted.memory.share.is_needed().await;
         });
         for piece in converted.bytes.get(*sent..).unwrap_or_default().chunks(PIECE_BYTES) {
             tokio::select! {
@@ -196,7 +212,7 @@ mod tests {
     use tokio::time::Instant;
 
     use super::*;
-    use crate::memory::StreamMemory;
+    use crate::memory::VideoMemory;
 
     const FRAGMENT_BYTES: usize = 1 << 20;
 
@@ -204,8 +220,8 @@ mod tests {
         (0..FRAGMENT_BYTES).map(|at| (at / 1000) as u8).collect()
     }
 
-    fn fragment(memory: &VideoMemory, share: &StreamMemory, length: Option<u64>) -> MediaReply {
-        let share = share.clone();
+    fn fragment(memory: &StreamMemory, length: Option<u64>) -> MediaReply {
+        let share = memory.clone();
         memory.respond("", length, |sender| async move {
             let make = || async {
                 let memory = share.reserve(FRAGMENT_BYTES as u64).await;
@@ -221,14 +237,14 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn clients_that_do_not_read_keep_no_fragment_from_others_and_can_go_on() {
-        let memory = VideoMemory::new(4 << 10);
+        let memory = VideoMemory::new(6 << 10);
         let (busy, other) = (memory.new_share(), memory.new_share());
-        let stalled: Vec<_> = (0..20).map(|_| fragment(&memory, &busy, None)).collect();
+        let stalled: Vec<_> = (0..20).map(|_| fragment(&busy, None)).collect();
         sleep(Duration::from_millis(1)).await;
         let started = Instant::now();
-        assert_eq!(read(fragment(&memory, &other, None)).await, content());
+        assert_eq!(read(fragment(&other, None)).await, content());
         assert_eq!(started.elapsed(), Duration::ZERO);
-        assert_eq!(read(fragment(&memory, &busy, None)).await, content());
+        assert_eq!(read(fragment(&busy, None)).await, content());
         assert!(started.elapsed() <= 20 * KEEP_MIN);
         sleep(10 * UNREAD_MAX).await;
         for mut reply in stalled {
@@ -239,19 +255,38 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_client_that_does_not_read_is_disconnected() {
-        let memory = VideoMemory::new(128);
-        let started = Instant::now();
-        let MediaReply { disconnect, pieces, .. } = fragment(&memory, &memory.new_share(), Some(0));
+        let (memory, started) = (VideoMemory::new(256).new_share(), Instant::now());
+        let MediaReply { disconnect, pieces, .. } = fragment(&memory, Some(0));
         disconnect.await.unwrap();
         assert_eq!(started.elapsed(), UNREAD_MAX);
         drop(pieces);
 
-        let MediaReply { disconnect, pieces, .. } = fragment(&memory, &memory.new_share(), None);
+        let MediaReply { disconnect, pieces, .. } = fragment(&memory, None);
         sleep(Duration::from_millis(1)).await;
         let other = memory.respond_with("", content());
         disconnect.await.unwrap();
         assert_eq!(started.elapsed(), UNREAD_MAX + UNREAD_MIN);
         drop(pieces);
         assert_eq!(read(other).await, content());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_client_keeps_a_whole_response_only_while_nobody_waits() {
+        let all = VideoMemory::new(2 << 10);
+        let memory = all.new_share();
+        let MediaReply { mut disconnect, mut pieces, .. } = memory.respond_with("", content());
+        let mut waiting = None;
+        for second in 0..8 {
+            sleep(Duration::from_secs(1)).await;
+            assert_eq!(disconnect.try_recv().is_ok(), second == 6, "{second}");
+            assert!(pieces.next().await.is_some());
+            if second == 4 {
+                assert_eq!(read(all.new_share().respond_with("", content())).await, content());
+            } else if second == 5 {
+                waiting = Some(memory.respond_with("", content()));
+            }
+        }
+        drop(pieces);
+        assert_eq!(read(waiting.unwrap()).await, content());
     }
 }

@@ -37,12 +37,6 @@ impl Headers {
     }
 }
 
-/// A parameter of a value such as `RTP/AVP;unicast;server_port=6970-6971`.
-pub(super) fn parameter<'a>(value: &'a str, name: &str) -> Option<&'a str> {
-    let mut pairs = value.split(';').filter_map(|pair| pair.split_once('='));
-    pairs.find(|(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
-}
-
 /// Takes the first message from `bytes`. Returns `None` if it is not complete yet.
 pub(super) fn take(bytes: &mut &[u8]) -> Result<Option<Message>, CameraError> {
     // Some cameras end a body with bytes that its length does not count.

@@ -9,8 +9,8 @@ use url::Url;
 
 use super::client::{Client, UNAUTHORIZED};
 use super::datagrams::Datagrams;
-use super::message::{Message, Response, parameter};
-use crate::description::{Description, OfferedTrack};
+use super::message::{Message, Response};
+use crate::description::{Description, OfferedTrack, parameter};
 use crate::error::CameraError;
 use crate::limits::CONNECT_MAX;
 use crate::settings::{Credentials, Transport};

@@ -81,7 +81,7 @@ pub(crate) async fn run(
     }
     let header = clip.header();
     let length = header.len() as u64 + clip.frame_bytes();
-    Ok(service.options.memory.respond("video/mp4", Some(length), |sender| async move {
+    Ok(parts.store.memory.clone().respond("video/mp4", Some(length), |sender| async move {
         parts.send(header, &sender).await
     }))
 }

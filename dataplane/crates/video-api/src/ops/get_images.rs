@@ -171,7 +171,7 @@ pub(crate) async fn run(
     }
     // So a client that does not read its images keeps no memory from the responses of other services.
     let body = output.to_string().into_bytes();
-    Ok(service.options.memory.respond_with(Encoding::RestJson.content_type(), body))
+    Ok(store.memory.respond_with(Encoding::RestJson.content_type(), body))
 }
 
 fn seconds(time_ms: u64) -> f64 {

@@ -80,7 +80,7 @@ pub(crate) async fn run(
     let store = service.store(&stream)?;
     let from = start.find(&store).await?;
     let (own, stopped) = (service.clone(), service.stopped());
-    Ok(service.options.memory.respond(CONTENT_TYPE, None, |sender| async move {
+    Ok(store.memory.clone().respond(CONTENT_TYPE, None, |sender| async move {
         tokio::select! {
             () = send_from(&own, &store, from, &sender) => {}
             () = stopped => {}

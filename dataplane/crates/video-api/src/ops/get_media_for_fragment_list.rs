@@ -52,7 +52,7 @@ pub(crate) async fn run(
     let numbers = numbers.collect::<Result<Vec<_>, _>>()?;
     let store = service.store(&stream)?;
     let stopped = service.stopped();
-    Ok(service.options.memory.respond(CONTENT_TYPE, None, |sender| async move {
+    Ok(store.memory.clone().respond(CONTENT_TYPE, None, |sender| async move {
         let sending = async {
             for number in numbers {
                 let found = store.find(number).await;

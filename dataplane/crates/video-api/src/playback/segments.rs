@@ -86,7 +86,7 @@ impl Player {
     async fn send(self, segment: Segment) -> Result<MediaReply, PlayError> {
         let converted = self.convert(&segment).await?;
         let content_type = if segment.mp4.is_some() { MP4 } else { TRANSPORT_STREAM };
-        let (memory, length) = (self.service.options.memory.clone(), converted.bytes.len() as u64);
+        let (memory, length) = (self.store.memory.clone(), converted.bytes.len() as u64);
         Ok(memory.respond(content_type, Some(length), |sender| async move {
             sender.send_converted(converted, || self.convert(&segment)).await
         }))
