@@ -88,8 +88,8 @@ class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = True
     daemon_threads = True
 
-    def __init__(self, port: int, cameras: dict[str, Camera]) -> None:
-        super().__init__(("127.0.0.1", port), Session)
+    def __init__(self, address: tuple[str, int], cameras: dict[str, Camera]) -> None:
+        super().__init__(address, Session)
         self.cameras = cameras
 
 

@@ -77,7 +77,7 @@ def check(endpoint: str, name: str, camera: Camera) -> None:
     wait(f"the media of {name}", lambda: camera.has_played)
     wait(
         f"the end of {name}",
-        lambda: last_ms - 300 < sum(it["FragmentLengthInMilliseconds"] for it in stored(recording)),
+        lambda: last_ms - 300 < sum(it["FragmentLengthInMilliseconds"] for it in recording.fragments()),
     )
     sent, clip = checksums(camera.media.body()), recording.clip()
     assert len(sent) >= 2 * RATE, (name, len(sent))
@@ -91,16 +91,9 @@ def check(endpoint: str, name: str, camera: Camera) -> None:
         assert set(sound[2800:4000]) <= {127, 128} and max(sound[6800:7400]) > 135, name
 
 
-def stored(recording: Recording) -> list[dict[str, int]]:
-    try:
-        return recording.fragments()
-    except recording.archive.exceptions.ClientError:
-        return []
-
-
 def main(endpoint: str, port: str) -> None:
     cameras = {name: make() for name, make in CAMERAS.items()}
-    threading.Thread(target=Server(int(port), cameras).serve_forever, daemon=True).start()
+    threading.Thread(target=Server(("127.0.0.1", int(port)), cameras).serve_forever, daemon=True).start()
     for name, camera in cameras.items():
         check(endpoint, name, camera)
 

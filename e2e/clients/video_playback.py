@@ -27,7 +27,11 @@ class Recording:
         self.selector = {"FragmentSelectorType": "PRODUCER_TIMESTAMP", "TimestampRange": times}
 
     def fragments(self) -> list[dict[str, Any]]:
-        return list(self.archive.list_fragments(**self.stream, FragmentSelector=self.selector)["Fragments"])
+        """None while the stream is not ready, or the server does not know the access key yet."""
+        try:
+            return list(self.archive.list_fragments(**self.stream, FragmentSelector=self.selector)["Fragments"])
+        except self.archive.exceptions.ClientError:
+            return []
 
     def clip(self) -> bytes:
         return bytes(self.archive.get_clip(**self.stream, ClipFragmentSelector=self.selector)["Payload"].read())

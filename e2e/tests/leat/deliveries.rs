@@ -70,7 +70,7 @@ impl Site {
 }
 
 /// The address of this machine for pods.
-fn host() -> String {
+pub(crate) fn host() -> String {
     let path = "jsonpath={.endpoints[0].addresses[0]}";
     let slices = ["get", "endpointslice", "kubernetes", "-n", "default", "-o", path];
     installed().cluster.kubectl(&slices).unwrap().trim().to_owned()

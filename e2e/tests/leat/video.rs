@@ -7,7 +7,7 @@ use e2e::SignalingPeer;
 use e2e::cluster::{NAMESPACE, wait};
 use serde_json::json;
 
-use crate::deliveries::{Site, python, succeeds};
+use crate::deliveries::{Site, host, python, succeeds};
 use crate::{Fixture, READY_MAX, installed};
 
 #[test]
@@ -73,6 +73,24 @@ fn clients_of_a_signaling_channel_meet_through_any_gateway() {
         fixture.kubectl(&["delete", "signalingchannel", &channel]);
         assert_eq!((viewer.receive(), second.receive()), (None, None));
     }
+}
+
+#[test]
+fn the_status_has_what_the_recording_of_a_camera_lacks() {
+    let fixture = Fixture::new("camera");
+    let (host, port) = (host(), e2e::free_port().unwrap().to_string());
+    let yaml = format!(
+        "apiVersion: v1\nkind: Secret\nmetadata: {{name: camera}}\nstringData: {{user: admin, password: secret}}\n---\n\
+         apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {{name: door}}\n\
+         spec: {{retentionHours: 24, pool: all, ingest: {{rtsp: {{url: 'rtsp://{host}:{port}/door', credentials: \
+         {{usernameRef: {{name: camera, key: user}}, passwordRef: {{name: camera, key: password}}}}}}}}}}\n"
+    );
+    fixture.namespace.apply(&yaml).unwrap();
+    let mut camera = python(&fixture, "video_camera_on_kubernetes.py");
+    succeeds(camera.args([&installed().endpoint, &host, &port]).spawn().unwrap());
+    let left_out = ["get", "videostream/door", "--output", "jsonpath={.status.analysis.leftOut}"];
+    let is_reported = || Ok(fixture.kubectl(&left_out).contains("its format OPUS").then_some(()));
+    wait("the omission in the status", READY_MAX, is_reported).unwrap();
 }
 
 mod smoke {
