@@ -32,7 +32,7 @@ UNSUPPORTED_INPUT = {
     "StreamId": "AWS: 'Not Implemented. Reserved for future use.'",
 }
 
-STREAMS_API = "dataplane/crates/streams-api/tests/it/main.rs"
+STREAMS_API = "dataplane/streams/streams-api/tests/it/main.rs"
 WHOLE = "e2e/tests/it/whole.rs"
 LIMITS = (WHOLE, "a_stream_with_aws_limits_throttles_like_aws")
 MISSING_KEY = (WHOLE, "a_key_missing_in_the_key_file_is_reported_by_name")

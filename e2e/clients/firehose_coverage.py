@@ -26,7 +26,7 @@ REFUSED_INPUT = {
     "AmazonopensearchserviceDestinationConfiguration": "DomainARN",
 }
 
-FIREHOSE_API = "dataplane/crates/firehose-api/tests/it"
+FIREHOSE_API = "dataplane/delivery/firehose-api/tests/it"
 PARTIAL = (f"{FIREHOSE_API}/put.rs", "each_record_of_a_batch_has_its_own_result")
 NOT_ACTIVE = (f"{FIREHOSE_API}/life.rs", "changes_require_an_active_delivery_stream")
 

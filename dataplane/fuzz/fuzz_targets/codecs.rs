@@ -6,8 +6,8 @@ use libfuzzer_sys::fuzz_target;
 use media::{Codec, Event, Fragment, Limits, Splitter, Track, TrackKind, mp4, mpeg_ts};
 
 const VIDEOS: [&[u8]; 2] = [
-    include_bytes!("../../crates/pictures/src/decode/data/h264.mkv"),
-    include_bytes!("../../crates/pictures/src/decode/data/h265.mkv"),
+    include_bytes!("../../video/pictures/src/decode/data/h264.mkv"),
+    include_bytes!("../../video/pictures/src/decode/data/h265.mkv"),
 ];
 
 /// Replaces bytes at some positions. Random bytes alone would hardly get past the headers.

@@ -20,7 +20,7 @@ from e2e.flink.answers.queries import Group, groups
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-RECORDED = ROOT / "dataplane/crates/analytics/cases/flink/answers.jsonl"
+RECORDED = ROOT / "dataplane/analytics/analytics/cases/flink/answers.jsonl"
 
 
 def ask_flink(queries: list[dict[str, Any]]) -> dict[str, Any]:

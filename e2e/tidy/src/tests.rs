@@ -331,7 +331,7 @@ fn pure_crates_do_not_depend_on_crates_with_io() {
 
 #[test]
 fn unsafe_and_io_uring_are_used_in_storage_only() {
-    let storage = root().join("dataplane/crates/storage");
+    let storage = root().join("dataplane/log/storage");
     let here = Path::new(file!()).file_name();
     let broken: Vec<String> = sources()
         .iter()
@@ -521,8 +521,8 @@ fn pure_crates_repeat_the_bans_of_the_workspace() {
         paths.filter_map(|rest| rest.split('"').next()).map(str::to_owned).collect()
     };
     let all = bans(&root().join(".clippy.toml"));
-    for name in ["operator-core", "resource-rules"] {
-        let own = bans(&root().join("operator/crates").join(name).join(".clippy.toml"));
+    for name in ["operator/core", "dataplane/shared/resource-rules"] {
+        let own = bans(&root().join(name).join(".clippy.toml"));
         let missing: Vec<String> = all.difference(&own).cloned().collect();
         report(&format!("bans missing in {name}/.clippy.toml"), &missing);
     }
