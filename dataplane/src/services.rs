@@ -8,7 +8,8 @@ use delivery_catalog::DeliveryCatalog;
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
-use streams_api::{LoadCounters, Metrics, Shards, StreamsOptions, StreamsService};
+use shard::Shards;
+use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
 
 use intake::{DeliveryErrors, SourceIntake};
 use own_streams::OwnStreams;
@@ -148,7 +149,7 @@ impl AccountApplications {
 
 /// The parts of deliveries that differ between roles.
 pub(crate) struct DeliveryParts {
-    pub(crate) secrets: Arc<dyn delivery::Secrets>,
+    pub(crate) secrets: Arc<dyn connectors::Secrets>,
     pub(crate) memory_mib: usize,
     pub(crate) metrics: delivery::Metrics,
 }
@@ -209,7 +210,7 @@ impl Shared {
         let DeliveryParts { secrets, memory_mib, metrics } = parts;
         Arc::new(delivery::Context {
             clock: Arc::clone(&self.clock),
-            stores: Arc::new(delivery::ObjectStores::new(Arc::clone(&secrets), &self.region)),
+            stores: Arc::new(connectors::ObjectStores::new(Arc::clone(&secrets), &self.region)),
             secrets,
             streams: Arc::new(OwnStreams { streams, catalog }),
             random: rand::random,

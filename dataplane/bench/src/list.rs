@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use catalog::{Entries, LocalCatalog, Settings, Stream, StreamUid};
-use model::{Boundaries, UnixMillis};
+use catalog::{Entries, LocalCatalog, Settings, Stream};
+use model::{Boundaries, StreamUid, UnixMillis};
 
 use crate::{Args, print_result};
 

@@ -12,7 +12,8 @@ use catalog::{Account, Catalog, Change, ChangeError, Entries, Stream};
 use encryption::MasterKeys;
 use libfuzzer_sys::fuzz_target;
 use model::{Clock, StreamName, UnixMillis};
-use streams_api::{LoadCounters, Metrics, OPERATIONS, Shards, StreamsOptions, StreamsService};
+use shard::Shards;
+use streams_api::{LoadCounters, Metrics, OPERATIONS, StreamsOptions, StreamsService};
 
 /// A catalog that is always empty, because this target tests only the handling of requests.
 struct Empty(tokio::sync::watch::Sender<u64>);

@@ -18,7 +18,7 @@ use catalog::Catalog;
 use catalog_kube::{
     Applications as ApplicationCache, DeliveryStreams, NamespaceCatalog, SourceStreams, Streams,
 };
-use delivery::Stores;
+use connectors::Stores;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{Api, Client};
 use node_config::{ADMIN_PORT, NodeConfig};
@@ -29,12 +29,9 @@ use resources::analytics_app::{AppProgress, ReferenceDataSource};
 use serde_json::json;
 use telemetry::Readiness;
 
-use crate::admin;
 use crate::args::DeliveryArgs;
 use crate::budgets::{Budgets, available_bytes};
-use crate::host;
 use crate::roles::applications::{Applications, RunningApplications, StateMemory, list_snapshots};
-use crate::roles::groups::find_shard;
 use crate::roles::route;
 use crate::roles::secrets::NamespaceSecrets;
 use crate::roles::status_reporter::StatusReporter;
@@ -42,6 +39,7 @@ use crate::services::own_streams::OwnStreams;
 use crate::services::tables::object;
 use crate::services::{DeliveryParts, Shared};
 use crate::tls::NodeTls;
+use crate::{admin, host};
 
 /// The interval for status updates while the catalog does not change.
 const RECONCILE_INTERVAL: Duration = Duration::from_secs(1);
@@ -96,7 +94,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let context = shared.delivery(&account, own_streams, Arc::clone(&own), parts);
     let context = analytics_runner::Context {
         catalog: own,
-        find_shard: find_shard(&shards),
+        shards: shards.clone(),
         environment: context.environment(),
         delivery_streams: Arc::new(OwnStreams {
             streams: shared.streams(&account, Arc::clone(&sources), None),

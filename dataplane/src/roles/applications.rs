@@ -9,9 +9,8 @@ use analytics_runner::{
     StatusReader, check_app,
 };
 use application_catalog::Application;
-use catalog::StreamUid;
 use futures_util::future::join_all;
-use model::UnixMillis;
+use model::{StreamUid, UnixMillis};
 use resource_rules::SpecError;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime, SqlSnapshot};
 use tokio::task::block_in_place;

@@ -6,10 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use camera::{Camera, CameraError, CameraSettings, Credentials, Omission, Transport};
-use catalog::StreamUid;
-use delivery::{MissingSecret, Secrets};
+use connectors::{MissingSecret, Secrets};
 use futures_util::future::join_all;
-use model::{Clock, SystemClock, UnixMillis};
+use model::{Clock, StreamUid, SystemClock, UnixMillis};
 use resources::pods::SecretRef;
 use resources::video_stream::{Rtsp, RtspTransport};
 use tokio::sync::watch;

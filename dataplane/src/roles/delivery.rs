@@ -10,31 +10,30 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use catalog::{Catalog, StreamUid};
+use catalog::Catalog;
 use catalog_kube::{DeliveryStreams, NamespaceCatalog, SourceStreams, Streams};
 use delivery::{Context, Share, Sharing, Source, Status};
 use delivery_catalog::{DeliveryPhase, DeliveryStream};
-use model::{StreamName, UnixMillis};
+use model::{StreamName, StreamUid, UnixMillis};
 use node_config::{ADMIN_PORT, NodeConfig};
 use prometheus_client::registry::Registry;
 use resource_rules::{names, secret_entries, secret_names, validate_delivery_stream};
 use resources::DeliveryStream as DeliveryStreamResource;
 use resources::delivery_stream::DeliveryPod;
 use serde_json::json;
-use streams_api::Shards;
+use shard::Shards;
 use telemetry::Readiness;
 use tokio::sync::watch;
 
-use crate::admin;
 use crate::args::DeliveryArgs;
 use crate::budgets::Budgets;
-use crate::host;
-use crate::roles::groups::{Groups, RunResult, find_shard};
+use crate::roles::groups::{Groups, RunResult};
 use crate::roles::route;
 use crate::roles::secrets::NamespaceSecrets;
 use crate::roles::status_reporter::StatusReporter;
 use crate::services::{DeliveryParts, Shared};
 use crate::tls::NodeTls;
+use crate::{admin, host};
 
 /// The interval for retries and status updates while the catalog does not change.
 const RECONCILE_INTERVAL: Duration = Duration::from_secs(1);
@@ -203,8 +202,8 @@ impl Pod {
                 (Arc::new(sources), stream.name.clone())
             }
         };
-        let (find_shard, sharing) = (find_shard(shards), sharing.clone());
-        let source = Source { catalog, stream: name, find_shard, sharing };
+        let (shards, sharing) = (shards.clone(), sharing.clone());
+        let source = Source { catalog, stream: name, shards, sharing };
         match self.groups.run(&self.context, stream, || source) {
             RunResult::Stopping => {}
             RunResult::Unchanged if self.groups.is_invalid(stream.uid) => {}

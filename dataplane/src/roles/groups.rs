@@ -4,24 +4,17 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::StreamUid;
-use delivery::{Context, FindShard, Group, SetupError, Source};
+use delivery::{Context, Group, SetupError, Source};
 use delivery_catalog::DeliveryStream;
 use futures_util::future::join_all;
+use model::StreamUid;
 use resource_rules::delivery::destination_version_hash;
-use streams_api::{ShardKey, Shards};
 use tokio::task::JoinHandle;
 
 /// The time for a changed delivery stream to deliver the records it has already read.
 const CHANGE_MAX: Duration = Duration::from_secs(20);
 /// The same during shutdown.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(8);
-
-/// Returns a function that finds the handle of a shard.
-pub(crate) fn find_shard(shards: &Shards) -> FindShard {
-    let shards = shards.clone();
-    Arc::new(move |stream, shard| shards.get(ShardKey { stream, shard }))
-}
 
 #[derive(Default)]
 pub(crate) struct Groups(HashMap<StreamUid, RunningDelivery>);

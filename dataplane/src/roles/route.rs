@@ -1,17 +1,16 @@
 //! Finds the pods that store shards, and connects to them.
 
 use std::collections::{HashMap, HashSet};
-use std::fmt;
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fmt, io};
 
 use catalog_kube::{ShardPlacement, Streams};
 use node_config::WIRE_PORT;
 use peer::{Connect, Connection, Peer, Pending, set_up_socket};
 use rustls::pki_types::ServerName;
 use shard::peers::remote;
-use streams_api::{ByShard, ShardKey, Shards};
+use shard::{ByShard, ShardKey, Shards};
 use tokio::net::TcpStream;
 use wire::ShardRef;
 

@@ -10,13 +10,12 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use catalog::{DataKey, RecordLimits, Settings, Stream, StreamUid};
+use catalog::{DataKey, RecordLimits, Settings, Stream};
 use encryption::{Keyring, MasterKeys};
 use futures_util::future::join_all;
-use model::{Shard, ShardId};
-use shard::{Engine, Retention, ShardHandle, ShardOptions, Throughput};
+use model::{Shard, ShardId, StreamUid};
+use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
 use shard_log::OpenMode;
-use streams_api::{ShardKey, Shards};
 
 pub(crate) struct ShardManager {
     engine: Engine,

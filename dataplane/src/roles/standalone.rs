@@ -33,8 +33,9 @@ use delivery_catalog::{DeliveryCatalog, LocalDeliveryCatalog};
 use encryption::MasterKeys;
 use model::Clock;
 use prometheus_client::registry::Registry;
+use shard::Shards;
 use storage::crashsafe;
-use streams_api::{LoadCounters, Shards};
+use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
 use video_api::SignalingOptions;
@@ -47,8 +48,6 @@ use crate::host;
 #[cfg(feature = "analytics")]
 use crate::roles::applications::{Applications, RunningApplications};
 use crate::roles::engine::{self, EngineSettings};
-#[cfg(feature = "analytics")]
-use crate::roles::groups::find_shard;
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
 use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
@@ -165,7 +164,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let analytics_context = analytics_runner::Context {
         catalog: Arc::clone(&catalog) as Arc<dyn Catalog>,
         sources: Arc::clone(&sources) as Arc<dyn Catalog>,
-        find_shard: find_shard(&shards),
+        shards: shards.clone(),
         environment: context.environment(),
         delivery_streams: Arc::new(OwnStreams {
             streams: source_streams.clone(),
@@ -234,7 +233,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             samples: Arc::new(SampleReader {
                 streams: Arc::clone(&catalog) as Arc<dyn Catalog>,
                 sources: Arc::clone(&sources) as Arc<dyn Catalog>,
-                find_shard: find_shard(&shards),
+                shards: shards.clone(),
                 stores: Some(Arc::clone(&context.stores)),
             }),
         },

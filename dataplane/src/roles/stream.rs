@@ -13,31 +13,30 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use catalog::{Stream, StreamUid};
+use catalog::Stream;
 use catalog_kube::{ShardPlacement, Streams};
 use encryption::MasterKeys;
 use futures_util::future::join_all;
-use model::{Clock, Passed, ShardLoad, ShardState, SystemClock};
+use model::{Clock, Passed, ShardLoad, ShardState, StreamUid, SystemClock};
 use node_config::{ADMIN_PORT, CONTROL_HOST, NodeConfig, WIRE_PORT, delivery_host};
 use peer::{Pending, set_up_socket};
 use prometheus_client::registry::Registry;
-use shard::ShardHandle;
 use shard::peers::{Host, ServeOptions, serve};
+use shard::{ShardHandle, ShardKey, Shards};
 use shard_log::{LogId, OpenMode};
-use streams_api::{LoadCounters, ShardKey, Shards};
+use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use wire::{Refusal, ShardRef};
 
-use crate::admin;
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
-use crate::host;
 use crate::roles::engine::{self, EngineSettings};
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
 use crate::tls::{NodeTls, is_named};
+use crate::{admin, host};
 
 /// The timeout for a new shard to appear in the catalog of this pod, which can lag behind the operator's.
 const CATALOG_WAIT_MAX: Duration = Duration::from_secs(5);

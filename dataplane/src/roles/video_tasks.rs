@@ -3,8 +3,8 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use catalog::StreamUid;
 use futures_util::future::join_all;
+use model::StreamUid;
 use resources::video_stream::VideoStreamSpec;
 use video_analysis::{Analysis, Context, Status, forget_removed, is_analysed};
 use video_catalog::VideoStream;

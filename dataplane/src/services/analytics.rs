@@ -6,7 +6,7 @@ use std::time::Duration;
 use analytics::{Format, InputSchema, Record};
 use analytics_api::{DiscoveredSchema, Sample, SampleSource, Samples};
 use catalog::Catalog;
-use delivery::{FindShard, Stores};
+use connectors::Stores;
 use futures_util::future::select_all;
 use model::{Offset, ShardState, StreamName};
 use object_store::ObjectStoreExt;
@@ -15,7 +15,7 @@ use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::{
     CsvFormat, JsonFormat, RecordColumn, RecordFormat, RecordSchema, S3Location,
 };
-use shard::{ReadRequest, ShardHandle};
+use shard::{ReadRequest, ShardHandle, Shards};
 
 /// The number of records of each shard.
 const RECORDS_MAX: usize = 100;
@@ -27,7 +27,7 @@ pub(crate) struct SampleReader {
     pub(crate) streams: Arc<dyn Catalog>,
     /// The streams with the records of producers of delivery streams.
     pub(crate) sources: Arc<dyn Catalog>,
-    pub(crate) find_shard: FindShard,
+    pub(crate) shards: Shards,
     /// `None` on Kubernetes, where users do not have the rights of the gateway on buckets.
     pub(crate) stores: Option<Arc<dyn Stores>>,
 }
@@ -91,7 +91,7 @@ impl SampleReader {
         let stream = catalog.get(name).ok_or_else(missing)?;
         let shards = stream.shards.shards().iter().filter(|it| it.state != ShardState::Pending);
         let shards: Vec<ShardHandle> =
-            shards.filter_map(|shard| (self.find_shard)(stream.uid, shard.id)).collect();
+            shards.filter_map(|shard| self.shards.find(stream.uid, shard.id)).collect();
         if shards.is_empty() {
             return Err(format!("Stream {name} is being created; try again."));
         }

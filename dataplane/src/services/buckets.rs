@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use delivery::{Stores, object_path};
+use connectors::{Stores, object_path};
 use futures_util::future::BoxFuture;
 use object_store::{ObjectStore, ObjectStoreExt};
 use resource_rules::delivery::{Bucket, S3Bucket};

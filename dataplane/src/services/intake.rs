@@ -5,10 +5,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use aws_protocol::{ApiError, Blob, ErrorCode};
 use bytes::Bytes;
-use catalog::StreamUid;
 use delivery_catalog::DeliveryStream;
 use firehose_api::{Intake, PutError, PutResults, RecordId};
-use model::HashKey;
+use model::{HashKey, StreamUid};
 use streams_api::{NewRecord, StreamsService};
 
 /// Writes records to the stream with the name of the delivery stream.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aws_protocol::{ApiError, Blob, ErrorCode};
 use catalog::Catalog;
-use delivery::{StreamError, StreamPuts, StreamRecord, Streams};
+use connectors::{StreamError, StreamPuts, StreamRecord, Streams};
 use model::{HashKey, StreamName};
 use streams_api::{NewRecord, StreamsService};
 

@@ -2,7 +2,7 @@
 
 use anyhow::ensure;
 use bytes::Bytes;
-use delivery::Stores;
+use connectors::Stores;
 use object_store::ObjectStoreExt;
 use object_store::path::Path;
 use resource_rules::delivery::{Bucket, S3Bucket};

@@ -9,7 +9,6 @@ use video_api::{Buckets, VideoMemory, VideoOptions, VideoService};
 use video_catalog::SessionKey;
 
 use crate::budgets::Budgets;
-use crate::roles::groups::find_shard;
 use crate::services::Shared;
 
 /// The limit of the container applies to all namespaces together.
@@ -30,7 +29,7 @@ pub(crate) fn of_namespace(
     VideoService::new(VideoOptions {
         catalog: Arc::new(VideoNamespace::new(Arc::clone(videos), namespace)),
         media: Arc::new(media),
-        find_shard: find_shard(&shared.shards),
+        shards: shared.shards.clone(),
         buckets,
         clock: Arc::clone(&shared.clock),
         identity: Identity { region: shared.region.clone(), account: account_id(namespace) },

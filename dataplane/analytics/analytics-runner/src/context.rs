@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog::Catalog;
-use delivery::{Environment, FindShard, Streams};
+use connectors::{Environment, Streams};
 use resources::analytics_app::ReferenceDataSource;
+use shard::Shards;
 
 use crate::metrics::Metrics;
 
@@ -15,7 +16,7 @@ pub struct Context {
     pub catalog: Arc<dyn Catalog>,
     /// The streams with the records of producers of delivery streams, by the names of these.
     pub sources: Arc<dyn Catalog>,
-    pub find_shard: FindShard,
+    pub shards: Shards,
     /// The clock, and the services that outputs and functions need.
     pub environment: Environment,
     /// Writes to the producers' streams of delivery streams.

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use bytes::Bytes;
-use delivery::Preprocessor;
+use connectors::Preprocessor;
 use model::{DeliveryRecord, Origin, UnixMillis};
 use resources::delivery_stream::Transform;
 use shard::OwnedRecord;

@@ -6,7 +6,7 @@ use std::fmt;
 use std::time::Duration;
 
 use catalog::RecordLimits;
-use delivery::{OutputFunction, StreamError, StreamRecord, Streams, records_per_request};
+use connectors::{OutputFunction, StreamError, StreamRecord, Streams, records_per_request};
 use resources::delivery_stream::LambdaTransform;
 use tokio::time::Instant;
 

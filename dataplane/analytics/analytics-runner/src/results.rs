@@ -4,7 +4,7 @@ use analytics::{
     ERROR_STREAM, Engine, PartitionKey, Progress, RefusedRow, Rows, StateError, error_rows,
 };
 use bytes::Bytes;
-use delivery::{StreamRecord, result_id};
+use connectors::{StreamRecord, result_id};
 use model::UnixMillis;
 use rayon::prelude::*;
 

@@ -127,7 +127,7 @@ impl<'a> Runner<'a> {
             };
             InputReader::new(
                 Arc::clone(catalog),
-                Arc::clone(&context.find_shard),
+                context.shards.clone(),
                 stream.clone(),
                 reached.max(first),
                 is_restart.then(|| Resume {

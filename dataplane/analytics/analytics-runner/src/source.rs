@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Catalog, StreamUid};
-use delivery::FindShard;
+use catalog::Catalog;
 use futures_util::future::{select_all, try_join_all};
-use model::{HashKeyRange, Offset, SequenceNumber, ShardId, ShardState, StreamName, UnixMillis};
-use shard::{AppendError, OwnedRecord, ReadError, ReadRequest, ShardHandle};
+use model::{
+    HashKeyRange, Offset, SequenceNumber, ShardId, ShardState, StreamName, StreamUid, UnixMillis,
+};
+use shard::{AppendError, OwnedRecord, ReadError, ReadRequest, ShardHandle, Shards};
 
 use crate::progress::Position;
 
@@ -21,7 +22,7 @@ const READ_RECORDS_MAX: usize = 8_192;
 
 pub(crate) struct InputReader {
     catalog: Arc<dyn Catalog>,
-    find_shard: FindShard,
+    handles: Shards,
     stream: StreamName,
     /// Earlier records are not read.
     from: UnixMillis,
@@ -100,7 +101,7 @@ pub(crate) enum SourceError {
 impl InputReader {
     pub(crate) fn new(
         catalog: Arc<dyn Catalog>,
-        find_shard: FindShard,
+        handles: Shards,
         stream: StreamName,
         from: UnixMillis,
         resume: Option<Resume>,
@@ -108,7 +109,7 @@ impl InputReader {
         let (uid, shards) = (None, BTreeMap::new());
         InputReader {
             catalog,
-            find_shard,
+            handles,
             stream,
             from,
             resume,
@@ -140,7 +141,7 @@ impl InputReader {
             .retain(|id, shard| stream.shards.get(*id).is_some() || !shard.waiting.is_empty());
         for shard in stream.shards.shards().iter().filter(|it| it.state != ShardState::Pending) {
             if !self.shards.contains_key(&shard.id) {
-                let handle = (self.find_shard)(stream.uid, shard.id).ok_or_else(not_ready)?;
+                let handle = self.handles.find(stream.uid, shard.id).ok_or_else(not_ready)?;
                 let mut next = handle.offset_at(self.from).await?;
                 let mut first_new = (Offset(0), UnixMillis(0));
                 if let Some(Resume { delivered, position, checkpoint }) = &self.resume {

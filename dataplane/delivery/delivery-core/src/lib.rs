@@ -1,18 +1,9 @@
-//! Processes records on their way to a destination, and names objects. This crate contains only values and pure
-//! functions.
-//!
-//! ```text
-//!  source records ─► processing   split, decompressed, transformed, with partition keys and delimiters
-//!                 ─► objects      keys, compression, documents about refused records
-//! ```
+//! Turns processed records into objects: their keys, their compression, and the documents about refused records.
 //!
 //! Nothing here uses sockets, clocks or random numbers. The same records result in the same objects with the
 //! same keys, so a delivery that is repeated after a crash replaces its own objects.
 
-pub mod backoff;
-pub mod guid;
 pub mod objects;
-pub mod processing;
 
 use model::UnixMillis;
 

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use connectors::{Environment, Store, Transformer};
 use consumer::{ConsumerNames, ReaderOptions, Start};
 use conversion_settings::FileFormat;
 use delivery_catalog::DeliveryStream;
 use delivery_core::objects::{Naming, Template};
-use delivery_core::processing::Processor;
-use delivery_core::processing::lambda::{Envelope, Sender};
+use processing::Processor;
+use processing::lambda::{Envelope, Sender};
 use resource_rules::delivery::{
     Bucket, DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings,
     SourceSettings, StartingPoint, TransformSettings,
@@ -16,22 +17,20 @@ use resources::delivery_stream::ObjectCompression;
 
 use crate::columns::Columns;
 use crate::context::Context;
-use crate::destination::{Destination, Store, StreamIdentity};
+use crate::destination::{Destination, StreamIdentity};
 use crate::engine::compaction::{Compaction, MergeMethod};
 use crate::engine::group::{Group, Source};
 use crate::engine::objects::ObjectOutput;
 use crate::engine::pipeline::{Output, Pipeline};
-use crate::environment::{Environment, disconnected};
 use crate::setup_error::SetupError;
 use crate::sinks;
-use crate::transformer::Transformer;
 
 /// Checks that a delivery stream can run with its settings, without connecting to anything.
 ///
 /// # Errors
 /// See [`SetupError`].
 pub fn validate(stream: &DeliveryStream) -> Result<(), SetupError> {
-    let (region, account, environment) = ("us-east-1", "000000000000", disconnected());
+    let (region, account, environment) = ("us-east-1", "000000000000", Environment::disconnected());
     let settings = settings(stream)?;
     Assembly { region, account, environment, stream, settings: &settings }.parts().map(drop)
 }
@@ -181,7 +180,7 @@ impl Assembly<'_> {
             }),
             region: self.region.to_owned(),
         };
-        Transformer::new(&self.environment, envelope, calls).map(Some)
+        Ok(Some(Transformer::new(&self.environment, envelope, calls)?))
     }
 
     fn output(&self) -> Result<Output, SetupError> {

@@ -11,21 +11,20 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use columnar::{ConversionError, Converter};
+use connectors::aws::json::CallError;
+use connectors::text::one_line;
+use connectors::{Backoff, Environment};
 use conversion_settings::ConversionSettings;
-use delivery_core::backoff::Backoff;
 use delivery_core::objects::CatalogTable;
 use iceberg_table::TableError;
 use model::StreamName;
 use resource_rules::delivery::{FormatConversionSettings, SchemaSettings};
 use tokio::time::{Instant, timeout};
 
-use crate::aws::json::CallError;
 use crate::catalogs::glue::GlueCatalog;
 use crate::catalogs::iceberg::{CatalogError, IcebergCatalog, InvalidRegion};
 use crate::destination::TableName;
-use crate::environment::Environment;
 use crate::setup_error::SetupError;
-use crate::text::one_line;
 
 /// The age at which a new window looks up the columns again, and the pause after a failed look-up.
 const AGE_MAX: Duration = Duration::from_secs(180);

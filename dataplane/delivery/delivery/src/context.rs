@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
+use connectors::{Environment, Secrets, Stores, Streams};
 use model::Clock;
 
 use crate::engine::memory::Memory;
 use crate::engine::metrics::Metrics;
 use crate::engine::status::Statuses;
-use crate::environment::Environment;
-use crate::secrets::Secrets;
-use crate::sinks::buckets::Stores;
-use crate::sinks::stream::Streams;
 
 pub struct Context {
     pub clock: Arc<dyn Clock>,

@@ -8,11 +8,6 @@
 //!  Store         objects in a bucket
 //!  TableLoader   objects from their bucket into a table, all or none
 //! ```
-//!
-//! This module does not depend on windows, shard readers or delivery streams, so that programs other than the
-//! delivery engine can write to the same destinations.
-
-mod store;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -21,19 +16,17 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use connectors::Store;
 use delivery_core::objects::{ErrorOutputType, RefusedRecord};
-use delivery_core::processing::TableMetadata;
 use model::{DeliveryRecord, Offset, Origin};
+use processing::TableMetadata;
 
-pub(crate) use store::{MARK, put_options};
-pub use store::{ObjectMetadata, Opening, Putting, Store, StoreError, path};
-
-use crate::text::shorten;
+use connectors::text::shorten;
 
 /// The limit of HTTP endpoints for the records of one request.
 const BATCH_RECORDS_MAX: usize = 10_000;
 
-pub enum Destination {
+pub(crate) enum Destination {
     /// Accepts batches of records.
     Records(Arc<dyn Sink>),
     /// Accepts objects.
@@ -43,7 +36,7 @@ pub enum Destination {
 }
 
 /// A destination that accepts batches of records.
-pub trait Sink: Send + Sync {
+pub(crate) trait Sink: Send + Sync {
     /// Tries once to deliver a batch. The outcome lists the records that were not delivered.
     ///
     /// # Cancel safety
@@ -85,7 +78,7 @@ pub trait Sink: Send + Sync {
 }
 
 /// Loads objects from their bucket into a table.
-pub trait TableLoader: Send + Sync {
+pub(crate) trait TableLoader: Send + Sync {
     /// The bucket that the loader reads.
     fn bucket(&self) -> &str;
 
@@ -99,75 +92,75 @@ pub trait TableLoader: Send + Sync {
 }
 
 /// The future of a load.
-pub type Loading<'a> = Pin<Box<dyn Future<Output = Result<(), LoadError>> + Send + 'a>>;
+pub(crate) type Loading<'a> = Pin<Box<dyn Future<Output = Result<(), LoadError>> + Send + 'a>>;
 
 /// Why objects were not loaded, or why the result is unknown. Every reason may be temporary, so the caller
 /// retries: a table or a file can be repaired.
-pub type LoadError = Box<dyn std::error::Error + Send + Sync>;
+pub(crate) type LoadError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Records that are delivered together. A retry sends only the records that are not delivered yet.
 #[derive(Clone, Debug)]
-pub struct Batch {
+pub(crate) struct Batch {
     /// Derived from the records' origins, so a batch that is rebuilt after a crash has the same id.
-    pub id: BatchId,
+    pub(crate) id: BatchId,
     /// All records before this one are delivered and will not be sent again. `None` when that is unknown.
-    pub since: Option<Origin>,
+    pub(crate) since: Option<Origin>,
     /// The records that are not delivered yet.
-    pub records: Vec<DeliveryRecord>,
+    pub(crate) records: Vec<DeliveryRecord>,
     /// The tables that a transformer chose for records, by offset and sub-number of the record.
-    pub tables: BTreeMap<(Offset, u32), TableMetadata>,
+    pub(crate) tables: BTreeMap<(Offset, u32), TableMetadata>,
 }
 
 /// The id of a batch, unique among all batches of its delivery stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct BatchId(pub u128);
+pub(crate) struct BatchId(pub(crate) u128);
 
 /// The result of one attempt. Records in neither list are delivered.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct BatchOutcome {
+pub(crate) struct BatchOutcome {
     /// Records, by index, that the destination will never accept.
-    pub refused: Vec<(usize, Failure)>,
+    pub(crate) refused: Vec<(usize, Failure)>,
     /// Records, by index, that the destination may accept later.
-    pub retry: Vec<(usize, Failure)>,
+    pub(crate) retry: Vec<(usize, Failure)>,
     /// The pause that the destination asked for, as in Retry-After.
-    pub pause: Option<Duration>,
+    pub(crate) pause: Option<Duration>,
 }
 
 /// Why a record was not delivered.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
+pub(crate) struct Failure {
     /// AWS's error code if AWS has one, as in `HttpEndpoint.RequestTimeout`.
-    pub code: Cow<'static, str>,
+    pub(crate) code: Cow<'static, str>,
     /// The destination's message, shortened. All records of a request share it, so that a batch of many small
     /// records stays small.
-    pub message: Arc<str>,
+    pub(crate) message: Arc<str>,
     /// The table that refused the record, if the destination has several.
-    pub table: Option<Arc<TableName>>,
+    pub(crate) table: Option<Arc<TableName>>,
 }
 
 /// The name of a table and of its database or namespace.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct TableName {
-    pub database: String,
-    pub table: String,
+pub(crate) struct TableName {
+    pub(crate) database: String,
+    pub(crate) table: String,
 }
 
 /// The delivery stream that writes, as destinations see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StreamIdentity {
-    pub arn: String,
-    pub name: String,
+pub(crate) struct StreamIdentity {
+    pub(crate) arn: String,
+    pub(crate) name: String,
     /// Differs from that of any earlier delivery stream of the same name.
-    pub uid: u64,
+    pub(crate) uid: u64,
     /// The name of the Stream that the records come from; `None` when producers write directly.
-    pub source: Option<String>,
+    pub(crate) source: Option<String>,
     /// The hash [`iceberg_snapshots`](resource_rules::delivery::SettingsHashes::iceberg_snapshots).
-    pub iceberg_snapshots: u64,
+    pub(crate) iceberg_snapshots: u64,
     /// The hash [`snowflake_channels`](resource_rules::delivery::SettingsHashes::snowflake_channels).
-    pub snowflake_channels: u128,
+    pub(crate) snowflake_channels: u128,
     /// True when a second run over the same source records gives the same records. An external function may
     /// return different ones.
-    pub is_repeatable: bool,
+    pub(crate) is_repeatable: bool,
 }
 
 impl Failure {
@@ -184,17 +177,9 @@ impl Failure {
 impl BatchOutcome {
     /// Marks all records as undelivered, to be sent again.
     #[must_use]
-    pub fn retry_all(records: usize, failure: &Failure) -> BatchOutcome {
+    pub(crate) fn retry_all(records: usize, failure: &Failure) -> BatchOutcome {
         let mut outcome = BatchOutcome::default();
         outcome.retry(0..records, failure);
-        outcome
-    }
-
-    /// Marks all records as refused for ever.
-    #[must_use]
-    pub fn refuse_all(records: usize, failure: &Failure) -> BatchOutcome {
-        let mut outcome = BatchOutcome::default();
-        outcome.refuse(0..records, failure);
         outcome
     }
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use delivery_core::guid::guid_of;
+use model::guid::guid_of;
 use tokio::time::Instant;
 
 /// After this time the caller gets the error, and decides whether to repeat the whole operation.

@@ -15,7 +15,10 @@ pub enum SetupError {
     Settings(Vec<SpecError>),
     /// In `spec.processing`.
     #[error(transparent)]
-    Processing(#[from] delivery_core::processing::SetupError),
+    Processing(#[from] processing::SetupError),
+    /// In the function of `spec.processing`.
+    #[error(transparent)]
+    Function(#[from] connectors::SetupError),
     /// In the prefix of a bucket.
     #[error("spec.destination")]
     Naming(#[from] NamingError),

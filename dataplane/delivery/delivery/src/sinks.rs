@@ -2,7 +2,6 @@
 //!
 //! They implement the traits of [`destination`](crate::destination) and know nothing of who writes.
 
-pub(crate) mod buckets;
 mod http_endpoint;
 mod iceberg;
 mod position;
@@ -11,15 +10,13 @@ mod search;
 mod snowflake;
 mod splunk;
 pub(crate) mod stream;
-#[cfg(test)]
-pub(crate) mod testing;
 
 use std::sync::Arc;
 
+use connectors::Environment;
 use resource_rules::delivery::{Bucket, DestinationSettings};
 
 use crate::destination::{Destination, Sink, StreamIdentity};
-use crate::environment::Environment;
 use crate::setup_error::SetupError;
 use http_endpoint::HttpEndpointSink;
 use iceberg::IcebergSink;
@@ -34,7 +31,7 @@ use stream::StreamSink;
 ///
 /// # Errors
 /// The settings are invalid, or this version does not support them.
-pub fn open(
+pub(crate) fn open(
     settings: &DestinationSettings,
     identity: &StreamIdentity,
     environment: &Environment,

@@ -1,30 +1,27 @@
-//! Helpers for tests of whole windows: a bucket in memory, a delivery stream, and virtual time.
+//! Helpers for tests: a bucket in memory, a delivery stream, and batches.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use bytes::Bytes;
-use catalog::StreamUid;
+use connectors::testing::{NOW, StoppedClock, record};
+use connectors::{ObjectMetadata, Opening, Putting, Secrets, Store, Stores, object_path};
 use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use delivery_core::objects::Naming;
+use model::StreamUid;
 use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use prometheus_client::registry::Registry;
 use resource_rules::delivery::Bucket;
 use resources::delivery_stream::{ObjectCompression, Objects};
-use tokio::task::JoinHandle;
 
 use crate::context::Context;
-use crate::destination::{ObjectMetadata, Opening, Putting, Store, path};
+use crate::destination::{Batch, BatchId, BatchOutcome};
 use crate::engine::memory::Memory;
 use crate::engine::metrics::Metrics;
 use crate::engine::objects::ObjectOutput;
 use crate::engine::status::Statuses;
-use crate::secrets::Secrets;
-use crate::sinks::buckets::Stores;
 use crate::sinks::stream::testing::TestStreams;
-use crate::sinks::testing::{NOW, StoppedClock};
 
 /// A bucket in memory. Its keys are normalized as S3's are.
 #[derive(Clone, Default)]
@@ -38,7 +35,7 @@ impl Stores for TestBucket {
 
 impl Store for TestBucket {
     fn put<'a>(&'a self, key: &'a str, bytes: Bytes, _: ObjectMetadata<'a>) -> Putting<'a> {
-        self.0.lock().unwrap().insert(path(key).into(), bytes);
+        self.0.lock().unwrap().insert(object_path(key).into(), bytes);
         Box::pin(async { Ok(()) })
     }
 
@@ -84,37 +81,6 @@ pub(crate) fn delivery_stream(spec: &str) -> DeliveryStream {
     }
 }
 
-/// Slows down a paused clock for tests that use sockets, until it is dropped.
-///
-/// A paused tokio clock jumps to the next timer whenever no task can run, even if a response is still on its way
-/// through a socket. With this guard the clock advances by at most half a second, and then waits until pending
-/// responses have arrived.
-pub(crate) struct SlowMotion(JoinHandle<()>);
-
-impl SlowMotion {
-    const STEP: Duration = Duration::from_millis(500);
-    /// How often the task yields before each step. The runtime polls sockets at every 61st tick.
-    const LOOKS: u32 = 16 * 61;
-
-    /// Must be called in a runtime whose clock is paused.
-    pub(crate) fn start() -> SlowMotion {
-        SlowMotion(tokio::spawn(async {
-            loop {
-                for _ in 0..SlowMotion::LOOKS {
-                    tokio::task::yield_now().await;
-                }
-                tokio::time::sleep(SlowMotion::STEP).await;
-            }
-        }))
-    }
-}
-
-impl Drop for SlowMotion {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
-
 /// Object settings with all defaults.
 pub(crate) const PLAIN_OBJECTS: Objects<'_> = Objects {
     prefix: None,
@@ -132,4 +98,24 @@ pub(crate) fn object_output(bucket: &TestBucket, objects: &Objects<'_>) -> Objec
         naming: Arc::new(naming),
         compression: ObjectCompression::Uncompressed,
     }
+}
+
+pub(crate) fn batch(data: &[&str]) -> Batch {
+    let records = data.iter().zip(0..).map(|(data, offset)| record(offset, data)).collect();
+    Batch { id: BatchId(7), since: None, records, tables: BTreeMap::new() }
+}
+
+/// Formats an outcome, as in `refused 1 X; again 0 2 Y; pause 3s`.
+pub(crate) fn outline(attempt: &BatchOutcome) -> String {
+    let mut parts = Vec::new();
+    for (what, records) in [("refused", &attempt.refused), ("again", &attempt.retry)] {
+        let mut by_code: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for (at, failure) in records {
+            by_code.entry(&failure.code).or_default().push(at.to_string());
+        }
+        let text = |(code, at): (&str, Vec<String>)| format!("{what} {} {code}", at.join(" "));
+        parts.extend(by_code.into_iter().map(text));
+    }
+    parts.extend(attempt.pause.map(|pause| format!("pause {}s", pause.as_secs())));
+    if parts.is_empty() { "delivered".into() } else { parts.join("; ") }
 }

@@ -23,6 +23,7 @@
 //! This crate is independent of HTTP and the AWS APIs, and does not know which shards a stream consists of.
 
 mod actor;
+mod by_shard;
 mod commit;
 mod engine;
 mod error;
@@ -36,6 +37,7 @@ mod read_ahead;
 mod reads;
 mod throttle;
 
+pub use by_shard::{ByShard, ShardKey, Shards};
 pub use engine::{Engine, EngineOptions, StartError};
 pub use error::{AppendError, CloseError, OpenError, ReadError, Unavailable};
 pub use handle::{

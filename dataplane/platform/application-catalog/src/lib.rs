@@ -6,8 +6,8 @@ mod snapshot;
 
 use std::collections::BTreeMap;
 
-use catalog::{Entries, Store, StreamUid};
-use model::{StreamName, UnixMillis};
+use catalog::{Entries, Store};
+use model::{StreamName, StreamUid, UnixMillis};
 use resources::analytics_app::{AnalyticsAppSpec, AppState};
 
 pub use snapshot::{EnhancedSnapshot, SnapshotCatalog};

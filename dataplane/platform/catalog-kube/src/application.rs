@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use application_catalog::Application;
-use catalog::StreamUid;
 use kube::ResourceExt;
-use model::{StreamName, UnixMillis};
+use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::{application_version, names, requested_version};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, FlinkStatus};

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use auth::Policy;
 use catalog::{
     Consumer, DataKey, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric,
-    Stream as CatalogStream, StreamUid,
+    Stream as CatalogStream,
 };
 use kube::ResourceExt;
-use model::limits;
-use model::{Boundaries, ScaleLimits, ShardMap, UnixMillis};
+use model::{Boundaries, ScaleLimits, ShardMap, StreamUid, UnixMillis, limits};
 use resource_rules::{
     Topology, ValidMode, decode_boundaries, encode_boundaries, names, stream_uid, validate,
 };

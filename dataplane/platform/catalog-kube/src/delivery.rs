@@ -6,13 +6,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::{Account, Catalog, Change, ChangeError, Entries, Stream as CatalogStream, StreamUid};
+use catalog::{Account, Catalog, Change, ChangeError, Entries, Stream as CatalogStream};
 use delivery_catalog::{DeliveryPhase, DeliveryStream as CatalogDeliveryStream};
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use model::{StreamName, UnixMillis};
+use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::delivery::destination_version;
 use resource_rules::names;
 use resources::{DeliveryStream, Stream};
@@ -20,8 +20,7 @@ use tokio::sync::watch;
 
 use crate::aws_only;
 use crate::cache::{CatalogResource, ResourceCache, ResourceEdit};
-use crate::namespace::write_params;
-use crate::namespace::{Namespace, refused};
+use crate::namespace::{Namespace, refused, write_params};
 
 impl CatalogResource for DeliveryStream {
     type Value = CatalogDeliveryStream;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::{Change, ChangeError, Entries, Stream as CatalogStream, StreamUid};
+use catalog::{Change, ChangeError, Entries, Stream as CatalogStream};
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::{Resource, ResourceExt};
-use model::{StreamName, UnixMillis};
+use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::names;
 use resources::{Stream, VideoStream};
 use tokio::sync::watch;

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 pub use local::{LocalCatalog, OpenError, Store, Stored};
 pub use stream::{
     Account, Commitment, Consumer, DataKey, Distribution, Mode, Phase, RecordLimits, Settings,
-    ShardMetric, Stream, StreamUid,
+    ShardMetric, Stream,
 };
 
 /// The future of a write to the catalog.

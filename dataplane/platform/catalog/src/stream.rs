@@ -4,11 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use auth::Policy;
-use model::{Boundaries, ConsumerName, ScaleLimits, ShardMap, StreamName, UnixMillis};
-
-/// Identifies a stream. A deleted stream and a later one of the same name have different uids.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct StreamUid(pub u64);
+use model::{Boundaries, ConsumerName, ScaleLimits, ShardMap, StreamName, StreamUid, UnixMillis};
 
 /// A stream: its desired and its actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use model::{StreamName, UnixMillis};
+use catalog::Stored;
+use model::{StreamName, StreamUid, UnixMillis};
 use resources::DeliveryStreamSpec;
 use serde::{Deserialize, Serialize};
-
-use catalog::{Stored, StreamUid};
 
 use crate::{DeliveryPhase, DeliveryStream};
 

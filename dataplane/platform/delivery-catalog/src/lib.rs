@@ -6,12 +6,11 @@ mod file;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use model::{StreamName, UnixMillis};
+use catalog::{Entries, Store};
+use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::delivery::{DeliverySettings, SettingsHashes};
 use resource_rules::{SpecError, delivery_settings, names};
 use resources::delivery_stream::DeliveryStreamSpec;
-
-use catalog::{Entries, Store, StreamUid};
 
 /// The longest name of a delivery stream. It is half as long as the longest name of a stream.
 pub const NAME_CHARS_MAX: usize = 64;

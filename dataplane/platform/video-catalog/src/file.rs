@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Stored, StreamUid};
-use model::{StreamName, UnixMillis};
+use catalog::Stored;
+use model::{StreamName, StreamUid, UnixMillis};
 use resources::video_stream::VideoStreamSpec;
 use serde::{Deserialize, Serialize};
 

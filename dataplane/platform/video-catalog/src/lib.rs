@@ -7,8 +7,8 @@ mod file;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use catalog::{Entries, Store, StreamUid};
-use model::{StreamName, UnixMillis};
+use catalog::{Entries, Store};
+use model::{StreamName, StreamUid, UnixMillis};
 use resources::video_stream::VideoStreamSpec;
 
 pub use channel::{ChannelCatalog, LocalChannelCatalog, SignalingChannel};

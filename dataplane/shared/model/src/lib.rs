@@ -7,6 +7,7 @@
 mod clock_jump;
 mod delivery;
 mod digits;
+pub mod guid;
 mod hash_key;
 pub mod limits;
 mod names;
@@ -24,7 +25,7 @@ pub use clock_jump::{JUMP_DELAY, JumpFilter, PendingJump};
 pub use delivery::{DeliveryRecord, Origin};
 pub use hash_key::{HashKey, HashKeyRange, ParseHashKeyError};
 pub use names::{
-    ConsumerName, NameError, ParseShardIdError, ShardId, StreamName, has_name_characters,
+    ConsumerName, NameError, ParseShardIdError, ShardId, StreamName, StreamUid, has_name_characters,
 };
 pub use offset::Offset;
 pub use plan::{Boundaries, BoundariesError, Reshard, plan};

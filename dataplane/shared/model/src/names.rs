@@ -119,6 +119,10 @@ impl ShardId {
     }
 }
 
+/// Identifies a stream. A deleted stream and a later one of the same name have different uids.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct StreamUid(pub u64);
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -17,8 +17,6 @@ use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoService};
 
 use super::access_reviews::{AccessReviews, FindResource};
 use crate::accounts::Accounts;
-#[cfg(feature = "analytics")]
-use crate::roles::groups::find_shard;
 use crate::roles::secrets;
 #[cfg(feature = "analytics")]
 use crate::services::AccountApplications;
@@ -213,7 +211,7 @@ impl Namespaces {
             samples: Arc::new(SampleReader {
                 streams: Arc::new(NamespaceCatalog::new(Arc::clone(streams), namespace)),
                 sources: Arc::new(sources),
-                find_shard: find_shard(&shared.shards),
+                shards: shared.shards.clone(),
                 stores: None,
             }),
         }

@@ -5,9 +5,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ChangeError, Entries, Stream, StreamUid};
+use catalog::{ChangeError, Entries, Stream};
 use catalog_kube::{NamespaceCatalog, Streams};
 use encryption::MasterKeys;
+use model::StreamUid;
 
 /// The interval between attempts.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::Passed;
-use streams_api::{LoadCounters, ShardKey};
+use shard::ShardKey;
+use streams_api::LoadCounters;
 use wire::{Call, ShardRef};
 
 use super::route::Routes;

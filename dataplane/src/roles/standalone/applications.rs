@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use analytics_runner::{AppFiles, ReferenceTables, TableData};
 use application_catalog::{Application, ApplicationCatalog, LocalApplicationCatalog};
-use catalog::{ChangeError, Entries, StreamUid};
-use delivery::Stores;
-use model::{Clock, StreamName, SystemClock};
+use catalog::{ChangeError, Entries};
+use connectors::Stores;
+use model::{Clock, StreamName, StreamUid, SystemClock};
 use resource_rules::{SpecError, application_version_hash, validate_analytics_app};
 use resources::AnalyticsApp;
 use resources::analytics_app::ReferenceDataSource;

@@ -20,11 +20,12 @@ use encryption::{MasterKeys, UnwrapError};
 use model::Boundaries;
 use resource_rules::delivery::SourceSettings;
 use serde_json::json;
-use streams_api::{Shards, StreamsService};
+use shard::Shards;
+use streams_api::StreamsService;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::roles::groups::{Groups, RunResult, find_shard};
+use crate::roles::groups::{Groups, RunResult};
 use crate::services::intake::DeliveryErrors;
 
 /// The interval between retries.
@@ -52,15 +53,15 @@ pub(super) struct DeliveriesOptions {
 impl DeliveriesOptions {
     fn source_of(&self, stream: &DeliveryStream, sharing: &Sharing) -> Source {
         let sharing = sharing.clone();
-        let find_shard = find_shard(&self.shards);
+        let shards = self.shards.clone();
         match stream.source() {
             Some(name) => {
                 let catalog = Arc::clone(&self.streams) as Arc<dyn Catalog>;
-                Source { catalog, stream: name, find_shard, sharing }
+                Source { catalog, stream: name, shards, sharing }
             }
             None => {
                 let catalog = Arc::clone(&self.sources) as Arc<dyn Catalog>;
-                Source { catalog, stream: stream.name.clone(), find_shard, sharing }
+                Source { catalog, stream: stream.name.clone(), shards, sharing }
             }
         }
     }
@@ -356,7 +357,7 @@ impl Deliveries {
         let Some(read) = source.catalog.get(&source.stream) else { return Ok(()) };
         let names = consumer_names(stream);
         for shard in read.shards.shards() {
-            if let Some(handle) = (source.find_shard)(read.uid, shard.id) {
+            if let Some(handle) = source.shards.find(read.uid, shard.id) {
                 names.forget(&handle).await.map_err(DeliveryStepError::Forget)?;
             }
         }

@@ -7,11 +7,10 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use catalog::{
     Catalog, ChangeError, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric, Stream,
-    StreamUid,
 };
 use delivery_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 use encryption::{MasterKeys, UnwrapError};
-use model::{Boundaries, Clock, ScaleLimits, StreamName, SystemClock};
+use model::{Boundaries, Clock, ScaleLimits, StreamName, StreamUid, SystemClock};
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;

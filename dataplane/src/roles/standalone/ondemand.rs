@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use catalog::{ChangeError, Entries, LocalCatalog, Mode, Phase, Stream};
 use model::{Clock, ScaleLimits, ShardId, ShardLoad, SystemClock};
-use streams_api::{LoadCounters, ShardKey};
+use shard::ShardKey;
+use streams_api::LoadCounters;
 use tokio::task::JoinHandle;
 
 /// The settings for resharding by load.

@@ -7,12 +7,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ChangeError, Entries, LocalCatalog, Phase, Stream, StreamUid};
+use catalog::{ChangeError, Entries, LocalCatalog, Phase, Stream};
 use futures_util::future::join_all;
-use model::{Clock, LogState, LogStates, ReshardStep, ShardId, ShardMap, ShardState};
-use shard::Unavailable;
+use model::{Clock, LogState, LogStates, ReshardStep, ShardId, ShardMap, ShardState, StreamUid};
+use shard::{ShardKey, Unavailable};
 use shard_log::{LogId, OpenMode};
-use streams_api::ShardKey;
 use tokio::task::JoinHandle;
 
 use crate::roles::shard_manager::ShardManager;

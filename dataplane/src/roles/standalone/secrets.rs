@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use catalog::Entries;
-use delivery::{MissingSecret, Secrets};
+use connectors::{MissingSecret, Secrets};
 use delivery_catalog::{DeliveryStream, LocalDeliveryCatalog};
 use k8s_openapi::api::core::v1::Secret;
 use resources::pods::SecretRef;

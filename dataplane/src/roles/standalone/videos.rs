@@ -5,14 +5,14 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use aws_service::{Authorizer, Identity};
-use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream, StreamUid};
-use delivery::Stores;
+use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
+use connectors::Stores;
 use encryption::{MasterKeys, UnwrapError};
-use model::{Boundaries, Clock, StreamName, SystemClock};
+use model::{Boundaries, Clock, StreamName, StreamUid, SystemClock};
 use resource_rules::{SpecError, unsupported_video_fields, validate_video_stream};
 use resources::video_stream::VideoStreamSpec;
 use resources::{SignalingChannel as SignalingChannelResource, VideoStream as VideoStreamResource};
-use streams_api::Shards;
+use shard::Shards;
 use tokio::task::JoinHandle;
 use video_api::{VideoOptions, VideoService};
 use video_catalog::{
@@ -22,7 +22,6 @@ use video_catalog::{
 use super::deliveries::master_key;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
-use crate::roles::groups::find_shard;
 use crate::services::buckets::BucketReader;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -72,7 +71,7 @@ impl Videos {
         VideoService::new(VideoOptions {
             catalog: Arc::clone(&self.catalog) as Arc<video_catalog::VideoCatalog>,
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
-            find_shard: find_shard(shards),
+            shards: shards.clone(),
             buckets: Arc::new(BucketReader::of_stores(stores)),
             clock: Arc::new(SystemClock),
             identity,

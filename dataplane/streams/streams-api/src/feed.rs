@@ -16,11 +16,10 @@ use aws_protocol::Encoding;
 use bytes::Bytes;
 use model::limits::RECORD_KIB_MAX;
 use model::{Offset, UnixMillis};
-use shard::{ReadError, ReadReply, ReadRequest, ShardHandle, Unavailable};
+use shard::{ReadError, ReadReply, ReadRequest, ShardHandle, ShardKey, Unavailable};
 use tokio::sync::{OwnedSemaphorePermit, broadcast};
 
 use crate::event_memory::EventMemory;
-use crate::shards::ShardKey;
 
 /// The size limit of a batch, as on AWS, where events have at most about 1 MB.
 pub(crate) const BATCH_BYTES_MAX: usize = 1 << 20;

@@ -24,7 +24,6 @@ mod resource;
 mod routing;
 mod service;
 mod shapes;
-mod shards;
 mod stream_ref;
 mod subscription;
 mod subscriptions;
@@ -38,7 +37,6 @@ pub use metrics::Metrics;
 pub use ops::{OPERATIONS, UNSUPPORTED};
 pub use routing::{NewRecord, StoredRecord};
 pub use service::{DECLARATION, StreamsOptions, StreamsService};
-pub use shards::{ByShard, ShardKey, Shards};
 pub use token::{ShardIterator, TokenError};
 
 /// For the fuzz targets: decodes any text without a panic, and returns true if it is a valid shard iterator.

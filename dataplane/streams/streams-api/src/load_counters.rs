@@ -8,8 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::{HashKey, Passed, ShardLoad, UnixMillis};
-
-use crate::shards::ShardKey;
+use shard::ShardKey;
 
 /// The number of bytes between two samples.
 const SAMPLE_EVERY: usize = 16 << 10;
@@ -126,8 +125,7 @@ impl ShardCounters {
 
 #[cfg(test)]
 mod tests {
-    use catalog::StreamUid;
-    use model::ShardId;
+    use model::{ShardId, StreamUid};
 
     use super::*;
 

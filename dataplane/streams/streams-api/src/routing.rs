@@ -14,13 +14,12 @@ use aws_service::{internal, invalid_argument};
 use catalog::{DataKey, Distribution, Mode, RecordLimits, ShardMetric, Stream};
 use futures_util::future::join_all;
 use model::{HashKey, SequenceNumber, ShardId, StreamName, limits};
-use shard::{AppendError, Appended, Unavailable};
+use shard::{AppendError, Appended, ShardKey, Unavailable};
 use shard_log::RecordBuffer;
 use tokio::time::Instant;
 
 use crate::errors::{self, STREAM};
 use crate::service::StreamsService;
-use crate::shards::ShardKey;
 
 /// The longest time that a record waits for a child shard to open.
 const RESHARD_WAIT_MAX: Duration = Duration::from_secs(10);

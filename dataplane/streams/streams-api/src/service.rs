@@ -9,14 +9,13 @@ use aws_service::{Authorizer, Changes, Identity};
 use catalog::{Catalog, Phase, Stream};
 use encryption::MasterKeys;
 use model::{Clock, Shard, StreamName, UnixMillis};
-use shard::{ShardHandle, Unavailable};
+use shard::{ShardHandle, ShardKey, Shards, Unavailable};
 
 use crate::errors::{self, STREAM};
 use crate::feed::Feeds;
 use crate::load_counters::LoadCounters;
 use crate::metrics::Metrics;
 use crate::resource::{account_of_request, stream_resource};
-use crate::shards::{ShardKey, Shards};
 use crate::subscriptions::Subscriptions;
 
 /// The longest time that an operation waits for its change to be applied. AWS responds at once, and the waiters of the

@@ -20,9 +20,9 @@ use model::limits::{SUBSCRIBER_BYTES_PER_SECOND, SUBSCRIPTION_LIFETIME};
 use model::quota::TokenBucket;
 use model::{Offset, SequenceNumber, Shard, ShardState, UnixMillis};
 use serde::Serialize;
-use shard::{ReadError, ShardHandle, Unavailable};
-use tokio::sync::broadcast::{self, error::RecvError};
-use tokio::sync::watch;
+use shard::{ReadError, ShardHandle, ShardKey, Unavailable};
+use tokio::sync::broadcast::error::RecvError;
+use tokio::sync::{broadcast, watch};
 use tokio::time::Instant;
 
 use crate::errors::{self, STREAM};
@@ -32,7 +32,6 @@ use crate::position::is_stored;
 use crate::resource::ConsumerId;
 use crate::service::StreamsService;
 use crate::shapes::{ChildShard, Record, records};
-use crate::shards::ShardKey;
 use crate::subscriptions::{EndReason, Registration};
 use crate::target::ConsumerTarget;
 

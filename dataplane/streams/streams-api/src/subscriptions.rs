@@ -6,9 +6,8 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use catalog::StreamUid;
 use model::limits::SUBSCRIPTION_EXCLUSIVE;
-use model::{ConsumerName, ShardId};
+use model::{ConsumerName, ShardId, StreamUid};
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 

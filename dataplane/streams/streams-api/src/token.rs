@@ -4,8 +4,7 @@
 //! distinguishes the stream from a later one with the same name. Tokens are not secret and grant no permissions, so a
 //! checksum against damage is sufficient.
 
-use catalog::StreamUid;
-use model::{Offset, ShardId, StreamName, UnixMillis};
+use model::{Offset, ShardId, StreamName, StreamUid, UnixMillis};
 
 /// A shard iterator.
 #[derive(Clone, Debug, PartialEq, Eq)]

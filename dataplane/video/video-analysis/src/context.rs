@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use delivery::Environment;
+use connectors::Environment;
 use video_api::VideoService;
 use video_catalog::VideoStream;
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use delivery::Environment;
+use connectors::Environment;
 use media::Fragment;
 use pictures::{DecodeError, Footage, Picture, Shown, VideoFragment};
 use resources::video_stream::{Detector, VideoStreamSpec};

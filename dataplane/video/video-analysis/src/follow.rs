@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use delivery::Store;
+use connectors::Store;
 use media::Fragment;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use delivery::{Environment, Store};
+use connectors::{Environment, Store};
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, PutOptions};
 use pictures::{DecodeError, Footage, ImageFormat, ImageSettings, VideoFragment};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use delivery::{Environment, HttpService};
+use connectors::{Environment, HttpService};
 use pictures::Picture;
 use resources::video_stream::OpenInferenceDetector;
 use vision::{DetectedObject, Endpoint, InferRequest, Model, RESPONSE_BYTES_MAX};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use delivery::{Environment, HttpService, StreamError, StreamRecord, records_per_request};
+use connectors::{Environment, HttpService, StreamError, StreamRecord, records_per_request};
 use resources::pods::StreamRef;
 use resources::video_stream::Webhook;
 use tokio::time::Instant;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use delivery::{ObjectMetadata, Store, object_path};
+use connectors::{ObjectMetadata, Store, object_path};
 use futures_util::{StreamExt, TryStreamExt};
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::S3Location;

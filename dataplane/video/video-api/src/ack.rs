@@ -69,7 +69,7 @@ fn line(members: &str) -> Bytes {
 
 #[cfg(test)]
 mod tests {
-    use catalog::StreamUid;
+    use model::StreamUid;
 
     use super::*;
 

@@ -170,7 +170,7 @@ impl OpenEntry {
 
 #[cfg(test)]
 mod tests {
-    use catalog::StreamUid;
+    use model::StreamUid;
 
     use super::*;
 

@@ -8,7 +8,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use catalog::StreamUid;
+use model::StreamUid;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 const RANDOM_MAX: u64 = 10_u64.pow(13);

@@ -42,7 +42,7 @@ pub use ops::{DECLARATION, OPERATIONS};
 pub use playback::{PlayError, session_account};
 pub use put_media::{Progress, PutMedia, StorageError};
 pub use reader::{FragmentReader, FragmentReaderError, StoredFragment};
-pub use service::{FindShard, VideoOptions, VideoService};
+pub use service::{VideoOptions, VideoService};
 pub use signaling::{
     ChannelAccess, ChannelConnector, Dismissal, ReceivedTexts, Role, RoomError, SignalingClient,
     SignalingOptions, SignalingRooms, TurnServer, channel_arn,

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Authorizer, Changes, Identity};
-use catalog::{ChangeError, Entries, Phase, Stream, StreamUid};
-use model::{Clock, ShardId, StreamName, UnixMillis};
-use shard::ShardHandle;
+use catalog::{ChangeError, Entries, Phase, Stream};
+use model::{Clock, StreamName, UnixMillis};
+use shard::Shards;
 use tokio::sync::{Semaphore, watch};
 use video_catalog::{SessionKey, VideoCatalog, VideoStream};
 
@@ -24,16 +24,13 @@ const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The limit for PutMedia requests at a time. Each needs about a MiB.
 const PRODUCERS_MAX: usize = 1_000;
 
-/// Finds the handle of a shard.
-pub type FindShard = Arc<dyn Fn(StreamUid, ShardId) -> Option<ShardHandle> + Send + Sync>;
-
 /// The parts of a [`VideoService`].
 pub struct VideoOptions {
     /// The video streams of the account.
     pub catalog: Arc<VideoCatalog>,
     /// The hidden streams that store fragments, by [`VideoStream::media_stream`]. Another task creates and removes them.
     pub media: Arc<dyn Entries<Stream>>,
-    pub find_shard: FindShard,
+    pub shards: Shards,
     /// For warm storage.
     pub buckets: Arc<dyn Buckets>,
     pub clock: Arc<dyn Clock>,
@@ -139,7 +136,7 @@ impl VideoService {
         let hidden = self.options.media.get(&stream.media_stream());
         let hidden = hidden.filter(|it| matches!(it.phase, Phase::Active | Phase::Updating));
         let hidden = hidden.ok_or_else(not_ready)?;
-        let handle = |shard| (self.options.find_shard)(hidden.uid, shard).ok_or_else(not_ready);
+        let handle = |shard| self.options.shards.find(hidden.uid, shard).ok_or_else(not_ready);
         let bucket = WarmBucket::of(stream, &self.options.buckets);
         let (media, index) = (handle(MEDIA_SHARD)?, handle(INDEX_SHARD)?);
         Ok(FragmentStore {

@@ -5,8 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use catalog::StreamUid;
-use model::UnixMillis;
+use model::{StreamUid, UnixMillis};
 use shard::{AppendError, ReadError};
 
 use crate::entry::FragmentEntry;

@@ -9,10 +9,10 @@
 //! object is merged again only if the result is at least 1.5 times as large. Therefore each record of a growing
 //! folder is copied only a few times, and not with each merge.
 
+use model::guid::{guid, guid_of};
 use serde::{Deserialize, Serialize};
 
 use super::naming::Naming;
-use crate::guid::{guid, guid_of};
 
 /// The maximum number of objects in a merge. The journal has room for this number of names.
 pub const INPUTS_MAX: usize = 1_000;

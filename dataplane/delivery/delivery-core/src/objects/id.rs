@@ -3,10 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use model::guid::{guid, half};
 use model::{Offset, ShardId};
 use sha2::{Digest, Sha256};
-
-use crate::guid::{guid, half};
 
 /// The partition keys that select the object of a record, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

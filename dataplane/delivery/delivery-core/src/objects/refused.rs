@@ -2,6 +2,7 @@
 
 use base64_simd::STANDARD;
 use model::{Origin, UnixMillis};
+use processing::FailureCode;
 use resource_rules::delivery::{SchemaSettings, SearchEngine};
 use serde::{Serialize, Serializer};
 
@@ -24,6 +25,18 @@ pub enum ErrorOutputType {
     SnowflakeFailed,
     IcebergFailed,
     StreamFailed,
+}
+
+impl From<FailureCode> for ErrorOutputType {
+    fn from(code: FailureCode) -> ErrorOutputType {
+        match code {
+            FailureCode::Decompression => ErrorOutputType::DecompressionFailed,
+            FailureCode::ConversionParse | FailureCode::ConversionMalformed => {
+                ErrorOutputType::FormatConversionFailed
+            }
+            _ => ErrorOutputType::ProcessingFailed,
+        }
+    }
 }
 
 impl ErrorOutputType {

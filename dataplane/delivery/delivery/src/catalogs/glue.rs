@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use connectors::Secrets;
+use connectors::aws::json::{AddressError, Api, ApiAddress, CallError, JsonApi};
 use conversion_settings::ColumnSettings;
 use model::Clock;
 use resource_rules::delivery::{GlueTableSettings, TlsSettings};
 use serde::{Deserialize, Serialize};
 
-use crate::aws::json::{AddressError, Api, ApiAddress, CallError, JsonApi};
-use crate::secrets::Secrets;
 use crate::setup_error::SetupError;
 
 const API: Api = Api {

@@ -6,6 +6,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use connectors::Secrets;
+use connectors::aws::{self, Identity, Service, UnsignedRequest};
+use connectors::http::{Connector, Reply, TransferError, secret_header, send};
+use connectors::text::shorten;
 use iceberg_table::TableMetadata;
 use model::{Clock, UnixMillis};
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
@@ -17,12 +21,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 
 use self::session::{CatalogConfig, Session};
-use crate::aws::{self, Identity, Service, UnsignedRequest};
 use crate::destination::TableName;
-use crate::http::{Connector, Reply, TransferError, secret_header, send};
 use crate::quick_retry;
-use crate::secrets::Secrets;
-use crate::text::shorten;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Large enough for a table's metadata with its schemas and the latest snapshot.

@@ -2,6 +2,9 @@
 
 use auth::{RequestParts, SignedRequest, body_sha256};
 use bytes::Bytes;
+use connectors::Secrets;
+use connectors::testing::{Act, NOW, Server, SlowMotion, TestSecrets, json_reply, record, reply};
+use connectors::text::one_line;
 use expect_test::{Expect, expect};
 use model::{Offset, ShardId};
 use prometheus_client::registry::Registry;
@@ -13,10 +16,7 @@ use crate::engine::pipeline::Pipeline;
 use crate::engine::retry;
 use crate::engine::status::{DeliveryFailure, ShardStatus, Statuses};
 use crate::engine::window::Window;
-use crate::secrets::Secrets;
-use crate::sinks::testing::{Act, NOW, Server, TestSecrets, json_reply, record, reply};
-use crate::testing::{SlowMotion, TestBucket, context, delivery_stream};
-use crate::text::one_line;
+use crate::testing::{TestBucket, context, delivery_stream};
 
 /// The description of a Glue table with these columns, given as in `a int; b string`.
 fn table(version: &str, columns: &str) -> Json {

@@ -24,6 +24,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use columnar::MergeError;
+use connectors::text::one_line;
+use connectors::{MARK, Store, StoreError, object_path, put_options};
 use consumer::{HeldLease, LeaseState, Share};
 use delivery_core::objects::Naming;
 use delivery_core::objects::compaction::{JOURNAL_BYTES_MAX, Listed, Merge, Planner};
@@ -37,8 +39,6 @@ use tokio::sync::watch;
 
 use super::memory::Memory;
 use super::stop::Stop;
-use crate::destination::{MARK, Store, StoreError, path, put_options};
-use crate::text::one_line;
 use content::{Content, by_columns, is_for_java};
 pub(crate) use mark::Mark;
 
@@ -171,7 +171,7 @@ impl Compactor {
         let store = store.objects().await?;
         let (mut number, mut count) = self.recover(&store).await?;
         let now = self.clock.now();
-        let mut listed = store.list(Some(&path(naming.folder())));
+        let mut listed = store.list(Some(&object_path(naming.folder())));
         let mut planner = Planner::new(naming, *bytes_max);
         while let Some(object) = listed.try_next().await? {
             if *stopped.borrow() != Stop::No {
@@ -319,7 +319,7 @@ impl Compactor {
                 options.attributes.insert(Attribute::ContentEncoding, encoding.clone());
             }
         }
-        content.write(store, &path(&merge.output), options).await?;
+        content.write(store, &object_path(&merge.output), options).await?;
         self.remove(store, merge).await
     }
 
@@ -332,7 +332,7 @@ impl Compactor {
         let states = self.states(store, merge.inputs.iter().map(String::as_str)).await?;
         let ours = merge.inputs.iter().zip(states);
         let ours = ours.filter(|(_, seen)| matches!(seen, ObjectState::Ours { .. }));
-        let ours: Vec<_> = ours.map(|(key, _)| Ok(path(key))).collect();
+        let ours: Vec<_> = ours.map(|(key, _)| Ok(object_path(key))).collect();
         let count = ours.len();
         let mut removals = store.delete_stream(stream::iter(ours).boxed());
         while let Some(removed) = removals.next().await {
@@ -380,14 +380,14 @@ impl Compactor {
     /// The journal's path. Its folder begins with `_`, so that programs that read whole folders skip it.
     fn journal(&self) -> Path {
         let Compaction { naming, name, uid, .. } = &self.compaction;
-        path(&format!("{}_leat-compaction/{name}-{uid:016x}.json", naming.folder()))
+        object_path(&format!("{}_leat-compaction/{name}-{uid:016x}.json", naming.folder()))
     }
 }
 
 /// Reads the metadata of an object.
 async fn head(store: &Arc<dyn ObjectStore>, key: &str) -> object_store::Result<GetResult> {
     let head = GetOptions { head: true, ..GetOptions::default() };
-    store.get_opts(&path(key), head).await
+    store.get_opts(&object_path(key), head).await
 }
 
 #[cfg(test)]

@@ -5,11 +5,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Catalog, Stream, StreamUid};
+use catalog::{Catalog, Stream};
 use consumer::{HeldLease, LeaseState, ReaderOptions, ShardReader, Share, readable};
 use futures_util::future::join_all;
-use model::{Shard, ShardId, ShardState, StreamName};
-use shard::{LEASE, Lease, ShardHandle};
+use model::{Shard, ShardId, ShardState, StreamName, StreamUid};
+use shard::{LEASE, Lease, ShardHandle, Shards};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
 use tokio::time::Instant;
@@ -34,13 +34,11 @@ const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(5);
 /// shard is completely delivered.
 const LOOK_PAUSE: Duration = Duration::from_secs(1);
 
-pub type FindShard = Arc<dyn Fn(StreamUid, ShardId) -> Option<ShardHandle> + Send + Sync>;
-
 #[derive(Clone)]
 pub struct Source {
     pub catalog: Arc<dyn Catalog>,
     pub stream: StreamName,
-    pub find_shard: FindShard,
+    pub shards: Shards,
     pub sharing: Sharing,
 }
 
@@ -184,7 +182,7 @@ impl Workers {
             let (source, names) = (source.clone(), names.clone());
             let checks = async move {
                 let Some(stream) = source.catalog.get(&source.stream) else { return false };
-                match (source.find_shard)(stream.uid, shard) {
+                match source.shards.find(stream.uid, shard) {
                     // If the shard does not respond, the object waits for the next round.
                     Some(handle) => names.has_passed(&handle, start).await.unwrap_or(false),
                     // The shard has expired, so its records will not be read again.
@@ -223,7 +221,7 @@ impl Workers {
         });
         let checks = unknown.filter_map(|shard| {
             let ShardState::Closed { end, .. } = shard.state else { return None };
-            let handle = (self.source.find_shard)(stream.uid, shard.id)?;
+            let handle = self.source.shards.find(stream.uid, shard.id)?;
             let names = &self.options.names;
             Some(async move {
                 let checks =
@@ -242,7 +240,7 @@ impl Workers {
             .filter(|shard| !self.running.contains_key(&shard.id))
             .filter(|shard| !self.paused.contains_key(&shard.id))
             .filter_map(|shard| {
-                Some((shard.clone(), (self.source.find_shard)(stream.uid, shard.id)?))
+                Some((shard.clone(), self.source.shards.find(stream.uid, shard.id)?))
             })
             .collect::<Vec<_>>();
         for (shard, handle) in idle {
@@ -301,7 +299,7 @@ fn claim_to_compact(source: Source, options: &ReaderOptions) -> ClaimLease {
         Box::pin(async move {
             let stream = source.catalog.get(&source.stream).ok_or("the Stream does not exist")?;
             let first = stream.shards.shards().iter().map(|shard| shard.id).min();
-            let handle = first.and_then(|shard| (source.find_shard)(stream.uid, shard));
+            let handle = first.and_then(|shard| source.shards.find(stream.uid, shard));
             let handle = handle.ok_or("the first shard is unavailable")?;
             // A restarted shard does not remember the holder of the lease, so the claim waits for the time of a
             // lease.

@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use columnar::{Converter, File, FileError, Refused};
+use connectors::Store;
 use delivery_core::objects::{
     ErrorOutputType, KeyError, Naming, ObjectId, ObjectWriter, PartitionKeys, WriteError,
     content_encoding,
 };
 use model::{Offset, ShardId, UnixMillis};
 use resources::delivery_stream::ObjectCompression;
-
-use crate::destination::Store;
 
 /// The memory that a compressor uses in addition to the object's content.
 const WRITER_BYTES: usize = 256 << 10;

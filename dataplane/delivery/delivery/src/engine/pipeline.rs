@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use delivery_core::processing::Processor;
+use connectors::Transformer;
 use model::{Offset, ShardId, StreamName};
+use processing::Processor;
 
 use super::compaction::Compaction;
 use super::metrics::StreamMetrics;
@@ -13,7 +14,6 @@ use super::status::{ShardStatus, Status};
 use crate::columns::Columns;
 use crate::context::Context;
 use crate::destination::{Sink, TableLoader};
-use crate::transformer::Transformer;
 
 pub(crate) struct Pipeline {
     pub(crate) context: Arc<Context>,

@@ -4,17 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use delivery_core::backoff::Backoff;
+use connectors::text::one_line;
+use connectors::{Backoff, ObjectMetadata, Store};
 use model::{DeliveryRecord, UnixMillis};
 use tokio::time::Instant;
 
 use super::status::ShardStatus;
 use crate::columns::{ColumnConverter, Columns};
 use crate::context::Context;
-use crate::destination::{
-    Batch, BatchOutcome, Failure, LoadError, ObjectMetadata, Sink, Store, TableLoader,
-};
-use crate::text::one_line;
+use crate::destination::{Batch, BatchOutcome, Failure, LoadError, Sink, TableLoader};
 
 /// A record that its destination refused, or did not accept in time.
 #[derive(Debug)]

@@ -10,11 +10,10 @@ mod uploads;
 
 use std::sync::Arc;
 
+use connectors::Transformer;
 use delivery_core::objects::{ErrorOutputType, KeyError, PartitionKeys, Refusal};
-use delivery_core::processing::{
-    Failed, FailureCode, Failures, KeyedItem, Outcome, Processor, StartError,
-};
 use model::{DeliveryRecord, Origin, UnixMillis};
+use processing::{Failed, FailureCode, Failures, KeyedItem, Outcome, Processor, StartError};
 use tokio::task::JoinError;
 use tokio::time::Instant;
 
@@ -24,7 +23,6 @@ use super::objects::{FillError, FullObject, ObjectContent, ObjectSeries, PushErr
 use super::pipeline::{Output, Pipeline};
 use super::retry;
 use super::status::ShardStatus;
-use crate::transformer::Transformer;
 use batch::BatchBuffer;
 use load::UnloadedObjects;
 use partitions::{ObjectLimits, Partitions};
@@ -331,7 +329,7 @@ impl Window {
         let converter = self.partitions.converter.clone();
         for failed in failed {
             pipeline.metrics.failed_processing.inc_by(failed.records as u64);
-            let refusal = match failed.code.error_output_type() {
+            let refusal = match ErrorOutputType::from(failed.code) {
                 ErrorOutputType::FormatConversionFailed => {
                     let columns = pipeline.output.columns().zip(converter.as_deref());
                     let table = columns.and_then(|(columns, converter)| columns.table(converter));

@@ -22,6 +22,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use connectors::text::one_line;
 use consumer::{ReaderError, ShardReader};
 use model::{DeliveryRecord, Offset, Origin, SequenceNumber, Shard, ShardId, UnixMillis};
 use shard::{OwnedRecord, ReadError};
@@ -33,7 +34,6 @@ use super::retry;
 use super::status::ShardStatus;
 use super::stop::{Stop, stop_requested};
 use super::window::{Window, WindowError};
-use crate::text::one_line;
 
 const READ_BYTES_MAX: usize = 1 << 20;
 const READ_RECORDS_MAX: usize = 10_000;

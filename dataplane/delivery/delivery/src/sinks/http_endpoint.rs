@@ -12,6 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use connectors::Secrets;
+use connectors::http::{Connector, Reply, TransferError, secret_header, send};
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
 use model::{Clock, DeliveryRecord};
 use reqwest::header::{CONTENT_ENCODING, CONTENT_TYPE};
@@ -20,8 +22,6 @@ use resources::delivery_stream::ContentEncoding;
 
 use self::response::RequestOutcome;
 use crate::destination::{Batch, BatchId, BatchOutcome, Failure, Sink};
-use crate::http::{Connector, Reply, TransferError, secret_header, send};
-use crate::secrets::Secrets;
 
 /// As in AWS, an endpoint has three minutes to respond.
 const TIMEOUT: Duration = Duration::from_secs(180);

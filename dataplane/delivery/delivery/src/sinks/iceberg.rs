@@ -36,11 +36,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use connectors::text::one_line;
+use connectors::{Environment, StoreError};
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
-use delivery_core::processing::{Router, StartError, TableMetadata, TableOperation};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use iceberg_table::{DataFile, ManifestError, TableError};
 use model::{Clock, DeliveryRecord};
+use processing::{Router, StartError, TableMetadata, TableOperation};
 use resource_rules::delivery::{IcebergRoutingSettings, IcebergSettings, IcebergTableSettings};
 
 use self::commit::Commit;
@@ -52,12 +54,9 @@ use self::infer::InferError;
 use self::record::RecordChange;
 use self::table_store::TableStores;
 use crate::catalogs::iceberg::{CatalogError, IcebergCatalog, InvalidRegion, LoadedTable};
-use crate::destination::StoreError;
 use crate::destination::{Batch, BatchOutcome, Failure, Sink, StreamIdentity, TableName};
-use crate::environment::Environment;
 use crate::setup_error::SetupError;
 use crate::sinks::position::RecordPosition;
-use crate::text::one_line;
 
 /// The largest number of tables in one batch.
 const TABLES_MAX: usize = 100;

@@ -20,12 +20,13 @@ use resource_rules::delivery::{RedshiftDatabase, RedshiftSettings};
 
 pub(crate) use url::UrlError;
 
+use connectors::Secrets;
+use connectors::aws::json::CallError;
+use connectors::http::TransferError;
+
 use self::data_api::DataApi;
 use self::wire::Wire;
-use crate::aws::json::CallError;
 use crate::destination::{Loading, TableLoader};
-use crate::http::TransferError;
-use crate::secrets::Secrets;
 use crate::setup_error::SetupError;
 
 /// Covers the connection and the login, which may have to resume a paused cluster.

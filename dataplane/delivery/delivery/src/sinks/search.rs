@@ -15,6 +15,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use connectors::Secrets;
+use connectors::http::{Connector, Reply, TransferError, send};
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
 use model::{Clock, DeliveryRecord};
 use reqwest::Url;
@@ -26,8 +28,6 @@ use self::credentials::Credentials;
 use self::request::Operation;
 use self::response::{BulkOutcome, DocumentOutcome};
 use crate::destination::{Batch, BatchOutcome, Failure, Sink};
-use crate::http::{Connector, Reply, TransferError, send};
-use crate::secrets::Secrets;
 
 /// By default, a busy cluster responds after a minute, when it has waited for a shard or its master.
 const TIMEOUT: Duration = Duration::from_secs(120);

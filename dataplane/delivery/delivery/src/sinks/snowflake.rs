@@ -19,6 +19,7 @@ mod streaming;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use connectors::Secrets;
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
 use model::{Clock, DeliveryRecord};
 use resource_rules::delivery::{SnowflakeLoading, SnowflakeSettings};
@@ -27,7 +28,6 @@ use self::row::Rows;
 use self::sql::Sql;
 use self::streaming::Streaming;
 use crate::destination::{Batch, BatchOutcome, Failure, Sink, StreamIdentity};
-use crate::secrets::Secrets;
 
 pub(super) struct SnowflakeSink(Method);
 

@@ -14,7 +14,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use connectors::Secrets;
+use connectors::http::{Connector, Reply, TransferError, secret_header, send};
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
+use model::guid::guid;
 use model::{Clock, DeliveryRecord};
 use reqwest::RequestBuilder;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE};
@@ -25,9 +28,6 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use self::request::Cookies;
 use self::response::{AcknowledgmentPoll, PostOutcome};
 use crate::destination::{Batch, BatchId, BatchOutcome, Failure, Sink};
-use crate::http::{Connector, Reply, TransferError, secret_header, send};
-use crate::secrets::Secrets;
-use delivery_core::guid::guid;
 
 /// Long enough for a request of a few MiB over a slow connection.
 const TIMEOUT: Duration = Duration::from_secs(180);

@@ -8,48 +8,16 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
+use connectors::{StreamError, StreamRecord, Streams, records_per_request};
 use delivery_core::objects::search::record_id;
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
 use model::{DeliveryRecord, limits};
 
 use crate::destination::{Batch, BatchOutcome, Failure, Sink};
 
-/// The limit of a request: what a shard accepts in a second.
-const PUT_BYTES_MAX: usize = 1 << 20;
-const PUT_RECORDS_MAX: usize = 1_000;
 /// The pause before records are put again into a shard at its limit, up to `BUSY_TIMES_MAX` times.
 const BUSY_PAUSE: Duration = Duration::from_millis(200);
 const BUSY_TIMES_MAX: u32 = 150;
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StreamRecord {
-    /// Selects the shard. It has 1 to 256 characters.
-    pub partition_key: String,
-    pub data: Bytes,
-}
-
-/// Why a record was not put into a Stream. The text is a message for people.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StreamError {
-    TooLarge(String),
-    /// The shard has reached its limit for this second.
-    Busy(String),
-    /// The Stream does not exist, or is not active.
-    Unavailable(String),
-}
-
-/// The future of a request. It returns a result for each record, in their order.
-pub type StreamPuts<'a> = Pin<Box<dyn Future<Output = Vec<Result<(), StreamError>>> + Send + 'a>>;
-
-/// Puts records into Streams.
-pub trait Streams: Send + Sync {
-    /// Puts records into a Stream. The records for one shard are put in their order, all or none.
-    ///
-    /// # Cancel safety
-    /// After the future is dropped, any of the records may still be put.
-    fn put<'a>(&'a self, stream: &'a str, records: &'a [StreamRecord]) -> StreamPuts<'a>;
-}
 
 pub(crate) struct StreamSink {
     name: String,
@@ -127,16 +95,6 @@ impl StreamSink {
         }
         attempt.retry.sort_unstable_by_key(|(at, _)| *at);
     }
-}
-
-/// The number of records at the start that fit into a request, at least 1. A size includes the partition key.
-pub fn records_per_request(sizes: impl Iterator<Item = usize>) -> usize {
-    let mut bytes = 0;
-    let fits = |size: &usize| {
-        bytes += size;
-        bytes <= PUT_BYTES_MAX
-    };
-    sizes.take(PUT_RECORDS_MAX).take_while(fits).count().max(1)
 }
 
 fn parts(records: &[DeliveryRecord]) -> impl Iterator<Item = Range<usize>> {

@@ -1,18 +1,20 @@
 //! The environment of a delivery: a stream with real shards, and a store in memory that fails sometimes.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
-use catalog::{Catalog, Entries, LocalCatalog, Phase, Settings, Stream, StreamUid};
-use delivery::{
-    Context, Group, Memory, Metrics, MissingSecret, ObjectMetadata, Opening, Putting, Secrets,
-    Sharing, Source, Statuses, Store, StoreError, Stores, StreamError, StreamPuts, StreamRecord,
-    Streams,
+use catalog::{Catalog, Entries, LocalCatalog, Phase, Settings, Stream};
+use connectors::{
+    MissingSecret, ObjectMetadata, Opening, Putting, Secrets, Store, StoreError, Stores,
+    StreamError, StreamPuts, StreamRecord, Streams,
 };
+use delivery::{Context, Group, Memory, Metrics, Sharing, Source, Statuses};
 use delivery_catalog::{DeliveryPhase, DeliveryStream};
-use model::{Boundaries, Clock, ShardId, ShardState, StreamName, SystemClock, UnixMillis};
+use model::{
+    Boundaries, Clock, ShardId, ShardState, StreamName, StreamUid, SystemClock, UnixMillis,
+};
 use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use prometheus_client::registry::Registry;
@@ -20,7 +22,9 @@ use rand::RngExt;
 use resource_rules::delivery::Bucket;
 use resources::DeliveryStreamSpec;
 use resources::pods::SecretRef;
-use shard::{Engine, EngineOptions, Retention, ShardHandle, ShardOptions, Throughput};
+use shard::{
+    Engine, EngineOptions, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput,
+};
 use shard_log::{LogId, OpenMode, RecordBuffer};
 use storage::Backend;
 
@@ -30,13 +34,11 @@ const SLOW_ONE_IN: u32 = 40;
 /// The longest time that an upload takes.
 pub(crate) const UPLOAD_MAX: Duration = Duration::from_millis(2_000);
 
-type Handles = Mutex<HashMap<(StreamUid, ShardId), ShardHandle>>;
-
 /// A stream with its shards, and the stores that its deliveries write to.
 pub(crate) struct Fixture {
     engine: Engine,
     catalog: Arc<LocalCatalog>,
-    handles: Arc<Handles>,
+    handles: Shards,
     pub(crate) stores: Arc<MemoryStores>,
     clock: Arc<dyn Clock>,
     directory: tempfile::TempDir,
@@ -146,7 +148,7 @@ impl Fixture {
         let metrics = shard::Metrics::register(&mut Registry::default());
         let engine = Engine::start(&options, &clock, &metrics).unwrap();
         let catalog = Arc::new(LocalCatalog::open(&directory.path().join("catalog")).unwrap());
-        let (stores, handles) = (Arc::default(), Arc::default());
+        let (stores, handles) = (Arc::default(), Shards::default());
         let fixture = Fixture { engine, catalog, handles, stores, clock, directory };
         fixture.create(StreamUid(7), shards).await;
         fixture
@@ -190,7 +192,7 @@ impl Fixture {
             let mode = OpenMode::Create(LogId(u64::from(shard.id.0) + 1));
             let path = self.directory.path().join(format!("{}-{}", stream.uid.0, shard.id));
             let handle = self.engine.open(path, mode, options).await.unwrap();
-            self.handles.lock().unwrap().insert((stream.uid, shard.id), handle);
+            self.handles.insert(ShardKey { stream: stream.uid, shard: shard.id }, handle);
         }
     }
 
@@ -199,7 +201,7 @@ impl Fixture {
     }
 
     fn handle(&self, uid: StreamUid, shard: ShardId) -> ShardHandle {
-        self.handles.lock().unwrap()[&(uid, shard)].clone()
+        self.handles.find(uid, shard).unwrap()
     }
 
     /// Puts a line for each number into one of the shards.
@@ -246,12 +248,10 @@ impl Fixture {
             region: "us-east-1".to_owned(),
             account: "000000000000".to_owned(),
         });
-        let handles = Arc::clone(&self.handles);
-        let find_shard = move |uid, shard| handles.lock().unwrap().get(&(uid, shard)).cloned();
         let source = Source {
             catalog: Arc::clone(&self.catalog) as Arc<dyn Catalog>,
             stream: NAME.parse().unwrap(),
-            find_shard: Arc::new(find_shard),
+            shards: self.handles.clone(),
             sharing: Sharing::alone(1),
         };
         delivery::start(context, stream, source).unwrap()

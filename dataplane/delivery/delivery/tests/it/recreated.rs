@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog::StreamUid;
+use model::StreamUid;
 
 use crate::fixture::{Fixture, line};
 

@@ -5,17 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use auth::Policy;
-
 use model::{
     Boundaries, HashKey, HashKeyRange, Offset, ScaleLimits, Shard, ShardId, ShardMap, ShardState,
-    StreamName, UnixMillis,
+    StreamName, StreamUid, UnixMillis,
 };
 use serde::{Deserialize, Serialize};
 
 use super::store::Stored;
 use crate::stream::{
     Account, Commitment, Consumer, DataKey, Distribution, Mode, Phase, RecordLimits, Settings,
-    ShardMetric, Stream, StreamUid,
+    ShardMetric, Stream,
 };
 
 /// Format 2 added consumers, encryption, policies, modes and shard metrics. Files of format 1 have none of them.

@@ -1,10 +1,11 @@
 //! Changes survive a restart, versions are compared, and errors name damaged files.
 
+use auth::Policy;
+use model::{Boundaries, StreamUid, UnixMillis};
+
 use super::store::Stored;
 use super::*;
-use crate::stream::{Commitment, Consumer, DataKey, Mode, Phase, Settings, ShardMetric, StreamUid};
-use auth::Policy;
-use model::{Boundaries, UnixMillis};
+use crate::stream::{Commitment, Consumer, DataKey, Mode, Phase, Settings, ShardMetric};
 
 fn policy() -> Arc<Policy> {
     let text = r#"{"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":"*"}}"#;

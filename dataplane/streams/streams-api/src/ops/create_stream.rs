@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use aws_protocol::ApiError;
 use aws_protocol::validate::Violations;
 use aws_service::{Permission, invalid_argument};
-use catalog::{Distribution, Mode, Settings, Stream, StreamUid};
-use model::{Boundaries, StreamName, limits};
+use catalog::{Distribution, Mode, Settings, Stream};
+use model::{Boundaries, StreamName, StreamUid, limits};
 use serde::Deserialize;
 
 use super::tags;

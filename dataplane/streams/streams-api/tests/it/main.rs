@@ -23,9 +23,11 @@ use encryption::MasterKeys;
 use model::{Clock, ShardId, UnixMillis};
 use prometheus_client::registry::Registry;
 use serde_json::{Value, json};
-use shard::{Engine, EngineOptions, Retention, ShardHandle, ShardOptions, Throughput};
+use shard::{
+    Engine, EngineOptions, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput,
+};
 use shard_log::{LogId, OpenMode};
-use streams_api::{LoadCounters, Metrics, ShardKey, Shards, StreamsOptions, StreamsService};
+use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
 
 struct TestClock(AtomicU64);
 

@@ -1,7 +1,7 @@
 //! Errors with the texts of AWS, by which clients and people tell their causes apart.
 
-use catalog::{Entries, StreamUid};
-use model::{Clock, Offset, SequenceNumber, ShardId, UnixMillis};
+use catalog::Entries;
+use model::{Clock, Offset, SequenceNumber, ShardId, StreamUid, UnixMillis};
 use serde_json::{Value, json};
 
 use super::{ARN, Fixture};

@@ -3,8 +3,7 @@
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Within, shapes};
 use aws_service::{Body, Permission, invalid_argument};
-use catalog::StreamUid;
-use model::StreamName;
+use model::{StreamName, StreamUid};
 use resources::Encryption;
 use resources::video_stream::VideoStreamSpec;
 use serde_json::{Value, json};

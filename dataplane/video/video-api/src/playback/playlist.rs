@@ -128,8 +128,7 @@ fn seconds(millis: u64) -> String {
 pub(super) mod tests {
     use std::collections::BTreeMap;
 
-    use catalog::StreamUid;
-    use model::Offset;
+    use model::{Offset, StreamUid};
 
     use super::*;
     use crate::entry::SelectorClock;

@@ -208,3 +208,14 @@ fn each_type_has_its_own_name() {
     names.dedup();
     assert_eq!(names.len(), ErrorOutputType::ALL.len());
 }
+
+#[test]
+fn each_step_of_processing_has_its_prefix() {
+    for (code, want) in [
+        (FailureCode::Decompression, "decompression-failed"),
+        (FailureCode::ConversionParse, "format-conversion-failed"),
+        (FailureCode::Jq, "processing-failed"),
+    ] {
+        assert_eq!(ErrorOutputType::from(code).name(), want);
+    }
+}

@@ -1,7 +1,7 @@
+use connectors::testing::{Received, Server, StoppedClock, TestSecrets, json_reply};
 use resources::pods::AwsCredentials;
 
 use super::*;
-use crate::sinks::testing::{Received, Server, StoppedClock, TestSecrets, json_reply};
 
 /// Creates a table in a catalog with these settings. Returns the requests.
 async fn create(change: impl FnOnce(&mut RestCatalogSettings, &TestSecrets)) -> Vec<Received> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use columnar::{PARQUET_HEAD, PARQUET_TAIL_BYTES, ParquetMerge, parquet_columns, parquet_footer};
+use connectors::object_path;
 use delivery_core::objects::compaction::Listed;
 use delivery_core::objects::{SNAPPY_MAGIC_BYTES, is_snappy_for_java};
 use object_store::buffered::BufWriter;
@@ -14,7 +15,6 @@ use object_store::{ObjectStore, ObjectStoreExt, PutOptions};
 use tokio::io::AsyncWriteExt;
 
 use super::{CompactionError, MergeMethod};
-use crate::destination::path;
 
 /// The smallest part of an S3 upload. A few parts are in memory at a time.
 const PART_BYTES: usize = 5 << 20;
@@ -134,6 +134,6 @@ async fn read(
     range: Range<u64>,
 ) -> Result<Bytes, CompactionError> {
     let length = range.end - range.start;
-    let bytes = store.get_range(&path(key), range).await?;
+    let bytes = store.get_range(&object_path(key), range).await?;
     if bytes.len() as u64 == length { Ok(bytes) } else { Err(CompactionError::Short) }
 }

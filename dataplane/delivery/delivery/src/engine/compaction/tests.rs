@@ -2,6 +2,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use bytes::Bytes;
+use connectors::testing::NOW;
+use connectors::{ObjectMetadata, Opening, Putting};
 use delivery_core::objects::{ObjectId, ObjectWriter, PartitionKeys};
 use model::UnixMillis;
 use object_store::memory::InMemory;
@@ -9,8 +11,6 @@ use object_store::throttle::{ThrottleConfig, ThrottledStore};
 use resources::delivery_stream::Objects;
 
 use super::*;
-use crate::destination::{ObjectMetadata, Opening, Putting};
-use crate::sinks::testing::NOW;
 
 const UID: u64 = 7;
 
@@ -28,7 +28,7 @@ struct TestStore(Arc<dyn ObjectStore>);
 impl Store for TestStore {
     fn put<'a>(&'a self, key: &'a str, bytes: Bytes, of: ObjectMetadata<'a>) -> Putting<'a> {
         Box::pin(async move {
-            self.0.put_opts(&path(key), bytes.into(), put_options(of.mark)).await.unwrap();
+            self.0.put_opts(&object_path(key), bytes.into(), put_options(of.mark)).await.unwrap();
             Ok(())
         })
     }
@@ -121,14 +121,14 @@ async fn read(store: &Arc<dyn ObjectStore>) -> (usize, Vec<String>) {
         Ok(found) => Merge::from_journal(&found.bytes().await.unwrap()),
         Err(_) => None,
     };
-    let listed: Vec<_> = store.list(Some(&path("clicks"))).try_collect().await.unwrap();
+    let listed: Vec<_> = store.list(Some(&object_path("clicks"))).try_collect().await.unwrap();
     let keys = || listed.iter().map(|object| object.location.to_string());
     let skipped = under_way.filter(|it| keys().any(|key| key == it.output));
     let skipped = skipped.map(|merge| merge.inputs).unwrap_or_default();
     let mut lines = Vec::new();
     let mut count = 0;
     for key in keys().filter(|key| *key != journal.to_string() && !skipped.contains(key)) {
-        let bytes = store.get(&path(&key)).await.unwrap().bytes().await.unwrap();
+        let bytes = store.get(&object_path(&key)).await.unwrap().bytes().await.unwrap();
         lines.extend(str::from_utf8(&bytes).unwrap().lines().map(str::to_owned));
         count += 1;
     }
@@ -167,7 +167,7 @@ async fn objects_of_others_and_of_unfinished_windows_are_not_merged() {
     for ((mark, line), start) in others.into_iter().zip(100..) {
         put(&store, mark, "odd", start, line).await;
     }
-    let other = path("clicks/odd/foreign.jsonl");
+    let other = object_path("clicks/odd/foreign.jsonl");
     store.put(&other, "foreign\n".into()).await.unwrap();
     assert_eq!(round(&store).await.unwrap(), 10);
     let (count, left) = read(&store).await;
@@ -184,7 +184,7 @@ async fn young_objects_are_not_merged() {
     let store = ten_objects().await;
     let (_stop, stopped) = watch::channel(Stop::No);
     let mut young = compactor(Arc::clone(&store), Duration::from_secs(900));
-    young.clock = Arc::new(crate::sinks::testing::StoppedClock);
+    young.clock = Arc::new(connectors::testing::StoppedClock);
     assert_eq!(young.round(&stopped).await.unwrap(), 0);
     young.clock = Arc::new(FarFuture);
     assert_eq!(young.round(&stopped).await.unwrap(), 10);
@@ -232,19 +232,19 @@ async fn an_interrupted_merge_is_completed_before_the_shards_run() {
     let (_stop, stopped) = watch::channel(Stop::No);
     let round = tokio::time::timeout(Duration::from_millis(1), begun.round(&stopped));
     assert!(round.await.is_err());
-    assert_eq!(store.list(Some(&path("clicks"))).count().await, 10 + 2);
+    assert_eq!(store.list(Some(&object_path("clicks"))).count().await, 10 + 2);
     let mut next = compactor(Arc::clone(&store), Duration::ZERO);
     next.is_done = Arc::new(|_, _| Box::pin(async { false }));
     assert_eq!(next.round(&stopped).await.unwrap(), 5);
     assert_eq!(read(&store).await, (6, lines()));
-    assert_eq!(store.list(Some(&path("clicks"))).count().await, 6 + 1);
+    assert_eq!(store.list(Some(&object_path("clicks"))).count().await, 6 + 1);
 }
 
 #[tokio::test]
 async fn after_an_edit_an_interrupted_merge_is_cleaned_up_but_not_repeated() {
     let store = ten_objects().await;
     let old = compactor(Arc::clone(&store), Duration::ZERO);
-    let listed: Vec<_> = store.list(Some(&path("clicks/odd"))).try_collect().await.unwrap();
+    let listed: Vec<_> = store.list(Some(&object_path("clicks/odd"))).try_collect().await.unwrap();
     let listed = listed.into_iter();
     let listed =
         listed.map(|object| Listed { key: object.location.into(), bytes: object.size }).collect();
@@ -261,7 +261,7 @@ async fn after_an_edit_an_interrupted_merge_is_cleaned_up_but_not_repeated() {
     changed.compaction.naming = Arc::new(Naming::new("clicks", 2, &objects.into(), None).unwrap());
     let (_stop, stopped) = watch::channel(Stop::No);
     assert_eq!(changed.round(&stopped).await.unwrap(), 0);
-    assert_eq!(store.list(Some(&path("clicks"))).count().await, 10 + 1);
+    assert_eq!(store.list(Some(&object_path("clicks"))).count().await, 10 + 1);
     // If the large object exists, the small ones are deleted.
     let mark = Mark::Merged { uid: UID }.to_string();
     let bytes = Bytes::from_static(b"line 1\nline 3\nline 5\nline 7\nline 9\n");
@@ -297,9 +297,9 @@ async fn an_invalid_journal_stops_compaction() {
         let store = ten_objects().await;
         let key = compactor(Arc::clone(&store), Duration::ZERO).journal();
         store.put(&key, journal.into()).await.unwrap();
-        store.put(&path("clicks/other"), "another's".into()).await.unwrap();
+        store.put(&object_path("clicks/other"), "another's".into()).await.unwrap();
         assert!(matches!(round(&store).await, Err(CompactionError::Journal { .. })));
-        assert_eq!(store.list(Some(&path("clicks"))).count().await, 12);
+        assert_eq!(store.list(Some(&object_path("clicks"))).count().await, 12);
     }
 }
 
@@ -341,7 +341,7 @@ async fn snappy_objects_are_joined_with_those_of_the_same_format() {
             options.attributes.insert(Attribute::ContentEncoding, "snappy-java".into());
             bytes = for_java.clone();
         }
-        store.put_opts(&path(&key("odd", start)), bytes.into(), options).await.unwrap();
+        store.put_opts(&object_path(&key("odd", start)), bytes.into(), options).await.unwrap();
     }
     let mut compactor = compactor(Arc::clone(&store), Duration::ZERO);
     let objects = Objects { compression: Some(ObjectCompression::Snappy), ..OBJECTS };
@@ -350,7 +350,7 @@ async fn snappy_objects_are_joined_with_those_of_the_same_format() {
     let (_stop, stopped) = watch::channel(Stop::No);
     assert_eq!(compactor.round(&stopped).await.unwrap(), 6);
     let mut merged = Vec::new();
-    let listed: Vec<_> = store.list(Some(&path("clicks/odd"))).try_collect().await.unwrap();
+    let listed: Vec<_> = store.list(Some(&object_path("clicks/odd"))).try_collect().await.unwrap();
     for object in listed {
         let found = store.get(&object.location).await.unwrap();
         let encoding = found.attributes.get(&Attribute::ContentEncoding);

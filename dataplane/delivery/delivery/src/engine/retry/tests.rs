@@ -4,6 +4,8 @@ use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
+use connectors::testing::{TestSecrets, closed_port};
+use connectors::{ObjectMetadata, ObjectStores, Stores};
 use delivery_core::objects::{ErrorOutputType, RefusedRecord};
 use model::ShardId;
 use prometheus_client::registry::Registry;
@@ -11,11 +13,8 @@ use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::pods::AwsCredentials;
 
 use super::*;
-use crate::destination::ObjectMetadata;
 use crate::engine::status::Statuses;
-use crate::sinks::buckets::{ObjectStores, Stores};
-use crate::sinks::testing::{TestSecrets, batch, closed_port};
-use crate::testing::{TestBucket, context};
+use crate::testing::{TestBucket, batch, context};
 
 const SECOND: Duration = Duration::from_secs(1);
 const HOURS_2: Duration = Duration::from_secs(7_200);

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use delivery_core::guid::guid_of;
-use delivery_core::processing::{Item, TableMetadata};
+use model::guid::guid_of;
 use model::{DeliveryRecord, Offset, Origin};
+use processing::{Item, TableMetadata};
 
 use crate::destination::{Batch, BatchId};
 use crate::engine::objects::WindowId;

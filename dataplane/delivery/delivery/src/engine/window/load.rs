@@ -5,17 +5,17 @@
 //! rows may be in the table twice.
 
 use bytes::Bytes;
+use connectors::text::one_line;
+use connectors::{ObjectMetadata, object_path};
 use delivery_core::objects::redshift::manifest;
 use delivery_core::objects::{KeyError, ManifestUse, PartitionKeys};
 use model::UnixMillis;
 
 use super::WindowError;
-use crate::destination::{ObjectMetadata, path};
 use crate::engine::objects::{FullObject, ObjectOutput, WindowId};
 use crate::engine::pipeline::{Output, Pipeline};
 use crate::engine::retry;
 use crate::engine::status::ShardStatus;
-use crate::text::one_line;
 
 /// The objects of a window that are not loaded yet.
 #[derive(Default)]
@@ -27,7 +27,7 @@ pub(super) struct UnloadedObjects {
 
 impl UnloadedObjects {
     pub(super) fn push(&mut self, object: &FullObject) {
-        self.keys.push(path(&object.key).into());
+        self.keys.push(object_path(&object.key).into());
         self.bytes += object.source_bytes;
         self.records += object.records;
     }
@@ -93,7 +93,7 @@ fn manifest_key(
 ) -> Result<String, KeyError> {
     let none = PartitionKeys::default();
     let key = to.naming.manifest_key(&window.object(0, &none), oldest, purpose)?;
-    Ok(path(&key).into())
+    Ok(object_path(&key).into())
 }
 
 #[cfg(test)]

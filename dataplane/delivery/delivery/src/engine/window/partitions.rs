@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use columnar::RefusedCode;
 use delivery_core::objects::PartitionKeys;
-use delivery_core::processing::{FailureCode, Item};
+use processing::{FailureCode, Item};
 
 use crate::columns::ColumnConverter;
 use crate::engine::objects::{

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use delivery_core::objects::{ErrorOutputType, KeyError, PartitionKeys, Refusal, RefusedRecord};
-use delivery_core::processing::Failed;
 use model::UnixMillis;
+use processing::Failed;
 
 use crate::destination::Sink;
 use crate::engine::objects::{
@@ -35,7 +35,7 @@ impl Document {
             ended: now,
             refusal,
         };
-        let (output, arrival) = (code.error_output_type(), origin.arrival);
+        let (output, arrival) = (ErrorOutputType::from(*code), origin.arrival);
         Document { output, below: String::new(), line: about.line(), arrival }
     }
 

@@ -3,23 +3,23 @@
 use std::io::Read;
 use std::pin::Pin;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use base64_simd::STANDARD;
+use connectors::testing::{
+    Act, NOW, Received, Server, SlowMotion, TestSecrets, json_reply, raw_reply, record, reply,
+};
 use delivery_core::objects::RefusedRecord;
 use model::{Offset, SequenceNumber, ShardId};
 use prometheus_client::registry::Registry;
 use serde_json::{Value, json};
-use std::time::Duration;
 
 use super::*;
 use crate::assemble;
 use crate::context::Context;
 use crate::destination::{Batch, BatchOutcome, Failure, Sink};
 use crate::engine::status::Statuses;
-use crate::sinks::testing::{
-    Act, NOW, Received, Server, TestSecrets, json_reply, raw_reply, record, reply,
-};
-use crate::testing::{SlowMotion, TestBucket, context, delivery_stream};
+use crate::testing::{TestBucket, context, delivery_stream};
 
 const ARN: &str = "arn:aws:firehose:us-east-1:0:deliverystream/clicks";
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use connectors::ObjectMetadata;
 use tokio::task::{JoinError, JoinSet};
 
-use crate::destination::ObjectMetadata;
 use crate::engine::compaction::Mark;
 use crate::engine::metrics::DeliveryMetrics;
 use crate::engine::objects::FullObject;

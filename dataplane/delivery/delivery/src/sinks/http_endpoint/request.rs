@@ -8,10 +8,10 @@ use std::ops::Range;
 use base64_simd::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use model::guid::{guid, guid_of};
 use model::{DeliveryRecord, UnixMillis};
 
 use crate::destination::BatchId;
-use delivery_core::guid::{guid, guid_of};
 
 /// AWS's limit.
 const RECORDS_MAX: usize = 10_000;

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use connectors::http::{Reply, TransferError};
 use model::UnixMillis;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::destination::Failure;
-use crate::http::{Reply, TransferError};
 
 /// As in AWS, a longer response is invalid.
 pub(super) const BODY_BYTES_MAX: usize = 1 << 20;

@@ -1,14 +1,14 @@
 use std::io::Read;
 
+use connectors::testing::{
+    Act, NOW, Received, Server, StoppedClock, TestSecrets, json_reply, raw_reply, record, reply,
+};
 use resources::delivery_stream::HttpDestination;
 use resources::pods::SecretRef;
 use serde_json::json;
 
 use super::*;
-use crate::sinks::testing::{
-    Act, NOW, Received, Server, StoppedClock, TestSecrets, batch, json_reply, outline, raw_reply,
-    record, reply,
-};
+use crate::testing::{batch, outline};
 
 const ARN: &str = "arn:aws:firehose:us-east-1:000000000000:deliverystream/s";
 

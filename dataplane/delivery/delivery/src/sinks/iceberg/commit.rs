@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use delivery_core::guid::guid_of;
+use connectors::text::one_line;
 use iceberg_table::{Delta, Files};
 use model::Clock;
+use model::guid::guid_of;
 use serde_json::Value as Json;
 
 use super::delivered::DeliveredRanges;
@@ -16,7 +17,6 @@ use crate::catalogs::iceberg::{IcebergCatalog, LoadedTable};
 use crate::destination::StreamIdentity;
 use crate::quick_retry::pause;
 use crate::sinks::position::RecordPosition;
-use crate::text::one_line;
 
 /// After this number of attempts, the whole batch is retried.
 pub(super) const COMMITS_MAX: u32 = 12;

@@ -91,8 +91,9 @@ mod text {
 
 #[cfg(test)]
 mod tests {
+    use connectors::testing::record;
+
     use super::*;
-    use crate::sinks::testing::record;
 
     fn position(offset: u64) -> RecordPosition {
         RecordPosition::from(&record(offset, "").origin)

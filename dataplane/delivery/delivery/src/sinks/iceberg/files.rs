@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use columnar::{ConversionError, Converter, FileError};
-use delivery_core::guid::guid_of;
-use delivery_core::processing::TableOperation;
 use iceberg_table::{
     Content, DataFile, Files, PartitionSpec, Schema, TableError, TableMetadata, Value,
 };
+use model::guid::guid_of;
+use processing::TableOperation;
 
 use super::evolve::ColumnFinder;
 use super::keys::{KeyProbe, Keys};

@@ -1,9 +1,9 @@
 //! Computes the keys of rows, for updates and deletes.
 
 use columnar::{Converter, Probe};
-use delivery_core::guid::guid_of;
-use delivery_core::processing::TableOperation;
 use iceberg_table::{Content, Schema, TableMetadata, Type, Value};
+use model::guid::guid_of;
+use processing::TableOperation;
 
 use super::record::{RecordChange, converter, refusal};
 use crate::destination::Failure;

@@ -5,7 +5,8 @@
 //! no change is needed.
 
 use bytes::Bytes;
-use delivery_core::processing::TableOperation;
+use connectors::text::one_line;
+use processing::TableOperation;
 use serde_json::Value as Json;
 
 use super::commit::COMMITS_MAX;
@@ -15,7 +16,6 @@ use super::{IcebergSink, TableBatch, TableDeliveryError};
 use crate::catalogs::iceberg::LoadedTable;
 use crate::destination::TableName;
 use crate::quick_retry::pause;
-use crate::text::one_line;
 
 impl IcebergSink {
     /// Changes the table until it has all columns and specs that these records need, and returns its state.

@@ -1,9 +1,9 @@
 //! Records that are converted to rows of a table.
 
 use columnar::{ConversionError, Converter, Refused, RefusedCode};
-use delivery_core::processing::TableOperation;
 use iceberg_table::{Schema, TableMetadata};
 use model::DeliveryRecord;
+use processing::TableOperation;
 
 use crate::destination::Failure;
 

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use delivery_core::processing::TableOperation;
+use processing::TableOperation;
 
 /// The changes that have to be written, by their indexes.
 #[derive(Debug, Default, PartialEq, Eq)]

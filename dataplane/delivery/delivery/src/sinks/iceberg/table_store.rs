@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use delivery_core::guid::guid_of;
+use connectors::{
+    MissingSecret, ObjectMetadata, ObjectStores, Secrets, Store, StoreError, Stores, aws,
+    object_path,
+};
+use model::guid::guid_of;
 use object_store::ObjectStoreExt;
 use resource_rules::delivery::{Bucket, IcebergStoreSettings, S3Bucket};
 use resources::pods::{AwsCredentials, SecretRef};
 
 use super::TableDeliveryError;
-use crate::aws;
 use crate::catalogs::iceberg::LoadedTable;
-use crate::destination::{ObjectMetadata, Store, StoreError, path};
 use crate::quick_retry;
-use crate::secrets::{MissingSecret, Secrets};
-use crate::sinks::buckets::{ObjectStores, Stores};
 
 const BUCKETS_MAX: usize = 100;
 
@@ -122,7 +122,7 @@ impl TableStore {
     ) -> Result<Bytes, TableDeliveryError> {
         let objects = self.store.objects().await?;
         let failed = |source| StoreError::Store { bucket: self.bucket.clone(), source };
-        let got = objects.get(&path(self.key(location)?)).await.map_err(failed)?;
+        let got = objects.get(&object_path(self.key(location)?)).await.map_err(failed)?;
         if (bytes_max as u64) < got.meta.size {
             let what = format!("{location} has {} bytes, which is too much", got.meta.size);
             return Err(TableDeliveryError::Location(what));
@@ -137,7 +137,7 @@ impl TableStore {
             return Err(TableDeliveryError::Location(what));
         }
         // The path in the table's metadata has to be identical to the object's path.
-        if path(key).as_ref() != key {
+        if object_path(key).as_ref() != key {
             let what = format!("{location} has characters that this version does not write");
             return Err(TableDeliveryError::Location(what));
         }

@@ -1,3 +1,7 @@
+use connectors::testing::{
+    Act, Received, Server, StoppedClock, TestSecrets, json_reply, record, reply,
+};
+use connectors::{ObjectMetadata, Opening, Putting, Store, Stores, object_path};
 use model::Offset;
 use object_store::memory::InMemory;
 use object_store::{ObjectStore, ObjectStoreExt};
@@ -7,12 +11,8 @@ use serde_json::{Value as Json, json};
 
 use super::commit::COMMITS_MAX;
 use super::*;
-use crate::destination::{ObjectMetadata, Opening, Putting, Store, path};
-use crate::sinks::buckets::Stores;
 use crate::sinks::stream::testing::TestStreams;
-use crate::sinks::testing::{
-    Act, Received, Server, StoppedClock, TestSecrets, batch, json_reply, outline, record, reply,
-};
+use crate::testing::{batch, outline};
 
 mod changes;
 
@@ -30,10 +30,10 @@ impl Stores for TestBucket {
 impl Store for TestBucket {
     fn put<'a>(&'a self, key: &'a str, bytes: Bytes, _: ObjectMetadata<'a>) -> Putting<'a> {
         Box::pin(async move {
-            if let Ok(before) = self.0.get(&path(key)).await {
+            if let Ok(before) = self.0.get(&object_path(key)).await {
                 assert_eq!(before.bytes().await.unwrap(), bytes, "{key} was another");
             }
-            self.0.put(&path(key), bytes.into()).await.unwrap();
+            self.0.put(&object_path(key), bytes.into()).await.unwrap();
             Ok(())
         })
     }
@@ -262,7 +262,7 @@ impl Fixture {
 
     fn environment(&self) -> Environment {
         Environment {
-            secrets: Arc::clone(&self.secrets) as Arc<dyn crate::secrets::Secrets>,
+            secrets: Arc::clone(&self.secrets) as Arc<dyn connectors::Secrets>,
             stores: Arc::new(self.bucket.clone()),
             streams: Arc::new(TestStreams::scripted(Vec::new())),
             clock: Arc::new(StoppedClock),

@@ -7,8 +7,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use delivery_core::guid::guid_of;
+use connectors::Secrets;
+use connectors::aws::json::{AddressError, Api, ApiAddress, CallError, JsonApi};
+use connectors::text::{one_line, shorten};
 use delivery_core::objects::redshift::grants_access;
+use model::guid::guid_of;
 use model::{Clock, UnixMillis};
 use resource_rules::delivery::TlsSettings;
 use resources::delivery_stream::RedshiftDataApi;
@@ -16,11 +19,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::LoadError;
-use crate::aws::json::{AddressError, Api, ApiAddress, CallError, JsonApi};
-use crate::secrets::Secrets;
 use crate::setup_error::SetupError;
-use crate::text::one_line;
-use crate::text::shorten;
 
 const API: Api = Api {
     name: "redshift-data",

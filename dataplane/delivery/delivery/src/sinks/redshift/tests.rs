@@ -1,11 +1,11 @@
+use connectors::testing::{StoppedClock, TestSecrets, closed_port, tls_acceptor};
+use connectors::text::one_line;
 use resources::delivery_stream::{CopyCommand, RedshiftDestination, S3Destination};
 use resources::pods::{AwsCredentials, ClientTls, UserCredentials};
 use tokio::time::timeout;
 
 use super::testing::{Act, Database};
 use super::*;
-use crate::sinks::testing::{StoppedClock, TestSecrets, closed_port, tls_acceptor};
-use crate::text::one_line;
 
 const PLAIN: &str = "?ssl=false";
 const COPY: &str = r#"COPY "clicks" FROM 's3://way/m' ACCESS_KEY_ID 'id' SECRET_ACCESS_KEY 'hush' MANIFEST JSON 'auto'"#;

@@ -6,6 +6,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use connectors::Secrets;
+use connectors::aws::{self, Identity};
+use connectors::http::tls::client_config;
+use connectors::http::{Connector, TransferError};
+use connectors::text::{one_line, shorten};
 use delivery_core::objects::redshift::{CopyCredentials, copy_command, grants_access};
 use object_store::aws::AwsCredential;
 use resource_rules::delivery::{RedshiftSettings, TlsSettings};
@@ -17,13 +22,7 @@ use tokio_postgres::{Config, NoTls};
 
 use super::url::JdbcUrl;
 use super::{CONNECT_MAX, LoadError, UrlError, connection};
-use crate::aws::{self, Identity};
-use crate::http::tls::client_config;
-use crate::http::{Connector, TransferError};
-use crate::secrets::Secrets;
 use crate::setup_error::SetupError;
-use crate::text::one_line;
-use crate::text::shorten;
 
 const CANCEL_MAX: Duration = Duration::from_secs(10);
 /// The connector is only used to read Secrets. It sends no requests.

@@ -1,13 +1,11 @@
 //! The index and the id of a document.
 
+use connectors::as_result_id;
 use delivery_core::objects::search::index_name;
 use model::DeliveryRecord;
+use model::guid::guid_of;
 use resource_rules::delivery::SearchSettings;
 use resources::delivery_stream::DocumentIdFormat;
-
-use delivery_core::guid::guid_of;
-
-use crate::result_id::as_result_id;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::sinks) struct DocumentAddress {
@@ -45,11 +43,11 @@ fn id(stream: &str, record: &DeliveryRecord) -> String {
 
 #[cfg(test)]
 mod tests {
+    use connectors::testing::record;
     use resource_rules::delivery::SearchEngine;
     use resources::delivery_stream::{IndexRotation, SearchDestination};
 
     use super::*;
-    use crate::sinks::testing::record;
 
     fn settings(of: &SearchDestination) -> SearchSettings {
         SearchSettings::of(SearchEngine::OpenSearch, of).unwrap()
@@ -71,7 +69,7 @@ mod tests {
         assert_ne!(id("a", &first), id("a", &DeliveryRecord { origin, ..first.clone() }));
 
         let result = |record: &DeliveryRecord, number, data: &str| {
-            let partition_key = crate::result_id(number, data.as_bytes()).into();
+            let partition_key = connectors::result_id(number, data.as_bytes()).into();
             id("a", &DeliveryRecord { partition_key, ..record.clone() })
         };
         assert_eq!(result(&first, 7, "{}"), result(&second, 7, "{}"));

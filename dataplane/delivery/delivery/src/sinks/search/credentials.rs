@@ -1,12 +1,11 @@
 //! Authentication for search engines.
 
+use connectors::aws::{Identity, Service, UnsignedRequest};
+use connectors::http::{Connector, TransferError, secret_header};
 use model::UnixMillis;
 use reqwest::Url;
 use reqwest::header::{AUTHORIZATION, HeaderMap};
 use resource_rules::delivery::SearchAuthentication;
-
-use crate::aws::{Identity, Service, UnsignedRequest};
-use crate::http::{Connector, TransferError, secret_header};
 
 pub(super) struct Credentials {
     method: Option<SearchAuthentication>,

@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
+use connectors::http::{Reply, TransferError};
 use model::UnixMillis;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::request::Operation;
 use crate::destination::Failure;
-use crate::http::{Reply, TransferError};
 
 /// Large enough for 5,000 documents with an error of 3 KiB each.
 pub(super) const BODY_BYTES_MAX: usize = 16 << 20;

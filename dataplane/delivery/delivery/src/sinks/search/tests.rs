@@ -1,3 +1,6 @@
+use connectors::testing::{
+    Act, Received, Server, StoppedClock, TestSecrets, json_reply, raw_reply, reply,
+};
 use resources::delivery_stream::{
     DocumentIdFormat, IndexRotation, SearchCredentials, SearchDestination, SearchSigning,
 };
@@ -5,9 +8,7 @@ use resources::pods::SecretRef;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::sinks::testing::{
-    Act, Received, Server, StoppedClock, TestSecrets, batch, json_reply, outline, raw_reply, reply,
-};
+use crate::testing::{batch, outline};
 
 fn to(server: &Server) -> SearchDestination {
     SearchDestination {

@@ -4,8 +4,9 @@
 
 use std::time::Duration;
 
+use connectors::http::{Reply, TransferError};
+
 use crate::destination::Failure;
-use crate::http::{Reply, TransferError};
 
 /// An error after which the rows may be delivered later.
 #[derive(Clone, Debug, PartialEq, Eq)]

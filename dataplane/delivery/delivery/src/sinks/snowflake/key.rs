@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use base64_simd::{STANDARD, URL_SAFE_NO_PAD, forgiving_decode_to_vec};
+use connectors::http::{Connector, TransferError};
 use model::UnixMillis;
 use pkcs8::der::Encode;
 use pkcs8::der::asn1::{AnyRef, BitStringRef};
@@ -16,8 +17,6 @@ use ring::rand::SystemRandom;
 use ring::signature::{KeyPair, RSA_PKCS1_SHA256, RsaKeyPair};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
-
-use crate::http::{Connector, TransferError};
 
 /// Snowflake accepts at most an hour.
 const LIFETIME_SECONDS: u64 = 3_000;

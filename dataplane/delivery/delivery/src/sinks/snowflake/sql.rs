@@ -12,6 +12,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use connectors::Secrets;
 use model::Clock;
 use resource_rules::delivery::SnowflakeSettings;
 use tokio::time::Instant;
@@ -22,7 +23,6 @@ use self::statement::Table;
 use super::error::TemporaryError;
 use super::row::Rows;
 use crate::destination::{Batch, BatchOutcome, Failure};
-use crate::secrets::Secrets;
 
 /// Snowflake accepts texts of up to 16 MiB.
 const ROWS_BYTES_MAX: usize = 8 << 20;

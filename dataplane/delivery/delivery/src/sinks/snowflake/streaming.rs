@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use connectors::Secrets;
 use model::{Clock, DeliveryRecord, ShardId};
 use resource_rules::delivery::SnowflakeSettings;
 use tokio::sync::OwnedMutexGuard;
@@ -27,7 +28,6 @@ use self::session::Client;
 use super::error::TemporaryError;
 use super::row::Rows;
 use crate::destination::{Batch, BatchOutcome, Failure};
-use crate::secrets::Secrets;
 use crate::sinks::position::RecordPosition;
 
 /// Snowflake's limit is 4 MB. Its documentation does not define the unit, so this is the smaller one.

@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use connectors::http::{Reply, TransferError};
 use model::UnixMillis;
 use serde::Deserialize;
 
 use crate::destination::Failure;
-use crate::http::{Reply, TransferError};
 
 pub(super) const BODY_BYTES_MAX: usize = 1 << 20;
 

@@ -1,13 +1,11 @@
+use HecEndpointType::{Event, Raw};
+use connectors::testing::{Act, Received, Server, StoppedClock, TestSecrets, json_reply, reply};
 use resources::delivery_stream::SplunkDestination;
 use resources::pods::SecretRef;
 use serde_json::json;
 
 use super::*;
-use crate::sinks::testing::{
-    Act, Received, Server, StoppedClock, TestSecrets, batch, json_reply, outline, reply,
-};
-
-use HecEndpointType::{Event, Raw};
+use crate::testing::{batch, outline};
 
 const CHANNEL: &str = "00000000-0000-8000-8000-000000000007";
 

@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use super::{StreamError, StreamPuts, StreamRecord, Streams};
+use connectors::{StreamError, StreamPuts, StreamRecord, Streams};
 
 /// Returns the result for a record with this data.
 type PutResult = fn(&str) -> Result<(), StreamError>;

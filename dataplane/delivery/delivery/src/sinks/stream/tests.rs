@@ -1,9 +1,11 @@
+use bytes::Bytes;
+use connectors::testing::record;
 use model::Offset;
 
 use super::testing::TestStreams;
 use super::*;
 use crate::destination::{BatchId, Sink};
-use crate::sinks::testing::{batch, outline, record};
+use crate::testing::{batch, outline};
 
 async fn deliver(streams: TestStreams, batch: &Batch) -> (String, String) {
     let streams = Arc::new(streams);
@@ -57,7 +59,7 @@ async fn records_that_an_unavailable_stream_refused_are_retried() {
 
 #[tokio::test]
 async fn a_failed_request_ends_the_attempt() {
-    let large = "x".repeat(PUT_BYTES_MAX);
+    let large = "x".repeat(1 << 20);
     let streams = TestStreams::scripted(vec![|_| Ok(()), |_| Err(away())]);
     let (attempt, accepted) = deliver(streams, &batch(&["a", &large, "b"])).await;
     assert_eq!(attempt, "again 1 2 Stream.Unavailable");

@@ -1,8 +1,8 @@
-use delivery_core::processing::Metadata;
+use connectors::testing::record;
 use model::ShardId;
+use processing::Metadata;
 
 use super::*;
-use crate::sinks::testing::record;
 
 const WINDOW: WindowId =
     WindowId { stream_uid: 7, settings_hash: 1, version: 1, shard: ShardId(0), start: Offset(0) };

@@ -1,5 +1,6 @@
 use std::sync::{Arc, Mutex};
 
+use connectors::testing::{TestSecrets, record};
 use expect_test::{Expect, expect};
 use model::{Offset, ShardId};
 use prometheus_client::registry::Registry;
@@ -11,7 +12,6 @@ use crate::engine::status::Statuses;
 use crate::engine::window::Window;
 use crate::setup_error::SetupError;
 use crate::sinks::redshift::testing::{Act, Database};
-use crate::sinks::testing::{TestSecrets, record};
 use crate::testing::{TestBucket, context, delivery_stream};
 
 struct Fixture {

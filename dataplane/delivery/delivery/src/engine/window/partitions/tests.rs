@@ -1,8 +1,8 @@
+use connectors::testing::record;
 use model::{Offset, ShardId};
 use resources::delivery_stream::Objects;
 
 use super::*;
-use crate::sinks::testing::record;
 use crate::testing::{PLAIN_OBJECTS, TestBucket, object_output};
 
 const WINDOW: WindowId =

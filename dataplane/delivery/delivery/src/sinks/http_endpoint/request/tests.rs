@@ -1,12 +1,12 @@
 use std::io::Read;
 use std::slice::from_ref;
 
+use connectors::testing::record;
 use expect_test::expect;
 use flate2::read::GzDecoder;
 use proptest::prelude::*;
 
 use super::*;
-use crate::sinks::testing::record;
 
 #[test]
 fn a_body_is_as_aws_documents_it() {

@@ -1,7 +1,7 @@
+use connectors::testing::NOW;
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 
 use super::*;
-use crate::sinks::testing::NOW;
 
 const GOOD: &str = r#"{"requestId": "id", "timestamp": 1578090903599}"#;
 

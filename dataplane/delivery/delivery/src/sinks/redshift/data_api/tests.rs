@@ -1,13 +1,12 @@
 use auth::{RequestParts, SignedRequest, body_sha256};
+use connectors::testing::{
+    Act, NOW, Received, Server, SlowMotion, StoppedClock, TestSecrets, json_reply, reply,
+};
+use connectors::text::one_line;
 use resources::pods::AwsCredentials;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::sinks::testing::{
-    Act, NOW, Received, Server, StoppedClock, TestSecrets, json_reply, reply,
-};
-use crate::testing::SlowMotion;
-use crate::text::one_line;
 
 const SQL: &str = r#"COPY "clicks" FROM 's3://way/m' MANIFEST IAM_ROLE default"#;
 

@@ -2,14 +2,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use auth::{RequestParts, SignedRequest, body_sha256};
+use connectors::Secrets;
+use connectors::testing::{NOW, TestSecrets};
 use expect_test::{Expect, expect};
 use reqwest::header::{HeaderName, HeaderValue};
 use resource_rules::delivery::TlsSettings;
 use resources::pods::{AwsCredentials, UserCredentials};
 
 use super::*;
-use crate::secrets::Secrets;
-use crate::sinks::testing::{NOW, TestSecrets};
 
 async fn check(of: Option<SearchAuthentication>, secrets: Arc<TestSecrets>, want: Expect) {
     let connector =

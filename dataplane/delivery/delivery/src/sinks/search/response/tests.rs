@@ -1,8 +1,8 @@
+use connectors::testing::NOW;
 use expect_test::{Expect, expect};
 use reqwest::header::{HeaderValue, RETRY_AFTER};
 
 use super::*;
-use crate::sinks::testing::NOW;
 
 fn reply_of(status: u16, body: &str) -> Reply {
     Reply { status, body: body.into(), ..Reply::default() }

@@ -1,4 +1,6 @@
 use base64_simd::URL_SAFE_NO_PAD;
+use connectors::Secrets;
+use connectors::testing::{NOW, TestSecrets};
 use expect_test::{Expect, expect};
 use resource_rules::delivery::TlsSettings;
 use resources::delivery_stream::SnowflakeDestination;
@@ -6,8 +8,6 @@ use resources::pods::SecretRef;
 use ring::signature::{RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
 
 use super::*;
-use crate::secrets::Secrets;
-use crate::sinks::testing::{NOW, TestSecrets};
 
 /// The files were created with openssl and contain the same key; the passphrase is `open`.
 pub(crate) const PLAIN: &[u8] = include_bytes!("testdata/plain.pem");

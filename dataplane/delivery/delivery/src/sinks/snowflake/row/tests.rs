@@ -1,10 +1,9 @@
+use DataLoadingOption::{JsonMapping, VariantContentAndMetadataMapping, VariantContentMapping};
+use connectors::testing::record;
 use expect_test::{Expect, expect};
 use resources::delivery_stream::DataLoadingOption;
 
-use DataLoadingOption::{JsonMapping, VariantContentAndMetadataMapping, VariantContentMapping};
-
 use super::*;
-use crate::sinks::testing::record;
 
 pub(crate) fn identity(source: Option<&str>) -> StreamIdentity {
     StreamIdentity {

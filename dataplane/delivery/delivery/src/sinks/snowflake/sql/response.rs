@@ -1,12 +1,12 @@
 //! Interprets the responses to statements.
 
+use connectors::http::Reply;
 use model::UnixMillis;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::statement::Column;
 use crate::destination::Failure;
-use crate::http::Reply;
 use crate::sinks::snowflake::error::TemporaryError;
 
 pub(super) const BODY_BYTES_MAX: usize = 4 << 20;

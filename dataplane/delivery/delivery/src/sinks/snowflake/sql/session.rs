@@ -4,9 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use connectors::Secrets;
+use connectors::http::{Connector, Reply, TransferError, secret_header, send};
 use model::Clock;
-use reqwest::header::CONTENT_TYPE;
-use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderValue};
+use model::guid::{guid, guid_of};
+use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{RequestBuilder, Url};
 use resource_rules::delivery::{SnowflakeLoading, SnowflakeSettings, TlsSettings};
 use serde_json::{Value, json};
@@ -15,11 +17,8 @@ use tokio::time::{Instant, sleep};
 
 use super::response::{self, StatementOutcome, StatementReply};
 use super::statement::Column;
-use crate::http::{Connector, Reply, TransferError, secret_header, send};
-use crate::secrets::Secrets;
 use crate::sinks::snowflake::error::TemporaryError;
 use crate::sinks::snowflake::key::Signer;
-use delivery_core::guid::{guid, guid_of};
 
 /// Longer than 45 seconds, after which Snowflake returns the path of the result instead of the result.
 const TIMEOUT: Duration = Duration::from_secs(120);

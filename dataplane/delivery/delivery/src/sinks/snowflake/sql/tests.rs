@@ -1,15 +1,14 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use connectors::testing::{Act, Received, Server, StoppedClock, TestSecrets, json_reply, reply};
 use resources::delivery_stream::{SnowflakeDestination, SnowflakeSql};
 use serde_json::{Value, json};
 
 use super::*;
 use crate::sinks::snowflake::key::PLAIN;
 use crate::sinks::snowflake::row::identity;
-use crate::sinks::testing::{
-    Act, Received, Server, StoppedClock, TestSecrets, batch, json_reply, outline, reply,
-};
+use crate::testing::{batch, outline};
 
 /// An account with one table, whose column `A` accepts numbers. `first` can override the response.
 fn account(

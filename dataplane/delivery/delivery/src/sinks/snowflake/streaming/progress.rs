@@ -92,11 +92,11 @@ impl FromStr for Progress {
 
 #[cfg(test)]
 mod tests {
+    use connectors::testing::record;
     use expect_test::expect;
     use model::{DeliveryRecord, Origin};
 
     use super::*;
-    use crate::sinks::testing::record;
 
     fn position(offset: u64, sub: u32) -> RecordPosition {
         let DeliveryRecord { origin, .. } = record(offset, "");

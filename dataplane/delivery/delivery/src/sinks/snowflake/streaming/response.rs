@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use connectors::http::Reply;
 use model::UnixMillis;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::destination::Failure;
-use crate::http::Reply;
 use crate::sinks::snowflake::error::TemporaryError;
 
 pub(super) const BODY_BYTES_MAX: usize = 1 << 20;

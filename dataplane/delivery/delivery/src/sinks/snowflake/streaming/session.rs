@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use connectors::Secrets;
+use connectors::http::{Connector, Reply, TransferError, secret_header, send};
 use model::{Clock, UnixMillis};
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{Method, RequestBuilder, Url};
@@ -13,8 +15,6 @@ use tokio::sync::Mutex;
 
 use super::progress::Progress;
 use super::response::{self, ChannelStatus, OpenedChannel};
-use crate::http::{Connector, Reply, TransferError, secret_header, send};
-use crate::secrets::Secrets;
 use crate::sinks::position::RecordPosition;
 use crate::sinks::snowflake::error::TemporaryError;
 use crate::sinks::snowflake::key::Signer;

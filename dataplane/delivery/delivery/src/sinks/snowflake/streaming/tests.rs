@@ -1,6 +1,9 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use connectors::testing::{
+    Act, Received, Server, StoppedClock, TestSecrets, json_reply, record, reply,
+};
 use resources::delivery_stream::SnowflakeDestination;
 use serde_json::{Value, json};
 
@@ -8,9 +11,7 @@ use super::*;
 use crate::destination::{Batch, BatchId};
 use crate::sinks::snowflake::key::PLAIN;
 use crate::sinks::snowflake::row::identity;
-use crate::sinks::testing::{
-    Act, Received, Server, StoppedClock, TestSecrets, batch, json_reply, outline, record, reply,
-};
+use crate::testing::{batch, outline};
 
 /// The state of a pipe with one channel.
 #[derive(Default)]

@@ -1,5 +1,6 @@
+use connectors::testing::record;
+
 use super::*;
-use crate::sinks::testing::record;
 
 #[test]
 fn events_are_json_objects_with_a_value_in_event() {

@@ -1,5 +1,6 @@
+use connectors::testing::NOW;
+
 use super::*;
-use crate::sinks::testing::NOW;
 
 fn reply_of(status: u16, body: &str) -> Reply {
     Reply { status, body: body.into(), ..Reply::default() }

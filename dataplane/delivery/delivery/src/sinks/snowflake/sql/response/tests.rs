@@ -1,7 +1,7 @@
+use connectors::testing::NOW;
 use serde_json::json;
 
 use super::*;
-use crate::sinks::testing::NOW;
 
 fn check(status: u16, body: &str, want: &str) {
     let reply = Reply { status, body: body.into(), ..Reply::default() };

@@ -1,7 +1,7 @@
+use connectors::testing::{NOW, record};
 use model::{DeliveryRecord, UnixMillis};
 
 use super::*;
-use crate::sinks::testing::{NOW, record};
 
 fn position(offset: u64) -> RecordPosition {
     let DeliveryRecord { origin, .. } = record(offset, "");
