@@ -41,10 +41,10 @@ pub(crate) enum Command {
     #[cfg(feature = "kubernetes")]
     Delivery(DeliveryArgs),
     /// Run SQL applications in a pod. Only the operator runs this command.
-    #[cfg(all(feature = "analytics", feature = "kubernetes"))]
+    #[cfg(feature = "kubernetes")]
     Analytics(DeliveryArgs),
     /// Run the detectors of video streams in a pod. Only the operator runs this command.
-    #[cfg(all(feature = "vision", feature = "kubernetes"))]
+    #[cfg(feature = "kubernetes")]
     Video(DeliveryArgs),
     /// Serve the AWS API in a Kubernetes cluster. Other pods store the shards.
     ///
@@ -61,13 +61,11 @@ pub(crate) enum Command {
     #[cfg(feature = "kubernetes")]
     AwsNames(AwsNamesArgs),
     /// Decode one fragment of a video stream. Only Leat itself runs this command.
-    #[cfg(feature = "vision")]
     #[command(name = decoder_process::COMMAND, hide = true)]
     Decode,
     /// Copy a seccomp profile that allows io_uring to the kubelet's directory of profiles.
     InstallSeccomp(InstallSeccompArgs),
     /// Test and check SQL applications, and run queries.
-    #[cfg(feature = "analytics")]
     #[command(subcommand)]
     Sql(SqlCommand),
     /// Measure how fast a Kinesis endpoint accepts records.
@@ -81,7 +79,6 @@ pub(crate) enum Command {
     },
 }
 
-#[cfg(feature = "analytics")]
 #[derive(Debug, Subcommand)]
 pub(crate) enum SqlCommand {
     /// Check the SQL applications in manifests, without starting them.
@@ -106,7 +103,6 @@ pub(crate) enum SqlCommand {
     Query(QueryArgs),
 }
 
-#[cfg(feature = "analytics")]
 #[derive(Debug, clap::Args)]
 pub(crate) struct QueryArgs {
     /// The query. It names streams and members of their records, as in "SELECT page FROM clicks".

@@ -14,7 +14,6 @@ mod host;
 mod roles;
 mod server;
 mod services;
-#[cfg(feature = "analytics")]
 mod sql;
 mod tls;
 mod turn;
@@ -32,13 +31,12 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const SHUTDOWN_MAX: Duration = Duration::from_secs(1);
 
 fn main() -> anyhow::Result<()> {
-    refuse_missing_features()?;
+    refuse_missing_feature()?;
     let args = Args::parse();
     // The allocator requests huge pages, and one used byte makes a whole page resident. An idle process would need
     // several times its memory. Older kernels do not support this call, and the error is ignored.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     // Its system calls are restricted, so it cannot have the threads of a runtime.
-    #[cfg(feature = "vision")]
     if let Command::Decode = args.command {
         return Ok(decoder_process::serve(budgets::available_bytes() as u64)?);
     }
@@ -54,9 +52,9 @@ fn main() -> anyhow::Result<()> {
             Command::Stream(args) => roles::stream::run(args).await,
             #[cfg(feature = "kubernetes")]
             Command::Delivery(args) => Box::pin(roles::delivery::run(args)).await,
-            #[cfg(all(feature = "analytics", feature = "kubernetes"))]
+            #[cfg(feature = "kubernetes")]
             Command::Analytics(args) => Box::pin(roles::analytics::run(args)).await,
-            #[cfg(all(feature = "vision", feature = "kubernetes"))]
+            #[cfg(feature = "kubernetes")]
             Command::Video(args) => Box::pin(roles::video::run(args)).await,
             #[cfg(feature = "kubernetes")]
             Command::Gateway(args) => roles::gateway::run(args).await,
@@ -64,10 +62,8 @@ fn main() -> anyhow::Result<()> {
             Command::FlinkFiles(args) => roles::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
             Command::AwsNames(args) => roles::flink::answer_for_aws(args).await,
-            #[cfg(feature = "vision")]
             Command::Decode => unreachable!("it runs without a runtime"),
             Command::InstallSeccomp(args) => roles::seccomp::run(&args),
-            #[cfg(feature = "analytics")]
             Command::Sql(command) => sql::run(&command).await,
             Command::Bench { args } => bench::run(args),
         }
@@ -81,20 +77,14 @@ fn main() -> anyhow::Result<()> {
     result
 }
 
-/// Names the feature that a command needs. Without this check clap reports an unknown subcommand.
-fn refuse_missing_features() -> anyhow::Result<()> {
+/// Without this check, clap reports an unknown subcommand.
+fn refuse_missing_feature() -> anyhow::Result<()> {
     let command = std::env::args().nth(1).unwrap_or_default();
-    let needed = match command.as_str() {
-        "stream" | "delivery" | "analytics" | "video" | "gateway" | "flink-files" | "aws-names"
-            if !cfg!(feature = "kubernetes") =>
-        {
-            "kubernetes"
-        }
-        "video" if !cfg!(feature = "vision") => "vision",
-        "sql" | "analytics" if !cfg!(feature = "analytics") => "analytics",
-        _ => return Ok(()),
-    };
-    anyhow::bail!(
-        "this build of leat has no command {command:?}: build it with the feature {needed:?}, which is on by default"
-    )
+    let of_pods =
+        ["stream", "delivery", "analytics", "video", "gateway", "flink-files", "aws-names"];
+    anyhow::ensure!(
+        cfg!(feature = "kubernetes") || !of_pods.contains(&command.as_str()),
+        "this build of leat has no command {command:?}: build it with the feature \"kubernetes\", which is on by default"
+    );
+    Ok(())
 }

@@ -1,10 +1,8 @@
 //! The roles of a process.
 
-#[cfg(all(feature = "analytics", feature = "kubernetes"))]
+#[cfg(feature = "kubernetes")]
 pub(crate) mod analytics;
-#[cfg(feature = "analytics")]
 pub(crate) mod applications;
-#[cfg(feature = "vision")]
 mod cameras;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod delivery;
@@ -26,7 +24,6 @@ pub(crate) mod standalone;
 mod status_reporter;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod stream;
-#[cfg(all(feature = "vision", feature = "kubernetes"))]
+#[cfg(feature = "kubernetes")]
 pub(crate) mod video;
-#[cfg(feature = "vision")]
 mod video_tasks;

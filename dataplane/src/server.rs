@@ -23,7 +23,7 @@ use tokio::sync::{Notify, Semaphore, oneshot};
 use crate::accounts::Accounts;
 use crate::services;
 use crate::tls::EndpointTls;
-#[cfg(all(feature = "analytics", feature = "kubernetes"))]
+#[cfg(feature = "kubernetes")]
 pub(crate) use dashboard::Dashboards;
 use endpoint::Endpoint;
 pub(crate) use local_clients::{LocalClients, host_name};
@@ -37,7 +37,7 @@ use unread_body::IncomingBody;
 use video::VideoEndpoint;
 
 mod body;
-#[cfg(all(feature = "analytics", feature = "kubernetes"))]
+#[cfg(feature = "kubernetes")]
 mod dashboard;
 mod endpoint;
 mod local_clients;
@@ -75,7 +75,7 @@ pub(crate) struct ServerOptions {
     pub(crate) registry: Arc<Registry>,
     pub(crate) channels: Channels,
     /// `None` if there are no applications on Apache Flink.
-    #[cfg(all(feature = "analytics", feature = "kubernetes"))]
+    #[cfg(feature = "kubernetes")]
     pub(crate) dashboards: Option<Dashboards>,
 }
 
@@ -269,7 +269,7 @@ impl Server {
                 plain(StatusCode::OK, "ok\n")
             }
             (&Method::GET, "/readyz") => plain(StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
-            #[cfg(all(feature = "analytics", feature = "kubernetes"))]
+            #[cfg(feature = "kubernetes")]
             _ if path.starts_with(dashboard::PATH) => match &self.options.dashboards {
                 Some(dashboards) => dashboards.respond(request).await,
                 None => plain(StatusCode::NOT_FOUND, "There are no dashboards here.\n"),

@@ -14,12 +14,10 @@ use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
 use intake::{DeliveryErrors, SourceIntake};
 use own_streams::OwnStreams;
 
-#[cfg(feature = "analytics")]
 pub(crate) mod analytics;
 pub(crate) mod buckets;
 pub(crate) mod intake;
 pub(crate) mod own_streams;
-#[cfg(feature = "analytics")]
 pub(crate) mod tables;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod video;
@@ -31,11 +29,9 @@ const SERVICES: &[(&Declaration, Build)] = &[
     (&streams_api::DECLARATION, |_, account| Arc::new(account.streams.clone())),
     (&firehose_api::DECLARATION, |shared, account| Arc::new(firehose(shared, account))),
     (&video_api::DECLARATION, |_, account| Arc::new(account.video.clone())),
-    #[cfg(feature = "analytics")]
     (&analytics_api::DECLARATION, |shared, account| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION, shared, account))
     }),
-    #[cfg(feature = "analytics")]
     (&analytics_api::DECLARATION_V1, |shared, account| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION_V1, shared, account))
     }),
@@ -101,13 +97,11 @@ pub(crate) struct Account {
     pub(crate) delivery_errors: DeliveryErrors,
     /// The current error of each delivery stream.
     pub(crate) delivery_error: DeliveryError,
-    #[cfg(feature = "analytics")]
     pub(crate) applications: AccountApplications,
     pub(crate) video: video_api::VideoService,
 }
 
 /// The analytics applications of an account.
-#[cfg(feature = "analytics")]
 pub(crate) struct AccountApplications {
     pub(crate) catalog: Arc<application_catalog::ApplicationCatalog>,
     pub(crate) status: analytics_api::ApplicationStatus,
@@ -120,7 +114,6 @@ pub(crate) struct AccountApplications {
     pub(crate) samples: Arc<dyn analytics_api::Samples>,
 }
 
-#[cfg(feature = "analytics")]
 impl AccountApplications {
     fn service(
         &self,

@@ -12,7 +12,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-#[cfg(feature = "analytics")]
 use catalog_kube::{Applications, Snapshots};
 use catalog_kube::{DeliveryStreams, SignalingChannels, Streams, VideoStreams};
 use prometheus_client::registry::Registry;
@@ -26,7 +25,6 @@ use crate::host;
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::route;
 use crate::roles::stream::read_keys;
-#[cfg(feature = "analytics")]
 use crate::server::Dashboards;
 use crate::server::{Channels, Gateways, Server, ServerOptions};
 use crate::services::Shared;
@@ -62,10 +60,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         VideoStreams::start(client.clone(), None, copy("video-streams.json")).await?;
     let (channels, _watching_channels) =
         SignalingChannels::start(client.clone(), None, copy("signaling-channels.json")).await?;
-    #[cfg(feature = "analytics")]
     let (applications, _watching_applications) =
         Applications::start(client.clone(), None, copy("applications.json")).await?;
-    #[cfg(feature = "analytics")]
     let (snapshots, _watching_snapshots) =
         Snapshots::start(client.clone(), None, copy("snapshots.json")).await?;
 
@@ -73,7 +69,6 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let load_counters = LoadCounters::default();
     let (shards, routes) = route::start(Arc::clone(&streams), Arc::clone(&node_tls));
     load_report::start(load_counters.clone(), routes);
-    #[cfg(feature = "analytics")]
     let dashboards = Dashboards::new(Arc::clone(&keys), &args.video_endpoint);
     let rooms = SignalingRooms::default();
     let gateways = match args.namespace.as_deref().zip(args.pod.as_deref()) {
@@ -92,11 +87,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
-        #[cfg(feature = "analytics")]
         applications,
-        #[cfg(feature = "analytics")]
         snapshots,
-        #[cfg(feature = "analytics")]
         dashboards: dashboards.clone(),
         shared: Shared {
             shards,
@@ -123,7 +115,6 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,
-        #[cfg(feature = "analytics")]
         dashboards: Some(dashboards),
     });
     let stopped = host::stop_signal()?;

@@ -24,7 +24,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-#[cfg(feature = "analytics")]
 use application_catalog::{ApplicationCatalog, LocalApplicationCatalog};
 use auth::{Authenticator, Caller, CredentialsFile};
 use aws_service::Identity;
@@ -45,18 +44,14 @@ use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::host;
-#[cfg(feature = "analytics")]
 use crate::roles::applications::{Applications, RunningApplications};
 use crate::roles::engine::{self, EngineSettings};
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
 use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
-#[cfg(feature = "analytics")]
 use crate::services::AccountApplications;
-#[cfg(feature = "analytics")]
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
-#[cfg(feature = "analytics")]
 use crate::services::own_streams::OwnStreams;
 use crate::services::{Account, DeliveryParts, Services, Shared};
 use crate::tls::EndpointTls;
@@ -64,17 +59,14 @@ use deliveries::Deliveries;
 use reconcile::Reconciler;
 use videos::{DataEndpoint, Videos};
 
-#[cfg(feature = "analytics")]
 mod applications;
 mod deliveries;
 mod inventory;
 mod manifests;
 mod ondemand;
-#[cfg(feature = "analytics")]
 mod progress_reports;
 mod reconcile;
 mod secrets;
-#[cfg(feature = "vision")]
 mod video_tasks;
 mod videos;
 
@@ -117,7 +109,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let catalog = Arc::new(LocalCatalog::open(&args.data_dir.join("catalog"))?);
     let deliveries = Arc::new(LocalDeliveryCatalog::open(&args.data_dir.join("delivery-streams"))?);
     let sources = Arc::new(LocalCatalog::open(&args.data_dir.join("delivery-sources"))?);
-    #[cfg(feature = "analytics")]
     let applications =
         Arc::new(LocalApplicationCatalog::open(&args.data_dir.join("applications"))?);
     let (engine, _) = engine::start(
@@ -158,9 +149,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     };
     let context =
         shared.delivery(account, streams.clone(), Arc::clone(&catalog) as Arc<dyn Catalog>, parts);
-    #[cfg(feature = "vision")]
     let video_environment = context.environment();
-    #[cfg(feature = "analytics")]
     let analytics_context = analytics_runner::Context {
         catalog: Arc::clone(&catalog) as Arc<dyn Catalog>,
         sources: Arc::clone(&sources) as Arc<dyn Catalog>,
@@ -178,7 +167,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         region: args.region.clone(),
         account: args.account_id.clone(),
     };
-    #[cfg(feature = "analytics")]
     let running_applications = RunningApplications::default();
     let delivery_errors = DeliveryErrors::default();
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
@@ -210,7 +198,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             let failure = || Some(statuses.of(&stream.name).failure()?.message);
             invalid.get(stream.uid).or_else(failure)
         }),
-        #[cfg(feature = "analytics")]
         applications: AccountApplications {
             catalog: Arc::clone(&applications) as Arc<ApplicationCatalog>,
             status: {
@@ -289,7 +276,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     if !deliveries::wait_until_serving(&deliveries, &sources, &keys).await {
         tracing::warn!("some delivery streams do not accept records yet");
     }
-    #[cfg(feature = "analytics")]
     let (applied, applications) = {
         let directory = args.data_dir.join("analytics");
         let lines = applications::apply(&*applications, wanted.applications, &directory).await?;
@@ -303,7 +289,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             applications::start(applications, running, &args.data_dir).await,
         )
     };
-    #[cfg(feature = "vision")]
     let video_tasks = video_tasks::start(
         Arc::clone(&videos.catalog),
         video_analysis::Context {
@@ -330,7 +315,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,
-        #[cfg(all(feature = "analytics", feature = "kubernetes"))]
+        #[cfg(feature = "kubernetes")]
         dashboards: None,
     });
     // From here on, a stop signal causes an orderly shutdown. Before, it ends the process at once.
@@ -341,9 +326,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
 
     tracing::info!("stopping");
     scaling.abort();
-    #[cfg(feature = "vision")]
     video_tasks.stop().await;
-    #[cfg(feature = "analytics")]
     applications.stop().await;
     delivering.stop().await;
     reconciling.iter().for_each(tokio::task::JoinHandle::abort);

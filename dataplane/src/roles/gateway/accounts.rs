@@ -6,7 +6,6 @@ use std::sync::{Arc, PoisonError, RwLock};
 use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::Authorizer;
-#[cfg(feature = "analytics")]
 use catalog_kube::{ApplicationNamespace, SnapshotNamespace};
 use catalog_kube::{
     ChannelNamespace, DeliveryNamespace, DeliveryStreams, NamespaceCatalog, SignalingChannels,
@@ -18,9 +17,7 @@ use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoService};
 use super::access_reviews::{AccessReviews, FindResource};
 use crate::accounts::Accounts;
 use crate::roles::secrets;
-#[cfg(feature = "analytics")]
 use crate::services::AccountApplications;
-#[cfg(feature = "analytics")]
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
 use crate::services::{Account, Services, Shared, video};
@@ -35,11 +32,8 @@ pub(super) struct AccountsOptions {
     pub(super) channels: Arc<SignalingChannels>,
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
-    #[cfg(feature = "analytics")]
     pub(super) applications: Arc<catalog_kube::Applications>,
-    #[cfg(feature = "analytics")]
     pub(super) snapshots: Arc<catalog_kube::Snapshots>,
-    #[cfg(feature = "analytics")]
     pub(super) dashboards: crate::server::Dashboards,
     pub(super) shared: Shared,
     pub(super) client: kube::Client,
@@ -114,7 +108,6 @@ impl Namespaces {
             delivery_streams: Arc::new(DeliveryNamespace::new(deliveries(), namespace)),
             delivery_errors: DeliveryErrors::default(),
             delivery_error: Arc::new(move |stream| errors.last_error(&of, &stream.name)),
-            #[cfg(feature = "analytics")]
             applications: self.applications(namespace),
             video: video::of_namespace(
                 shared,
@@ -141,9 +134,7 @@ impl Namespaces {
     fn find_resource(&self, namespace: &str) -> FindResource {
         let (streams, deliveries) =
             (Arc::clone(&self.options.streams), Arc::clone(&self.options.deliveries));
-        #[cfg(feature = "analytics")]
         let applications = Arc::clone(&self.options.applications);
-        #[cfg(feature = "analytics")]
         let snapshots = Arc::clone(&self.options.snapshots);
         let videos = Arc::clone(&self.options.videos);
         let channels = Arc::clone(&self.options.channels);
@@ -152,15 +143,12 @@ impl Namespaces {
             "streams" => streams.resource_name(&namespace, name),
             "videostreams" => videos.resource_name(&namespace, name),
             "signalingchannels" => channels.resource_name(&namespace, name),
-            #[cfg(feature = "analytics")]
             "analyticsapps" => applications.resource_name(&namespace, name),
-            #[cfg(feature = "analytics")]
             "analyticssnapshots" => snapshots.resource_name(&namespace, name),
             _ => deliveries.resource_name(&namespace, name),
         })
     }
 
-    #[cfg(feature = "analytics")]
     fn applications(&self, namespace: &str) -> AccountApplications {
         let AccountsOptions { streams, deliveries, applications, shared, .. } = &self.options;
         let sources = SourceStreams::new(Arc::clone(streams), Arc::clone(deliveries), namespace);

@@ -25,7 +25,6 @@ const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
 pub(super) struct DesiredResources {
     pub(super) streams: Vec<ValidStream>,
     pub(super) deliveries: Vec<DeliveryStreamResource>,
-    #[cfg(feature = "analytics")]
     pub(super) applications: Vec<resources::AnalyticsApp>,
     pub(super) videos: Vec<resources::VideoStream>,
     pub(super) channels: Vec<resources::SignalingChannel>,
@@ -74,7 +73,6 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
             }
         }
     }
-    #[cfg(feature = "analytics")]
     errors.extend(super::applications::missing_entries(&wanted.applications, &wanted.config_maps));
     if errors.is_empty() {
         return Ok(wanted);
@@ -114,7 +112,6 @@ impl DesiredResources {
                 let entries = texts.chain(data.map(|(key, data)| (key, data.0)));
                 self.config_maps.extend(entries.map(|(key, data)| ((name.clone(), key), data)));
             }
-            #[cfg(feature = "analytics")]
             Manifest::AnalyticsApp(app) => {
                 let name = app.metadata.name.as_deref().unwrap_or_default();
                 let resource = format!("analyticsapp/{name}");
@@ -131,11 +128,6 @@ impl DesiredResources {
                 }
                 super::applications::check(&app)?;
                 self.applications.push(*app);
-            }
-            #[cfg(not(feature = "analytics"))]
-            Manifest::AnalyticsApp(_) => {
-                let what = "this build of leat runs no applications: build it with the feature \"analytics\", which is on by default";
-                return Err(vec![SpecError { field: "kind".into(), what: what.to_owned() }]);
             }
             Manifest::AnalyticsSnapshot(_) => {
                 let what = "is for Apache Flink on Kubernetes; here, set snapshots.take in the application";

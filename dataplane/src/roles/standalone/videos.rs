@@ -251,25 +251,6 @@ pub(super) async fn apply_channels(
 /// All errors of the resource, and its fields that this version does not implement.
 pub(super) fn check(stream: &VideoStreamResource) -> Result<(), Vec<SpecError>> {
     validate_video_stream(stream)?;
-    let errors = unsupported_video_fields(&stream.spec).into_iter();
-    #[cfg(not(feature = "vision"))]
-    let errors = errors.chain(missing_feature(&stream.spec));
-    let errors: Vec<SpecError> = errors.collect();
+    let errors = unsupported_video_fields(&stream.spec);
     if errors.is_empty() { Ok(()) } else { Err(errors) }
-}
-
-/// The fields that need cameras or decoders.
-#[cfg(not(feature = "vision"))]
-fn missing_feature(spec: &VideoStreamSpec) -> impl Iterator<Item = SpecError> {
-    let fields = [
-        ("spec.ingest", spec.ingest.is_some()),
-        ("spec.detectors", spec.detectors.is_some()),
-        ("spec.notifications", spec.notifications.is_some()),
-        ("spec.warmStorage", spec.warm_storage.is_some()),
-        ("spec.imageGeneration", spec.image_generation.is_some()),
-    ];
-    fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| SpecError {
-        field: field.into(),
-        what: "this build of leat lacks the feature \"vision\", which is on by default".to_owned(),
-    })
 }

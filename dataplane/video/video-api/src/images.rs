@@ -1,34 +1,15 @@
-//! Images of stored fragments. Builds without the feature `images` have no decoders.
+//! Images of stored fragments.
 
 use aws_protocol::ApiError;
-#[cfg(feature = "images")]
 pub(crate) use pictures::{ImageFormat, ImageSettings};
 
 use crate::service::VideoService;
 use crate::store::{FragmentStore, Indexed};
 
-#[cfg(feature = "images")]
 mod footage;
-
-#[cfg(not(feature = "images"))]
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum ImageFormat {
-    Jpeg(#[expect(dead_code, reason = "no decoder reads it")] u8),
-    Png,
-}
-
-#[cfg(not(feature = "images"))]
-#[derive(Clone, Copy, Debug)]
-#[expect(dead_code, reason = "no decoder reads it")]
-pub(crate) struct ImageSettings {
-    pub(crate) format: ImageFormat,
-    pub(crate) width: Option<usize>,
-    pub(crate) height: Option<usize>,
-}
 
 impl VideoService {
     /// Makes an image for each time, in milliseconds after the start of the fragment.
-    #[cfg(feature = "images")]
     pub(crate) async fn images(
         &self,
         store: &FragmentStore,
@@ -59,19 +40,5 @@ impl VideoService {
                 vec![None; count]
             }
         })
-    }
-
-    #[cfg(not(feature = "images"))]
-    #[expect(clippy::unused_async, reason = "the same signature as with decoders")]
-    pub(crate) async fn images(
-        &self,
-        _: &FragmentStore,
-        _: &Indexed,
-        _: Vec<i64>,
-        _: ImageSettings,
-    ) -> Result<Vec<Option<Vec<u8>>>, ApiError> {
-        Err(aws_service::invalid_argument(
-            "This build of Leat cannot decode video. Install it with its default features.",
-        ))
     }
 }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// The requests for images that decode at a time.
-#[cfg(feature = "images")]
 const DECODING_MAX: usize = 2;
 
 /// Clones share the memory.
@@ -16,7 +15,6 @@ const DECODING_MAX: usize = 2;
 pub struct VideoMemory {
     fragments: Budget,
     pieces: Budget,
-    #[cfg(feature = "images")]
     decoding: Arc<Semaphore>,
 }
 
@@ -27,7 +25,6 @@ impl VideoMemory {
         VideoMemory {
             fragments: Budget::new(kib),
             pieces: Budget::new(kib),
-            #[cfg(feature = "images")]
             decoding: Arc::new(Semaphore::new(DECODING_MAX)),
         }
     }
@@ -38,7 +35,6 @@ impl VideoMemory {
     }
 
     /// Waits until few enough requests decode.
-    #[cfg(feature = "images")]
     pub(crate) async fn decoding(&self) -> OwnedSemaphorePermit {
         let permit = Arc::clone(&self.decoding).acquire_owned().await;
         permit.expect("the semaphore is never closed")

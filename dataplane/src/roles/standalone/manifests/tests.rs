@@ -140,7 +140,6 @@ fn a_resource_that_the_files_have_twice_is_warned_of() {
     assert_eq!(warnings(&stream, &resource("VideoStream", "name: a", "spec: {}")), "");
 }
 
-#[cfg(all(feature = "analytics", feature = "vision"))]
 #[test]
 fn each_example_is_accepted_or_its_first_line_says_why_not() {
     let examples = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../crds/examples");

@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use aws_protocol::ApiError;
 use aws_protocol::shapes::{Mapping, Nested, OneOf, TextRule, Within, shapes};
-use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission, invalid_argument};
 use resources::analytics_app::S3Location;
 use resources::video_stream::{ImageFormat, ImageGeneration, ImageSelectorType};
 use serde_json::{Value, json};
 use video_catalog::VideoStream;
 
-use super::get_images::{CLOCKS, jpeg_quality};
-use super::{check_request, reference};
 use crate::errors::no_retention;
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME};
+use super::{check_request, reference};
+use super::get_images::{CLOCKS, jpeg_quality};
 
 static URI: TextRule = TextRule::like(1, 255, "s3://[a-z0-9][a-z0-9.-]{2,62}(/.*)?");
 static REGION: TextRule = TextRule::like(1, 64, "[a-z0-9-]+");
@@ -63,10 +63,6 @@ pub(crate) async fn run(
     stream: Arc<VideoStream>,
     wanted: Option<ImageGeneration>,
 ) -> Result<Body<Value>, ApiError> {
-    if wanted.is_some() && !cfg!(feature = "images") {
-        let why = "This build of Leat makes no images: install it without --no-default-features.";
-        return Err(ApiError::new(ErrorCode::UnsupportedOperationException, why));
-    }
     let update = |stream: &mut VideoStream| {
         if wanted.is_some() && stream.retention_hours() == 0 {
             return Err(no_retention());

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, TextRule, shapes};
-use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission, invalid_argument};
 use http::Uri;
 use model::StreamName;
@@ -12,11 +12,11 @@ use resources::video_stream::{Notifications, VideoStreamSpec, Webhook};
 use serde_json::{Value, json};
 use video_catalog::VideoStream;
 
-use super::{check_request, reference};
 use crate::errors::no_retention;
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME};
+use super::{check_request, reference};
 
 static URI: TextRule = TextRule::any(1, 255);
 
@@ -80,11 +80,6 @@ pub(crate) async fn run(
     stream: Arc<VideoStream>,
     wanted: Option<Wanted>,
 ) -> Result<Body<Value>, ApiError> {
-    if wanted.is_some() && !cfg!(feature = "images") {
-        let why =
-            "This build of Leat sends no notifications: install it without --no-default-features.";
-        return Err(ApiError::new(ErrorCode::UnsupportedOperationException, why));
-    }
     let update = |stream: &mut VideoStream| {
         if wanted.is_some() && stream.retention_hours() == 0 {
             return Err(no_retention());
