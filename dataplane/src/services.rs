@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use aws_service::{Authorizer, Declaration, Identity, Service};
 use catalog::Catalog;
-use delivery_catalog::DeliveryCatalog;
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
+use resource_catalog::DeliveryCatalog;
 use shard::Shards;
 use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
 
@@ -103,13 +103,13 @@ pub(crate) struct Account {
 
 /// The analytics applications of an account.
 pub(crate) struct AccountApplications {
-    pub(crate) catalog: Arc<application_catalog::ApplicationCatalog>,
+    pub(crate) catalog: Arc<resource_catalog::ApplicationCatalog>,
     pub(crate) status: analytics_api::ApplicationStatus,
     pub(crate) error: analytics_api::ApplicationError,
     pub(crate) snapshots: analytics_api::SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub(crate) flink: Option<analytics_api::FlinkState>,
-    pub(crate) enhanced_snapshots: Option<Arc<application_catalog::SnapshotCatalog>>,
+    pub(crate) enhanced_snapshots: Option<Arc<resource_catalog::SnapshotCatalog>>,
     pub(crate) dashboard: Option<analytics_api::DashboardLink>,
     pub(crate) samples: Arc<dyn analytics_api::Samples>,
 }

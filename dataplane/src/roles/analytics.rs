@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 
 use analytics_runner::{ReferenceTables, ReportedProgress, TableData};
 use anyhow::Context as _;
-use application_catalog::Application;
 use bytes::Bytes;
 use catalog::Catalog;
 use catalog_kube::{
@@ -23,6 +22,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{Api, Client};
 use node_config::{ADMIN_PORT, NodeConfig};
 use prometheus_client::registry::Registry;
+use resource_catalog::Application;
 use resource_rules::{names, secret_names};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, ReferenceDataSource};

@@ -8,9 +8,9 @@ use analytics_runner::{
     AppFiles, Context, ReportedProgress, Running, Settings, SnapshotSettings, Stage, Status,
     StatusReader, check_app,
 };
-use application_catalog::Application;
 use futures_util::future::join_all;
 use model::{StreamUid, UnixMillis};
+use resource_catalog::Application;
 use resource_rules::SpecError;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime, SqlSnapshot};
 use tokio::task::block_in_place;

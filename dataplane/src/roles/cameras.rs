@@ -9,12 +9,12 @@ use camera::{Camera, CameraError, CameraSettings, Credentials, Omission, Transpo
 use connectors::{MissingSecret, Secrets};
 use futures_util::future::join_all;
 use model::{Clock, StreamUid, SystemClock, UnixMillis};
+use resource_catalog::VideoStream;
 use resources::pods::SecretRef;
 use resources::video_stream::{Rtsp, RtspTransport};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use video_api::{Progress, VideoService};
-use video_catalog::VideoStream;
 
 /// The pause after a failed connection. It doubles up to the maximum until media arrives.
 const PAUSE_MIN: Duration = Duration::from_secs(1);

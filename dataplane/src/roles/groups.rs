@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use delivery::{Context, Group, SetupError, Source};
-use delivery_catalog::DeliveryStream;
 use futures_util::future::join_all;
 use model::StreamUid;
+use resource_catalog::DeliveryStream;
 use resource_rules::delivery::destination_version_hash;
 use tokio::task::JoinHandle;
 

@@ -24,21 +24,22 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-use application_catalog::{ApplicationCatalog, LocalApplicationCatalog};
 use auth::{Authenticator, Caller, CredentialsFile};
 use aws_service::Identity;
 use catalog::{Catalog, Entries, LocalCatalog};
-use delivery_catalog::{DeliveryCatalog, LocalDeliveryCatalog};
 use encryption::MasterKeys;
 use model::Clock;
 use prometheus_client::registry::Registry;
+use resource_catalog::{
+    ApplicationCatalog, DeliveryCatalog, LocalApplicationCatalog, LocalChannelCatalog,
+    LocalDeliveryCatalog, LocalVideoCatalog,
+};
 use shard::Shards;
 use storage::crashsafe;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
 use video_api::SignalingOptions;
-use video_catalog::{LocalChannelCatalog, LocalVideoCatalog};
 
 use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
@@ -49,11 +50,10 @@ use crate::roles::engine::{self, EngineSettings};
 use crate::roles::retention_clock::RetentionClock;
 use crate::roles::shard_manager::ShardManager;
 use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
-use crate::services::AccountApplications;
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
 use crate::services::own_streams::OwnStreams;
-use crate::services::{Account, DeliveryParts, Services, Shared};
+use crate::services::{Account, AccountApplications, DeliveryParts, Services, Shared};
 use crate::tls::EndpointTls;
 use deliveries::Deliveries;
 use reconcile::Reconciler;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use model::StreamUid;
+use resource_catalog::VideoStream;
 use resources::video_stream::VideoStreamSpec;
 use video_analysis::{Analysis, Context, Status, forget_removed, is_analysed};
-use video_catalog::VideoStream;
 
 use crate::roles::cameras::Cameras;
 

@@ -5,9 +5,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use aws_protocol::{ApiError, Blob, ErrorCode};
 use bytes::Bytes;
-use delivery_catalog::DeliveryStream;
 use firehose_api::{Intake, PutError, PutResults, RecordId};
 use model::{HashKey, StreamUid};
+use resource_catalog::DeliveryStream;
 use streams_api::{NewRecord, StreamsService};
 
 /// Writes records to the stream with the name of the delivery stream.

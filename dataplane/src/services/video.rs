@@ -4,9 +4,9 @@ use std::sync::{Arc, LazyLock};
 
 use aws_service::{Authorizer, Identity};
 use catalog_kube::{MediaStreams, Streams, VideoNamespace, VideoStreams};
+use resource_catalog::SessionKey;
 use resource_rules::names::account_id;
 use video_api::{Buckets, VideoMemory, VideoOptions, VideoService};
-use video_catalog::SessionKey;
 
 use crate::budgets::Budgets;
 use crate::services::Shared;

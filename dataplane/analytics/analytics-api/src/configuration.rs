@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::shapes;
 use aws_service::{Identity, invalid_argument};
+use resource_catalog::Application;
 use resource_rules::names;
 use resources::analytics_app::SqlApp;
 use serde::Serialize;

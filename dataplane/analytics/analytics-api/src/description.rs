@@ -1,8 +1,8 @@
 //! `ApplicationDetail` and `ApplicationSummary`, with the members of both versions of the API.
 
-use application_catalog::Application;
 use aws_protocol::Timestamp;
 use aws_service::Identity;
+use resource_catalog::Application;
 use resources::analytics_app::{FlinkApp, SqlDialect};
 use serde::Serialize;
 use serde_json::Value;

@@ -7,11 +7,11 @@ pub(crate) mod target;
 
 use std::sync::Arc;
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::shapes::{OneOf, TextRule, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Identity, invalid_argument};
 use model::StreamName;
+use resource_catalog::EnhancedSnapshot;
 use resources::analytics_snapshot::{BucketDirectory, SnapshotPhase};
 use resources::{AnalyticsSnapshot, AnalyticsSnapshotSpec, AnalyticsSnapshotStatus};
 

@@ -1,8 +1,8 @@
 //! Errors that only this service returns.
 
-use application_catalog::Application;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::ResourceKind;
+use resource_catalog::Application;
 use resource_rules::SpecError;
 
 /// The name of an application in error messages.

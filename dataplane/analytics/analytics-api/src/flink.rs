@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, Within, shapes};
 use aws_service::invalid_argument;
+use resource_catalog::Application;
 use resource_rules::pending_restore;
 use resources::analytics_app::{
     AnalyticsAppSpec, Autoscaling, FlinkApp, FlinkJar, FlinkStatus, LogLevel, MetricsLevel,

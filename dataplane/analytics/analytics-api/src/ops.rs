@@ -48,12 +48,12 @@ mod snapshots;
 mod tagged;
 mod tags;
 
-use application_catalog::Application;
 use aws_protocol::shapes::{Checks, Shape};
 use aws_protocol::{ApiError, Declaration};
 use aws_service::{
     Authorizer, Identity, Refresh, Request, RunningOperation, Service, invalid_argument, operations,
 };
+use resource_catalog::Application;
 use serde_json::{Value, json};
 
 pub(crate) use self::operations::timestamp;

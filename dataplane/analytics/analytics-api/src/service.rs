@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use application_catalog::{Application, ApplicationCatalog, EnhancedSnapshot, SnapshotCatalog};
 use aws_protocol::{ApiError, Declaration};
 use aws_service::{Authorizer, Changes, Identity};
 use model::{Clock, StreamName, UnixMillis};
+use resource_catalog::{Application, ApplicationCatalog, EnhancedSnapshot, SnapshotCatalog};
 use resource_rules::{SpecError, validate_analytics_app};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus, Runtime, SqlSnapshot};

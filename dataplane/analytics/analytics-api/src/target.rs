@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_service::{AdditionalPermission, Identity, ResourceType, Target, invalid_argument};
 use model::StreamName;
+use resource_catalog::Application;
 
 use crate::errors::APPLICATION;
 use crate::service::AnalyticsService;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use connectors::{Environment, Store, Transformer};
 use consumer::{ConsumerNames, ReaderOptions, Start};
 use conversion_settings::FileFormat;
-use delivery_catalog::DeliveryStream;
 use delivery_core::objects::{Naming, Template};
 use processing::Processor;
 use processing::lambda::{Envelope, Sender};
+use resource_catalog::DeliveryStream;
 use resource_rules::delivery::{
     Bucket, DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings,
     SourceSettings, StartingPoint, TransformSettings,

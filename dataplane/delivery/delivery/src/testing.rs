@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use connectors::testing::{NOW, StoppedClock, record};
 use connectors::{ObjectMetadata, Opening, Putting, Secrets, Store, Stores, object_path};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use delivery_core::objects::Naming;
 use model::StreamUid;
 use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use prometheus_client::registry::Registry;
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 use resource_rules::delivery::Bucket;
 use resources::delivery_stream::{ObjectCompression, Objects};
 

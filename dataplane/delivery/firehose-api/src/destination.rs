@@ -12,7 +12,8 @@ mod splunk;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, Shape, shapes};
-use delivery_catalog::DeliveryStream;
+use aws_service::Identity;
+use resource_catalog::DeliveryStream;
 use resources::delivery_stream::DeliveryStreamSpec;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -22,8 +23,6 @@ use crate::draft::{DescribedStream, Draft};
 use crate::errors::invalid_argument;
 use crate::processing::complete_lambda;
 use crate::source::STREAM_MEMBER;
-use aws_service::Identity;
-
 use extended_s3::ExtendedS3;
 use http::HttpEndpoint;
 use iceberg::Iceberg;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Within, shapes};
-use delivery_catalog::DeliveryStream;
+use aws_service::Identity;
+use resource_catalog::DeliveryStream;
 use resource_rules::delivery::retry_duration;
 use resources::delivery_stream::DeliveryStreamSpec;
 use resources::pods::SecretRef;
@@ -14,7 +15,6 @@ use serde_json::{Value, json};
 
 use crate::errors::invalid_argument;
 use crate::texts::{LOG_GROUP, LOG_STREAM};
-use aws_service::Identity;
 
 /// A delivery stream that a request creates or changes. Members that the request omits stay as they are, and so do
 /// settings that the AWS API does not have.

@@ -2,7 +2,7 @@
 
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{ResourceKind, internal};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 use resource_rules::SpecError;
 
 use crate::intake::PutError;

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::pin::Pin;
 
 use bytes::Bytes;
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 
 /// The id that PutRecord returns for a record.
 #[derive(Clone, Debug, PartialEq, Eq)]

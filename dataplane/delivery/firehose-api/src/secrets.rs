@@ -5,7 +5,7 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, shapes};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 use resources::pods::SecretRef;
 
 use crate::draft::{DescribedStream, Draft};

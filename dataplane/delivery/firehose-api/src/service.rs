@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use aws_protocol::{ApiError, Declaration};
 use aws_service::{Authorizer, Changes, Identity};
-use delivery_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 use model::{Clock, StreamName, UnixMillis};
+use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 
 use crate::errors::{FIREHOSE, status};
 use crate::intake::Intake;

@@ -2,7 +2,7 @@
 
 use aws_protocol::shapes::{Within, shapes};
 use aws_protocol::{ApiError, Timestamp};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 use resources::delivery_stream::{DirectPut, Source, StreamSource};
 use serde::Serialize;
 

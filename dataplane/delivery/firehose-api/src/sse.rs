@@ -2,14 +2,14 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{OneOf, shapes};
-use delivery_catalog::DeliveryStream;
+use aws_service::Identity;
+use resource_catalog::DeliveryStream;
 use resources::Encryption;
 use serde::Serialize;
 
 use crate::errors::{invalid_argument, key_not_found};
 use crate::service::HasKey;
 use crate::texts::SSE_KEY_ARN;
-use aws_service::Identity;
 
 const OWNED: &str = "AWS_OWNED_CMK";
 const MANAGED: &str = "CUSTOMER_MANAGED_CMK";

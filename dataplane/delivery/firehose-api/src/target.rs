@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use aws_protocol::ApiError;
 use aws_service::{AdditionalPermission, Identity, ResourceType, Target};
-use delivery_catalog::DeliveryStream;
 use model::StreamName;
+use resource_catalog::DeliveryStream;
 
 use crate::errors::FIREHOSE;
 use crate::service::FirehoseService;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use application_catalog::Application;
 use kube::ResourceExt;
 use model::{StreamName, StreamUid, UnixMillis};
+use resource_catalog::Application;
 use resource_rules::{application_version, names, requested_version};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, FlinkStatus};

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use kube::{Resource, ResourceExt};
 use model::UnixMillis;
+use resource_catalog::SignalingChannel as CatalogChannel;
 use resource_rules::names;
 use resources::{SignalingChannel, SignalingChannelSpec};
-use video_catalog::SignalingChannel as CatalogChannel;
 
 use crate::aws_only;
 use crate::cache::{CatalogResource, ResourceEdit};

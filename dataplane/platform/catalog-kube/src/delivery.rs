@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use catalog::{Account, Catalog, Change, ChangeError, Entries, Stream as CatalogStream};
-use delivery_catalog::{DeliveryPhase, DeliveryStream as CatalogDeliveryStream};
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use model::{StreamName, StreamUid, UnixMillis};
+use resource_catalog::{DeliveryPhase, DeliveryStream as CatalogDeliveryStream};
 use resource_rules::delivery::destination_version;
 use resource_rules::names;
 use resources::{DeliveryStream, Stream};

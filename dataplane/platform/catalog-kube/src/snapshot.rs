@@ -1,6 +1,6 @@
 //! The enhanced snapshots of the cluster.
 
-use application_catalog::EnhancedSnapshot;
+use resource_catalog::EnhancedSnapshot;
 use resource_rules::names;
 use resources::AnalyticsSnapshot;
 

@@ -7,10 +7,10 @@ use catalog::{Change, ChangeError, Entries, Stream as CatalogStream};
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::{Resource, ResourceExt};
 use model::{StreamName, StreamUid, UnixMillis};
+use resource_catalog::{SessionKey, VideoStream as CatalogVideoStream};
 use resource_rules::names;
 use resources::{Stream, VideoStream};
 use tokio::sync::watch;
-use video_catalog::{SessionKey, VideoStream as CatalogVideoStream};
 
 use crate::aws_only;
 use crate::cache::{CatalogResource, ResourceCache, ResourceEdit};

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use analytics_runner::{AppFiles, ReferenceTables, TableData};
-use application_catalog::{Application, ApplicationCatalog, LocalApplicationCatalog};
 use catalog::{ChangeError, Entries};
 use connectors::Stores;
 use model::{Clock, StreamName, StreamUid, SystemClock};
+use resource_catalog::{Application, ApplicationCatalog, LocalApplicationCatalog};
 use resource_rules::{SpecError, application_version_hash, validate_analytics_app};
 use resources::AnalyticsApp;
 use resources::analytics_app::ReferenceDataSource;

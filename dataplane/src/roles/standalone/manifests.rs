@@ -8,9 +8,9 @@ use anyhow::{Context, bail};
 use catalog::{
     Catalog, ChangeError, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric, Stream,
 };
-use delivery_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamName, StreamUid, SystemClock};
+use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use analytics_runner::ReportedProgress;
-use application_catalog::Application;
+use resource_catalog::Application;
 use storage::crashsafe;
 use tokio::task::block_in_place;
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use catalog::Entries;
 use connectors::{MissingSecret, Secrets};
-use delivery_catalog::{DeliveryStream, LocalDeliveryCatalog};
 use k8s_openapi::api::core::v1::Secret;
+use resource_catalog::{DeliveryStream, LocalDeliveryCatalog};
 use resources::pods::SecretRef;
 
 /// The entries of the Secrets in manifest files, by the names of Secret and entry, and the secrets of delivery streams.

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Entries;
+use resource_catalog::LocalVideoCatalog;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use video_analysis::Context;
-use video_catalog::LocalVideoCatalog;
 
 use crate::roles::video_tasks::VideoTasks;
 

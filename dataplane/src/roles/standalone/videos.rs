@@ -9,15 +9,15 @@ use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
 use connectors::Stores;
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, StreamName, StreamUid, SystemClock};
+use resource_catalog::{
+    LocalChannelCatalog, LocalVideoCatalog, SessionKey, SignalingChannel, VideoStream,
+};
 use resource_rules::{SpecError, unsupported_video_fields, validate_video_stream};
 use resources::video_stream::VideoStreamSpec;
 use resources::{SignalingChannel as SignalingChannelResource, VideoStream as VideoStreamResource};
 use shard::Shards;
 use tokio::task::JoinHandle;
 use video_api::{VideoOptions, VideoService};
-use video_catalog::{
-    LocalChannelCatalog, LocalVideoCatalog, SessionKey, SignalingChannel, VideoStream,
-};
 
 use super::deliveries::master_key;
 use crate::args::StandaloneArgs;
@@ -69,7 +69,7 @@ impl Videos {
     ) -> VideoService {
         let keys = Arc::clone(&self.keys);
         VideoService::new(VideoOptions {
-            catalog: Arc::clone(&self.catalog) as Arc<video_catalog::VideoCatalog>,
+            catalog: Arc::clone(&self.catalog) as Arc<resource_catalog::VideoCatalog>,
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
             shards: shards.clone(),
             buckets: Arc::new(BucketReader::of_stores(stores)),

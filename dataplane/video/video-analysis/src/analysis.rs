@@ -3,9 +3,9 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
+use resource_catalog::VideoStream;
 use resources::video_stream::{Detector, VideoStreamSpec};
 use tokio::task::JoinSet;
-use video_catalog::VideoStream;
 use vision::Alerts;
 
 use crate::context::Context;

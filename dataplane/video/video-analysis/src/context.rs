@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use connectors::Environment;
+use resource_catalog::VideoStream;
 use video_api::VideoService;
-use video_catalog::VideoStream;
 
 /// Tells people about an alert of a video stream: its name and its text.
 pub type Announce = Arc<dyn Fn(&VideoStream, &str, &str) + Send + Sync>;

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use connectors::Store;
 use media::Fragment;
+use resource_catalog::VideoStream;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use video_api::{FragmentReaderError, StoredFragment};
-use video_catalog::VideoStream;
 
 use crate::context::Context;
 use crate::detectors::Detectors;

@@ -6,10 +6,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use connectors::{ObjectMetadata, Store, object_path};
 use futures_util::{StreamExt, TryStreamExt};
+use resource_catalog::VideoStream;
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::S3Location;
 use video_api::{ObjectKeys, StoredFragment};
-use video_catalog::VideoStream;
 
 use crate::context::Context;
 

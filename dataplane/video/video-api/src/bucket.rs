@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use resource_catalog::VideoStream;
 use resources::analytics_app::S3Location;
-use video_catalog::VideoStream;
 
 use crate::entry::FragmentEntry;
 use crate::fragment_number::FragmentNumber;

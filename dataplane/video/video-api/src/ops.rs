@@ -53,10 +53,10 @@ use aws_service::{
     Authorizer, Identity, Refresh, Request, RunningOperation, Service, invalid_argument, operations,
 };
 use http::StatusCode;
+use resource_catalog::VideoStream;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use self::edge::{
     list_edge_agent_configurations, missing_edge_configuration, start_edge_configuration_update,

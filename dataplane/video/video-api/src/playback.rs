@@ -16,8 +16,8 @@ use aws_service::MediaReply;
 use http::StatusCode;
 use media::{Codec, Track, mp4, read_tracks};
 use model::Offset;
+use resource_catalog::VideoStream;
 use shard::ReadError;
-use video_catalog::VideoStream;
 
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{codec_error, frame_error, read_error};

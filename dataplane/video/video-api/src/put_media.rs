@@ -12,8 +12,8 @@ use bytes::Bytes;
 use consumer::ReaderError;
 use http::HeaderMap;
 use media::{Event, Limits, MediaError, Refusal, Splitter};
+use resource_catalog::VideoStream;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use video_catalog::VideoStream;
 
 use crate::ack::{self, AckStage};
 use crate::entry::{FragmentEntry, OpenEntry};

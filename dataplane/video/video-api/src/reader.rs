@@ -5,7 +5,7 @@ use std::time::Duration;
 use aws_protocol::ApiError;
 use consumer::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
 use model::{Offset, UnixMillis};
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use crate::entry::FragmentEntry;
 use crate::hold::Hold;

@@ -7,9 +7,9 @@ use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Authorizer, Changes, Identity};
 use catalog::{ChangeError, Entries, Phase, Stream};
 use model::{Clock, StreamName, UnixMillis};
+use resource_catalog::{SessionKey, VideoCatalog, VideoStream};
 use shard::Shards;
 use tokio::sync::{Semaphore, watch};
-use video_catalog::{SessionKey, VideoCatalog, VideoStream};
 
 use crate::bucket::{Buckets, WarmBucket};
 use crate::errors::{VIDEO_STREAM, not_ready};

@@ -7,7 +7,7 @@ use aws_service::{
     AdditionalPermission, Identity, Permission, ResourceType, Target, invalid_argument,
 };
 use model::StreamName;
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use crate::errors::VIDEO_STREAM;
 use crate::service::VideoService;

@@ -1,9 +1,9 @@
 //! Snapshots as the API describes them.
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::Timestamp;
 use aws_service::Identity;
 use model::UnixMillis;
+use resource_catalog::EnhancedSnapshot;
 use resources::analytics_app::FlinkApp;
 use resources::analytics_snapshot::BucketDirectory;
 use serde_json::{Value, json};

@@ -1,9 +1,9 @@
 //! The operations on a snapshot. They follow from its resource, and are not stored.
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::Timestamp;
 use aws_service::Identity;
 use model::UnixMillis;
+use resource_catalog::EnhancedSnapshot;
 use resource_rules::names;
 use resources::analytics_snapshot::{ExportStatus, SnapshotExport};
 use serde_json::{Value, json};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::ApiError;
 use aws_service::{AdditionalPermission, Identity, Permission, Target, invalid_argument};
 use model::StreamName;
+use resource_catalog::EnhancedSnapshot;
 
 use super::arn;
 use crate::errors::SNAPSHOT;

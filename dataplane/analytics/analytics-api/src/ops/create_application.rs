@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use application_catalog::Application;
 use aws_protocol::shapes::{Anything, Counted, Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
 use model::{StreamName, StreamUid};
+use resource_catalog::Application;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, FlinkApp, Runtime, SqlApp};
 use serde::Serialize;
 use serde_json::Value;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use application_catalog::Application;
 use aws_protocol::shapes::{OneOf, Within, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
+use resource_catalog::Application;
 use resources::analytics_app::Runtime;
 use serde_json::{Value, json};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::shapes::shapes;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
+use resource_catalog::Application;
 use resources::analytics_app::FlinkSnapshot;
 use serde_json::{Value, json};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::shapes::{Anything, shapes};
 use aws_protocol::{ApiError, Timestamp};
 use aws_service::{Body, Permission, invalid_argument};
+use resource_catalog::Application;
 use serde_json::{Value, json};
 
 use super::check_request;

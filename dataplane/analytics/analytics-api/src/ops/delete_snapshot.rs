@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::{ApiError, Timestamp};
 use aws_service::{Body, Permission, invalid_argument};
 use catalog::Stored;
+use resource_catalog::EnhancedSnapshot;
 use resources::analytics_snapshot::SnapshotPhase;
 use serde::Deserialize;
 use serde_json::Value;

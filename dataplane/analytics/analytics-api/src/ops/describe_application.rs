@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, shapes};
 use aws_service::{Body, Permission};
+use resource_catalog::Application;
 use serde::Serialize;
 
 use super::check_request;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::shapes;
 use aws_service::{Body, Permission};
+use resource_catalog::EnhancedSnapshot;
 use serde_json::{Value, json};
 
 use super::check_request;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Within, shapes};
 use aws_service::{Body, Permission};
+use resource_catalog::Application;
 use serde_json::Value;
 
 use super::pages::page;

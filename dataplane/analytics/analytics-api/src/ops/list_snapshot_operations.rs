@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::EnhancedSnapshot;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{OneOf, Within, shapes};
 use aws_service::{Body, Permission};
+use resource_catalog::EnhancedSnapshot;
 use serde_json::Value;
 
 use super::check_request;

@@ -1,9 +1,9 @@
 //! The operations of an application on Apache Flink: what the operator reports about starts, stops and changes.
 
-use application_catalog::Application;
 use aws_protocol::{ApiError, ErrorCode, Timestamp};
 use jiff::Timestamp as Time;
 use model::UnixMillis;
+use resource_catalog::Application;
 use resources::analytics_app::{FlinkOperation, FlinkStatus, Runtime};
 use serde_json::{Value, json};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::shapes::{Within, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission, invalid_argument};
+use resource_catalog::Application;
 use resource_rules::{restore_of_run, with_version};
 use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus};
 

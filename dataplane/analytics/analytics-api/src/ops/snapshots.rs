@@ -1,7 +1,7 @@
 //! The snapshots of an application, which several operations share.
 
-use application_catalog::Application;
 use aws_protocol::{ApiError, ErrorCode, Timestamp};
+use resource_catalog::Application;
 use resources::analytics_app::{FlinkSnapshot, SqlSnapshot};
 use serde_json::{Value, json};
 

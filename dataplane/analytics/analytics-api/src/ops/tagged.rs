@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::{Application, EnhancedSnapshot};
 use aws_protocol::ApiError;
 use aws_service::{Identity, Target, invalid_argument};
 use model::StreamName;
+use resource_catalog::{Application, EnhancedSnapshot};
 
 use super::tags::Tags;
 use crate::enhanced_snapshot::name_in;

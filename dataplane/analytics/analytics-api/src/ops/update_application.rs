@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use application_catalog::Application;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Checks, Each, Nested, Shape, Within, shapes};
 use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
+use resource_catalog::Application;
 use resources::analytics_app::{AppState, Runtime};
 use serde::Serialize;
 

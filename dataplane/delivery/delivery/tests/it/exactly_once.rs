@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use delivery_catalog::DeliveryStream;
 use rand::RngExt;
+use resource_catalog::DeliveryStream;
 
 use crate::fixture::{Fixture, UPLOAD_MAX, line};
 

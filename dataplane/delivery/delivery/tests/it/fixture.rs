@@ -11,7 +11,6 @@ use connectors::{
     StreamError, StreamPuts, StreamRecord, Streams,
 };
 use delivery::{Context, Group, Memory, Metrics, Sharing, Source, Statuses};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use model::{
     Boundaries, Clock, ShardId, ShardState, StreamName, StreamUid, SystemClock, UnixMillis,
 };
@@ -19,6 +18,7 @@ use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use prometheus_client::registry::Registry;
 use rand::RngExt;
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 use resource_rules::delivery::Bucket;
 use resources::DeliveryStreamSpec;
 use resources::pods::SecretRef;

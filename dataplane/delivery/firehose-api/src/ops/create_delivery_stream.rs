@@ -4,8 +4,8 @@
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Checks, Counted, Nested, OneOf, Shape, shapes};
 use aws_service::{Body, Permission, invalid_argument};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use model::{StreamName, StreamUid};
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 use resources::delivery_stream::DeliveryStreamSpec;
 use serde::Serialize;
 use serde::de::IgnoredAny;

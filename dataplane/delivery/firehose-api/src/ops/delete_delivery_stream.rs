@@ -6,7 +6,7 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, shapes};
 use aws_service::{Body, Permission};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 
 use super::{Empty, checked_name};
 use crate::errors::{FIREHOSE, status};

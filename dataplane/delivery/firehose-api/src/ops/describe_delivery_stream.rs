@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_protocol::shapes::{Within, shapes};
 use aws_protocol::{ApiError, Timestamp};
 use aws_service::{Body, Identity, Permission};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 use serde::Serialize;
 use serde_json::Value;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Within, shapes};
 use aws_service::{Body, Permission};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 use serde::Serialize;
 
 use super::{checked_name, tags};

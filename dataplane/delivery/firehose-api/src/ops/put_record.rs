@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::Checks;
 use aws_service::{Body, Permission, internal, invalid_argument};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use firehose_records::{PutRecord, Record};
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 use serde::Serialize;
 
 use super::{check_name, parse_name};

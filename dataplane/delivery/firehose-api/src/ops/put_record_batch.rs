@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::shapes::Checks;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Permission, invalid_argument};
-use delivery_catalog::DeliveryStream;
 use firehose_records::{BatchOutput, PutRecordBatch, Record, RecordOutput};
+use resource_catalog::DeliveryStream;
 
 use super::put_record::{check_record, check_takes_records, put};
 use super::{check_name, parse_name};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::shapes;
 use aws_service::{Body, Permission};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 
 use super::{Empty, checked_name};
 use crate::service::FirehoseService;

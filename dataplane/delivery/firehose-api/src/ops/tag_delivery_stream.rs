@@ -5,10 +5,10 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, Nested, shapes};
 use aws_service::{Body, Permission};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 
-use super::tags::Tags;
-use super::{Empty, checked_name, tags};
+use super::tags::{self, Tags};
+use super::{Empty, checked_name};
 use crate::service::FirehoseService;
 use crate::target::{Call, DeliveryStreamTarget};
 use crate::texts::NAME;

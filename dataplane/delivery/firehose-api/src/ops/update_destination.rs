@@ -5,13 +5,13 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Checks, Shape, shapes};
 use aws_service::{Body, Permission, invalid_argument};
-use delivery_catalog::DeliveryStream;
+use resource_catalog::DeliveryStream;
 use resource_rules::secret_names;
 
 use super::create_delivery_stream::validate;
 use super::{Empty, parse_name};
 use crate::destination::{self, DestinationKind, Destinations, ID};
-use crate::errors::{self};
+use crate::errors;
 use crate::service::FirehoseService;
 use crate::target::{Call, DeliveryStreamTarget};
 use crate::texts::{DESTINATION_ID, NAME, VERSION_ID};

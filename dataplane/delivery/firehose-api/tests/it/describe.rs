@@ -1,6 +1,6 @@
 //! Descriptions: AWS's defaults, and delivery streams that `kubectl apply` created.
 
-use delivery_catalog::DeliveryPhase;
+use resource_catalog::DeliveryPhase;
 use resources::delivery_stream::DeliveryStreamSpec;
 use serde_json::{Value, json};
 

@@ -7,9 +7,9 @@ use aws_protocol::Encoding;
 use aws_service::{AccessRequest, Authorizer, Decision, Identity, Reply, Request};
 use bytes::Bytes;
 use catalog::{Change, ChangeError, Entries};
-use delivery_catalog::{DeliveryPhase, DeliveryStream};
 use firehose_api::{FirehoseOptions, FirehoseService, Intake, PutError, PutResults, RecordId};
 use model::{Clock, StreamName, UnixMillis};
+use resource_catalog::{DeliveryPhase, DeliveryStream};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 

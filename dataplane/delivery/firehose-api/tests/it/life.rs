@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use delivery_catalog::DeliveryPhase;
+use resource_catalog::DeliveryPhase;
 use serde_json::{Value, json};
 
 use crate::fixture::{ACCOUNT, Fixture, ListedAccess, ROLE, to_bucket, with};

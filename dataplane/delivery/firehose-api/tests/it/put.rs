@@ -1,8 +1,8 @@
 //! PutRecord and PutRecordBatch.
 
 use base64_simd::STANDARD;
-use delivery_catalog::DeliveryPhase;
 use firehose_api::PutError;
+use resource_catalog::DeliveryPhase;
 use serde_json::{Value, json};
 
 use crate::fixture::{Fixture, ROLE, to_bucket, with};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::shapes::{Within, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::invalid_argument;
+use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
-use video_catalog::SignalingChannel;
 
 use crate::service::VideoService;
 use crate::signaling::target::{ChannelTarget, arn};

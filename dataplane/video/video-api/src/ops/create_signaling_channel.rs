@@ -6,8 +6,8 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, Nested, OneOf, shapes};
 use aws_service::{Body, Permission, invalid_argument};
 use model::StreamName;
+use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
-use video_catalog::SignalingChannel;
 
 use super::channels::Configuration;
 use super::check_request;

@@ -4,10 +4,10 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Within, shapes};
 use aws_service::{Body, Permission, invalid_argument};
 use model::{StreamName, StreamUid};
+use resource_catalog::{SessionKey, VideoStream};
 use resources::Encryption;
 use resources::video_stream::VideoStreamSpec;
 use serde_json::{Value, json};
-use video_catalog::{SessionKey, VideoStream};
 
 use super::tags::{self, Tags};
 use super::{RETENTION_HOURS_MAX, check_request};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use aws_protocol::ApiError;
 use aws_service::{Body, Permission};
+use resource_catalog::VideoStream;
 use resources::video_stream::{ImageFormat, ImageSelectorType};
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use super::describe_stream;
 use super::get_images::INTERVAL_MS_DEFAULT;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use aws_protocol::ApiError;
 use aws_service::{Body, Permission};
+use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
-use video_catalog::SignalingChannel;
 
 use super::describe_signaling_channel;
 use crate::service::VideoService;

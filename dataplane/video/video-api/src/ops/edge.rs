@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
+use resource_catalog::VideoStream;
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use crate::service::VideoService;
 use crate::target::{AllVideoStreams, Call};

@@ -7,7 +7,7 @@ use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{MediaReply, Permission, invalid_argument};
 use media::mp4::{Clip, Sample, samples};
 use media::{Codec, Fragment, Track};
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use super::selector::FragmentSelector;
 use super::{check_request, reference};

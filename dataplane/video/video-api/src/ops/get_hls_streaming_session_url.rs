@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, Within, shapes};
 use aws_service::{Body, Permission};
+use resource_catalog::VideoStream;
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use super::selector::FragmentSelector;
 use super::sessions::{SessionRequest, start};

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use aws_protocol::shapes::{Anything, Mapping, OneOf, Within, shapes};
 use aws_protocol::{ApiError, Encoding, Timestamp};
 use aws_service::{MediaReply, Permission, invalid_argument};
+use resource_catalog::VideoStream;
 use serde_json::json;
-use video_catalog::VideoStream;
 
 use super::{check_request, page_token, parse_page_token, reference};
 use crate::entry::SelectorClock;

@@ -7,7 +7,7 @@ use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
 use aws_protocol::{ApiError, Timestamp};
 use aws_service::{MediaReply, Permission, invalid_argument};
 use model::Offset;
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use super::{check_request, reference};
 use crate::documents::{CONTENT_TYPE, Position, SendError, send_fragment};

@@ -6,7 +6,7 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, shapes};
 use aws_service::{MediaReply, Permission, invalid_argument};
 use media::document;
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use super::{check_request, reference};
 use crate::documents::{CONTENT_TYPE, SendError, send_fragment};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, Nested, OneOf, shapes};
 use aws_service::{Body, Permission, invalid_argument};
+use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
-use video_catalog::SignalingChannel;
 
 use super::{channels, check_request};
 use crate::service::VideoService;

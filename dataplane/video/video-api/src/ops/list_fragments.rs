@@ -6,8 +6,8 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, Within, shapes};
 use aws_service::{Body, Permission, invalid_argument};
 use model::Offset;
+use resource_catalog::VideoStream;
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use super::selector::FragmentSelector;
 use super::{check_request, page_token, parse_page_token, reference};

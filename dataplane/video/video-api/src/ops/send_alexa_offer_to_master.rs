@@ -6,8 +6,8 @@ use aws_protocol::shapes::{TextRule, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
 use futures_util::StreamExt;
+use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
-use video_catalog::SignalingChannel;
 
 use super::{channels, check_request};
 use crate::service::VideoService;

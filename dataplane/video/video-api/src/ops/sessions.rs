@@ -5,7 +5,7 @@ use std::time::Duration;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::invalid_argument;
 use model::Offset;
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use super::selector::FragmentSelector;
 use crate::errors::{no_retention, read_error};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_service::{Identity, Target};
 use model::StreamName;
-use video_catalog::{SignalingChannel, VideoStream};
+use resource_catalog::{SignalingChannel, VideoStream};
 
 use super::tags::Tags;
 use super::{channels, reference};

@@ -6,7 +6,7 @@ use aws_protocol::shapes::shapes;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::invalid_argument;
 use model::StreamName;
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use crate::service::VideoService;
 use crate::texts::{TAG_KEY, TAG_VALUE};

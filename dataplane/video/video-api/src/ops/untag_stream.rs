@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, shapes};
 use aws_service::{Body, Permission};
+use resource_catalog::VideoStream;
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use super::{check_request, reference, tags};
 use crate::service::VideoService;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{OneOf, Within, shapes};
 use aws_service::{Body, Permission, invalid_argument};
+use resource_catalog::VideoStream;
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
 use super::{RETENTION_HOURS_MAX, check_request, check_version, reference};
 use crate::service::VideoService;

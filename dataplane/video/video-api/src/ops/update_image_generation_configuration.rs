@@ -6,17 +6,17 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Mapping, Nested, OneOf, TextRule, Within, shapes};
 use aws_service::{Body, Permission, invalid_argument};
+use resource_catalog::VideoStream;
 use resources::analytics_app::S3Location;
 use resources::video_stream::{ImageFormat, ImageGeneration, ImageSelectorType};
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
+use super::get_images::{CLOCKS, jpeg_quality};
+use super::{check_request, reference};
 use crate::errors::no_retention;
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME};
-use super::{check_request, reference};
-use super::get_images::{CLOCKS, jpeg_quality};
 
 static URI: TextRule = TextRule::like(1, 255, "s3://[a-z0-9][a-z0-9.-]{2,62}(/.*)?");
 static REGION: TextRule = TextRule::like(1, 64, "[a-z0-9-]+");

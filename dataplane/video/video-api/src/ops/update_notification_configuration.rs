@@ -7,16 +7,16 @@ use aws_protocol::shapes::{Nested, OneOf, TextRule, shapes};
 use aws_service::{Body, Permission, invalid_argument};
 use http::Uri;
 use model::StreamName;
+use resource_catalog::VideoStream;
 use resources::pods::StreamRef;
 use resources::video_stream::{Notifications, VideoStreamSpec, Webhook};
 use serde_json::{Value, json};
-use video_catalog::VideoStream;
 
+use super::{check_request, reference};
 use crate::errors::no_retention;
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME};
-use super::{check_request, reference};
 
 static URI: TextRule = TextRule::any(1, 255);
 

@@ -6,11 +6,11 @@ use std::time::Duration;
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, shapes};
 use aws_service::{Body, Permission};
+use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
-use video_catalog::SignalingChannel;
 
-use super::channels::Configuration;
-use super::{channels, check_request};
+use super::channels::{self, Configuration};
+use super::check_request;
 use crate::service::VideoService;
 use crate::signaling::target::ChannelTarget;
 use crate::target::Call;

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use aws_protocol::{ApiError, ErrorCode};
 use media::{Codec, Track};
-use video_catalog::VideoStream;
+use resource_catalog::VideoStream;
 
 use crate::errors::codec_error;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use auth::SessionToken;
 use http::StatusCode;
 use model::Offset;
+use resource_catalog::{SessionKey, VideoStream};
 use serde::{Deserialize, Serialize};
-use video_catalog::{SessionKey, VideoStream};
 
 use super::PlayError;
 use crate::entry::SelectorClock;

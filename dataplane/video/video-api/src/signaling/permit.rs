@@ -1,7 +1,7 @@
 //! The result of checking a client, which one gateway can pass to another.
 
+use resource_catalog::SignalingChannel;
 use serde::{Deserialize, Serialize};
-use video_catalog::SignalingChannel;
 
 use super::room::Member;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aws_service::{Changes, ResourceKind};
-use video_catalog::ChannelCatalog;
+use resource_catalog::ChannelCatalog;
 
 use super::connector::ChannelConnector;
 use super::turn::TurnServer;

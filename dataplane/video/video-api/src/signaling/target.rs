@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_protocol::ApiError;
 use aws_service::{Identity, Target, invalid_argument};
 use model::StreamName;
-use video_catalog::SignalingChannel;
+use resource_catalog::SignalingChannel;
 
 use super::state::{SIGNALING_CHANNEL, Signaling};
 

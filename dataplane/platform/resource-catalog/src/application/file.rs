@@ -7,7 +7,7 @@ use model::{StreamName, StreamUid, UnixMillis};
 use resources::analytics_app::AnalyticsAppSpec;
 use serde::{Deserialize, Serialize};
 
-use crate::Application;
+use super::Application;
 
 const FORMAT: u32 = 1;
 

@@ -8,7 +8,7 @@ use model::{StreamName, StreamUid, UnixMillis};
 use resources::DeliveryStreamSpec;
 use serde::{Deserialize, Serialize};
 
-use crate::{DeliveryPhase, DeliveryStream};
+use super::{DeliveryPhase, DeliveryStream};
 
 const FORMAT: u32 = 1;
 

@@ -2,15 +2,12 @@
 //! call of the AWS API have the same effect.
 
 mod file;
-mod snapshot;
 
 use std::collections::BTreeMap;
 
 use catalog::{Entries, Store};
 use model::{StreamName, StreamUid, UnixMillis};
 use resources::analytics_app::{AnalyticsAppSpec, AppState};
-
-pub use snapshot::{EnhancedSnapshot, SnapshotCatalog};
 
 /// An application: its spec and its state.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,7 +1,6 @@
 //! Video streams and signaling channels in a catalog. The spec of a video stream is the same as that of the resource, so that
 //! `kubectl apply` and a call of the AWS API have the same effect.
 
-mod channel;
 mod file;
 
 use std::collections::BTreeMap;
@@ -10,8 +9,6 @@ use std::fmt;
 use catalog::{Entries, Store};
 use model::{StreamName, StreamUid, UnixMillis};
 use resources::video_stream::VideoStreamSpec;
-
-pub use channel::{ChannelCatalog, LocalChannelCatalog, SignalingChannel};
 
 /// A video stream: its spec and its state.
 #[derive(Clone, Debug, PartialEq)]

@@ -7,7 +7,7 @@ use model::{StreamName, StreamUid, UnixMillis};
 use resources::video_stream::VideoStreamSpec;
 use serde::{Deserialize, Serialize};
 
-use crate::{SessionKey, VideoStream};
+use super::{SessionKey, VideoStream};
 
 const FORMAT: u32 = 1;
 
