@@ -39,8 +39,8 @@ impl Budgets {
         Budgets::within(limit_mib().map_or(STANDARD_MIB, |limit| limit.min(STANDARD_MIB)))
     }
 
-    pub(crate) fn video_memory(self) -> video_api::VideoMemory {
-        video_api::VideoMemory::new(u32::try_from(self.playback << 10).unwrap_or(u32::MAX))
+    pub(crate) fn video_memory(self) -> video_store::VideoMemory {
+        video_store::VideoMemory::new(u32::try_from(self.playback << 10).unwrap_or(u32::MAX))
     }
 
     fn within(limit_mib: usize) -> Budgets {

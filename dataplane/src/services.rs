@@ -166,7 +166,7 @@ impl Shared {
         }
     }
 
-    fn identity(&self, account: &str) -> Identity {
+    pub(crate) fn identity(&self, account: &str) -> Identity {
         Identity { region: self.region.clone(), account: account.to_owned() }
     }
 

@@ -14,7 +14,7 @@ use resources::pods::SecretRef;
 use resources::video_stream::{Rtsp, RtspTransport};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use video_api::{Progress, VideoService};
+use video_store::{RecordingStep, VideoStore};
 
 /// The pause after a failed connection. It doubles up to the maximum until media arrives.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -43,7 +43,7 @@ pub(crate) struct CameraStatus {
 
 /// The cameras that this process fetches media from.
 pub(crate) struct Cameras {
-    service: VideoService,
+    videos: VideoStore,
     secrets: Arc<dyn Secrets>,
     running: HashMap<StreamUid, RunningCamera>,
 }
@@ -65,9 +65,9 @@ impl SharedStatus {
 }
 
 impl Cameras {
-    /// `service` stores the media. Secrets are read for each connection.
-    pub(crate) fn new(service: VideoService, secrets: Arc<dyn Secrets>) -> Cameras {
-        Cameras { service, secrets, running: HashMap::new() }
+    /// `videos` stores the media. Secrets are read for each connection.
+    pub(crate) fn new(videos: VideoStore, secrets: Arc<dyn Secrets>) -> Cameras {
+        Cameras { videos, secrets, running: HashMap::new() }
     }
 
     /// Starts, changes and stops cameras, so that those of these video streams run.
@@ -93,7 +93,7 @@ impl Cameras {
         let (stop, stopped) = watch::channel(false);
         let status = SharedStatus::default();
         let recorder = Recorder {
-            service: self.service.clone(),
+            videos: self.videos.clone(),
             secrets: Arc::clone(&self.secrets),
             stream: Arc::clone(stream),
             settings: settings.clone(),
@@ -129,7 +129,7 @@ impl RunningCamera {
 
 /// The task of a camera.
 struct Recorder {
-    service: VideoService,
+    videos: VideoStore,
     secrets: Arc<dyn Secrets>,
     stream: Arc<VideoStream>,
     settings: Rtsp,
@@ -148,7 +148,7 @@ enum RecordError {
     NotText(SecretRef),
     #[error("a fragment could not be stored and is lost: {0}")]
     Storage(String),
-    /// The service logs the reason.
+    /// The recording logs the reason.
     #[error("a fragment was refused and is lost")]
     Refused,
 }
@@ -231,29 +231,31 @@ impl Recorder {
     async fn store(&self, fragment: &[u8]) -> Result<(), RecordError> {
         let mut attempt = 1;
         loop {
-            let error = match self.try_store(fragment).await {
-                Ok(Progress::Continues) => return Ok(()),
-                Ok(Progress::Refused) => return Err(RecordError::Refused),
-                Err(error) => error,
-            };
-            if attempt == STORE_ATTEMPTS {
-                return Err(RecordError::Storage(error));
+            match self.try_store(fragment).await {
+                Err(RecordError::Storage(_)) if attempt < STORE_ATTEMPTS => {}
+                stored => return stored,
             }
             attempt += 1;
             tokio::time::sleep(PAUSE_MIN).await;
         }
     }
 
-    async fn try_store(&self, fragment: &[u8]) -> Result<Progress, String> {
-        let media = self.service.record(&self.stream).await;
-        let mut media = media.map_err(|error| error.message)?;
-        for piece in fragment.chunks(PIECE_BYTES) {
-            let progress = media.push(piece).await.map_err(|error| error.to_string())?;
-            if progress == Progress::Refused {
-                return Ok(progress);
+    async fn try_store(&self, fragment: &[u8]) -> Result<(), RecordError> {
+        self.videos.wait_until_ready(&self.stream).await;
+        let recording = self.videos.record(Arc::clone(&self.stream), 0).await;
+        let mut recording = recording.map_err(storage_error)?;
+        for piece in fragment.chunks(PIECE_BYTES).map(Some).chain([None]) {
+            match piece {
+                Some(piece) => recording.push(piece),
+                None => recording.finish(),
+            }
+            while let Some(step) = recording.next_step().await.map_err(storage_error)? {
+                if let RecordingStep::Refused { .. } = step {
+                    return Err(RecordError::Refused);
+                }
             }
         }
-        media.finish().await.map_err(|error| error.to_string())
+        Ok(())
     }
 
     /// Records that media arrives.
@@ -279,6 +281,10 @@ impl Recorder {
         }
         status.omissions.clone_from(camera.omissions());
     }
+}
+
+fn storage_error(error: impl std::error::Error) -> RecordError {
+    RecordError::Storage(error.to_string())
 }
 
 /// Completes when the camera has to stop.

@@ -172,10 +172,10 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
     let identity = Identity { region: args.region.clone(), account: account.clone() };
+    let video_store = videos.store(&shards, Arc::clone(&context.stores));
     let video = videos.service(
         identity,
-        &shards,
-        Arc::clone(&context.stores),
+        video_store.clone(),
         video_endpoint.clone(),
         streams.authorizer_with_policies(),
     );
@@ -292,7 +292,9 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let video_tasks = video_tasks::start(
         Arc::clone(&videos.catalog),
         video_analysis::Context {
-            video: video.clone(),
+            video: video_store,
+            region: args.region.clone(),
+            account: args.account_id.clone(),
             environment: video_environment,
             holder: rand::random(),
             announce: Arc::new(|stream, alert, message| {

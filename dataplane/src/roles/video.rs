@@ -77,10 +77,12 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let buckets = Arc::new(BucketReader::of_stores(Arc::clone(&environment.stores)));
-    let service = video::of_namespace(&shared, (&streams, &videos), &namespace, "", buckets, None);
+    let service = video::of_namespace(&shared, (&streams, &videos), &namespace, buckets);
     let context = video_analysis::Context {
         video: service,
         environment,
+        region: shared.region,
+        account,
         holder: rand::random(),
         announce: events(client.clone(), &name, &namespace, Arc::clone(&videos)),
     };

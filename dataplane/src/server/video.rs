@@ -194,7 +194,7 @@ async fn receive(body: &mut IncomingBody, mut media: PutMedia) -> End {
     }
 }
 
-fn broken(error: &video_api::StorageError) -> End {
+fn broken(error: &video_store::StorageError) -> End {
     tracing::warn!("closing the connection of a video producer, which will send again: {error}");
     End::Broken
 }

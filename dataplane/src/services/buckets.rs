@@ -10,7 +10,7 @@ use object_store::{ObjectStore, ObjectStoreExt};
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::S3Location;
 use tokio::sync::Mutex;
-use video_api::Buckets;
+use video_store::Buckets;
 
 /// After this time, a client is created anew, with the current Secrets.
 const CLIENT_AGE_MAX: Duration = Duration::from_secs(60);

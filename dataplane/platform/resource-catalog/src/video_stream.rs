@@ -40,6 +40,12 @@ impl fmt::Debug for SessionKey {
 }
 
 impl VideoStream {
+    /// The last part of the ARN. It ends with the time of creation, so that a later stream of the same name has another ARN.
+    #[must_use]
+    pub fn arn_resource(&self) -> String {
+        format!("stream/{}/{}", self.name, self.created.0)
+    }
+
     /// The retention in hours. With 0, only GetMedia can read fragments.
     #[must_use]
     pub fn retention_hours(&self) -> u32 {

@@ -6,21 +6,19 @@ use std::sync::{Arc, PoisonError, RwLock};
 use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::Authorizer;
-use catalog_kube::{ApplicationNamespace, SnapshotNamespace};
 use catalog_kube::{
-    ChannelNamespace, DeliveryNamespace, DeliveryStreams, NamespaceCatalog, SignalingChannels,
-    SourceStreams, Streams, VideoStreams,
+    ApplicationNamespace, ChannelNamespace, DeliveryNamespace, DeliveryStreams, NamespaceCatalog,
+    SignalingChannels, SnapshotNamespace, SourceStreams, Streams, VideoStreams,
 };
 use resource_rules::names::account_id;
-use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoService};
+use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoOptions, VideoService};
 
 use super::access_reviews::{AccessReviews, FindResource};
 use crate::accounts::Accounts;
 use crate::roles::secrets;
-use crate::services::AccountApplications;
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
-use crate::services::{Account, Services, Shared, video};
+use crate::services::{Account, AccountApplications, Services, Shared, video};
 
 /// The parts of [`Namespaces`].
 pub(super) struct AccountsOptions {
@@ -101,6 +99,8 @@ impl Namespaces {
         let sources = SourceStreams::new(streams(), deliveries(), namespace);
         let (errors, of) = (deliveries(), namespace.to_owned());
         let own_streams = shared.streams(account, Arc::new(catalog), Some(authorizer));
+        let (keys, session_keys) = (Arc::clone(&shared.keys), Arc::clone(&shared.keys));
+        let (own, url) = (namespace.to_owned(), self.options.video_endpoint.clone());
         let account = Account {
             id: account.to_owned(),
             // Firehose checks permissions before it stores records there.
@@ -109,14 +109,21 @@ impl Namespaces {
             delivery_errors: DeliveryErrors::default(),
             delivery_error: Arc::new(move |stream| errors.last_error(&of, &stream.name)),
             applications: self.applications(namespace),
-            video: video::of_namespace(
-                shared,
-                (&self.options.streams, &self.options.videos),
-                namespace,
-                &self.options.video_endpoint,
-                secrets::buckets(client.clone(), namespace, &shared.region),
-                Some(own_streams.authorizer_with_policies()),
-            )
+            video: VideoService::new(VideoOptions {
+                store: video::of_namespace(
+                    shared,
+                    (&self.options.streams, &self.options.videos),
+                    namespace,
+                    secrets::buckets(client.clone(), namespace, &shared.region),
+                ),
+                identity: shared.identity(account),
+                endpoint: Arc::new(move || url.clone()),
+                session_key: Arc::new(move |stream| {
+                    video::session_key(&session_keys, &own, stream)
+                }),
+                has_key: Arc::new(move |id: &str| keys.contains(id)),
+                authorizer: Some(own_streams.authorizer_with_policies()),
+            })
             .with_signaling(SignalingOptions {
                 channels: Arc::new(ChannelNamespace::new(
                     Arc::clone(&self.options.channels),

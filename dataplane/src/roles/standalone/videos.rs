@@ -18,6 +18,7 @@ use resources::{SignalingChannel as SignalingChannelResource, VideoStream as Vid
 use shard::Shards;
 use tokio::task::JoinHandle;
 use video_api::{VideoOptions, VideoService};
+use video_store::{VideoStore, VideoStoreOptions};
 
 use super::deliveries::master_key;
 use crate::args::StandaloneArgs;
@@ -59,24 +60,29 @@ enum VideoStepError {
 }
 
 impl Videos {
-    pub(super) fn service(
-        &self,
-        identity: Identity,
-        shards: &Shards,
-        stores: Arc<dyn Stores>,
-        endpoint: DataEndpoint,
-        authorizer: Arc<dyn Authorizer>,
-    ) -> VideoService {
-        let keys = Arc::clone(&self.keys);
-        VideoService::new(VideoOptions {
+    pub(super) fn store(&self, shards: &Shards, stores: Arc<dyn Stores>) -> VideoStore {
+        VideoStore::new(VideoStoreOptions {
             catalog: Arc::clone(&self.catalog) as Arc<resource_catalog::VideoCatalog>,
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
             shards: shards.clone(),
             buckets: Arc::new(BucketReader::of_stores(stores)),
             clock: Arc::new(SystemClock),
-            identity,
             random: rand::random,
             memory: Budgets::of_standalone().video_memory(),
+        })
+    }
+
+    pub(super) fn service(
+        &self,
+        identity: Identity,
+        store: VideoStore,
+        endpoint: DataEndpoint,
+        authorizer: Arc<dyn Authorizer>,
+    ) -> VideoService {
+        let keys = Arc::clone(&self.keys);
+        VideoService::new(VideoOptions {
+            store,
+            identity,
             endpoint: Arc::new(move || endpoint.0.get().cloned().unwrap_or_default()),
             session_key: Arc::new(|stream| stream.session_key),
             has_key: Arc::new(move |id: &str| keys.contains(id)),

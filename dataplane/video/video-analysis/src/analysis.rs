@@ -80,7 +80,8 @@ impl Analysis {
     #[must_use]
     pub fn start(context: &Arc<Context>, stream: &Arc<VideoStream>) -> Analysis {
         let (name, spec) = (stream.name.as_str(), &stream.spec);
-        let arn = context.video.arn(stream);
+        let Context { region, account, .. } = &**context;
+        let arn = format!("arn:aws:kinesisvideo:{region}:{account}:{}", stream.arn_resource());
         let alerts = Alerts::new(spec.alerts.as_deref().unwrap_or_default());
         let alerts = Arc::new(Mutex::new(alerts));
         let mut analysis = Analysis {
@@ -155,7 +156,7 @@ fn tagged(context: &Context, stream: &VideoStream, arn: &str) -> Tagged {
     let (environment, spec) = (&context.environment, &stream.spec);
     let notifications = tagged::notifications(spec);
     let images = tagged::image_generation(spec);
-    let account = &context.video.identity().account;
+    let account = &context.account;
     Tagged {
         arn: arn.to_owned(),
         receivers: notifications

@@ -4,14 +4,17 @@ use std::sync::Arc;
 
 use connectors::Environment;
 use resource_catalog::VideoStream;
-use video_api::VideoService;
+use video_store::VideoStore;
 
 /// Tells people about an alert of a video stream: its name and its text.
 pub type Announce = Arc<dyn Fn(&VideoStream, &str, &str) + Send + Sync>;
 
 pub struct Context {
-    pub video: VideoService,
+    pub video: VideoStore,
     pub environment: Environment,
+    /// The region and the account in ARNs.
+    pub region: String,
+    pub account: String,
     /// The id of this process as a holder of leases. It is unique among all processes.
     pub holder: u64,
     pub announce: Announce,

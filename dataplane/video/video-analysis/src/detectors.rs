@@ -11,7 +11,7 @@ use pictures::{DecodeError, Footage, Picture, Shown, VideoFragment};
 use resources::video_stream::{Detector, VideoStreamSpec};
 use sound::LevelMeter;
 use tokio::runtime::Handle;
-use video_api::StoredFragment;
+use video_store::StoredFragment;
 use vision::{Alerts, DetectedObject, Detection, DueAlert, Event, InvalidDetector, Method, Source};
 
 use crate::model_server::{FindError, ModelServer};

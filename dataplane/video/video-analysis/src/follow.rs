@@ -10,7 +10,7 @@ use media::Fragment;
 use resource_catalog::VideoStream;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
-use video_api::{FragmentReaderError, StoredFragment};
+use video_store::{FragmentReaderError, StoredFragment};
 
 use crate::context::Context;
 use crate::detectors::Detectors;

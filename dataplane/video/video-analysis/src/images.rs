@@ -9,7 +9,7 @@ use object_store::{Attribute, Attributes, PutOptions};
 use pictures::{DecodeError, Footage, ImageFormat, ImageSettings, VideoFragment};
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::video_stream::{ImageFormat as FormatName, ImageGeneration, ImageSelectorType};
-use video_api::StoredFragment;
+use video_store::StoredFragment;
 
 use crate::sampling::Sampler;
 

@@ -2,7 +2,7 @@
 
 use resources::video_stream::{ImageGeneration, Notifications, VideoStreamSpec};
 use serde_json::{Map, Value, json};
-use video_api::StoredFragment;
+use video_store::StoredFragment;
 
 use crate::images::{Image, Images};
 use crate::receivers::{Message, Receivers};

@@ -9,7 +9,7 @@ use futures_util::{StreamExt, TryStreamExt};
 use resource_catalog::VideoStream;
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::S3Location;
-use video_api::{ObjectKeys, StoredFragment};
+use video_store::{ObjectKeys, StoredFragment};
 
 use crate::context::Context;
 

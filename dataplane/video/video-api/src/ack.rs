@@ -2,8 +2,7 @@
 
 use bytes::Bytes;
 use media::MediaError;
-
-use crate::fragment_number::FragmentNumber;
+use video_store::FragmentNumber;
 
 /// The acknowledgement of a step of a fragment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

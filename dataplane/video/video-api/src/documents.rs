@@ -2,10 +2,9 @@
 
 use bytes::Bytes;
 use media::document::{self, FragmentIdentity};
+use video_store::{FragmentEntry, FragmentStore};
 
-use crate::entry::FragmentEntry;
 use crate::send::{Converted, Sender};
-use crate::store::FragmentStore;
 
 pub(crate) const CONTENT_TYPE: &str = "video/webm";
 

@@ -3,6 +3,7 @@
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::ResourceKind;
 use media::{CodecError, FrameError};
+use video_store::NotReady;
 
 /// The name of a video stream in error messages.
 pub(crate) const VIDEO_STREAM: ResourceKind = ResourceKind("Video stream");
@@ -16,9 +17,8 @@ pub(crate) fn read_error(error: &impl std::error::Error) -> ApiError {
     )
 }
 
-pub(crate) fn not_ready() -> ApiError {
-    let message = "The stream is being created or deleted; try again.";
-    ApiError::new(ErrorCode::ServiceUnavailable, message)
+pub(crate) fn not_ready(error: NotReady) -> ApiError {
+    ApiError::new(ErrorCode::ServiceUnavailable, error.to_string())
 }
 
 pub(crate) fn no_retention() -> ApiError {

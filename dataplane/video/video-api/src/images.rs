@@ -3,8 +3,9 @@
 use aws_protocol::ApiError;
 pub(crate) use pictures::{ImageFormat, ImageSettings};
 
+use video_store::{FragmentStore, Indexed};
+
 use crate::service::VideoService;
-use crate::store::{FragmentStore, Indexed};
 
 mod footage;
 
@@ -17,7 +18,7 @@ impl VideoService {
         times_ms: Vec<i64>,
         settings: ImageSettings,
     ) -> Result<Vec<Option<Vec<u8>>>, ApiError> {
-        let decoding = self.options.memory.decoding().await;
+        let decoding = self.options.store.options.memory.decoding().await;
         let (entry, count) = (&indexed.entry, times_ms.len());
         let start_ms = footage::start_ms(entry);
         let times_ms: Vec<i64> = times_ms.iter().map(|it| start_ms.saturating_add(*it)).collect();

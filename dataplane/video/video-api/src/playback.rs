@@ -18,11 +18,11 @@ use media::{Codec, Track, mp4, read_tracks};
 use model::Offset;
 use resource_catalog::VideoStream;
 use shard::ReadError;
+use video_store::{FragmentEntry, FragmentStore, Indexed, MediaReadError, SelectorClock};
 
-use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{codec_error, frame_error, read_error};
+use crate::send::respond_with;
 use crate::service::VideoService;
-use crate::store::{FragmentStore, Indexed, MediaReadError};
 use periods::{LivePeriods, Period};
 use playlist::PlaylistEnd;
 
@@ -219,7 +219,7 @@ impl Player {
     }
 
     fn whole(&self, content_type: &'static str, body: impl Into<Vec<u8>>) -> MediaReply {
-        self.store.memory.respond_with(content_type, body.into())
+        respond_with(&self.store.memory, content_type, body.into())
     }
 
     async fn media_playlist(&self) -> Result<MediaReply, PlayError> {

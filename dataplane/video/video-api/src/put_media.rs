@@ -9,38 +9,22 @@ use auth::Caller;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Permission, authorize, invalid_argument};
 use bytes::Bytes;
-use consumer::ReaderError;
 use http::HeaderMap;
-use media::{Event, Limits, MediaError, Refusal, Splitter};
 use resource_catalog::VideoStream;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use video_store::{Recording, RecordingStep, StorageError};
 
 use crate::ack::{self, AckStage};
-use crate::entry::{FragmentEntry, OpenEntry};
-use crate::hold::{create_holds, release_holds};
+use crate::errors::not_ready;
 use crate::service::VideoService;
-use crate::store::FragmentStore;
-use crate::stream_state::StreamState;
 use crate::target::{StreamReference, VideoTarget};
 
 const ACTION: &str = "kinesisvideo:PutMedia";
 const PERMISSION: Permission = Permission::new("create").on("media");
-/// Parts are stored from this size on, which limits the memory of a connection.
-const PART_BYTES: usize = 256 << 10;
 
 /// The media of one request.
 pub struct PutMedia {
-    service: VideoService,
-    stream: Arc<VideoStream>,
-    store: FragmentStore,
-    state: Arc<StreamState>,
-    splitter: Splitter,
-    /// The time that timecodes count from.
-    base_ms: u64,
-    /// The fragment that the producer is sending, with its timecode.
-    current: Option<(OpenEntry, u64)>,
-    /// False if it is known that warm storage does not keep the shards above their size.
-    may_be_held: bool,
+    recording: Recording,
     acks: Option<mpsc::Sender<Bytes>>,
     _permit: OwnedSemaphorePermit,
 }
@@ -52,12 +36,6 @@ pub enum Progress {
     /// The media was refused. The client has received the reason.
     Refused,
 }
-
-/// The fragment could not be stored. The server must close the connection without a response: then producers send the
-/// fragment again.
-#[derive(Debug, thiserror::Error)]
-#[error("a fragment could not be stored: {0}")]
-pub struct StorageError(String);
 
 impl VideoService {
     /// Starts a PutMedia request after its signature was verified. Acknowledgements are sent to `acks`.
@@ -83,7 +61,12 @@ impl VideoService {
         };
         let stream = self.authorize_producer(caller, headers).await?;
         let wants_acks = header("x-amzn-fragment-acknowledgment-required") != Some("0");
-        self.receive(stream, base_ms, Some(acks).filter(|_| wants_acks)).await
+        let permit = Arc::clone(&self.producers).try_acquire_owned().map_err(|_| {
+            let message = "Too many producers are connected; try again.";
+            ApiError::new(ErrorCode::ClientLimitExceededException, message)
+        })?;
+        let recording = self.options.store.record(stream, base_ms).await.map_err(not_ready)?;
+        Ok(PutMedia { recording, acks: Some(acks).filter(|_| wants_acks), _permit: permit })
     }
 
     /// Checks the permission for a PutMedia request, and returns its stream.
@@ -100,69 +83,28 @@ impl VideoService {
             StreamReference::parse(header("x-amzn-stream-name"), header("x-amzn-stream-arn"))?;
         authorize(self, caller, ACTION, PERMISSION, VideoTarget::new(self, reference)).await
     }
-
-    /// Starts to store media from inside the process, such as a camera's. Its timecodes count from 1970, and nobody receives
-    /// acknowledgements. Each fragment is durable when [`PutMedia::finish`] returns.
-    ///
-    /// # Errors
-    /// The stream does not accept media at the moment.
-    pub async fn record(&self, stream: &Arc<VideoStream>) -> Result<PutMedia, ApiError> {
-        self.wait_until_ready(stream).await;
-        self.receive(Arc::clone(stream), 0, None).await
-    }
-
-    async fn receive(
-        &self,
-        stream: Arc<VideoStream>,
-        base_ms: u64,
-        acks: Option<mpsc::Sender<Bytes>>,
-    ) -> Result<PutMedia, ApiError> {
-        let permit = Arc::clone(&self.producers).try_acquire_owned().map_err(|_| {
-            ApiError::new(
-                ErrorCode::ClientLimitExceededException,
-                "Too many producers are connected; try again.",
-            )
-        })?;
-        let state = self.states.get(stream.uid);
-        tokio::time::sleep(state.pause(self.now())).await;
-        let mut splitter = Splitter::new(Limits { part_bytes: PART_BYTES, ..Limits::STANDARD });
-        splitter.set_partial_segment_ms(stream.partial_segment_ms());
-        let store = self.store(&stream)?;
-        Ok(PutMedia {
-            store,
-            state,
-            service: self.clone(),
-            stream,
-            splitter,
-            base_ms,
-            current: None,
-            may_be_held: true,
-            acks,
-            _permit: permit,
-        })
-    }
 }
 
 impl PutMedia {
     /// Stores the next bytes of the body.
     ///
     /// # Errors
-    /// See [`StorageError`].
+    /// The server must close the connection without a response: then producers send the fragment again.
     ///
     /// # Cancel safety
     /// After dropping the future, the request must end: a part of a fragment can be missing.
     pub async fn push(&mut self, bytes: &[u8]) -> Result<Progress, StorageError> {
-        self.splitter.push(bytes);
-        self.store_events().await
+        self.recording.push(bytes);
+        self.store().await
     }
 
     /// Stores the last fragment, after the body ended in order.
     ///
     /// # Errors
-    /// See [`StorageError`].
+    /// As for [`PutMedia::push`].
     pub async fn finish(mut self) -> Result<Progress, StorageError> {
-        self.splitter.finish();
-        self.store_events().await
+        self.recording.finish();
+        self.store().await
     }
 
     /// Tells the client that the connection is open while it sends nothing.
@@ -170,51 +112,18 @@ impl PutMedia {
         self.acknowledge(ack::idle()).await;
     }
 
-    async fn store_events(&mut self) -> Result<Progress, StorageError> {
-        let stored = self.try_store_events().await;
-        stored.inspect_err(|_| self.state.record_failure(self.service.now()))
-    }
-
-    async fn try_store_events(&mut self) -> Result<Progress, StorageError> {
-        while let Some(event) = self.splitter.next_event() {
-            match event {
-                Event::Started { timecode } => {
-                    self.update_settings().await.map_err(storage_error)?;
-                    let now = self.service.now();
-                    let random = (self.service.options.random)();
-                    let number = self.state.next_number(now, random, self.stream.uid);
-                    let producer_ms = self.base_ms.saturating_add(timecode);
-                    let entry = OpenEntry::new(number, now, producer_ms, self.stream.is_warm());
-                    self.current = Some((entry, timecode));
+    async fn store(&mut self) -> Result<Progress, StorageError> {
+        while let Some(step) = self.recording.next_step().await? {
+            match step {
+                RecordingStep::Started { timecode, number } => {
                     self.acknowledge(ack::of_step(AckStage::Buffering, timecode, number)).await;
                 }
-                Event::Part(part) => self.store_part(&part).await?,
-                Event::PartialSegment(part, summary) => {
-                    if let Some((entry, _)) = &mut self.current {
-                        entry.end_partial_segment(summary);
-                    }
-                    self.store_part(&part).await?;
-                }
-                Event::Ended(summary) => {
-                    let Some((entry, timecode)) = self.current.take() else { continue };
-                    let number = entry.number;
-                    let mut entry = entry.complete(&summary);
-                    if entry.warm_checksum.is_some() {
-                        self.move_if_overtaken(&mut entry).await?;
-                    }
-                    let stored = self.state.complete(&self.store, entry).await;
-                    stored.map_err(storage_error)?;
-                    for step in [AckStage::Received, AckStage::Persisted] {
-                        self.acknowledge(ack::of_step(step, timecode, number)).await;
+                RecordingStep::Stored { timecode, number } => {
+                    for stage in [AckStage::Received, AckStage::Persisted] {
+                        self.acknowledge(ack::of_step(stage, timecode, number)).await;
                     }
                 }
-                // After an error code, kvssink skips the rest of its fragment. Without one, it sends all again with a header.
-                Event::Refused(Refusal { error: error @ MediaError::NoHeader, .. }) => {
-                    return Err(storage_error(error));
-                }
-                Event::Refused(Refusal { error, timecode }) => {
-                    tracing::warn!(stream = %self.stream.name, "refused the media of a producer: {error}");
-                    let number = self.current.take().map(|(entry, _)| entry.number);
+                RecordingStep::Refused { error, timecode, number } => {
                     self.acknowledge(ack::of_error(&error, timecode, number)).await;
                     return Ok(Progress::Refused);
                 }
@@ -223,60 +132,12 @@ impl PutMedia {
         Ok(Progress::Continues)
     }
 
-    async fn store_part(&mut self, part: &[u8]) -> Result<(), StorageError> {
-        let Some((entry, _)) = &mut self.current else { return Ok(()) };
-        let at = self.store.append_media(part, entry.playable().as_ref()).await;
-        entry.add(at.map_err(storage_error)?, part);
-        Ok(())
-    }
-
-    /// Writes the media again if a fragment that began later is complete. The hold of warm storage may have passed it then.
-    async fn move_if_overtaken(&self, entry: &mut FragmentEntry) -> Result<(), StorageError> {
-        let newest = self.store.newest().await.map_err(storage_error)?;
-        if newest.is_some_and(|newest| entry.offsets().next() < newest.entry.offsets().next()) {
-            let mut records = Vec::new();
-            for at in entry.offsets() {
-                let part = self.store.read_media(at).await.map_err(storage_error)?;
-                let part = part.ok_or_else(|| storage_error("its start has left the disk"))?;
-                records.push((
-                    self.store.append_media(&part, None).await.map_err(storage_error)?.0,
-                    1,
-                ));
-            }
-            entry.records = records;
-        }
-        Ok(())
-    }
-
-    /// A connection can last for months, while the resource changes.
-    async fn update_settings(&mut self) -> Result<(), ReaderError> {
-        let current = self.service.options.catalog.get(&self.stream.name);
-        if let Some(current) = current.filter(|current| current.uid == self.stream.uid) {
-            self.stream = current;
-        }
-        self.splitter.set_partial_segment_ms(self.stream.partial_segment_ms());
-        let spec = &self.stream.spec;
-        if spec.warm_storage.is_some() {
-            self.may_be_held = true;
-            create_holds(&self.store, (self.service.options.random)()).await?;
-        } else if spec.retention_size_mib.is_some() && self.may_be_held {
-            // The pod that copied fragments can be gone together with the setting.
-            release_holds(&self.store).await?;
-            self.may_be_held = false;
-        }
-        Ok(())
-    }
-
     async fn acknowledge(&self, ack: Bytes) {
         if let Some(acks) = &self.acks {
             // If the client has gone, its connection ends soon.
             let _ = acks.send(ack).await;
         }
     }
-}
-
-fn storage_error(why: impl std::fmt::Display) -> StorageError {
-    StorageError(why.to_string())
 }
 
 /// Parses the time in a header: seconds since 1970 with a fraction, or ISO 8601. Returns milliseconds.

@@ -11,8 +11,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep;
-
-use crate::memory::{Reservation, Share, StreamMemory};
+use video_store::{Reservation, Share, StreamMemory};
 
 const PIECE_BYTES: usize = 64 << 10;
 /// Small fragments make many small pieces.
@@ -73,49 +72,51 @@ impl Drop for Piece {
     }
 }
 
-impl StreamMemory {
-    /// A response whose pieces a task sends. The task is cancelled when the client has gone. If it sends less than `length`,
-    /// the client notices.
-    pub(crate) fn respond<F: Future<Output: Send> + Send + 'static>(
-        &self,
-        content_type: &'static str,
-        length: Option<u64>,
-        send: impl FnOnce(Sender) -> F,
-    ) -> MediaReply {
-        let (pieces, mut receiver) = mpsc::channel(PIECES_MAX);
-        let (progress, mut flushed) = watch::channel(Progress::default());
-        let (disconnect, disconnected) = oneshot::channel();
-        let stalled = stalled(flushed.clone(), self.pieces.clone(), length.is_some());
-        let client = pieces.clone();
-        let sending = send(Sender { pieces, progress, memory: self.pieces.clone() });
-        tokio::spawn(async move {
-            let sent = async {
-                tokio::select! {
-                    _ = sending => {}
-                    () = client.closed() => {}
-                }
-                drop(client);
-                // It fails only if no piece is left.
-                let _ = flushed.wait_for(|progress| progress.unsent == 0).await;
-            };
+/// A response whose pieces a task sends. The task is cancelled when the client has gone. If it sends less than `length`,
+/// the client notices.
+pub(crate) fn respond<F: Future<Output: Send> + Send + 'static>(
+    memory: &StreamMemory,
+    content_type: &'static str,
+    length: Option<u64>,
+    send: impl FnOnce(Sender) -> F,
+) -> MediaReply {
+    let (pieces, mut receiver) = mpsc::channel(PIECES_MAX);
+    let (progress, mut flushed) = watch::channel(Progress::default());
+    let (disconnect, disconnected) = oneshot::channel();
+    let stalled = stalled(flushed.clone(), memory.pieces.clone(), length.is_some());
+    let client = pieces.clone();
+    let sending = send(Sender { pieces, progress, memory: memory.pieces.clone() });
+    tokio::spawn(async move {
+        let sent = async {
             tokio::select! {
-                biased;
-                () = sent => {}
-                () = stalled => {
-                    tracing::info!("a client is disconnected, because it does not read its video");
-                    let _ = disconnect.send(());
-                }
+                _ = sending => {}
+                () = client.closed() => {}
             }
-        });
-        let pieces = Box::pin(stream::poll_fn(move |context| receiver.poll_recv(context)));
-        MediaReply { content_type, length, pieces, disconnect: disconnected }
-    }
+            drop(client);
+            // It fails only if no piece is left.
+            let _ = flushed.wait_for(|progress| progress.unsent == 0).await;
+        };
+        tokio::select! {
+            biased;
+            () = sent => {}
+            () = stalled => {
+                tracing::info!("a client is disconnected, because it does not read its video");
+                let _ = disconnect.send(());
+            }
+        }
+    });
+    let pieces = Box::pin(stream::poll_fn(move |context| receiver.poll_recv(context)));
+    MediaReply { content_type, length, pieces, disconnect: disconnected }
+}
 
-    /// See [`Sender::put_whole`].
-    pub(crate) fn respond_with(&self, content_type: &'static str, body: Vec<u8>) -> MediaReply {
-        let length = Some(body.len() as u64);
-        self.respond(content_type, length, |sender| async move { sender.put_whole(body).await })
-    }
+/// See [`Sender::put_whole`].
+pub(crate) fn respond_with(
+    memory: &StreamMemory,
+    content_type: &'static str,
+    body: Vec<u8>,
+) -> MediaReply {
+    let length = Some(body.len() as u64);
+    respond(memory, content_type, length, |sender| async move { sender.put_whole(body).await })
 }
 
 /// Completes when the client must be disconnected.
@@ -210,9 +211,9 @@ impl Sender {
 mod tests {
     use futures_util::StreamExt;
     use tokio::time::Instant;
+    use video_store::VideoMemory;
 
     use super::*;
-    use crate::memory::VideoMemory;
 
     const FRAGMENT_BYTES: usize = 1 << 20;
 
@@ -222,7 +223,7 @@ mod tests {
 
     fn fragment(memory: &StreamMemory, length: Option<u64>) -> MediaReply {
         let share = memory.clone();
-        memory.respond("", length, |sender| async move {
+        respond(memory, "", length, |sender| async move {
             let make = || async {
                 let memory = share.reserve(FRAGMENT_BYTES as u64).await;
                 Ok::<_, ()>(Converted { bytes: content(), memory })
@@ -263,7 +264,7 @@ mod tests {
 
         let MediaReply { disconnect, pieces, .. } = fragment(&memory, None);
         sleep(Duration::from_millis(1)).await;
-        let other = memory.respond_with("", content());
+        let other = respond_with(&memory, "", content());
         disconnect.await.unwrap();
         assert_eq!(started.elapsed(), UNREAD_MAX + UNREAD_MIN);
         drop(pieces);
@@ -274,16 +275,16 @@ mod tests {
     async fn a_slow_client_keeps_a_whole_response_only_while_nobody_waits() {
         let all = VideoMemory::new(2 << 10);
         let memory = all.new_share();
-        let MediaReply { mut disconnect, mut pieces, .. } = memory.respond_with("", content());
+        let MediaReply { mut disconnect, mut pieces, .. } = respond_with(&memory, "", content());
         let mut waiting = None;
         for second in 0..8 {
             sleep(Duration::from_secs(1)).await;
             assert_eq!(disconnect.try_recv().is_ok(), second == 6, "{second}");
             assert!(pieces.next().await.is_some());
             if second == 4 {
-                assert_eq!(read(all.new_share().respond_with("", content())).await, content());
+                assert_eq!(read(respond_with(&all.new_share(), "", content())).await, content());
             } else if second == 5 {
-                waiting = Some(memory.respond_with("", content()));
+                waiting = Some(respond_with(&memory, "", content()));
             }
         }
         drop(pieces);

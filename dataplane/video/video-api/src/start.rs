@@ -5,11 +5,9 @@ use std::ops::ControlFlow;
 use aws_protocol::ApiError;
 use aws_service::invalid_argument;
 use model::Offset;
+use video_store::{FragmentNumber, FragmentStore, SelectorClock};
 
-use crate::entry::SelectorClock;
 use crate::errors::read_error;
-use crate::fragment_number::FragmentNumber;
-use crate::store::FragmentStore;
 
 /// Where a consumer starts to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

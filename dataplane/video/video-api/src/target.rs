@@ -18,17 +18,8 @@ const RBAC_RESOURCE: &str = "videostreams";
 const VIDEO_STREAM_TYPE: ResourceType =
     ResourceType { rbac: RBAC_RESOURCE, service: "kinesisvideo", prefix: "stream" };
 
-/// The ARN ends with the time of creation, so that a later stream of the same name has another one.
 pub(crate) fn arn(identity: &Identity, stream: &VideoStream) -> String {
-    identity.arn("kinesisvideo", format_args!("stream/{}/{}", stream.name, stream.created.0))
-}
-
-impl VideoService {
-    /// The ARN of a video stream.
-    #[must_use]
-    pub fn arn(&self, stream: &VideoStream) -> String {
-        arn(self.identity(), stream)
-    }
+    identity.arn("kinesisvideo", stream.arn_resource())
 }
 
 /// The video stream that a request names.
@@ -95,7 +86,7 @@ pub(crate) struct VideoTarget {
 
 impl VideoTarget {
     pub(crate) fn new(service: &VideoService, reference: StreamReference) -> VideoTarget {
-        let stream = service.options.catalog.get(&reference.name);
+        let stream = service.catalog().get(&reference.name);
         let is_same = |stream: &Arc<VideoStream>| {
             reference.created_ms.is_none_or(|created| created == stream.created.0)
         };

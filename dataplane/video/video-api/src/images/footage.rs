@@ -3,10 +3,9 @@
 use aws_protocol::ApiError;
 use model::Offset;
 use pictures::{Footage, VideoFragment};
+use video_store::{FragmentEntry, FragmentStore, Indexed};
 
-use crate::entry::FragmentEntry;
 use crate::errors::read_error;
-use crate::store::{FragmentStore, Indexed};
 
 pub(super) fn start_ms(entry: &FragmentEntry) -> i64 {
     i64::try_from(entry.producer_ms).unwrap_or(i64::MAX)

@@ -48,7 +48,7 @@ pub(crate) async fn run(
     if let Some(key_id) = key_id.as_ref().filter(|key_id| !(service.options.has_key)(key_id)) {
         return Err(invalid_argument(format!("KmsKeyId: there is no master key {key_id}.")));
     }
-    let random = service.options.random;
+    let random = service.options.store.options.random;
     let retention = request.DataRetentionInHours.and_then(|hours| u32::try_from(hours).ok());
     let stream = VideoStream {
         name,
@@ -66,8 +66,8 @@ pub(crate) async fn run(
         device_name: request.DeviceName,
         session_key: SessionKey([random(), random(), random(), random()]),
     };
-    let created = service.options.catalog.create(stream).await;
+    let created = service.catalog().create(stream).await;
     let created = created.map_err(|error| VIDEO_STREAM.not_changed(&error, service.identity()))?;
-    service.wait_until_ready(&created).await;
+    service.options.store.wait_until_ready(&created).await;
     Ok(Body(json!({"StreamARN": arn(service.identity(), &created)})))
 }

@@ -35,8 +35,8 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     check_version(&stream, request.CurrentVersion.as_ref())?;
-    let removed = service.options.catalog.remove(stream.name.clone(), stream.version).await;
+    let removed = service.catalog().remove(stream.name.clone(), stream.version).await;
     removed.map_err(|error| VIDEO_STREAM.not_changed(&error, service.identity()))?;
-    service.states.remove(stream.uid);
+    service.options.store.forget(stream.uid);
     Ok(Body(json!({})))
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::describe_stream;
 use crate::service::VideoService;
-use crate::target::{Call, VideoTarget};
+use crate::target::{Call, VideoTarget, arn};
 
 pub(crate) const PERMISSION: Permission = Permission::new("get");
 
@@ -24,7 +24,7 @@ pub(crate) async fn run(
 ) -> Result<Body<Value>, ApiError> {
     Ok(Body(json!({
         "StreamName": stream.name.as_str(),
-        "StreamARN": service.arn(&stream),
+        "StreamARN": arn(service.identity(), &stream),
         "StreamStorageConfiguration": {"DefaultStorageTier": if stream.is_warm() { "WARM" } else { "HOT" }},
     })))
 }

@@ -8,18 +8,16 @@ use aws_service::{MediaReply, Permission, invalid_argument};
 use media::mp4::{Clip, Sample, samples};
 use media::{Codec, Fragment, Track};
 use resource_catalog::VideoStream;
+use video_store::{FragmentEntry, FragmentRange, FragmentStore, Reservation, SelectorClock};
 
 use super::selector::FragmentSelector;
 use super::{check_request, reference};
-use crate::entry::{FragmentEntry, SelectorClock};
 use crate::errors::{frame_error, no_retention, read_error};
-use crate::memory::Reservation;
 use crate::playback::{
     GAP_MS_MIN, NO_FRAGMENTS, Renditions, next_start, order_by_producer, track_sets,
 };
-use crate::send::{Converted, Sender};
+use crate::send::{Converted, Sender, respond};
 use crate::service::VideoService;
-use crate::store::{FragmentRange, FragmentStore};
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME};
 
@@ -81,7 +79,7 @@ pub(crate) async fn run(
     }
     let header = clip.header();
     let length = header.len() as u64 + clip.frame_bytes();
-    Ok(parts.store.memory.clone().respond("video/mp4", Some(length), |sender| async move {
+    Ok(respond(&parts.store.memory.clone(), "video/mp4", Some(length), |sender| async move {
         parts.send(header, &sender).await
     }))
 }

@@ -7,11 +7,11 @@ use aws_protocol::shapes::{Nested, OneOf, Within, shapes};
 use aws_service::{Body, Permission};
 use resource_catalog::VideoStream;
 use serde_json::{Value, json};
+use video_store::SelectorClock;
 
 use super::selector::FragmentSelector;
 use super::sessions::{SessionRequest, start};
 use super::{check_request, reference};
-use crate::entry::SelectorClock;
 use crate::playback::{DiscontinuityMode, Renditions, Session};
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};

@@ -8,13 +8,13 @@ use aws_protocol::{ApiError, Encoding, Timestamp};
 use aws_service::{MediaReply, Permission, invalid_argument};
 use resource_catalog::VideoStream;
 use serde_json::json;
+use video_store::{FragmentRange, FragmentStore, Indexed, SelectorClock};
 
 use super::{check_request, page_token, parse_page_token, reference};
-use crate::entry::SelectorClock;
 use crate::errors::{no_retention, read_error};
 use crate::images::{ImageFormat, ImageSettings};
+use crate::send::respond_with;
 use crate::service::VideoService;
-use crate::store::{FragmentRange, FragmentStore, Indexed};
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME, TOKEN};
 
@@ -171,7 +171,7 @@ pub(crate) async fn run(
     }
     // So a client that does not read its images keeps no memory from the responses of other services.
     let body = output.to_string().into_bytes();
-    Ok(store.memory.respond_with(Encoding::RestJson.content_type(), body))
+    Ok(respond_with(&store.memory, Encoding::RestJson.content_type(), body))
 }
 
 fn seconds(time_ms: u64) -> f64 {

@@ -8,14 +8,13 @@ use aws_protocol::{ApiError, Timestamp};
 use aws_service::{MediaReply, Permission, invalid_argument};
 use model::Offset;
 use resource_catalog::VideoStream;
+use video_store::{FragmentStore, SelectorClock};
 
 use super::{check_request, reference};
 use crate::documents::{CONTENT_TYPE, Position, SendError, send_fragment};
-use crate::entry::SelectorClock;
-use crate::send::Sender;
+use crate::send::{Sender, respond};
 use crate::service::VideoService;
 use crate::start::Start;
-use crate::store::FragmentStore;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME, TOKEN};
 
@@ -80,7 +79,7 @@ pub(crate) async fn run(
     let store = service.store(&stream)?;
     let from = start.find(&store).await?;
     let (own, stopped) = (service.clone(), service.stopped());
-    Ok(store.memory.clone().respond(CONTENT_TYPE, None, |sender| async move {
+    Ok(respond(&store.memory.clone(), CONTENT_TYPE, None, |sender| async move {
         tokio::select! {
             () = send_from(&own, &store, from, &sender) => {}
             () = stopped => {}

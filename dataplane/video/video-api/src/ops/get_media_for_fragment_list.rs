@@ -7,11 +7,12 @@ use aws_protocol::shapes::{Counted, shapes};
 use aws_service::{MediaReply, Permission, invalid_argument};
 use media::document;
 use resource_catalog::VideoStream;
+use video_store::FragmentNumber;
 
 use super::{check_request, reference};
 use crate::documents::{CONTENT_TYPE, SendError, send_fragment};
 use crate::errors::no_retention;
-use crate::fragment_number::FragmentNumber;
+use crate::send::respond;
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, FRAGMENT_NUMBER, NAME};
@@ -52,7 +53,7 @@ pub(crate) async fn run(
     let numbers = numbers.collect::<Result<Vec<_>, _>>()?;
     let store = service.store(&stream)?;
     let stopped = service.stopped();
-    Ok(store.memory.clone().respond(CONTENT_TYPE, None, |sender| async move {
+    Ok(respond(&store.memory.clone(), CONTENT_TYPE, None, |sender| async move {
         let sending = async {
             for number in numbers {
                 let found = store.find(number).await;

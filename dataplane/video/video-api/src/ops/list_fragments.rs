@@ -8,13 +8,12 @@ use aws_service::{Body, Permission, invalid_argument};
 use model::Offset;
 use resource_catalog::VideoStream;
 use serde_json::{Value, json};
+use video_store::{FragmentRange, SelectorClock};
 
 use super::selector::FragmentSelector;
 use super::{check_request, page_token, parse_page_token, reference};
-use crate::entry::SelectorClock;
 use crate::errors::read_error;
 use crate::service::VideoService;
-use crate::store::FragmentRange;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME, TOKEN};
 

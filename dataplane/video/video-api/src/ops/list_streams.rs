@@ -42,7 +42,7 @@ pub(crate) async fn run(
     let after: Option<String> = parse_page_token(request.NextToken.as_ref())?;
     let prefix = request.StreamNameCondition.and_then(|condition| condition.ComparisonValue);
     let prefix = prefix.unwrap_or_default();
-    let mut found = service.options.catalog.list(after.as_deref(), usize::MAX);
+    let mut found = service.catalog().list(after.as_deref(), usize::MAX);
     found.retain(|stream| stream.name.as_str().starts_with(&prefix));
     let has_more = limit < found.len();
     found.truncate(limit);

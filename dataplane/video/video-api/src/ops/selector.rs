@@ -3,9 +3,7 @@
 use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
 use aws_protocol::{ApiError, Timestamp};
 use aws_service::invalid_argument;
-
-use crate::entry::SelectorClock;
-use crate::store::FragmentRange;
+use video_store::{FragmentRange, SelectorClock};
 
 const CLOCKS: &[&str] = &["PRODUCER_TIMESTAMP", "SERVER_TIMESTAMP"];
 

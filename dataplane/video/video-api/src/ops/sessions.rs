@@ -6,6 +6,7 @@ use aws_protocol::{ApiError, ErrorCode};
 use aws_service::invalid_argument;
 use model::Offset;
 use resource_catalog::VideoStream;
+use video_store::{FragmentRange, FragmentStore, Indexed};
 
 use super::selector::FragmentSelector;
 use crate::errors::{no_retention, read_error};
@@ -13,7 +14,6 @@ use crate::playback::{
     DiscontinuityMode, NO_FRAGMENTS, PlaybackMode, Session, live_entries, target_seconds, tracks_of,
 };
 use crate::service::VideoService;
-use crate::store::{FragmentRange, FragmentStore, Indexed};
 
 /// A live session needs a fragment that is not older than this.
 const LIVE_AGE_MAX: Duration = Duration::from_secs(30);

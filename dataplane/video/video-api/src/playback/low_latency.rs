@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use http::StatusCode;
 use tokio::time::Instant;
+use video_store::Indexed;
 
 use super::{DiscontinuityMode, PlayError, Player};
-use crate::store::Indexed;
 
 /// HLS lets a request for a playlist wait for this many target durations.
 const WAITED_TARGETS: u64 = 3;

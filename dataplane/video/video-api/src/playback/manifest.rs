@@ -4,12 +4,12 @@ use std::fmt::Write;
 
 use jiff::Timestamp;
 use media::{Codec, Track};
+use video_store::Indexed;
 
 use super::GAP_MS_MIN;
 use super::periods::{BEFORE_SESSION_MS, Period};
 use super::renditions::Renditions;
 use super::session::{PlaybackMode, Session};
-use crate::store::Indexed;
 
 /// Writes the manifest. All fragments have the tracks of `renditions`, except after a change of the codec.
 pub(super) fn write(

@@ -4,9 +4,10 @@
 //! gaps vanish. A live manifest keeps the times of the producer, which the clock of the player follows. Its segments are numbered
 //! by their offsets in the index, so a Period also ends where an entry is left out.
 
+use video_store::Indexed;
+
 use super::GAP_MS_MIN;
 use super::session::Session;
-use crate::store::Indexed;
 
 /// A live manifest also has fragments from before the session, up to this time.
 pub(super) const BEFORE_SESSION_MS: u64 = 3_600_000;

@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
+use video_store::{FragmentEntry, Indexed};
+
 use super::session::{DiscontinuityMode, PlaybackMode, Session};
-use crate::entry::FragmentEntry;
-use crate::store::Indexed;
 
 /// The duration of the longest fragment, rounded as the target duration counts it.
 pub(crate) fn target_seconds(entries: &[Indexed]) -> u64 {
@@ -129,10 +129,9 @@ pub(super) mod tests {
     use std::collections::BTreeMap;
 
     use model::{Offset, StreamUid};
+    use video_store::{FragmentNumber, SelectorClock};
 
     use super::*;
-    use crate::entry::SelectorClock;
-    use crate::fragment_number::FragmentNumber;
 
     /// Fragments of a second. After the third one, the codec changes; after the fifth one, there is a gap.
     pub(crate) fn entries() -> Vec<Indexed> {

@@ -3,13 +3,11 @@
 use aws_service::MediaReply;
 use media::{Fragment, mp4, mpeg_ts};
 use model::Offset;
+use video_store::{FragmentEntry, FragmentNumber, Indexed, PartialSegment};
 
 use super::{EXPIRED, GAP_MS_MIN, MP4, PlayError, Player, Renditions, next_start};
-use crate::entry::{FragmentEntry, PartialSegment};
 use crate::errors::frame_error;
-use crate::fragment_number::FragmentNumber;
-use crate::send::Converted;
-use crate::store::Indexed;
+use crate::send::{Converted, respond};
 
 const TRANSPORT_STREAM: &str = "video/MP2T";
 
@@ -87,7 +85,7 @@ impl Player {
         let converted = self.convert(&segment).await?;
         let content_type = if segment.mp4.is_some() { MP4 } else { TRANSPORT_STREAM };
         let (memory, length) = (self.store.memory.clone(), converted.bytes.len() as u64);
-        Ok(memory.respond(content_type, Some(length), |sender| async move {
+        Ok(respond(&memory, content_type, Some(length), |sender| async move {
             sender.send_converted(converted, || self.convert(&segment)).await
         }))
     }

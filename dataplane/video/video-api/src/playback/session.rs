@@ -7,11 +7,10 @@ use http::StatusCode;
 use model::Offset;
 use resource_catalog::{SessionKey, VideoStream};
 use serde::{Deserialize, Serialize};
+use video_store::{FragmentRange, Indexed, SelectorClock};
 
 use super::PlayError;
-use crate::entry::SelectorClock;
 use crate::service::VideoService;
-use crate::store::{FragmentRange, Indexed};
 
 /// The settings of a session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,7 +108,7 @@ impl VideoService {
         let invalid = || forbidden("The streaming session token is not valid.");
         let token = SessionToken::<Session>::parse(token).ok_or_else(invalid)?;
         let name = token.settings.stream.parse().map_err(|_| invalid())?;
-        let stream = self.options.catalog.get(&name).ok_or_else(invalid)?;
+        let stream = self.catalog().get(&name).ok_or_else(invalid)?;
         if !token.is_signed_with(&bytes(self.session_key(&stream))) {
             return Err(invalid());
         }

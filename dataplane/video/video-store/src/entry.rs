@@ -13,42 +13,42 @@ const OVERLAP_MS_MAX: u64 = 500;
 
 /// A fragment. It is stored as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct FragmentEntry {
-    pub(crate) number: FragmentNumber,
+pub struct FragmentEntry {
+    pub number: FragmentNumber,
     /// When the first byte arrived.
-    pub(crate) server_ms: u64,
-    pub(crate) producer_ms: u64,
-    pub(crate) length_ms: u64,
-    pub(crate) bytes: u64,
+    pub server_ms: u64,
+    pub producer_ms: u64,
+    pub length_ms: u64,
+    pub bytes: u64,
     /// The size of the header at the start of the media.
-    pub(crate) header_bytes: usize,
+    pub header_bytes: usize,
     /// Where the media is: ranges of records in the media shard, each with its first offset and its length.
-    pub(crate) records: Vec<(u64, u64)>,
+    pub records: Vec<(u64, u64)>,
     /// Changes when players need a new initialization. It is the offset of the first entry with these tracks.
-    pub(crate) initialization: u64,
-    pub(crate) tracks_hash: u64,
+    pub initialization: u64,
+    pub tracks_hash: u64,
     /// The number of gaps and changes of the tracks in the stream, up to the start of this fragment.
-    pub(crate) breaks: u64,
+    pub breaks: u64,
     /// Empty if the fragment was not divided for low-latency HLS.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) partial_segments: Vec<PartialSegment>,
+    pub partial_segments: Vec<PartialSegment>,
     /// The CRC-32 of the media, if the fragment is copied to warm storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warm_checksum: Option<u32>,
+    pub warm_checksum: Option<u32>,
 }
 
 /// The end of a partial segment, which begins at the end of the one before.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PartialSegment {
+pub struct PartialSegment {
     /// The number of the fragment's records until there.
-    pub(crate) records: usize,
+    pub records: usize,
     /// After the start of the fragment.
-    pub(crate) end_ms: u64,
+    pub end_ms: u64,
 }
 
 /// The clock by which fragments are selected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum SelectorClock {
+pub enum SelectorClock {
     #[default]
     Server,
     Producer,
@@ -56,7 +56,7 @@ pub(crate) enum SelectorClock {
 
 impl FragmentEntry {
     /// When the fragment begins.
-    pub(crate) fn start(&self, clock: SelectorClock) -> u64 {
+    pub fn start(&self, clock: SelectorClock) -> u64 {
         match clock {
             SelectorClock::Server => self.server_ms,
             SelectorClock::Producer => self.producer_ms,
@@ -64,7 +64,7 @@ impl FragmentEntry {
     }
 
     /// The offsets of its records in the media shard.
-    pub(crate) fn offsets(&self) -> impl Iterator<Item = Offset> + use<> {
+    pub fn offsets(&self) -> impl Iterator<Item = Offset> + use<> {
         self.records
             .clone()
             .into_iter()
@@ -72,7 +72,7 @@ impl FragmentEntry {
     }
 
     /// Sets `initialization` and `breaks` for the place after another fragment. Returns false if that has other tracks.
-    pub(crate) fn follow(&mut self, before: &FragmentEntry) -> bool {
+    pub fn follow(&mut self, before: &FragmentEntry) -> bool {
         let is_same = before.tracks_hash == self.tracks_hash;
         let end = before.producer_ms + before.length_ms;
         let overlap_max = (before.length_ms / 2).clamp(GAP_MS_MIN, OVERLAP_MS_MAX);

@@ -29,13 +29,13 @@ impl VideoMemory {
         }
     }
 
-    pub(crate) fn new_share(&self) -> StreamMemory {
+    pub fn new_share(&self) -> StreamMemory {
         let half = |all: &Budget| Share { own: Budget::new(all.kib / 2), all: all.clone() };
         StreamMemory { fragments: half(&self.fragments), pieces: half(&self.pieces) }
     }
 
     /// Waits until few enough requests decode.
-    pub(crate) async fn decoding(&self) -> OwnedSemaphorePermit {
+    pub async fn decoding(&self) -> OwnedSemaphorePermit {
         let permit = Arc::clone(&self.decoding).acquire_owned().await;
         permit.expect("the semaphore is never closed")
     }
@@ -83,32 +83,32 @@ impl Budget {
 
 /// The shares of a video stream.
 #[derive(Clone, Debug)]
-pub(crate) struct StreamMemory {
+pub struct StreamMemory {
     fragments: Share,
-    pub(crate) pieces: Share,
+    pub pieces: Share,
 }
 
 impl StreamMemory {
     /// Waits for the memory of a fragment and of its converted copy.
-    pub(crate) async fn reserve(&self, fragment_bytes: u64) -> Reservation {
+    pub async fn reserve(&self, fragment_bytes: u64) -> Reservation {
         self.fragments.reserve(fragment_bytes.saturating_mul(2)).await
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Share {
+pub struct Share {
     own: Budget,
     all: Budget,
 }
 
 impl Share {
-    pub(crate) async fn reserve(&self, bytes: u64) -> Reservation {
+    pub async fn reserve(&self, bytes: u64) -> Reservation {
         let own = self.own.reserve(bytes).await;
         Reservation { share: self.clone(), _permits: [own, self.all.reserve(bytes).await] }
     }
 
     /// Completes when a request waits for this memory.
-    pub(crate) async fn is_needed(&self) {
+    pub async fn is_needed(&self) {
         tokio::select! {
             () = self.own.is_needed() => {}
             () = self.all.is_needed() => {}
@@ -116,7 +116,7 @@ impl Share {
     }
 }
 
-pub(crate) struct Reservation {
-    pub(crate) share: Share,
+pub struct Reservation {
+    pub share: Share,
     _permits: [OwnedSemaphorePermit; 2],
 }

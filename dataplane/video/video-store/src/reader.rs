@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use aws_protocol::ApiError;
 use consumer::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
 use model::{Offset, UnixMillis};
 use resource_catalog::VideoStream;
 
 use crate::entry::FragmentEntry;
 use crate::hold::Hold;
-use crate::service::VideoService;
 use crate::store::{ARRIVAL_MAX, FragmentStore, MediaReadError};
+use crate::video_store::{NotReady, VideoStore};
 
 /// An entry has a few kilobytes at most.
 const ENTRY_BYTES_MAX: usize = 64 << 10;
@@ -34,8 +33,8 @@ pub struct StoredFragment {
 /// Fragments cannot be read at the moment.
 #[derive(Debug, thiserror::Error)]
 pub enum FragmentReaderError {
-    #[error("{}", .0.message)]
-    NotReady(ApiError),
+    #[error(transparent)]
+    NotReady(#[from] NotReady),
     #[error(transparent)]
     Reader(#[from] ReaderError),
     #[error(transparent)]
@@ -51,7 +50,7 @@ pub struct FragmentReader {
     hold: Option<Hold>,
 }
 
-impl VideoService {
+impl VideoStore {
     /// Opens a reader for a consumer. A new consumer begins with the fragments of the last minute. `holder` is the id of this
     /// process.
     ///
@@ -92,7 +91,7 @@ impl VideoService {
         &self,
         stream: &VideoStream,
     ) -> Result<UnixMillis, FragmentReaderError> {
-        let store = self.store(stream).map_err(FragmentReaderError::NotReady)?;
+        let store = self.fragments(stream)?;
         let oldest = store.entry_from(Offset(0)).await.map_err(MediaReadError::from)?;
         // The index can keep entries for longer than the retention period, and can have been lost.
         let retained =
@@ -108,7 +107,7 @@ impl VideoService {
         holder: u64,
         start: Start,
     ) -> Result<FragmentReader, FragmentReaderError> {
-        let store = self.store(stream).map_err(FragmentReaderError::NotReady)?;
+        let store = self.fragments(stream)?;
         let names = ConsumerNames::of(consumer);
         let options = ReaderOptions { names, holder, start, version: 0 };
         let mut entries = ShardReader::open(store.index.clone(), options, Duration::ZERO).await?;
@@ -127,7 +126,7 @@ impl VideoService {
         stream: &VideoStream,
         consumer: &str,
     ) -> Result<(), FragmentReaderError> {
-        let store = self.store(stream).map_err(FragmentReaderError::NotReady)?;
+        let store = self.fragments(stream)?;
         let position = store.index.checkpoint(consumer).await.map_err(ReaderError::from)?;
         if position.is_some() {
             ConsumerNames::of(consumer).forget(&store.index).await.map_err(ReaderError::from)?;

@@ -16,19 +16,19 @@ const MILLIS_MAX: u64 = 10_u64.pow(13);
 const DIGITS: usize = 47;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct FragmentNumber {
+pub struct FragmentNumber {
     /// The time at which the fragment began. It is unique in the stream, unless several gateways receive media.
-    pub(crate) millis: u64,
+    pub millis: u64,
     random: u64,
-    pub(crate) stream: StreamUid,
+    pub stream: StreamUid,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a fragment number of this service")]
-pub(crate) struct NotFragmentNumber;
+pub struct NotFragmentNumber;
 
 impl FragmentNumber {
-    pub(crate) fn new(millis: u64, random: u64, stream: StreamUid) -> FragmentNumber {
+    pub fn new(millis: u64, random: u64, stream: StreamUid) -> FragmentNumber {
         FragmentNumber { millis: millis % MILLIS_MAX, random: random % RANDOM_MAX, stream }
     }
 }

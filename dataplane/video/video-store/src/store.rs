@@ -31,14 +31,14 @@ const PRODUCER_AHEAD_MAX: Duration = Duration::from_secs(24 * 3600);
 /// The number of a fragment can be ahead of the clock by this much, because numbers are unique.
 const NUMBER_AHEAD_MAX: Duration = Duration::from_secs(10);
 
-/// Handles of the shards of a video stream. Cheap to clone.
+/// Handles of the shards of a video stream. Cheap to clone. Reads fail while a shard or the bucket is unavailable.
 #[derive(Clone, Debug)]
-pub(crate) struct FragmentStore {
-    pub(crate) media: ShardHandle,
-    pub(crate) index: ShardHandle,
+pub struct FragmentStore {
+    pub media: ShardHandle,
+    pub index: ShardHandle,
     pub(crate) bucket: Option<WarmBucket>,
     /// For the fragments that clients read.
-    pub(crate) memory: StreamMemory,
+    pub memory: StreamMemory,
 }
 
 /// Media cannot be read at the moment.
@@ -52,25 +52,26 @@ pub enum MediaReadError {
 
 /// An entry with its position in the index.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Indexed {
-    pub(crate) offset: Offset,
-    pub(crate) entry: FragmentEntry,
+pub struct Indexed {
+    pub offset: Offset,
+    pub entry: FragmentEntry,
 }
 
 /// The fragments that begin in a range of time. Both ends are inclusive, in milliseconds since 1970.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct FragmentRange {
-    pub(crate) clock: SelectorClock,
-    pub(crate) start_ms: u64,
-    pub(crate) end_ms: u64,
+pub struct FragmentRange {
+    pub clock: SelectorClock,
+    pub start_ms: u64,
+    pub end_ms: u64,
 }
 
 impl FragmentRange {
-    pub(crate) fn contains(&self, entry: &FragmentEntry) -> bool {
+    pub fn contains(&self, entry: &FragmentEntry) -> bool {
         (self.start_ms..=self.end_ms).contains(&entry.start(self.clock))
     }
 }
 
+#[expect(clippy::missing_errors_doc, reason = "the type describes them")]
 impl FragmentStore {
     /// Stores a part of a fragment durably. With `open`, live players find the fragment before it is complete.
     pub(crate) async fn append_media(
@@ -85,7 +86,7 @@ impl FragmentStore {
     }
 
     /// The fragment that received the newest media, if it has partial segments. It can be complete by now.
-    pub(crate) async fn open_entry(&self) -> Result<Option<FragmentEntry>, ReadError> {
+    pub async fn open_entry(&self) -> Result<Option<FragmentEntry>, ReadError> {
         let mut end = self.media.progress().commit_end.0;
         let record = loop {
             let reply = self.read_record(Offset(end.saturating_sub(1))).await?;
@@ -109,12 +110,12 @@ impl FragmentStore {
     }
 
     /// The offset after the last entry.
-    pub(crate) fn end(&self) -> Offset {
+    pub fn end(&self) -> Offset {
         self.index.progress().commit_end
     }
 
     /// Reads a record of the media shard. Returns `None` if it has expired.
-    pub(crate) async fn read_media(&self, at: Offset) -> Result<Option<Bytes>, ReadError> {
+    pub async fn read_media(&self, at: Offset) -> Result<Option<Bytes>, ReadError> {
         let record = self.read_record(at).await?.owned_records().next();
         Ok(record.filter(|record| record.offset == at).map(|record| record.data))
     }
@@ -131,7 +132,7 @@ impl FragmentStore {
     }
 
     /// Reads all bytes of a fragment. Returns `None` if a part has expired.
-    pub(crate) async fn read_fragment(
+    pub async fn read_fragment(
         &self,
         entry: &FragmentEntry,
     ) -> Result<Option<Vec<u8>>, MediaReadError> {
@@ -147,7 +148,7 @@ impl FragmentStore {
     }
 
     /// Reads the first bytes of a fragment from warm storage. Returns `None` if it is not there.
-    pub(crate) async fn read_copy(
+    pub async fn read_copy(
         &self,
         entry: &FragmentEntry,
         length: u64,
@@ -157,7 +158,7 @@ impl FragmentStore {
     }
 
     /// Reads the header of a fragment, which has its tracks.
-    pub(crate) async fn read_header(
+    pub async fn read_header(
         &self,
         entry: &FragmentEntry,
     ) -> Result<Option<Bytes>, MediaReadError> {
@@ -170,7 +171,7 @@ impl FragmentStore {
 
     /// Visits the entries from an offset on, until `visit` breaks or there are no more. Entries whose media has expired are
     /// left out. Returns the offset after the last visited entry.
-    pub(crate) async fn scan(
+    pub async fn scan(
         &self,
         from: Offset,
         mut visit: impl FnMut(Indexed, UnixMillis) -> ControlFlow<()>,
@@ -212,7 +213,7 @@ impl FragmentStore {
     }
 
     /// The entry at this offset, or the next one.
-    pub(crate) async fn entry_from(&self, from: Offset) -> Result<Option<Indexed>, ReadError> {
+    pub async fn entry_from(&self, from: Offset) -> Result<Option<Indexed>, ReadError> {
         let mut found = None;
         self.scan(from, |indexed, _| {
             found = Some(indexed);
@@ -223,7 +224,7 @@ impl FragmentStore {
     }
 
     /// The newest entry.
-    pub(crate) async fn newest(&self) -> Result<Option<Indexed>, ReadError> {
+    pub async fn newest(&self) -> Result<Option<Indexed>, ReadError> {
         match self.end().0.checked_sub(1) {
             Some(last) => self.entry_from(Offset(last)).await,
             None => Ok(None),
@@ -231,7 +232,7 @@ impl FragmentStore {
     }
 
     /// Finds a fragment by its number.
-    pub(crate) async fn find(&self, number: FragmentNumber) -> Result<Option<Indexed>, ReadError> {
+    pub async fn find(&self, number: FragmentNumber) -> Result<Option<Indexed>, ReadError> {
         let began = UnixMillis(number.millis);
         let from = self.index.offset_at(began.saturating_sub(NUMBER_AHEAD_MAX)).await?;
         let mut found = None;
@@ -250,7 +251,7 @@ impl FragmentStore {
     }
 
     /// The offset before which no entry has media of this time.
-    pub(crate) async fn offset_before(
+    pub async fn offset_before(
         &self,
         clock: SelectorClock,
         time_ms: u64,
@@ -265,7 +266,7 @@ impl FragmentStore {
 
     /// Reads up to `count` entries of a range, from an offset on. Returns also the offset after the last one, or `None` if
     /// there are no more.
-    pub(crate) async fn select(
+    pub async fn select(
         &self,
         range: &FragmentRange,
         from: Offset,

@@ -1,0 +1,32 @@
+//! The fragments of video streams.
+//!
+//! ```text
+//!  Recording ─► media::Splitter ─► parts of a fragment ─► media shard
+//!                                  entry of the fragment ─► index shard
+//!  FragmentStore, FragmentReader ◄─ index shard ◄─ media shard, or the bucket of warm storage
+//! ```
+//!
+//! Each video stream has a hidden stream with two shards. The media shard has the bytes of fragments in records of a limited
+//! size. The index shard has one small record for each complete fragment. It is written after the media is durable, so a
+//! fragment exists completely or not at all, also after a crash. For low-latency HLS, each write to the media shard also has the
+//! entry so far. With warm storage, the index outlives the media, which is then read from a bucket.
+
+mod bucket;
+mod entry;
+mod fragment_number;
+mod hold;
+mod memory;
+mod reader;
+mod recording;
+mod store;
+mod stream_state;
+mod video_store;
+
+pub use bucket::{Buckets, ObjectKeys};
+pub use entry::{FragmentEntry, PartialSegment, SelectorClock};
+pub use fragment_number::{FragmentNumber, NotFragmentNumber};
+pub use memory::{Reservation, Share, StreamMemory, VideoMemory};
+pub use reader::{FragmentReader, FragmentReaderError, StoredFragment};
+pub use recording::{Recording, RecordingStep, StorageError};
+pub use store::{FragmentRange, FragmentStore, Indexed, MediaReadError};
+pub use video_store::{NotReady, VideoStore, VideoStoreOptions};

@@ -1,0 +1,86 @@
+//! Finds the storage of each video stream of an account.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::{Entries, Phase, Stream};
+use model::{Clock, StreamUid, UnixMillis};
+use resource_catalog::{VideoCatalog, VideoStream};
+use shard::Shards;
+
+use crate::bucket::{Buckets, WarmBucket};
+use crate::memory::VideoMemory;
+use crate::store::{FragmentStore, INDEX_SHARD, MEDIA_SHARD};
+use crate::stream_state::StreamStates;
+
+/// The longest wait until a new video stream accepts media.
+const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
+
+/// The parts of a [`VideoStore`].
+pub struct VideoStoreOptions {
+    /// The video streams of the account.
+    pub catalog: Arc<VideoCatalog>,
+    /// The hidden streams that store fragments, by [`VideoStream::media_stream`]. Another task creates and removes them.
+    pub media: Arc<dyn Entries<Stream>>,
+    pub shards: Shards,
+    /// For warm storage.
+    pub buckets: Arc<dyn Buckets>,
+    pub clock: Arc<dyn Clock>,
+    pub random: fn() -> u64,
+    pub memory: VideoMemory,
+}
+
+/// The fragments of all video streams of an account. Cheap to clone.
+#[derive(Clone)]
+pub struct VideoStore {
+    pub options: Arc<VideoStoreOptions>,
+    pub(crate) states: Arc<StreamStates>,
+}
+
+/// The hidden stream of a video stream does not accept media at the moment.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("The stream is being created or deleted; try again.")]
+pub struct NotReady;
+
+impl VideoStore {
+    #[must_use]
+    pub fn new(options: VideoStoreOptions) -> VideoStore {
+        let states = Arc::new(StreamStates::new(options.memory.clone()));
+        VideoStore { options: Arc::new(options), states }
+    }
+
+    pub(crate) fn now(&self) -> UnixMillis {
+        self.options.clock.now()
+    }
+
+    /// The fragments of a video stream.
+    ///
+    /// # Errors
+    /// See [`NotReady`].
+    pub fn fragments(&self, stream: &VideoStream) -> Result<FragmentStore, NotReady> {
+        let hidden = self.options.media.get(&stream.media_stream());
+        let hidden = hidden.filter(|it| matches!(it.phase, Phase::Active | Phase::Updating));
+        let hidden = hidden.ok_or(NotReady)?;
+        let handle = |shard| self.options.shards.find(hidden.uid, shard).ok_or(NotReady);
+        Ok(FragmentStore {
+            media: handle(MEDIA_SHARD)?,
+            index: handle(INDEX_SHARD)?,
+            bucket: WarmBucket::of(stream, &self.options.buckets),
+            memory: self.states.get(stream.uid).memory.clone(),
+        })
+    }
+
+    /// Waits until a video stream accepts media, but at most ten seconds.
+    pub async fn wait_until_ready(&self, stream: &VideoStream) {
+        let mut changes = self.options.media.changes();
+        let ready =
+            async { while self.fragments(stream).is_err() && changes.changed().await.is_ok() {} };
+        // The next call finds out if the stream is ready.
+        let _ = tokio::time::timeout(CREATE_WAIT_MAX, ready).await;
+    }
+
+    /// Drops what this process remembers about a deleted video stream.
+    pub fn forget(&self, stream: StreamUid) {
+        self.states.remove(stream);
+    }
+}
