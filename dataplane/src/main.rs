@@ -8,13 +8,14 @@
 mod accounts;
 mod admin;
 mod args;
-mod bench;
 mod budgets;
+#[cfg(feature = "kubernetes")]
+mod cluster;
+mod commands;
 mod host;
 mod roles;
 mod server;
 mod services;
-mod sql;
 mod tls;
 mod turn;
 
@@ -51,21 +52,21 @@ fn main() -> anyhow::Result<()> {
             #[cfg(feature = "kubernetes")]
             Command::Stream(args) => roles::stream::run(args).await,
             #[cfg(feature = "kubernetes")]
-            Command::Delivery(args) => Box::pin(roles::delivery::run(args)).await,
+            Command::Delivery(args) => Box::pin(roles::pod::delivery::run(args)).await,
             #[cfg(feature = "kubernetes")]
-            Command::Analytics(args) => Box::pin(roles::analytics::run(args)).await,
+            Command::Analytics(args) => Box::pin(roles::pod::analytics::run(args)).await,
             #[cfg(feature = "kubernetes")]
-            Command::Video(args) => Box::pin(roles::video::run(args)).await,
+            Command::Video(args) => Box::pin(roles::pod::video::run(args)).await,
             #[cfg(feature = "kubernetes")]
             Command::Gateway(args) => roles::gateway::run(args).await,
             #[cfg(feature = "kubernetes")]
-            Command::FlinkFiles(args) => roles::flink::fetch_files(args).await,
+            Command::FlinkFiles(args) => commands::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
-            Command::AwsNames(args) => roles::flink::answer_for_aws(args).await,
+            Command::AwsNames(args) => commands::flink::answer_for_aws(args).await,
             Command::Decode => unreachable!("it runs without a runtime"),
-            Command::InstallSeccomp(args) => roles::seccomp::run(&args),
-            Command::Sql(command) => sql::run(&command).await,
-            Command::Bench { args } => bench::run(args),
+            Command::InstallSeccomp(args) => commands::seccomp::run(&args),
+            Command::Sql(command) => commands::sql::run(&command).await,
+            Command::Bench { args } => commands::bench::run(args),
         }
     });
     // Calculations of SQL applications can take long, and cannot be interrupted.

@@ -127,7 +127,7 @@ impl AccountApplications {
             clock: Arc::clone(&shared.clock),
             identity: shared.identity(&account.id),
             random: rand::random,
-            check: crate::roles::applications::check,
+            check: analytics_runner::check_spec,
             status: Arc::clone(&self.status),
             error: Arc::clone(&self.error),
             snapshots: Arc::clone(&self.snapshots),

@@ -12,21 +12,21 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use catalog_kube::{Applications, Snapshots};
-use catalog_kube::{DeliveryStreams, SignalingChannels, Streams, VideoStreams};
+use catalog_kube::{
+    Applications, DeliveryStreams, SignalingChannels, Snapshots, Streams, VideoStreams,
+};
 use prometheus_client::registry::Registry;
+use shard_manager::RetentionClock;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
 use video_api::SignalingRooms;
 
 use crate::args::GatewayArgs;
 use crate::budgets::Budgets;
+use crate::cluster::route;
 use crate::host;
-use crate::roles::retention_clock::RetentionClock;
-use crate::roles::route;
 use crate::roles::stream::read_keys;
-use crate::server::Dashboards;
-use crate::server::{Channels, Gateways, Server, ServerOptions};
+use crate::server::{Channels, Dashboards, Gateways, Server, ServerOptions};
 use crate::services::Shared;
 use crate::tls::{EndpointTls, NodeTls};
 use accounts::{AccountsOptions, Namespaces};

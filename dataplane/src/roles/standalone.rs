@@ -23,6 +23,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use analytics_runner::{Applications, RunningApplications};
 use anyhow::{Context, bail};
 use auth::{Authenticator, Caller, CredentialsFile};
 use aws_service::Identity;
@@ -35,6 +36,10 @@ use resource_catalog::{
     LocalDeliveryCatalog, LocalVideoCatalog,
 };
 use shard::Shards;
+use shard_manager::{
+    EngineSettings, Reconciler, RetentionClock, ScalingIntervals, ShardManager, start_engine,
+    start_scaling,
+};
 use storage::crashsafe;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
@@ -45,10 +50,6 @@ use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::host;
-use crate::roles::applications::{Applications, RunningApplications};
-use crate::roles::engine::{self, EngineSettings};
-use crate::roles::retention_clock::RetentionClock;
-use crate::roles::shard_manager::ShardManager;
 use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
@@ -56,16 +57,12 @@ use crate::services::own_streams::OwnStreams;
 use crate::services::{Account, AccountApplications, DeliveryParts, Services, Shared};
 use crate::tls::EndpointTls;
 use deliveries::Deliveries;
-use reconcile::Reconciler;
 use videos::{DataEndpoint, Videos};
 
 mod applications;
 mod deliveries;
 mod inventory;
 mod manifests;
-mod ondemand;
-mod progress_reports;
-mod reconcile;
 mod secrets;
 mod video_tasks;
 mod videos;
@@ -111,7 +108,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let sources = Arc::new(LocalCatalog::open(&args.data_dir.join("delivery-sources"))?);
     let applications =
         Arc::new(LocalApplicationCatalog::open(&args.data_dir.join("applications"))?);
-    let (engine, _) = engine::start(
+    let (engine, _) = start_engine(
         &EngineSettings {
             backend: args.backend,
             log_threads: args.log_threads,
@@ -211,7 +208,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             snapshots: {
                 let directory = args.data_dir.join("analytics");
                 Arc::new(move |application| {
-                    crate::roles::applications::list_snapshots(&directory, application)
+                    analytics_runner::list_snapshots(&directory, application)
                 })
             },
             flink: None,
@@ -235,11 +232,11 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let address = listener.local_addr()?;
     video_endpoint.set(&args, address);
 
-    let intervals = ondemand::ScalingIntervals {
+    let intervals = ScalingIntervals {
         check: Duration::from_secs(args.on_demand_interval),
         quiet_for: Duration::from_secs(args.on_demand_quiet),
     };
-    let scaling = ondemand::start(Arc::clone(&catalog), load_counters, intervals);
+    let scaling = start_scaling(Arc::clone(&catalog), load_counters, intervals);
     let reconciler = |catalog: &Arc<LocalCatalog>| {
         let directory = args.data_dir.join("shards");
         let manager =
@@ -281,7 +278,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         let lines = applications::apply(&*applications, wanted.applications, &directory).await?;
         let bytes =
             args.memory_analytics.map_or(crate::budgets::available_bytes() / 4, |mib| mib << 20);
-        let memory = crate::roles::applications::StateMemory::ForEach(bytes);
+        let memory = analytics_runner::StateMemory::ForEach(bytes);
         let running =
             Applications::new(analytics_context, memory, &directory, running_applications);
         (

@@ -24,6 +24,7 @@ use prometheus_client::registry::Registry;
 use shard::peers::{Host, ServeOptions, serve};
 use shard::{ShardHandle, ShardKey, Shards};
 use shard_log::{LogId, OpenMode};
+use shard_manager::{EngineSettings, RetentionClock, ShardManager, start_engine};
 use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
@@ -32,9 +33,6 @@ use wire::{Refusal, ShardRef};
 
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
-use crate::roles::engine::{self, EngineSettings};
-use crate::roles::retention_clock::RetentionClock;
-use crate::roles::shard_manager::ShardManager;
 use crate::tls::{NodeTls, is_named};
 use crate::{admin, host};
 
@@ -67,7 +65,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
         tail_mib: budgets.tail,
         reads_mib: budgets.reads,
     };
-    let (engine, is_io_uring_refused) = engine::start(&settings, &clock, &mut registry)?;
+    let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;
     let readiness = Readiness::default();
     let admin = peer::listen((args.pod.listen, ADMIN_PORT)).await?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));

@@ -16,7 +16,8 @@ use resources::analytics_app::{
     InputStartingPosition, RecordColumn, RecordSchema, SqlApp, SqlDialect, SqlInput, SqlOutput,
 };
 
-pub use self::check::{Stage, check_app, table_warnings, warnings};
+pub(crate) use self::check::{Stage, check_app};
+pub use self::check::{table_warnings, warnings};
 use crate::avro::AvroSchema;
 use crate::output::Destination;
 use crate::source::InputSource;

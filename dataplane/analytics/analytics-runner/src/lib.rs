@@ -17,6 +17,7 @@
 //! reads again the records on which later results depend, such as those of open windows.
 
 mod app;
+mod applications;
 mod avro;
 mod checkpoint;
 mod checkpointer;
@@ -29,6 +30,7 @@ mod metrics;
 mod output;
 mod previous;
 mod progress;
+mod progress_reports;
 mod recovery;
 mod results;
 mod runner;
@@ -41,12 +43,13 @@ mod steps;
 mod tables;
 mod thread;
 
-pub use app::{Stage, check_app, table_warnings, warnings};
+pub use app::{table_warnings, warnings};
+pub use applications::{
+    Applications, RunningApplications, StateMemory, check_spec, list_snapshots,
+};
 pub use context::{Context, ReferenceTables, TableData};
 pub use files::AppFiles;
 pub use metrics::Metrics;
-pub use previous::PreviousRun;
 pub use progress::ReportedProgress;
-pub use running::{Running, start};
-pub use settings::{Settings, SnapshotSettings};
-pub use status::{Status, StatusReader};
+pub use progress_reports::ProgressReports;
+pub use status::Status;

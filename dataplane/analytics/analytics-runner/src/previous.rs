@@ -12,7 +12,7 @@ use crate::app::App;
 pub(crate) const REPLACEMENT_WAIT: Duration = Duration::from_secs(20);
 
 /// An application that was stopped to run with other settings.
-pub struct PreviousRun {
+pub(crate) struct PreviousRun {
     /// False if the application has not run since it was started.
     pub(crate) has_run: bool,
     pub(crate) outputs: ExpectedOutputs,

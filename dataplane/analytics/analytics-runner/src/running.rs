@@ -24,7 +24,7 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The pause after the state became too large. The next attempt does the same work again.
 const TOO_LARGE_PAUSE: Duration = Duration::from_secs(60);
 
-pub struct Running {
+pub(crate) struct Running {
     stop: watch::Sender<bool>,
     snapshots: watch::Sender<SnapshotSettings>,
     task: JoinHandle<()>,
@@ -35,24 +35,24 @@ pub struct Running {
 
 impl Running {
     #[must_use]
-    pub fn status_reader(&self) -> StatusReader {
+    pub(crate) fn status_reader(&self) -> StatusReader {
         StatusReader(Arc::clone(&self.report))
     }
 
     /// `None` until the application has completed its first step.
     #[must_use]
-    pub fn progress(&self) -> Option<ReportedProgress> {
+    pub(crate) fn progress(&self) -> Option<ReportedProgress> {
         let delivered_until = self.report.status().delivered?;
         Some(ReportedProgress { delivered_until, reset_time: self.reset_time.clone() })
     }
 
-    pub fn set_snapshots(&self, settings: SnapshotSettings) {
+    pub(crate) fn set_snapshots(&self, settings: SnapshotSettings) {
         self.snapshots
             .send_if_modified(|current| std::mem::replace(current, settings.clone()) != settings);
     }
 
     /// Stops the application. It has a limited time to deliver results, and then takes a checkpoint.
-    pub async fn stop(self) -> PreviousRun {
+    pub(crate) async fn stop(self) -> PreviousRun {
         self.stop.send_replace(true);
         if self.task.await.is_err() {
             tracing::error!("an SQL application ended with a panic");
@@ -63,7 +63,7 @@ impl Running {
 }
 
 /// Starts an application. `reported` is the progress in the status of its resource.
-pub fn start(
+pub(crate) fn start(
     context: Arc<Context>,
     settings: Settings,
     snapshots: SnapshotSettings,

@@ -10,7 +10,7 @@ use crate::progress::RestoreRequest;
 
 /// What an application does. After a change, it must be started again.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Settings {
+pub(crate) struct Settings {
     pub(crate) name: String,
     pub(crate) sql: SqlApp,
     /// When this text changes, the application begins anew.
@@ -27,7 +27,7 @@ pub struct Settings {
 
 /// The snapshots that an application takes and keeps. They can change while it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SnapshotSettings {
+pub(crate) struct SnapshotSettings {
     pub(crate) take: Option<String>,
     /// The snapshot to return to.
     pub(crate) restore: Option<String>,
@@ -38,7 +38,7 @@ pub struct SnapshotSettings {
 
 impl Settings {
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         name: String,
         spec: &AnalyticsAppSpec,
         version: u64,
@@ -91,7 +91,7 @@ impl Settings {
 
 impl SnapshotSettings {
     #[must_use]
-    pub fn new(spec: &AnalyticsAppSpec, application_version: u64) -> SnapshotSettings {
+    pub(crate) fn new(spec: &AnalyticsAppSpec, application_version: u64) -> SnapshotSettings {
         let snapshots = spec.snapshots.clone().unwrap_or_default();
         let deleted = snapshots.delete.unwrap_or_default();
         SnapshotSettings {

@@ -36,11 +36,11 @@ pub struct Status {
 
 /// Reads the state of a running application, also after it ended.
 #[derive(Clone)]
-pub struct StatusReader(pub(crate) Arc<StatusReport>);
+pub(crate) struct StatusReader(pub(crate) Arc<StatusReport>);
 
 impl StatusReader {
     #[must_use]
-    pub fn status(&self) -> Status {
+    pub(crate) fn status(&self) -> Status {
         self.0.status()
     }
 }

@@ -15,7 +15,7 @@ use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoOptions, Vi
 
 use super::access_reviews::{AccessReviews, FindResource};
 use crate::accounts::Accounts;
-use crate::roles::secrets;
+use crate::cluster::secrets;
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
 use crate::services::{Account, AccountApplications, Services, Shared, video};

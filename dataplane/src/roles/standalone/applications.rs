@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use analytics_runner::{AppFiles, ReferenceTables, TableData};
+use analytics_runner::{AppFiles, Applications, ProgressReports, ReferenceTables, TableData};
 use catalog::{ChangeError, Entries};
 use connectors::Stores;
 use model::{Clock, StreamName, StreamUid, SystemClock};
@@ -17,8 +17,6 @@ use storage::crashsafe;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use super::progress_reports::ProgressReports;
-use crate::roles::applications::{self, Applications};
 use crate::services::tables::object;
 
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
@@ -57,7 +55,7 @@ impl ReferenceTables for LocalTables {
 /// All errors of the application.
 pub(super) fn check(app: &AnalyticsApp) -> Result<(), Vec<SpecError>> {
     validate_analytics_app(app)?;
-    applications::check(&app.spec, None, SystemClock.now())
+    analytics_runner::check_spec(&app.spec, None, SystemClock.now())
 }
 
 /// An error for each entry of a ConfigMap that an application needs and the files do not have.

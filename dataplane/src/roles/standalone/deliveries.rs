@@ -14,7 +14,7 @@ use auth::Caller;
 use aws_protocol::{ApiError, Encoding};
 use aws_service::Request;
 use catalog::{Catalog, ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
-use delivery::{Context, Sharing, Source, consumer_names};
+use delivery::{Context, Groups, RunResult, Sharing, Source, consumer_names};
 use encryption::{MasterKeys, UnwrapError};
 use model::Boundaries;
 use resource_catalog::{DeliveryPhase, DeliveryStream, LocalDeliveryCatalog};
@@ -25,7 +25,6 @@ use streams_api::StreamsService;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::roles::groups::{Groups, RunResult};
 use crate::services::intake::DeliveryErrors;
 
 /// The interval between retries.

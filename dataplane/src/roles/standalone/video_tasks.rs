@@ -7,9 +7,7 @@ use catalog::Entries;
 use resource_catalog::LocalVideoCatalog;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use video_analysis::Context;
-
-use crate::roles::video_tasks::VideoTasks;
+use video_analysis::{Context, VideoTasks};
 
 /// Changes that come together cause one restart of a task.
 const DEBOUNCE: Duration = Duration::from_millis(50);

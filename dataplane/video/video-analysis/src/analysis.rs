@@ -27,7 +27,7 @@ const WARM_STORAGE: &str = "warm-storage";
 
 /// True if fragments of the video stream must be analysed.
 #[must_use]
-pub fn is_analysed(spec: &VideoStreamSpec) -> bool {
+pub(crate) fn is_analysed(spec: &VideoStreamSpec) -> bool {
     !parts(spec).is_empty()
 }
 
@@ -55,7 +55,7 @@ fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
 
 /// Deletes the positions of parts that were removed while this process did not run, so that they begin with new fragments
 /// if they are wanted again. Returns false if the storage did not respond.
-pub async fn forget_removed(context: &Context, stream: &VideoStream) -> bool {
+pub(crate) async fn forget_removed(context: &Context, stream: &VideoStream) -> bool {
     let kept = parts(&stream.spec);
     for part in [MOTION, AUDIO, TAGGED, WARM_STORAGE] {
         let is_kept = kept.iter().any(|(name, _)| name == part);
@@ -67,7 +67,7 @@ pub async fn forget_removed(context: &Context, stream: &VideoStream) -> bool {
 }
 
 /// The running analysis of a video stream.
-pub struct Analysis {
+pub(crate) struct Analysis {
     context: Arc<Context>,
     stream: Arc<VideoStream>,
     tasks: JoinSet<()>,
@@ -78,7 +78,7 @@ pub struct Analysis {
 impl Analysis {
     /// Starts the analysis. It continues where it was before a restart.
     #[must_use]
-    pub fn start(context: &Arc<Context>, stream: &Arc<VideoStream>) -> Analysis {
+    pub(crate) fn start(context: &Arc<Context>, stream: &Arc<VideoStream>) -> Analysis {
         let (name, spec) = (stream.name.as_str(), &stream.spec);
         let Context { region, account, .. } = &**context;
         let arn = format!("arn:aws:kinesisvideo:{region}:{account}:{}", stream.arn_resource());
@@ -131,13 +131,13 @@ impl Analysis {
 
     /// The state of the part that is furthest behind.
     #[must_use]
-    pub fn status(&self) -> Status {
+    pub(crate) fn status(&self) -> Status {
         self.reports.iter().map(|report| report.get()).fold(Status::default(), Status::merge)
     }
 
     /// Stops the analysis. `next` has the settings with which it continues, if it does. Parts that are no longer wanted lose
     /// their positions, so that they begin with new fragments if they are wanted again.
-    pub async fn stop(mut self, next: Option<&VideoStreamSpec>) {
+    pub(crate) async fn stop(mut self, next: Option<&VideoStreamSpec>) {
         self.is_stopped.store(true, Ordering::Relaxed);
         self.tasks.shutdown().await;
         let kept = next.map(parts).unwrap_or_default();

@@ -1,6 +1,8 @@
-//! Analyses the fragments of video streams: runs detectors, and sends records, alerts, notifications and images.
+//! The work that the spec of a video stream asks for: records cameras, runs detectors, and sends records, alerts,
+//! notifications and images.
 //!
 //! ```text
+//!  cameras ─► video-store
 //!  stored fragments ─► follow ─► detectors ─► records ─► Streams, webhooks
 //!                        │          └─► alerts ─► Streams, webhooks, people
 //!                        ├─► tagged ─► notifications, images in a bucket
@@ -12,6 +14,7 @@
 //! the results of one fragment can therefore repeat.
 
 mod analysis;
+mod cameras;
 mod context;
 mod detectors;
 mod follow;
@@ -21,8 +24,9 @@ mod receivers;
 mod sampling;
 mod status;
 mod tagged;
+mod tasks;
 mod warm_storage;
 
-pub use analysis::{Analysis, forget_removed, is_analysed};
 pub use context::{Announce, Context};
 pub use status::Status;
+pub use tasks::VideoTasks;

@@ -8,7 +8,7 @@ use super::{App, AppErrors, joined, read_schema};
 
 /// Tools create and change an application in several requests, so how complete it must be depends on the moment.
 #[derive(Clone, Copy)]
-pub enum Stage<'a> {
+pub(crate) enum Stage<'a> {
     /// Its parts can be added in any order.
     Stopped,
     /// It must be complete.
@@ -21,7 +21,11 @@ pub enum Stage<'a> {
 ///
 /// # Errors
 /// All errors in the settings, or the first one in the code.
-pub fn check_app(sql: &SqlApp, stage: Stage<'_>, now: UnixMillis) -> Result<(), Vec<SpecError>> {
+pub(crate) fn check_app(
+    sql: &SqlApp,
+    stage: Stage<'_>,
+    now: UnixMillis,
+) -> Result<(), Vec<SpecError>> {
     let errors = match (App::new(sql, now), stage) {
         (Ok(app), Stage::Starting) => app.unused_outputs,
         (Ok(_), _) | (Err(AppErrors { is_missing_table: true, .. }), Stage::Stopped) => Vec::new(),

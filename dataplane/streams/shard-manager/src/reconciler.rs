@@ -14,13 +14,13 @@ use shard::{ShardKey, Unavailable};
 use shard_log::{LogId, OpenMode};
 use tokio::task::JoinHandle;
 
-use crate::roles::shard_manager::ShardManager;
+use crate::manager::ShardManager;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// The interval between two searches for shards whose records have all expired.
 const EXPIRY_PAUSE: Duration = Duration::from_secs(60);
 
-pub(super) struct Reconciler {
+pub struct Reconciler {
     catalog: Arc<LocalCatalog>,
     manager: ShardManager,
     clock: Arc<dyn Clock>,
@@ -43,7 +43,7 @@ enum ReconcileStep {
 }
 
 impl Reconciler {
-    pub(super) fn new(
+    pub fn new(
         catalog: Arc<LocalCatalog>,
         manager: ShardManager,
         clock: Arc<dyn Clock>,
@@ -52,7 +52,7 @@ impl Reconciler {
     }
 
     /// Opens the existing shards, then follows the catalog in the background.
-    pub(super) async fn start(mut self) -> JoinHandle<()> {
+    pub async fn start(mut self) -> JoinHandle<()> {
         let streams = self.catalog.list(None, usize::MAX);
         join_all(streams.iter().map(|stream| self.open_existing(stream))).await;
         tokio::spawn(async move { self.run().await })

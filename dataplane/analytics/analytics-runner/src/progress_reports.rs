@@ -7,24 +7,24 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use analytics_runner::ReportedProgress;
 use resource_catalog::Application;
 use storage::crashsafe;
 use tokio::task::block_in_place;
 
-use crate::roles::applications::Applications;
+use crate::applications::Applications;
+use crate::progress::ReportedProgress;
 
 /// The interval between two writes while applications only advance.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
-pub(super) struct ProgressReports {
+pub struct ProgressReports {
     file: PathBuf,
     by_uid: BTreeMap<u64, ReportedProgress>,
     saved: Instant,
 }
 
 impl ProgressReports {
-    pub(super) fn open(data_dir: &Path) -> ProgressReports {
+    pub fn open(data_dir: &Path) -> ProgressReports {
         let file = data_dir.join("application-progress.json");
         let read = std::fs::read(&file).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
         let by_uid = read.unwrap_or_else(|error| {
@@ -36,12 +36,12 @@ impl ProgressReports {
         ProgressReports { file, by_uid, saved: Instant::now() }
     }
 
-    pub(super) fn get(&self, application: &Application) -> Option<ReportedProgress> {
+    pub fn get(&self, application: &Application) -> Option<ReportedProgress> {
         self.by_uid.get(&application.uid.0).cloned()
     }
 
     /// Takes the progress of the running applications, and keeps that of the others in the catalog.
-    pub(super) fn update(&mut self, catalog: &[Arc<Application>], running: &Applications) {
+    pub fn update(&mut self, catalog: &[Arc<Application>], running: &Applications) {
         let progress = |it: &Arc<Application>| running.progress(it.uid).or_else(|| self.get(it));
         let newer: BTreeMap<_, _> =
             catalog.iter().filter_map(|it| Some((it.uid.0, progress(it)?))).collect();
@@ -55,7 +55,7 @@ impl ProgressReports {
         }
     }
 
-    pub(super) fn save(&mut self) {
+    pub fn save(&mut self) {
         self.saved = Instant::now();
         let write = || crashsafe::write_file(&self.file, &serde_json::to_vec_pretty(&self.by_uid)?);
         if let Err(error) = block_in_place(write) {

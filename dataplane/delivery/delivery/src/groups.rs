@@ -4,12 +4,15 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use delivery::{Context, Group, SetupError, Source};
 use futures_util::future::join_all;
 use model::StreamUid;
 use resource_catalog::DeliveryStream;
 use resource_rules::delivery::destination_version_hash;
 use tokio::task::JoinHandle;
+
+use crate::context::Context;
+use crate::engine::group::{Group, Source};
+use crate::setup_error::SetupError;
 
 /// The time for a changed delivery stream to deliver the records it has already read.
 const CHANGE_MAX: Duration = Duration::from_secs(20);
@@ -17,7 +20,7 @@ const CHANGE_MAX: Duration = Duration::from_secs(20);
 const SHUTDOWN_MAX: Duration = Duration::from_secs(8);
 
 #[derive(Default)]
-pub(crate) struct Groups(HashMap<StreamUid, RunningDelivery>);
+pub struct Groups(HashMap<StreamUid, RunningDelivery>);
 
 struct RunningDelivery {
     /// The destination version, and the hash of the settings, that the delivery was started with.
@@ -34,7 +37,7 @@ enum State {
 }
 
 /// The result of [`Groups::run`].
-pub(crate) enum RunResult {
+pub enum RunResult {
     /// Nothing changed: the delivery stream runs with this configuration, or the configuration is known to be invalid.
     Unchanged,
     /// The delivery stream was started.
@@ -47,7 +50,7 @@ pub(crate) enum RunResult {
 
 impl Groups {
     /// Starts a delivery stream, or restarts it after a change of its configuration.
-    pub(crate) fn run(
+    pub fn run(
         &mut self,
         context: &Arc<Context>,
         stream: &Arc<DeliveryStream>,
@@ -72,7 +75,7 @@ impl Groups {
                 }
             }
         }
-        let (state, result) = match delivery::start(Arc::clone(context), stream, source()) {
+        let (state, result) = match crate::assemble::start(Arc::clone(context), stream, source()) {
             Ok(group) => (State::Working(group), RunResult::Started),
             Err(error) => (State::Invalid, RunResult::Invalid(error)),
         };
@@ -81,7 +84,7 @@ impl Groups {
     }
 
     /// Stops a deleted delivery stream without delivering the rest of its records. Returns true once it has stopped.
-    pub(crate) async fn remove(&mut self, stream: StreamUid) -> bool {
+    pub async fn remove(&mut self, stream: StreamUid) -> bool {
         match self.0.remove(&stream) {
             Some(RunningDelivery { state: State::Working(group), .. }) => {
                 group.stop(Duration::ZERO).await
@@ -98,17 +101,17 @@ impl Groups {
     }
 
     /// True if the configuration of a delivery stream is invalid.
-    pub(crate) fn is_invalid(&self, stream: StreamUid) -> bool {
+    pub fn is_invalid(&self, stream: StreamUid) -> bool {
         self.0.get(&stream).is_some_and(|running| matches!(running.state, State::Invalid))
     }
 
     /// The uids of all delivery streams here.
-    pub(crate) fn uids(&self) -> Vec<StreamUid> {
+    pub fn uids(&self) -> Vec<StreamUid> {
         self.0.keys().copied().collect()
     }
 
     /// Stops all delivery streams. They have a limited time to deliver the records they have already read.
-    pub(crate) async fn stop(&mut self) {
+    pub async fn stop(&mut self) {
         let stopping = self.0.drain().map(|(_, running)| async {
             match running.state {
                 State::Working(group) => group.stop(SHUTDOWN_MAX).await,

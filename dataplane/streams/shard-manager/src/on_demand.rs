@@ -13,15 +13,15 @@ use tokio::task::JoinHandle;
 
 /// The settings for resharding by load.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ScalingIntervals {
+pub struct ScalingIntervals {
     /// The interval between two checks of the load.
-    pub(super) check: Duration,
+    pub check: Duration,
     /// The time of low load after which adjacent shards are merged.
-    pub(super) quiet_for: Duration,
+    pub quiet_for: Duration,
 }
 
 /// Starts a background task for all on-demand streams.
-pub(super) fn start(
+pub fn start_scaling(
     catalog: Arc<LocalCatalog>,
     load_counters: LoadCounters,
     intervals: ScalingIntervals,

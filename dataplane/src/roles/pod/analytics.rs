@@ -10,7 +10,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use analytics_runner::{ReferenceTables, ReportedProgress, TableData};
+use analytics_runner::{
+    Applications, ReferenceTables, ReportedProgress, RunningApplications, StateMemory, TableData,
+    list_snapshots,
+};
 use anyhow::Context as _;
 use bytes::Bytes;
 use catalog::Catalog;
@@ -29,12 +32,11 @@ use resources::analytics_app::{AppProgress, ReferenceDataSource};
 use serde_json::json;
 use telemetry::Readiness;
 
+use super::status_reporter::StatusReporter;
 use crate::args::DeliveryArgs;
 use crate::budgets::{Budgets, available_bytes};
-use crate::roles::applications::{Applications, RunningApplications, StateMemory, list_snapshots};
-use crate::roles::route;
-use crate::roles::secrets::NamespaceSecrets;
-use crate::roles::status_reporter::StatusReporter;
+use crate::cluster::route;
+use crate::cluster::secrets::NamespaceSecrets;
 use crate::services::own_streams::OwnStreams;
 use crate::services::tables::object;
 use crate::services::{DeliveryParts, Shared};

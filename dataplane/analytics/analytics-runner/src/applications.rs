@@ -4,10 +4,6 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use analytics_runner::{
-    AppFiles, Context, ReportedProgress, Running, Settings, SnapshotSettings, Stage, Status,
-    StatusReader, check_app,
-};
 use futures_util::future::join_all;
 use model::{StreamUid, UnixMillis};
 use resource_catalog::Application;
@@ -15,11 +11,19 @@ use resource_rules::SpecError;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime, SqlSnapshot};
 use tokio::task::block_in_place;
 
+use crate::app::{Stage, check_app};
+use crate::context::Context;
+use crate::files::AppFiles;
+use crate::progress::ReportedProgress;
+use crate::running::Running;
+use crate::settings::{Settings, SnapshotSettings};
+use crate::status::{Status, StatusReader};
+
 /// Checks that this process can run an application. `before` is the spec that a request changes.
 ///
 /// # Errors
 /// All errors of the application.
-pub(crate) fn check(
+pub fn check_spec(
     spec: &AnalyticsAppSpec,
     before: Option<&AnalyticsAppSpec>,
     now: UnixMillis,
@@ -40,7 +44,7 @@ pub(crate) fn check(
 
 /// The applications that run, with their versions. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct RunningApplications(Arc<RwLock<HashMap<StreamUid, (u64, StatusReader)>>>);
+pub struct RunningApplications(Arc<RwLock<HashMap<StreamUid, (u64, StatusReader)>>>);
 
 impl RunningApplications {
     /// Whether the application runs with its current version, and its state.
@@ -51,12 +55,12 @@ impl RunningApplications {
     }
 
     /// Why an application does not go on.
-    pub(crate) fn error(&self, application: &Application) -> Option<String> {
+    pub fn error(&self, application: &Application) -> Option<String> {
         self.find(application)?.1.error
     }
 
     /// AWS's `ApplicationStatus`.
-    pub(crate) fn status(&self, application: &Application) -> &'static str {
+    pub fn status(&self, application: &Application) -> &'static str {
         match (application.should_run(), self.find(application)) {
             _ if application.is_deleting => "DELETING",
             (true, Some((true, status))) if status.is_started => "RUNNING",
@@ -71,13 +75,12 @@ impl RunningApplications {
 
 /// The memory for the state of applications, in bytes.
 #[derive(Clone, Copy)]
-pub(crate) enum StateMemory {
+pub enum StateMemory {
     ForEach(usize),
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code, reason = "only pods share it"))]
     Shared(usize),
 }
 
-pub(crate) struct Applications {
+pub struct Applications {
     memory: StateMemory,
     context: Arc<Context>,
     /// Has the progress and the state of each application.
@@ -89,7 +92,7 @@ pub(crate) struct Applications {
 }
 
 impl Applications {
-    pub(crate) fn new(
+    pub fn new(
         context: Context,
         memory: StateMemory,
         directory: &Path,
@@ -107,7 +110,7 @@ impl Applications {
 
     /// Starts, changes and stops applications to match the catalog, which has only these. `reported` returns the
     /// progress in the status of an application.
-    pub(crate) async fn reconcile(
+    pub async fn reconcile(
         &mut self,
         catalog: &[Arc<Application>],
         reported: impl Fn(&Application) -> Option<ReportedProgress>,
@@ -158,7 +161,7 @@ impl Applications {
             if let Some(settings) = wanted.remove(&uid).filter(|_| !self.running.contains_key(&uid))
             {
                 let context = Arc::clone(&self.context);
-                let running = analytics_runner::start(
+                let running = crate::running::start(
                     context,
                     settings.clone(),
                     snapshots(application),
@@ -196,24 +199,23 @@ impl Applications {
     }
 
     /// The state of a running application.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code, reason = "only pods report it"))]
-    pub(crate) fn status(&self, application: StreamUid) -> Option<Status> {
+    pub fn status(&self, application: StreamUid) -> Option<Status> {
         self.running.get(&application).map(|(_, running)| running.status_reader().status())
     }
 
-    pub(crate) fn progress(&self, application: StreamUid) -> Option<ReportedProgress> {
+    pub fn progress(&self, application: StreamUid) -> Option<ReportedProgress> {
         self.running.get(&application)?.1.progress()
     }
 
     /// Stops all applications. They have a limited time to deliver results.
-    pub(crate) async fn stop(&mut self) {
+    pub async fn stop(&mut self) {
         join_all(self.running.drain().map(|(_, (_, running))| running.stop())).await;
         self.publish(&[]);
     }
 }
 
 /// The snapshots of an application, oldest first. `directory` has the files of all applications.
-pub(crate) fn list_snapshots(directory: &Path, application: &Application) -> Vec<SqlSnapshot> {
+pub fn list_snapshots(directory: &Path, application: &Application) -> Vec<SqlSnapshot> {
     block_in_place(|| AppFiles::new(directory, application.uid.0).list_snapshots()).unwrap_or_else(
         |error| {
             tracing::warn!(application = %application.name, %error, "listing snapshots failed");

@@ -15,7 +15,7 @@ const FILE_NAME: &str = "clock.json";
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const SAVE_INTERVAL: Duration = Duration::from_mins(10);
 
-pub(crate) struct RetentionClock {
+pub struct RetentionClock {
     filter: Mutex<JumpFilter>,
     started: Instant,
     /// The running time of earlier processes with the same data directory.
@@ -38,7 +38,7 @@ struct StoredJump {
 
 impl RetentionClock {
     /// Creates the clock, and a task that reports jumps. Without a file in `data_dir`, the host's time is trusted.
-    pub(crate) fn start(data_dir: Option<&Path>, registry: &mut Registry) -> Arc<RetentionClock> {
+    pub fn start(data_dir: Option<&Path>, registry: &mut Registry) -> Arc<RetentionClock> {
         let (file, wall) = (data_dir.map(|it| it.join(FILE_NAME)), SystemClock.now());
         let stored = file.as_deref().and_then(|file| {
             read(file).unwrap_or_else(|error| {

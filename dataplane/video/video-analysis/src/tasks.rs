@@ -7,11 +7,13 @@ use futures_util::future::join_all;
 use model::StreamUid;
 use resource_catalog::VideoStream;
 use resources::video_stream::VideoStreamSpec;
-use video_analysis::{Analysis, Context, Status, forget_removed, is_analysed};
 
-use crate::roles::cameras::Cameras;
+use crate::analysis::{Analysis, forget_removed, is_analysed};
+use crate::cameras::Cameras;
+use crate::context::Context;
+use crate::status::Status;
 
-pub(crate) struct VideoTasks {
+pub struct VideoTasks {
     context: Arc<Context>,
     cameras: Cameras,
     analyses: HashMap<StreamUid, (Arc<VideoStream>, Analysis)>,
@@ -30,7 +32,7 @@ fn is_same(before: &VideoStreamSpec, now: &VideoStreamSpec) -> bool {
 }
 
 impl VideoTasks {
-    pub(crate) fn new(context: Context) -> VideoTasks {
+    pub fn new(context: Context) -> VideoTasks {
         let secrets = Arc::clone(&context.environment.secrets);
         let cameras = Cameras::new(context.video.clone(), secrets);
         VideoTasks {
@@ -42,7 +44,7 @@ impl VideoTasks {
     }
 
     /// Starts, changes and stops tasks to match the catalog, which has only these video streams.
-    pub(crate) async fn reconcile(&mut self, catalog: &[Arc<VideoStream>]) {
+    pub async fn reconcile(&mut self, catalog: &[Arc<VideoStream>]) {
         self.cameras.reconcile(catalog).await;
         let wanted: HashMap<StreamUid, &Arc<VideoStream>> =
             catalog.iter().map(|stream| (stream.uid, stream)).collect();
@@ -68,8 +70,7 @@ impl VideoTasks {
     }
 
     /// The state of a video stream's tasks. `None` until the first attempt to connect to its camera has ended.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code, reason = "only pods report it"))]
-    pub(crate) fn status(&self, stream: StreamUid) -> Option<Status> {
+    pub fn status(&self, stream: StreamUid) -> Option<Status> {
         let analysis = self.analyses.get(&stream).map(|(_, analysis)| analysis.status());
         let mut status = analysis.unwrap_or_default();
         if let Some(camera) = self.cameras.status(stream).filter(|it| it.connected_since.is_none())
@@ -80,13 +81,12 @@ impl VideoTasks {
     }
 
     /// What the recording of a video stream's camera lacks.
-    #[cfg(feature = "kubernetes")]
-    pub(crate) fn omissions(&self, stream: StreamUid) -> Vec<String> {
+    pub fn omissions(&self, stream: StreamUid) -> Vec<String> {
         let omissions = self.cameras.status(stream).unwrap_or_default().omissions;
         omissions.iter().map(ToString::to_string).collect()
     }
 
-    pub(crate) async fn stop(&mut self) {
+    pub async fn stop(&mut self) {
         join_all(self.analyses.drain().map(|(_, (_, analysis))| analysis.stop(None))).await;
         self.cameras.stop().await;
     }

@@ -22,19 +22,17 @@ use resources::VideoStream;
 use resources::video_stream::VideoAnalysisProgress;
 use serde_json::json;
 use telemetry::Readiness;
-use video_analysis::Announce;
+use video_analysis::{Announce, VideoTasks};
 
-use crate::admin;
+use super::status_reporter::StatusReporter;
 use crate::args::DeliveryArgs;
 use crate::budgets::Budgets;
-use crate::host;
-use crate::roles::route;
-use crate::roles::secrets::NamespaceSecrets;
-use crate::roles::status_reporter::StatusReporter;
-use crate::roles::video_tasks::VideoTasks;
+use crate::cluster::route;
+use crate::cluster::secrets::NamespaceSecrets;
 use crate::services::buckets::BucketReader;
 use crate::services::{DeliveryParts, Shared, video};
 use crate::tls::NodeTls;
+use crate::{admin, host};
 
 /// The interval for status updates while the catalog does not change.
 const RECONCILE_INTERVAL: Duration = Duration::from_secs(1);

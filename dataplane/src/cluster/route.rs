@@ -20,10 +20,10 @@ use crate::tls::NodeTls;
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
 /// The connections to the pods that store each shard.
-pub(super) type Routes = ByShard<Peer>;
+pub(crate) type Routes = ByShard<Peer>;
 
 /// Starts a background task that follows the placement of shards in the catalog.
-pub(super) fn start(streams: Arc<Streams>, tls: Arc<NodeTls>) -> (Shards, Routes) {
+pub(crate) fn start(streams: Arc<Streams>, tls: Arc<NodeTls>) -> (Shards, Routes) {
     let (shards, routes) = (Shards::default(), Routes::default());
     let mut router = Router {
         shards: shards.clone(),

@@ -8,19 +8,22 @@ use prometheus_client::registry::Registry;
 use shard::{Engine, EngineOptions};
 use storage::Backend;
 
-pub(crate) struct EngineSettings {
+pub struct EngineSettings {
     /// `None` selects io_uring if this machine allows it.
-    pub(crate) backend: Option<Backend>,
+    pub backend: Option<Backend>,
     /// `None` selects half the number of processors, at least two.
-    pub(crate) log_threads: Option<usize>,
+    pub log_threads: Option<usize>,
     /// Memory for the most recent records.
-    pub(crate) tail_mib: usize,
+    pub tail_mib: usize,
     /// Memory for concurrent reads of older records from disk.
-    pub(crate) reads_mib: usize,
+    pub reads_mib: usize,
 }
 
 /// Starts the log threads. The flag is true if io_uring is unavailable, and blocking calls replace it.
-pub(crate) fn start(
+///
+/// # Errors
+/// io_uring was demanded and is unavailable, or a thread cannot start.
+pub fn start_engine(
     settings: &EngineSettings,
     clock: &Arc<dyn Clock>,
     registry: &mut Registry,

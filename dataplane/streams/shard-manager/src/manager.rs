@@ -17,7 +17,7 @@ use model::{Shard, ShardId, StreamUid};
 use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
 use shard_log::OpenMode;
 
-pub(crate) struct ShardManager {
+pub struct ShardManager {
     engine: Engine,
     shards: Shards,
     directory: PathBuf,
@@ -29,7 +29,7 @@ pub(crate) struct ShardManager {
 impl ShardManager {
     /// Manages shards that run on `engine` and store their logs below `directory`. Handles of open shards are in
     /// `shards`.
-    pub(crate) fn new(
+    pub fn new(
         engine: Engine,
         shards: Shards,
         directory: PathBuf,
@@ -38,11 +38,11 @@ impl ShardManager {
         ShardManager { engine, shards, directory, keys, configured: Mutex::default() }
     }
 
-    pub(crate) fn get(&self, key: ShardKey) -> Option<ShardHandle> {
+    pub fn get(&self, key: ShardKey) -> Option<ShardHandle> {
         self.shards.get(key)
     }
 
-    pub(crate) async fn open(
+    pub async fn open(
         &self,
         stream: &Stream,
         shard: &Shard,
@@ -56,7 +56,7 @@ impl ShardManager {
     }
 
     /// Sends changed settings to the running shards of a stream.
-    pub(crate) async fn configure(&self, stream: &Stream) {
+    pub async fn configure(&self, stream: &Stream) {
         if self.lock().get(&stream.uid) == Some(&stream.settings) {
             return;
         }
@@ -72,12 +72,15 @@ impl ShardManager {
     }
 
     /// Records that the shards of this stream have its current settings.
-    pub(crate) fn mark_configured(&self, stream: &Stream) {
+    pub fn mark_configured(&self, stream: &Stream) {
         self.lock().insert(stream.uid, stream.settings.clone());
     }
 
     /// Stops shards and removes their records. Missing shards are ignored.
-    pub(crate) async fn remove(&self, stream: StreamUid, shards: &[ShardId]) -> io::Result<()> {
+    ///
+    /// # Errors
+    /// The disk failed. The call can be repeated.
+    pub async fn remove(&self, stream: StreamUid, shards: &[ShardId]) -> io::Result<()> {
         let removed = shards.iter().map(|shard| {
             let key = ShardKey { stream, shard: *shard };
             self.shards.remove(key);
@@ -87,7 +90,10 @@ impl ShardManager {
     }
 
     /// Removes all shards of a stream, and its directory.
-    pub(crate) async fn remove_stream(&self, stream: &Stream) -> io::Result<()> {
+    ///
+    /// # Errors
+    /// The disk failed. The call can be repeated.
+    pub async fn remove_stream(&self, stream: &Stream) -> io::Result<()> {
         let shards = stream.shards.shards().iter().map(|shard| shard.id).collect::<Vec<_>>();
         self.remove(stream.uid, &shards).await?;
         self.lock().remove(&stream.uid);

@@ -23,7 +23,7 @@ const READ_MAX: Duration = Duration::from_secs(5);
 type Entries = BTreeMap<String, ByteString>;
 
 /// A cache of Secrets. While the API server is unavailable, it keeps the last known values.
-pub(super) struct NamespaceSecrets {
+pub(crate) struct NamespaceSecrets {
     api: Api<Secret>,
     /// The entries of each Secret, or the error of reading it.
     cache: RwLock<HashMap<String, Result<Entries, String>>>,
@@ -32,13 +32,13 @@ pub(super) struct NamespaceSecrets {
 }
 
 impl NamespaceSecrets {
-    pub(super) fn new(client: Client, namespace: &str) -> NamespaceSecrets {
+    pub(crate) fn new(client: Client, namespace: &str) -> NamespaceSecrets {
         let api = Api::namespaced(client, namespace);
         NamespaceSecrets { api, cache: RwLock::default(), read_at: Mutex::default() }
     }
 
     /// Reads these Secrets, if their refresh interval has passed, and drops all others.
-    pub(super) async fn refresh(&self, names: &BTreeSet<String>) {
+    pub(crate) async fn refresh(&self, names: &BTreeSet<String>) {
         let mut read_at = self.read_at.lock().await;
         read_at.retain(|name, _| names.contains(name));
         self.write().retain(|name, _| names.contains(name));
@@ -79,7 +79,7 @@ impl NamespaceSecrets {
     }
 
     /// Returns the error if one of these Secrets could not be read yet. A Secret that does not exist counts as read.
-    pub(super) fn read_error(&self, names: &BTreeSet<String>) -> Option<String> {
+    pub(crate) fn read_error(&self, names: &BTreeSet<String>) -> Option<String> {
         let cache = self.cache.read().unwrap_or_else(PoisonError::into_inner);
         names.iter().find_map(|name| {
             let why = match cache.get(name) {
@@ -92,7 +92,7 @@ impl NamespaceSecrets {
     }
 
     /// Returns the error for the first of these entries that does not exist.
-    pub(super) fn missing(&self, entries: &[SecretRef]) -> Option<String> {
+    pub(crate) fn missing(&self, entries: &[SecretRef]) -> Option<String> {
         entries.iter().find_map(|entry| Some(self.get(entry).err()?.to_string()))
     }
 
@@ -102,7 +102,7 @@ impl NamespaceSecrets {
 }
 
 /// Reads the buckets of a namespace in a process that serves all namespaces. It keeps no Secrets, only clients.
-pub(super) fn buckets(client: Client, namespace: &str, region: &str) -> Arc<BucketReader> {
+pub(crate) fn buckets(client: Client, namespace: &str, region: &str) -> Arc<BucketReader> {
     let (namespace, region) = (namespace.to_owned(), region.to_owned());
     Arc::new(BucketReader::new(Box::new(move |location| {
         let (secrets, region) = (NamespaceSecrets::new(client.clone(), &namespace), region.clone());

@@ -7,14 +7,13 @@ use std::io::Write;
 use std::path::Path;
 
 use analytics::{Case, Outcome};
-use analytics_runner::{table_warnings, warnings};
+use analytics_runner::{check_spec, table_warnings, warnings};
 use anyhow::{Context, bail};
 use model::{Clock, SystemClock};
 use resource_rules::{Manifest, SpecError, parse_manifests};
 use resources::analytics_app::{ReferenceDataSource, Runtime, SqlApp};
 
 use crate::args::SqlCommand;
-use crate::roles::applications::check as check_spec;
 
 pub(crate) async fn run(command: &SqlCommand) -> anyhow::Result<()> {
     let mut results = Vec::new();

@@ -1,0 +1,4 @@
+//! What gateways and pods need from the cluster.
+
+pub(crate) mod route;
+pub(crate) mod secrets;

@@ -1,0 +1,7 @@
+//! The commands that are no role of a server.
+
+pub(crate) mod bench;
+#[cfg(feature = "kubernetes")]
+pub(crate) mod flink;
+pub(crate) mod seccomp;
+pub(crate) mod sql;
