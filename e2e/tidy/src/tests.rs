@@ -15,221 +15,20 @@ mod manual;
 /// longer.
 const FILE_LINES_MAX: usize = 600;
 
-/// The crates of the workspace that each crate may depend on. Add a dependency here first: it is an
-/// architectural decision.
-const DEPENDENCIES: &[(&str, &[&str])] = &[
-    ("analytics", &["json-scanner"]),
-    (
-        "analytics-api",
-        &[
-            "application-catalog",
-            "auth",
-            "aws-protocol",
-            "aws-service",
-            "catalog",
-            "model",
-            "resources",
-            "resource-rules",
-        ],
-    ),
-    (
-        "analytics-runner",
-        &[
-            "analytics",
-            "catalog",
-            "delivery",
-            "model",
-            "resource-rules",
-            "resources",
-            "shard",
-            "storage",
-        ],
-    ),
-    ("application-catalog", &["catalog", "model", "resources"]),
-    ("auth", &["model"]),
-    ("aws-protocol", &["auth", "model"]),
-    ("aws-service", &["auth", "aws-protocol", "catalog", "model"]),
-    ("bench", &["catalog", "model", "shard", "shard-log", "storage"]),
-    ("catalog", &["auth", "model", "storage"]),
-    (
-        "dataplane",
-        &[
-            "analytics",
-            "analytics-api",
-            "analytics-runner",
-            "application-catalog",
-            "auth",
-            "aws-protocol",
-            "aws-service",
-            "camera",
-            "catalog",
-            "catalog-kube",
-            "decoder-process",
-            "delivery",
-            "delivery-catalog",
-            "firehose-api",
-            "flink-pod",
-            "kinesis-client",
-            "load-generator",
-            "node-config",
-            "peer",
-            "resources",
-            "wire",
-            "encryption",
-            "model",
-            "resource-rules",
-            "shard",
-            "shard-log",
-            "storage",
-            "streams-api",
-            "telemetry",
-            "video-analysis",
-            "video-api",
-            "video-catalog",
-        ],
-    ),
-    ("columnar", &["conversion-settings", "iceberg-table", "json-scanner"]),
-    ("consumer", &["encryption", "model", "shard", "shard-log", "storage"]),
-    (
-        "delivery",
-        &[
-            "auth",
-            "catalog",
-            "columnar",
-            "consumer",
-            "conversion-settings",
-            "delivery-catalog",
-            "delivery-core",
-            "encryption",
-            "iceberg-table",
-            "model",
-            "resource-rules",
-            "resources",
-            "shard",
-            "shard-log",
-            "storage",
-        ],
-    ),
-    ("delivery-catalog", &["catalog", "model", "resources", "resource-rules"]),
-    ("delivery-core", &["conversion-settings", "model", "resource-rules", "resources"]),
-    ("e2e", &["auth", "model"]),
-    (
-        "firehose-api",
-        &[
-            "auth",
-            "aws-protocol",
-            "aws-service",
-            "catalog",
-            "delivery-catalog",
-            "firehose-records",
-            "model",
-            "resources",
-            "resource-rules",
-        ],
-    ),
-    ("firehose-records", &["aws-protocol", "aws-service"]),
-    ("flink-pod", &[]),
-    ("iceberg-table", &[]),
-    ("json-scanner", &[]),
-    ("kinesis-client", &["auth", "model"]),
-    ("load-generator", &["kinesis-client", "model"]),
-    ("media", &[]),
-    ("camera", &["media", "model"]),
-    ("decoder-process", &["media", "pictures", "sound"]),
-    ("pictures", &["media"]),
-    ("sound", &["media"]),
-    ("vision", &["pictures", "resources"]),
-    ("model", &[]),
-    (
-        "operator",
-        &[
-            "encryption",
-            "model",
-            "node-config",
-            "resources",
-            "resource-rules",
-            "operator-core",
-            "peer",
-            "telemetry",
-            "wire",
-        ],
-    ),
-    ("resources", &[]),
-    ("operator-core", &["model", "node-config", "resources", "resource-rules"]),
-    ("resource-rules", &["auth", "conversion-settings", "model", "resources"]),
-    ("conversion-settings", &[]),
-    ("node-config", &[]),
-    (
-        "catalog-kube",
-        &[
-            "application-catalog",
-            "auth",
-            "catalog",
-            "delivery-catalog",
-            "model",
-            "resources",
-            "resource-rules",
-            "storage",
-            "video-catalog",
-        ],
-    ),
-    ("encryption", &[]),
-    ("peer", &["wire"]),
-    ("shard", &["encryption", "model", "peer", "shard-log", "storage", "wire"]),
-    (
-        "video-analysis",
-        &[
-            "decoder-process",
-            "delivery",
-            "media",
-            "model",
-            "pictures",
-            "resource-rules",
-            "resources",
-            "sound",
-            "video-api",
-            "video-catalog",
-            "vision",
-        ],
-    ),
-    (
-        "video-api",
-        &[
-            "auth",
-            "aws-protocol",
-            "aws-service",
-            "catalog",
-            "consumer",
-            "decoder-process",
-            "media",
-            "model",
-            "pictures",
-            "resources",
-            "shard",
-            "shard-log",
-            "video-catalog",
-        ],
-    ),
-    ("video-catalog", &["catalog", "model", "resources"]),
-    ("wire", &["model"]),
-    ("shard-log", &["model", "storage"]),
-    ("storage", &[]),
-    (
-        "streams-api",
-        &[
-            "auth",
-            "aws-protocol",
-            "aws-service",
-            "catalog",
-            "encryption",
-            "model",
-            "shard",
-            "shard-log",
-        ],
-    ),
-    ("telemetry", &[]),
-    ("tidy", &[]),
-];
+const PRODUCTS: [&str; 4] = ["streams", "delivery", "analytics", "video"];
+
+/// The folders whose crates the crates of a folder may use, besides those of their own.
+fn usable_from(folder: &str) -> &'static [&'static str] {
+    match folder {
+        "shared" => &[],
+        "log" | "operator" | "e2e" => &["shared"],
+        "platform" => &["shared", "log"],
+        _ if PRODUCTS.contains(&folder) => &["shared", "log", "platform"],
+        // The program and its benchmarks.
+        "dataplane" => &["shared", "log", "platform", "streams", "delivery", "analytics", "video"],
+        _ => panic!("the folder {folder} has no rule: add one"),
+    }
+}
 
 /// Crates without I/O, which must not depend on crates with I/O.
 const PURE: &[&str] = &[
@@ -241,10 +40,12 @@ const PURE: &[&str] = &[
     "conversion-settings",
     "delivery-core",
     "iceberg-table",
+    "jq",
     "json-scanner",
     "media",
     "node-config",
     "pictures",
+    "processing",
     "resources",
     "resource-rules",
     "operator-core",
@@ -300,21 +101,42 @@ fn report(rule: &str, broken: &[String]) {
     assert!(broken.is_empty(), "{rule}:\n  {}", broken.join("\n  "));
 }
 
-#[test]
-fn crates_have_only_allowed_dependencies() {
-    let packages = packages();
-    let rules: BTreeMap<&str, &[&str]> = DEPENDENCIES.iter().copied().collect();
-    let mut broken = Vec::new();
-    for (name, (_, dependencies)) in &packages {
-        let Some(allowed) = rules.get(name.as_str()) else {
-            broken.push(format!("{name} is missing in DEPENDENCIES: add it"));
-            continue;
-        };
-        let ours = dependencies.iter().filter(|other| packages.contains_key(*other));
-        let wrong = ours.filter(|other| !allowed.contains(&other.as_str()));
-        broken.extend(wrong.map(|other| format!("{name} -> {other}")));
+/// The folder that has a crate: a layer or a product of the data plane, or a folder in the root.
+fn folder_of(package: &Path) -> &str {
+    let path = package.strip_prefix(root()).unwrap().to_str().unwrap();
+    match path.split('/').collect::<Vec<_>>()[..] {
+        ["dataplane", folder, _] | [folder, ..] => folder,
+        [] => unreachable!("a split has a first part"),
     }
-    report("dependencies that DEPENDENCIES does not allow", &broken);
+}
+
+#[test]
+fn crates_use_only_the_layers_below_them_and_no_other_product() {
+    let packages = packages();
+    let mut broken = Vec::new();
+    for (name, (path, dependencies)) in &packages {
+        let from = folder_of(path);
+        for (other, (path, _)) in packages.iter().filter(|(it, _)| dependencies.contains(*it)) {
+            let to = folder_of(path);
+            if to != from && !usable_from(from).contains(&to) {
+                broken.push(format!("{from}/{name} -> {to}/{other}"));
+            }
+        }
+    }
+    report("move what both crates need to a lower layer", &broken);
+}
+
+#[test]
+fn engines_do_not_depend_on_the_api_of_their_product() {
+    let packages = packages();
+    let broken: Vec<String> =
+        ["delivery", "analytics", "analytics-runner", "video-store", "video-analysis"]
+            .iter()
+            .flat_map(|name| packages[*name].1.iter().map(move |other| (name, other)))
+            .filter(|(_, other)| other.ends_with("-api"))
+            .map(|(name, other)| format!("{name} -> {other}"))
+            .collect();
+    report("engines that depend on an API", &broken);
 }
 
 #[test]
@@ -388,33 +210,9 @@ fn every_file_is_part_of_a_module() {
     report("files that no module includes", &broken);
 }
 
-/// Circular imports that are older than the rule. New files must not be added.
-const KNOWN_CIRCLES: &[(&str, &[&str])] = &[
-    ("columnar", &["column", "fields"]),
-    ("delivery-core", &["processing::jq::text", "processing::jq::value"]),
-    (
-        "firehose-api",
-        &[
-            "backup",
-            "destination",
-            "destination::extended_s3",
-            "destination::http",
-            "destination::iceberg",
-            "destination::redshift",
-            "destination::s3",
-            "destination::search",
-            "destination::serverless",
-            "destination::snowflake",
-            "destination::splunk",
-        ],
-    ),
-    ("model", &["plan", "shard_map"]),
-    ("shard", &["actor", "engine", "reads"]),
-];
-
 /// Modules whose files must not import each other, as `(package, from, to)`.
 const SEPARATE_MODULES: &[(&str, &str, &str)] = &[
-    // Programs without the delivery engine write to the same destinations.
+    // A destination needs no knowledge of windows and checkpoints.
     ("delivery", "sinks", "engine"),
     ("delivery", "engine", "sinks"),
 ];
@@ -443,29 +241,14 @@ fn imports() -> Vec<(String, Imports)> {
 #[test]
 fn files_have_no_circular_imports() {
     let mut broken = Vec::new();
-    let mut known: Vec<(&str, BTreeSet<&str>)> = KNOWN_CIRCLES
-        .iter()
-        .map(|(name, files)| (*name, files.iter().copied().collect()))
-        .collect();
     for (name, imports) in imports() {
         for circle in imports.circles() {
             let files: BTreeSet<String> = circle.iter().map(|module| module.join("::")).collect();
-            let is_of = |(of, known): &&mut (&str, BTreeSet<&str>)| {
-                *of == name && files.iter().all(|file| known.contains(&**file))
-            };
-            match known.iter_mut().find(is_of) {
-                Some((_, known)) => known.retain(|file| !files.contains(*file)),
-                None => {
-                    let (shortest, count) = (imports.shortest(&circle), files.len());
-                    broken.push(format!("{name}: {shortest} (of {count} files: {files:?})"));
-                }
-            }
+            let (shortest, count) = (imports.shortest(&circle), files.len());
+            broken.push(format!("{name}: {shortest} (of {count} files: {files:?})"));
         }
     }
     report("circular imports: move the common code into a separate file", &broken);
-    let gone = known.iter().filter(|(_, files)| !files.is_empty());
-    let gone: Vec<String> = gone.map(|(name, files)| format!("{name}: {files:?}")).collect();
-    report("files without circular imports: remove them from KNOWN_CIRCLES", &gone);
 }
 
 #[test]

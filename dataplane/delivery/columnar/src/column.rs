@@ -3,6 +3,8 @@
 //! A column can be truncated to an earlier row, so that a record that turns out not to fit leaves no values
 //! behind. It has no limit: its owner takes the rows out in time.
 
+pub(crate) mod fields;
+
 use std::sync::Arc;
 
 use arrow_array::builder::BooleanBufferBuilder;
@@ -14,14 +16,14 @@ use arrow_array::{
 use arrow_buffer::{Buffer, OffsetBuffer, ScalarBuffer};
 use arrow_schema::{ArrowError, DataType, Field};
 use iceberg_table::Value;
+use json_scanner::Scalar;
 
+use crate::column::fields::Fields;
 use crate::dialect::Dialect;
-use crate::fields::Fields;
 use crate::hive_type::HiveType;
 use crate::nulls::Nulls;
 use crate::parquet_int96;
 use crate::text::push_text;
-use json_scanner::Scalar;
 
 /// A column of any type.
 pub(crate) struct Column {

@@ -7,15 +7,15 @@ use arrow_schema::Schema;
 use bytes::Bytes;
 use conversion_settings::{ColumnSettings, ConversionSettings, FileFormat, ParquetTimestamps};
 use iceberg_table::{ColumnMetrics, Value};
+use json_scanner::Scanner;
 
+use crate::column::fields::{Fault, Fields, ReadContext, VALUES_MAX};
 use crate::dialect::Dialect;
 use crate::error::{ConversionError, FileError, Refused, RefusedCode};
-use crate::fields::{Fault, Fields, ReadContext, VALUES_MAX};
 use crate::orc_file::{OrcFile, OrcSettings};
 use crate::parquet_file::{ParquetFile, ParquetSettings};
 use crate::parquet_int96;
 use crate::schema::FileSchema;
-use json_scanner::Scanner;
 
 /// The largest record. AWS accepts records of 1 MiB, and a function's result for a record has at most 6 MB.
 pub const RECORD_BYTES_MAX: usize = 16 * 1024 * 1024;

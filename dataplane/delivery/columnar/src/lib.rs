@@ -14,7 +14,6 @@ mod column;
 mod convert;
 mod dialect;
 mod error;
-mod fields;
 mod hive_type;
 mod joda;
 mod nulls;

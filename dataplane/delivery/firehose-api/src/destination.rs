@@ -1,5 +1,6 @@
 //! Destinations. Each one converts between its AWS shape and its part of a delivery stream's spec.
 
+mod backup;
 mod extended_s3;
 mod http;
 mod iceberg;
@@ -32,7 +33,7 @@ use serverless::Serverless;
 use snowflake::Snowflake;
 use splunk::Splunk;
 
-pub(crate) use s3::S3;
+use s3::S3;
 use search::is_serverless;
 
 /// The id of the only destination of a delivery stream.

@@ -13,7 +13,6 @@
 //! This crate does not handle sockets, signatures or the storage of records ([`Intake`]).
 
 mod as_given;
-mod backup;
 mod buffering;
 mod conversion;
 mod destination;

@@ -2,11 +2,10 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread;
+use std::{io, thread};
 
 use futures_util::future::join_all;
 use model::Clock;
@@ -15,6 +14,7 @@ use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 
+use crate::abort::or_abort;
 use crate::actor::{Actor, LogLocation};
 use crate::error::Unavailable;
 use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
@@ -375,21 +375,6 @@ async fn remove_log<S: Storage>(storage: &S, directory: &Path) -> io::Result<()>
         Some(parent) => storage.sync_dir(parent).await,
         None => Ok(()),
     }
-}
-
-/// Runs a task of a log thread, and aborts the process if the task panics. A log in an unknown state must not be
-/// used, and the recovery after a crash is tested.
-pub(crate) async fn or_abort<T>(task: impl Future<Output = T>) -> T {
-    struct Guard;
-    impl Drop for Guard {
-        fn drop(&mut self) {
-            if thread::panicking() {
-                std::process::abort();
-            }
-        }
-    }
-    let _guard = Guard;
-    task.await
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@
 //!
 //! This crate is independent of HTTP and the AWS APIs, and does not know which shards a stream consists of.
 
+mod abort;
 mod actor;
 mod by_shard;
 mod commit;

@@ -55,7 +55,7 @@ pub(crate) async fn run<S: Storage>(
             return;
         };
         let task = serve(Rc::clone(&state), read, Arc::clone(&memory), slot);
-        tokio::task::spawn_local(crate::engine::or_abort(task));
+        tokio::task::spawn_local(crate::abort::or_abort(task));
     }
 }
 

@@ -2,8 +2,7 @@
 
 use std::fmt::Display;
 
-use super::text;
-use super::value::{Error, Value};
+use super::value::{Error, Value, text};
 
 /// The maximum length of a value in these texts.
 const VALUE_BYTES_MAX: usize = 14;

@@ -10,9 +10,9 @@ use jaq_std::ValT as _;
 use model::UnixMillis;
 
 use super::errors::{about, about_both, cannot_index};
-use super::pattern::Wanted;
-use super::value::{Error, STRING_BYTES_MAX, Value, ValueR, change_paths, remove_paths};
-use super::{Function, Language, formats, meter, parse, pattern, strings, text, time};
+use super::pattern::{self, Wanted};
+use super::value::{Error, STRING_BYTES_MAX, Value, ValueR, change_paths, remove_paths, text};
+use super::{Function, Language, formats, meter, parse, strings, time};
 
 /// The functions of the library that are replaced.
 const REPLACED: [&str; 27] = [

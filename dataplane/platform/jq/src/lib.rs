@@ -41,7 +41,6 @@ mod parser;
 mod pattern;
 mod strings;
 mod terms;
-mod text;
 mod time;
 mod value;
 

@@ -3,8 +3,8 @@
 use jaq_core::native::{bome, unary, v};
 
 use super::errors::{about, about_both};
-use super::value::{Error, Value, ValueR};
-use super::{Function, meter, text};
+use super::value::{Error, Value, ValueR, text};
+use super::{Function, meter};
 
 const NO_STRING: &str = "explode input must be a string";
 

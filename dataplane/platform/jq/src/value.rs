@@ -14,10 +14,10 @@ use jaq_core::val;
 use jaq_json::{Num, Val};
 
 use super::meter::{self, Allocation};
-use super::text;
 
 mod operators;
 mod paths;
+pub(crate) mod text;
 
 pub(super) use paths::{change_paths, remove_paths};
 

@@ -4,6 +4,7 @@
 //! operator, the data plane and a simulator therefore reach the same decisions from the same inputs. Constructors
 //! reject invalid values, so other code does not check them again.
 
+mod boundaries;
 mod clock_jump;
 mod delivery;
 mod digits;
@@ -21,6 +22,7 @@ mod sequence_number;
 mod shard_map;
 mod time;
 
+pub use boundaries::{Boundaries, BoundariesError};
 pub use clock_jump::{JUMP_DELAY, JumpFilter, PendingJump};
 pub use delivery::{DeliveryRecord, Origin};
 pub use hash_key::{HashKey, HashKeyRange, ParseHashKeyError};
@@ -28,11 +30,11 @@ pub use names::{
     ConsumerName, NameError, ParseShardIdError, ShardId, StreamName, StreamUid, has_name_characters,
 };
 pub use offset::Offset;
-pub use plan::{Boundaries, BoundariesError, Reshard, plan};
+pub use plan::plan;
 pub use reshard::{LogState, LogStates, ReshardStep};
 pub use scale::{Passed, ScaleLimits, ShardLoad, scale};
 pub use sequence_number::{
     SequenceNumber, SequenceNumberError, SequenceNumberFormatter, ShardPosition,
 };
-pub use shard_map::{Shard, ShardMap, ShardMapError, ShardState};
+pub use shard_map::{Reshard, Shard, ShardMap, ShardMapError, ShardState};
 pub use time::{Clock, SystemClock, UnixMillis};

@@ -11,8 +11,7 @@
 //!
 //! At any time, exactly one open or closing shard owns each hash key.
 
-use crate::plan::{Boundaries, Reshard};
-use crate::{HashKey, HashKeyRange, Offset, ShardId, UnixMillis};
+use crate::{Boundaries, HashKey, HashKeyRange, Offset, ShardId, UnixMillis};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
@@ -40,6 +39,20 @@ pub enum ShardState {
         at: UnixMillis,
         /// The offset after the last record.
         end: Offset,
+    },
+}
+
+/// One split or merge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reshard {
+    /// `parent` becomes two shards, the upper one starting at `at`.
+    Split {
+        parent: ShardId,
+        at: HashKey,
+    },
+    Merge {
+        lower: ShardId,
+        upper: ShardId,
     },
 }
 

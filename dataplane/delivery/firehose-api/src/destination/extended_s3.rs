@@ -5,9 +5,9 @@ use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
 use resource_rules::delivery::partitions_max;
 use resources::delivery_stream::{BackupMode, DeliveryStreamSpec};
 
+use super::backup::{self, BUCKETS};
 use super::s3::{COMPRESSIONS, EncryptionConfiguration, HINTS};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, BUCKETS};
 use crate::buffering::BufferingHints;
 use crate::conversion::DataFormatConversion;
 use crate::draft::{

@@ -6,8 +6,8 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, Nested, OneOf, shapes};
 use resources::delivery_stream::{BackupMode, HttpDestination};
 
+use super::backup::{self, DATA};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, DATA};
 use crate::buffering::{BufferingHints, HintLimits};
 use crate::draft::{
     CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions, enum_name, set, set_enum,

@@ -7,9 +7,9 @@ use resources::delivery_stream::{
     BackupMode, GlueCatalog, IcebergCatalog, IcebergDestination, IcebergTable,
 };
 
+use super::backup::{self, DATA};
 use super::s3::HINTS;
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, DATA};
 use crate::buffering::BufferingHints;
 use crate::draft::{CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions};
 use crate::errors::invalid_argument;

@@ -5,8 +5,8 @@ use aws_protocol::shapes::{Nested, OneOf, shapes};
 use resources::delivery_stream::{BackupMode, RedshiftDestination, S3Destination};
 use resources::pods::SecretRef;
 
+use super::backup::{self, BUCKETS};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, BUCKETS};
 use crate::buffering::BufferingHints;
 use crate::draft::{CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions, set, set_text};
 use crate::errors::invalid_argument;

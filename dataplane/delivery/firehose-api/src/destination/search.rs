@@ -5,8 +5,8 @@ use aws_protocol::shapes::{Checks, Counted, Nested, OneOf, Shape, shapes};
 use resources::delivery_stream::{BackupMode, SearchCredentials, SearchDestination, SearchSigning};
 use serde::Serialize;
 
+use super::backup::{self, DOCUMENTS};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, DOCUMENTS};
 use crate::buffering::{BufferingHints, HintLimits};
 use crate::draft::{
     CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions, enum_name, set, set_enum,

@@ -3,9 +3,9 @@
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, shapes};
 
+use super::backup::DOCUMENTS;
 use super::search::{self, HINTS, Search, VpcConfiguration, region_of, signed};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::DOCUMENTS;
 use crate::buffering::BufferingHints;
 use crate::draft::{CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions};
 use crate::processing::ProcessingConfiguration;

@@ -5,8 +5,8 @@ use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
 use base64_simd::STANDARD;
 use resources::delivery_stream::{BackupMode, SnowflakeDestination};
 
+use super::backup::{self, DATA};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, DATA};
 use crate::buffering::{BufferingHints, HintLimits};
 use crate::draft::{
     CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions, enum_name, set, set_enum,

@@ -5,8 +5,8 @@ use aws_protocol::shapes::{Nested, OneOf, Within, shapes};
 use resource_rules::delivery::SplunkSettings;
 use resources::delivery_stream::BackupMode;
 
+use super::backup::{self, EVENTS};
 use super::{Destination, DestinationKind, S3};
-use crate::backup::{self, EVENTS};
 use crate::buffering::{BufferingHints, HintLimits};
 use crate::draft::{
     CloudWatchLoggingOptions, DescribedStream, Draft, RetryOptions, enum_name, saturating_u32, set,

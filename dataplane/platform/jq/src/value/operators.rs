@@ -7,8 +7,8 @@ use std::rc::Rc;
 use jaq_json::Num;
 
 use super::super::errors::{about, about_both};
-use super::super::{meter, text};
-use super::{Obj, STRING_BYTES_MAX, Str, Value, ValueR, float};
+use super::super::meter;
+use super::{Obj, STRING_BYTES_MAX, Str, Value, ValueR, float, text};
 
 impl Add for Value {
     type Output = ValueR;

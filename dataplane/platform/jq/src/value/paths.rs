@@ -9,9 +9,10 @@ use jaq_core::{Exn, ValT};
 use jaq_json::Num;
 
 use super::super::errors::{cannot_index, cannot_iterate};
-use super::super::{meter, text};
+use super::super::meter;
 use super::{
     Allocation, Arr, Error, ITEM_BYTES, NUMBER_BYTES_MAX, Obj, Str, Value, ValueR, ValueX, float,
+    text,
 };
 
 impl ValT for Value {

@@ -2,8 +2,8 @@
 
 use jaq_json::Num;
 
-use super::value::{STRING_BYTES_MAX, Value, float};
-use super::{meter, number_text};
+use super::{STRING_BYTES_MAX, Value, float};
+use crate::{meter, number_text};
 
 /// The maximum length of a value in a message.
 const START_BYTES_MAX: usize = 1_000;
@@ -24,7 +24,7 @@ impl Text {
     }
 }
 
-pub(super) fn to_json(value: &Value) -> Value {
+pub(crate) fn to_json(value: &Value) -> Value {
     let mut text = Text { bytes: Vec::new(), bytes_max: STRING_BYTES_MAX };
     if write(value, &mut text).is_err() {
         meter::stop("the program makes a string that is too long");
@@ -33,7 +33,7 @@ pub(super) fn to_json(value: &Value) -> Value {
 }
 
 /// Returns the beginning of a value's text.
-pub(super) fn start(value: &Value) -> Vec<u8> {
+pub(crate) fn start(value: &Value) -> Vec<u8> {
     let mut text = Text { bytes: Vec::new(), bytes_max: START_BYTES_MAX };
     // An error means that the rest does not fit.
     let _ = write(value, &mut text);
@@ -110,7 +110,7 @@ fn write_string(bytes: &[u8], is_text: bool, out: &mut Text) -> Result<(), Full>
 
 /// Returns the positions of characters. In invalid UTF-8, each sequence that would be replaced by one character
 /// counts as one.
-pub(super) fn char_starts(bytes: &[u8]) -> impl Iterator<Item = usize> + '_ {
+pub(crate) fn char_starts(bytes: &[u8]) -> impl Iterator<Item = usize> + '_ {
     let mut start = 0;
     bytes.utf8_chunks().flat_map(move |chunk| {
         let at = start;

@@ -3,7 +3,7 @@
 use aws_protocol::ApiError;
 use resources::delivery_stream::{Backup, BackupMode, S3Destination};
 
-use crate::destination::S3;
+use super::S3;
 use crate::draft::{DescribedStream, Draft};
 use crate::errors::invalid_argument;
 

@@ -1,0 +1,18 @@
+//! Panics on log threads.
+
+use std::thread;
+
+/// Runs a task of a log thread, and aborts the process if the task panics. A log in an unknown state must not be
+/// used, and the recovery after a crash is tested.
+pub(crate) async fn or_abort<T>(task: impl Future<Output = T>) -> T {
+    struct Guard;
+    impl Drop for Guard {
+        fn drop(&mut self) {
+            if thread::panicking() {
+                std::process::abort();
+            }
+        }
+    }
+    let _guard = Guard;
+    task.await
+}
