@@ -21,7 +21,6 @@ use resources::pods::PodSettings;
 use resources::{DeliveryStream, Stream};
 use serde_json::{Map, Value, json};
 
-use crate::decide::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{NodeSet, Settings, manifests, scheduling};
 use crate::obstacles::Obstacles;
@@ -30,6 +29,7 @@ use crate::pod_states::{Pods, is_current, stream_outage};
 use crate::status::{
     accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
 };
+use crate::stream::{ObjectChange, differing};
 
 /// The pause before the next check of a delivery stream that is not in its desired state. A change
 /// of its objects triggers a check at once.

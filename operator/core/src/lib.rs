@@ -1,43 +1,41 @@
 //! The operator's decisions: which objects a resource needs, in which order they are changed, and
 //! what its status reports. All functions are pure: no client, no clock, no file.
 
-mod application;
-mod decide;
+mod analytics;
 mod delivery;
 mod difference;
-mod flink;
 pub mod labels;
 pub mod manifests;
 mod obstacles;
-mod placement;
 mod pod_owners;
 mod pod_states;
 mod status;
+mod stream;
 mod unreconciled;
 mod video;
 
-pub use application::{
-    ApplicationDecision, ApplicationObserved, application_conditions, application_members,
-    application_namesake, application_status_patch, decide_application,
-};
-pub use decide::{
-    Decision, Finalizer, ObjectChange, Observed, PodCheck, PodReply, Removal, SHARDS_FIELDS,
-    ShardAction, ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, owners,
-};
-pub use delivery::{
-    DeliveryDecision, DeliveryObserved, decide_delivery, delivery_conditions, delivery_members,
-    delivery_namesake, has_named_source, status_patch,
-};
-pub use difference::first_difference;
-pub use flink::{
+pub use analytics::flink::{
     EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest,
     LoadHistory, NamedStream, ProgramKey, RunSettings, SnapshotObserved, SnapshotProgress,
     SnapshotStep, StorageTask, TaskFailure, autoscales, choose_parallelism, decide_flink,
     decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
     snapshot_trigger,
 };
+pub use analytics::sql::{
+    ApplicationDecision, ApplicationObserved, application_conditions, application_members,
+    application_namesake, application_status_patch, decide_application,
+};
+pub use delivery::{
+    DeliveryDecision, DeliveryObserved, decide_delivery, delivery_conditions, delivery_members,
+    delivery_namesake, has_named_source, status_patch,
+};
+pub use difference::first_difference;
 pub use obstacles::{Obstacles, UnreadyPod};
 pub use pod_owners::{Children, is_orphaning, is_ours};
 pub use status::report_rejection;
+pub use stream::{
+    Decision, Finalizer, ObjectChange, Observed, PodCheck, PodReply, Removal, SHARDS_FIELDS,
+    ShardAction, ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, owners,
+};
 pub use unreconciled::{uninstalled, unreadable};
 pub use video::{VideoDecision, VideoObserved, decide_video, video_members, video_status_patch};

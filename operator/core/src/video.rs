@@ -14,7 +14,6 @@ use resources::video_stream::{VideoStreamSpec, VideoStreamStatus};
 use resources::{Stream, VideoStream};
 use serde_json::{Map, Value, json};
 
-use crate::decide::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{NodeSet, Settings, manifests, scheduling};
 use crate::obstacles::Obstacles;
@@ -23,6 +22,7 @@ use crate::pod_states::{Pods, is_current, stream_outage};
 use crate::status::{
     accepted, degraded, find, invalid, not_ready, report, report_refusal, state, unconfirmed,
 };
+use crate::stream::{ObjectChange, differing};
 
 /// One shard for the media of fragments, and one for their index.
 const SHARDS: u32 = 2;

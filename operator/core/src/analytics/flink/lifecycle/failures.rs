@@ -4,9 +4,9 @@ use model::UnixMillis;
 use resources::analytics_app::{FlinkRun, FlinkStatus};
 
 use super::{DesiredState, FlinkObserved, JobObserved, UNREACHABLE_SECONDS_MAX};
-use crate::flink::autoscaling;
-use crate::flink::run::RunSettings;
-use crate::flink::time::{seconds_since, text};
+use crate::analytics::flink::autoscaling;
+use crate::analytics::flink::run::RunSettings;
+use crate::analytics::flink::time::{seconds_since, text};
 
 /// The time for the start of a job. The cluster may have no room for its pods, and the application must not wait for that.
 const START_SECONDS_MAX: i64 = 600;

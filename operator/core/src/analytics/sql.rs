@@ -17,7 +17,6 @@ use resources::analytics_app::{AnalyticsAppStatus, AppState, FlinkStatus, Runtim
 use resources::conditions::{ConditionState, reasons, types};
 use serde_json::{Value, json};
 
-use crate::decide::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{NodeSet, Settings, manifests, scheduling};
 use crate::obstacles::Obstacles;
@@ -26,6 +25,7 @@ use crate::pod_states::{Pods, is_current};
 use crate::status::{
     accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
 };
+use crate::stream::{ObjectChange, differing};
 
 /// The pause before the next check of an application that is not in its desired state. A change of its objects triggers a
 /// check at once.

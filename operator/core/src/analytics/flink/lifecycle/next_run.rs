@@ -5,8 +5,8 @@ use resources::analytics_app::{FlinkRun, FlinkStatus, RestoreType};
 use serde_json::json;
 
 use super::DesiredState;
-use crate::flink::run::RunSettings;
-use crate::flink::time::text;
+use crate::analytics::flink::run::RunSettings;
+use crate::analytics::flink::time::text;
 
 /// Older versions read no `config.yaml`.
 const VERSION_MIN: [u32; 2] = [1, 19];

@@ -3,8 +3,8 @@
 use resources::analytics_app::{FlinkRun, FlinkSnapshot, FlinkStatus};
 
 use super::{DesiredState, JobRequest, pending};
-use crate::flink::run::{ANY, snapshot_directory};
-use crate::flink::time::{seconds_since, text};
+use crate::analytics::flink::run::{ANY, snapshot_directory};
+use crate::analytics::flink::time::{seconds_since, text};
 
 /// The default of `snapshots.countMax`.
 const UNNAMED_MAX: u32 = 10;

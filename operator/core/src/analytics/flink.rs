@@ -46,13 +46,13 @@ pub use snapshot::{
     snapshot_source, snapshot_trigger,
 };
 
-use crate::application::{note_version, refused};
-use crate::decide::{ObjectChange, differing};
+use crate::analytics::sql::{note_version, refused};
 use crate::difference::quantity;
 use crate::manifests::Settings;
 use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, is_ours};
 use crate::status::{accepted, not_ready, report, state};
+use crate::stream::{ObjectChange, differing};
 
 const JOB_MANAGER_MEMORY: &str = "1600m";
 const KPU_MEMORY: &str = "4Gi";
@@ -206,7 +206,7 @@ fn refusal(app: &AnalyticsApp, settings: &Settings, namesake: Option<&str>) -> O
                 .to_owned(),
         );
     }
-    crate::application::refusal(app, namesake)
+    crate::analytics::sql::refusal(app, namesake)
 }
 
 fn cluster<'a>(

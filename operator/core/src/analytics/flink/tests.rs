@@ -215,7 +215,7 @@ fn a_return_to_runtime_sql_cancels_the_operation_in_progress() {
     world.step();
     let mut flink = world.flink().clone();
     assert_eq!(flink.operations[0].status, "IN_PROGRESS");
-    crate::application::end_flink_run(&mut flink, world.now);
+    crate::analytics::sql::end_flink_run(&mut flink, world.now);
     assert_eq!((&flink.run, &*flink.operations[0].status), (&None, "CANCELLED"));
 }
 

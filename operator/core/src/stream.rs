@@ -13,6 +13,7 @@
 mod budget;
 mod condition_states;
 mod lost_shards;
+mod placement;
 mod plan;
 mod removal;
 mod shard_count;

@@ -9,10 +9,9 @@ use model::{
 use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
 use resources::{Stream, StreamStatus};
 
-use super::{Observed, PodReply, ShardAction, ShardRequest};
-use super::{budget, lost_shards};
+use super::{Observed, PodReply, ShardAction, ShardRequest, budget, lost_shards};
 use crate::manifests::Settings;
-use crate::placement::{ShardCounts, pods_for};
+use crate::stream::placement::{ShardCounts, pods_for};
 
 /// The shards of a stream and their desired state.
 pub(super) struct Plan<'a> {

@@ -3,7 +3,7 @@ use resources::analytics_app::S3Location;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::flink::JobObserved;
+use crate::analytics::flink::JobObserved;
 
 const NOW: UnixMillis = UnixMillis(1_700_000_000_000);
 
@@ -38,7 +38,7 @@ fn world(spec: &Value) -> World {
         flink: FlinkObserved { job: Some(job), ..FlinkObserved::default() },
         settings: Settings {
             flink_storage: Some(FlinkStorage { location, key: None }),
-            ..crate::flink::tests::settings()
+            ..crate::analytics::flink::tests::settings()
         },
     }
 }
