@@ -10,5 +10,5 @@ if [[ ${1:-} = up && "$*" != *kind* ]]; then
 fi
 source e2e/build-settings.sh
 # Together with a test, so that dependencies are compiled with the same features as for the tests.
-cargo build --quiet --locked --workspace --bin cluster --test cluster
+cargo build --quiet --locked --workspace --bin cluster --test test-cluster
 exec target/debug/cluster "$@"

@@ -200,7 +200,7 @@ def watch(leat: Leat, viewers: int) -> None:
 
 def play(leat: Leat) -> Any:
     time.sleep(WARM_SECONDS)
-    return json.loads(subprocess.check_output(["node", "live.mjs", leat.live_url()], cwd=ROOT / "e2e/clients/js"))
+    return json.loads(subprocess.check_output(["node", "live.mjs", leat.live_url()], cwd=ROOT / "e2e/clients/sdk/js"))
 
 
 def main() -> None:

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds the test clients in Go, JavaScript and Java. Skips clients that have not changed.
 set -euo pipefail
-cd "$(dirname "$0")"
-source ../short-lived.sh
+cd "$(dirname "$0")/sdk"
+source ../../short-lived.sh
 
 # maven DIRECTORY GOAL...
 maven() {
@@ -17,7 +17,7 @@ maven() {
 
 (cd go && go build -o /dev/null .)
 # A server for tests of WebRTC.
-(cd turn && go build -o ../../../target/turn/turn .)
+(cd turn && go build -o ../../../../target/turn/turn .)
 if ! cmp -s js/package-lock.json js/node_modules/installed; then
     (cd js && npm ci --silent --no-audit --no-fund)
     cp js/package-lock.json js/node_modules/installed

@@ -20,7 +20,7 @@ class NextestError(Exception):
 
 
 class Nextest:
-    """The name of a test is its binary and its path, as in `e2e::it crash::kill_9_loses_nothing`."""
+    """The name of a test is its binary and its path, as in `e2e::standalone crash::kill_9_loses_nothing`."""
 
     def __init__(self, workspace: Path, profile: str = "default") -> None:
         self.workspace = workspace

@@ -46,20 +46,20 @@ SERVERS = [
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
 
-LIBRARIES = modules("it", "clients::sdks", "clients::consumers")
-CAMERAS = modules("it", "camera")
-BROWSERS = modules("it", "browsers")
-VIDEO_SDKS = modules("it", "video::java")
-STANDALONE = f"(binary_id(e2e::it) - {LIBRARIES} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS})"
+LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers")
+CAMERAS = modules("standalone", "camera")
+BROWSERS = modules("standalone", "browsers")
+VIDEO_SDKS = modules("standalone", "video::java")
+STANDALONE = f"(binary_id(e2e::standalone) - {LIBRARIES} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS})"
 MODEL = modules("delivery", "video::model")
 TO_S3 = f"({modules('delivery', 'smoke', 's3', 'stream', 'video')} - {MODEL})"
-OPERATOR = modules("cluster", "chart", "operator")
-SMOKE = modules("leat", "smoke")
-ALONE = modules("leat", "alone")
-PRODUCER_SDK = modules("leat", "video::java")
-ON_FLINK = modules("leat", "flink")
-LOCAL_FLINK = modules("leat", "flink::local")
-HELM = modules("leat", "helm", "installation")
+OPERATOR = modules("test-cluster", "chart", "operator")
+SMOKE = modules("kubernetes", "smoke")
+ALONE = modules("kubernetes", "alone")
+PRODUCER_SDK = modules("kubernetes", "video::java")
+ON_FLINK = modules("kubernetes", "flink")
+LOCAL_FLINK = modules("kubernetes", "flink::local")
+HELM = modules("kubernetes", "helm", "installation")
 PODS_WITH_S3 = named("deliveries::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 
 
@@ -115,8 +115,10 @@ SUITES = [
         "scaling, upgrades, permissions, and faults of pods, nodes and the API server",
         [
             Script("killed-cluster", "e2e/kubernetes/test-replacement.sh", [*RUST, CLUSTER], [needs.LONG_RUN, *NODES]),
-            RustTests("nodes", f"binary_id(e2e::cluster) - {OPERATOR}", [CLUSTER], NODES),
-            RustTests("pods", f"binary_id(e2e::leat) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", [*BASE, CLUSTER], NODES),
+            RustTests("nodes", f"binary_id(e2e::test-cluster) - {OPERATOR}", [CLUSTER], NODES),
+            RustTests(
+                "pods", f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", [*BASE, CLUSTER], NODES
+            ),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),
             RustTests("outages", f"{ALONE} - {ON_FLINK}", [*BASE, HELM_4, CLUSTER], NODES, threads=1),
         ],
@@ -147,8 +149,8 @@ SUITES = [
 
 # Requirements of single tests, in addition to those of their steps.
 TEST_REQUIREMENTS = {
-    needs.LONG_RUN: modules("leat", "flink::tables", "installation::releases"),
-    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::leat) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}",
+    needs.LONG_RUN: modules("kubernetes", "flink::tables", "installation::releases"),
+    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}",
     needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync"),
     needs.IO_URING: named(
         "_on_io_uring",

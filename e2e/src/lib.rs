@@ -1,6 +1,7 @@
 //! Tools for end-to-end tests: a real `leat` process, a disk whose power can fail, real
 //! destinations with a proxy that injects faults, and a real Kubernetes.
 
+mod clients;
 pub mod cluster;
 pub mod destinations;
 pub mod fault_proxy;
@@ -13,6 +14,7 @@ mod signaling;
 pub mod small_disk;
 mod video_producer;
 
+pub use clients::python;
 pub use leat::{Leat, Start, program};
 pub use ports::{free_port, free_ports};
 pub use put_script::PutScript;

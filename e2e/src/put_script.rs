@@ -1,4 +1,4 @@
-//! `clients/deliver_flights.py` in the background, for tests that inject faults while it puts.
+//! `clients/delivery/deliver_flights.py` in the background, for tests that inject faults while it puts.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::destinations::python_bin;
+use crate::clients::python;
 
 /// Includes the start of a JVM on a busy machine.
 const PERSISTED_MAX: Duration = Duration::from_secs(180);
@@ -40,8 +40,10 @@ impl VideoProducer {
         run_script("prepare", directory, &environment)?;
         std::fs::write(directory.join("hosts"), format!("127.0.0.1 localhost\n{hosts}\n"))?;
         let log = File::create(directory.join("producer.log"))?;
-        let classes =
-            format!("{0}/classes:{0}/dependency/*", clients().join("video/target").display());
+        let classes = format!(
+            "{0}/classes:{0}/dependency/*",
+            concat!(env!("CARGO_MANIFEST_DIR"), "/clients/sdk/video/target")
+        );
         let child = Command::new("java")
             .args([
                 "-XX:TieredStopAtLevel=1",
@@ -110,13 +112,9 @@ impl Drop for VideoProducer {
     }
 }
 
-fn clients() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("clients")
-}
-
 fn run_script(step: &str, directory: &Path, environment: &[(&str, String)]) -> anyhow::Result<()> {
-    let mut script = Command::new(python_bin("python"));
-    script.arg(clients().join("video_producer.py")).arg(step);
+    let mut script = python("video/video_producer.py");
+    script.arg(step);
     let output = script.envs(environment.to_vec()).current_dir(directory).output()?;
     ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     Ok(())

@@ -30,8 +30,8 @@ from typing import NamedTuple
 
 from server import ANALYTICS, ROOT, SHARDS, WORK, Leat, application, batches, kinesis_options, peak_mebibytes, stream, wait
 
-sys.path.append(str(ROOT / "e2e/clients"))
-import nexmark  # noqa: E402
+sys.path.append(str(ROOT))
+from e2e.clients.analytics import nexmark  # noqa: E402
 
 EVENTS_PER_SECOND = 10_000
 # It ends all windows. Only q0 and q1 return a row for it at once.

@@ -69,7 +69,7 @@ spec:
     let flights = flights();
     site.python(
         &leat,
-        "deliver_flights.py",
+        "delivery/deliver_flights.py",
         &[&[flights.to_str().unwrap(), "flights"], reader].concat(),
     );
     leat.stop().unwrap();
@@ -83,7 +83,7 @@ fn the_examples_deliver_to_a_stream_to_s3_and_to_elasticsearch() {
             .unwrap();
     let search = server.endpoint();
     let resources = |args: &[&str]| {
-        let output = site.script("", "sql_examples.py", args).output().unwrap();
+        let output = site.script("", "analytics/sql_examples.py", args).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap()
     };
@@ -99,14 +99,14 @@ fn the_examples_deliver_to_a_stream_to_s3_and_to_elasticsearch() {
     let leat = Leat::start(&site.start(&[]).with_environment(&clock)).unwrap();
     let has_snapshots = || Ok((leat.log().matches("took the snapshot").count() == 4).then_some(()));
     wait("the snapshots", Duration::from_secs(60), has_snapshots).unwrap();
-    site.python(&leat, "sql_examples.py", &["put", flights().to_str().unwrap()]);
+    site.python(&leat, "analytics/sql_examples.py", &["put", flights().to_str().unwrap()]);
     leat.stop().unwrap();
 
     let s3 = format!("{{bucket: lake, endpoint: '{}', {CREDENTIALS}}}", site.s3.endpoint());
     let deliveries = resources(&["deliveries", &s3, &search]);
     for (args, copies) in [(&["applications"][..], "1"), (&["applications", "start"], "2")] {
         let leat = site.leat(&format!("{deliveries}{}", resources(args)));
-        site.python(&leat, "sql_examples.py", &["check", &search, copies]);
+        site.python(&leat, "analytics/sql_examples.py", &["check", &search, copies]);
         leat.stop().unwrap();
     }
 }
@@ -136,7 +136,7 @@ mod smoke {
         ];
         let start = e2e::Start::on(&site.directory.path().join("data")).with_environment(&bucket);
         let leat = Leat::start(&start).unwrap();
-        let mut script = site.script(&leat.endpoint(), "analytics_changes.py", &["lake"]);
+        let mut script = site.script(&leat.endpoint(), "analytics/analytics_changes.py", &["lake"]);
         let output = script.envs(bucket).output().unwrap();
         assert!(
             output.status.success(),

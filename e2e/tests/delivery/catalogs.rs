@@ -13,7 +13,7 @@ const LOGGED_MAX: Duration = Duration::from_secs(30);
 
 /// Creates a table for flights in a catalog, and returns the output of `describe_flights.py`.
 fn describe(site: &Site, args: &[&str]) -> String {
-    let output = site.script("", "describe_flights.py", args).output().unwrap();
+    let output = site.script("", "delivery/describe_flights.py", args).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }
@@ -59,7 +59,7 @@ fn flights_wait_until_their_table_exists_in_glue_and_is_readable() {
     let error = "spec.formatConversion.schema.glue: request to AWS Glue failed: ";
 
     let leat = start(("any", "any"));
-    site.python(&leat, "deliver_flights.py", &[flights, "flights", "nothing"]);
+    site.python(&leat, "delivery/deliver_flights.py", &[flights, "flights", "nothing"]);
     wait_until_logged(&leat, &format!("{error}400 EntityNotFoundException"));
     leat.stop().unwrap();
 
@@ -72,7 +72,11 @@ fn flights_wait_until_their_table_exists_in_glue_and_is_readable() {
     leat.stop().unwrap();
 
     let leat = start(key);
-    site.python(&leat, "deliver_flights.py", &[flights, "-", "parquet", "lake", "flights/"]);
+    site.python(
+        &leat,
+        "delivery/deliver_flights.py",
+        &[flights, "-", "parquet", "lake", "flights/"],
+    );
     leat.stop().unwrap();
 }
 
@@ -92,10 +96,14 @@ fn flights_are_converted_with_the_table_version_that_a_call_names() {
         ("AWS_SECRET_ACCESS_KEY", SECRET_KEY),
     ]);
     let leat = Leat::start(&start).unwrap();
-    site.python(&leat, "describe_flights.py", &["convert", "flights", "air.flights", &version]);
+    site.python(
+        &leat,
+        "delivery/describe_flights.py",
+        &["convert", "flights", "air.flights", &version],
+    );
     let flights = flights();
     let args = [flights.to_str().unwrap(), "flights", "parquet", "lake", "flights/"];
-    site.python(&leat, "deliver_flights.py", &args);
+    site.python(&leat, "delivery/deliver_flights.py", &args);
     leat.stop().unwrap();
 }
 

@@ -25,7 +25,7 @@ fn check_merged(site: &Site, reader: &str, bucket: &str) {
     let leat = Leat::start(&site.start(&[])).unwrap();
     let flights = crate::flights();
     let args = [flights.to_str().unwrap(), "-", reader, bucket, "flights/", "80"];
-    site.python(&leat, "deliver_flights.py", &args);
+    site.python(&leat, "delivery/deliver_flights.py", &args);
     leat.stop().unwrap();
 }
 

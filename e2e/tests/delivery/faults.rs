@@ -125,7 +125,7 @@ impl FaultTest<'_> {
     fn script(&self, site: &Site, leat: &Leat, stream: &str, reader: &[&str]) -> Command {
         let flights = flights();
         let args = [&[flights.to_str().unwrap(), stream], reader].concat();
-        let mut script = site.script(&leat.endpoint(), "deliver_flights.py", &args);
+        let mut script = site.script(&leat.endpoint(), "delivery/deliver_flights.py", &args);
         script.env("FLIGHTS", FLIGHTS.to_string());
         script.env("PUT_SECONDS", self.seconds.to_string());
         script.env("ACKNOWLEDGED", site.directory.path().join("acknowledged.json"));

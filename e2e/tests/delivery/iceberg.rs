@@ -67,7 +67,7 @@ fn values_of_every_column_type_are_read_back_unchanged() {
          spec:\n  buffering: {{intervalSeconds: 1}}\n  \
          backup: {{s3: {{bucket: lake, endpoint: S3, errorOutputPrefix: refused/, {CREDENTIALS}}}}}\n  {spec}\n"
     ));
-    site.python(&leat, "iceberg_types.py", &["types", &catalog.endpoint(), "all.types"]);
+    site.python(&leat, "delivery/iceberg_types.py", &["types", &catalog.endpoint(), "all.types"]);
     leat.stop().unwrap();
 }
 
@@ -101,7 +101,8 @@ impl TableChanges {
         let (flights, catalog) = (flights(), self.catalog.endpoint());
         let args = [action, flights.to_str().unwrap(), "flights", &catalog, "air.flights"];
         let args = [&args, partitions].concat();
-        let mut script = self.site.script(&self.leat.endpoint(), "iceberg_changes.py", &args);
+        let mut script =
+            self.site.script(&self.leat.endpoint(), "delivery/iceberg_changes.py", &args);
         script.env("ICEBERG_READER", iceberg_reader().unwrap());
         script
     }
@@ -173,7 +174,8 @@ fn the_example_that_delivers_orders_to_iceberg_works() {
          apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: orders}}\nspec: {{shardCount: 2}}\n---\n\
          {example}\n  buffering: {{intervalSeconds: 2}}\n"
     ));
-    let mut script = site.script(&leat.endpoint(), "iceberg_orders.py", &[&catalog.endpoint()]);
+    let mut script =
+        site.script(&leat.endpoint(), "delivery/iceberg_orders.py", &[&catalog.endpoint()]);
     let status = script.env("ICEBERG_READER", iceberg_reader().unwrap()).status().unwrap();
     assert!(status.success(), "{status}\n{}", leat.log());
     leat.stop().unwrap();

@@ -31,7 +31,7 @@ pub(crate) fn deliver(site: &Site, spec: &str, reader: &[&str]) {
     let args = [&[flights.to_str().unwrap(), "flights"], reader].concat();
     // Puts slowly enough for all kills. The script looks for repeated flights after the last
     // buffering interval.
-    let mut script = site.script(&leat.endpoint(), "deliver_flights.py", &args);
+    let mut script = site.script(&leat.endpoint(), "delivery/deliver_flights.py", &args);
     let kills = e2e::repetitions(KILLS_SHORT, KILLS_LONG);
     let seconds = f64::from(kills) * SECONDS_PER_KILL;
     script.env("PUT_SECONDS", seconds.to_string()).env("SECONDS_TO_SETTLE", "5");

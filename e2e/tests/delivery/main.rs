@@ -4,12 +4,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use e2e::destinations::{ACCESS_KEY, AZURE_KEY, SECRET_KEY, Server, python_bin};
 use e2e::{Leat, Start};
+use e2e::destinations::{ACCESS_KEY, AZURE_KEY, SECRET_KEY, Server};
 
 mod analytics;
 mod buckets;
@@ -108,7 +107,7 @@ impl Site {
         ));
         let flights = flights();
         let args = [&[flights.to_str().unwrap(), "flights"], reader].concat();
-        self.python(&leat, "deliver_flights.py", &args);
+        self.python(&leat, "delivery/deliver_flights.py", &args);
         leat.stop().unwrap();
     }
 
@@ -123,16 +122,14 @@ impl Site {
     }
 
     fn script(&self, endpoint: &str, script: &str, args: &[&str]) -> Command {
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients").join(script);
-        let mut command = self.client(python_bin("python"), endpoint);
-        command.arg(script).args(args).env("FLIGHTS", self.flights.to_string());
+        let mut command = self.client(e2e::python(script), endpoint);
+        command.args(args).env("FLIGHTS", self.flights.to_string());
         command.env("PUT_SECONDS", self.put_seconds.to_string());
         command
     }
 
     /// A program whose AWS clients call the S3 server, and Leat at this endpoint.
-    fn client(&self, program: impl AsRef<OsStr>, endpoint: &str) -> Command {
-        let mut command = Command::new(program);
+    fn client(&self, mut command: Command, endpoint: &str) -> Command {
         command.env("AWS_ENDPOINT_URL_S3", self.s3.endpoint());
         command.env("AWS_ENDPOINT_URL_FIREHOSE", endpoint);
         command.env("AWS_ENDPOINT_URL_KINESIS", endpoint);

@@ -87,7 +87,7 @@ fn put_and_check(
 ) {
     let flights = flights();
     let args = [&[flights.to_str().unwrap(), stream], reader].concat();
-    let mut script = site.script(&leat.endpoint(), "deliver_flights.py", &args);
+    let mut script = site.script(&leat.endpoint(), "delivery/deliver_flights.py", &args);
     let output =
         script.env("SECONDS_TO_SETTLE", "1").envs(environment.iter().copied()).output().unwrap();
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
@@ -134,7 +134,7 @@ fn run(site: &Site, leat: &Leat, commands: &str) -> String {
     let script = script.replace("http://127.0.0.1:4567", &leat.endpoint());
     let script = script.replace("http://127.0.0.1:8333", &site.s3.endpoint());
     // A command that the page does not point at a server must not call AWS.
-    let mut bash = site.client("bash", "http://127.0.0.1:1");
+    let mut bash = site.client(std::process::Command::new("bash"), "http://127.0.0.1:1");
     bash.env("AWS_ENDPOINT_URL_S3", "http://127.0.0.1:1");
     let output = bash.args(["-c", &script]).output().unwrap();
     assert!(output.status.success(), "{script}\n{}", String::from_utf8_lossy(&output.stderr));

@@ -18,7 +18,7 @@ spec:
     let leat = site.leat(&yaml);
     let flights = flights();
     let args = [flights.to_str().unwrap(), "flights", reader, "lake", "flights/"];
-    site.python(&leat, "deliver_flights.py", &args);
+    site.python(&leat, "delivery/deliver_flights.py", &args);
     leat.stop().unwrap();
 }
 

@@ -61,7 +61,7 @@ spec:
         let (flights, endpoint) = (flights(), self.server.named_endpoint());
         let table = [&endpoint, "air", "public", "flights"];
         let args = [&[flights.to_str().unwrap(), stream, reader], &table[..]].concat();
-        self.site.python(leat, "deliver_flights.py", &args);
+        self.site.python(leat, "delivery/deliver_flights.py", &args);
     }
 }
 

@@ -38,7 +38,7 @@ spec:
 "
     );
     let leat = site.leat(&yaml);
-    site.python(&leat, "video_analysis.py", &[&port.to_string()]);
+    site.python(&leat, "video/video_analysis.py", &[&port.to_string()]);
     leat.stop().unwrap();
 }
 
@@ -56,11 +56,11 @@ spec:
 "
     ));
     site.s3.kill();
-    site.python(&leat, "video_warm_storage.py", &[&leat.endpoint(), "send"]);
+    site.python(&leat, "video/video_warm_storage.py", &[&leat.endpoint(), "send"]);
     leat.kill();
     let leat = e2e::Leat::start(&site.start(&[])).unwrap();
     site.s3.restart().unwrap();
-    site.python(&leat, "video_warm_storage.py", &[&leat.endpoint(), "read"]);
+    site.python(&leat, "video/video_warm_storage.py", &[&leat.endpoint(), "read"]);
     leat.stop().unwrap();
 }
 
@@ -99,7 +99,11 @@ spec:
     );
         let leat = site.leat(&yaml);
         let footage = servers().join("vtest.avi");
-        site.python(&leat, "video_people.py", &[footage.to_str().unwrap(), &port.to_string()]);
+        site.python(
+            &leat,
+            "video/video_people.py",
+            &[footage.to_str().unwrap(), &port.to_string()],
+        );
         leat.stop().unwrap();
     }
 }

@@ -172,15 +172,9 @@ fn unsafe_and_io_uring_are_used_in_storage_only() {
 fn every_file_is_part_of_a_module() {
     let mut reached = BTreeSet::new();
     for (folder, _) in packages().values() {
-        let roots = [
-            "src/lib.rs",
-            "src/main.rs",
-            "tests/it/main.rs",
-            "tests/cluster/main.rs",
-            "tests/delivery/main.rs",
-            "tests/leat/main.rs",
-        ];
-        let mut open: Vec<PathBuf> = roots.iter().map(|root| folder.join(root)).collect();
+        let mut open = vec![folder.join("src/lib.rs"), folder.join("src/main.rs")];
+        let tests = fs::read_dir(folder.join("tests")).into_iter().flatten().flatten();
+        open.extend(tests.map(|entry| entry.path().join("main.rs")));
         let programs = fs::read_dir(folder.join("src/bin")).into_iter().flatten().flatten();
         open.extend(programs.map(|entry| entry.path()));
         while let Some(file) = open.pop() {

@@ -13,7 +13,7 @@ use crate::{Site, flights, iceberg, redshift};
 fn create_table(site: &Site, test: &FaultTest) {
     let flights = flights();
     let args = [&[flights.to_str().unwrap(), "-"], &test.reader[..]].concat();
-    let mut script = site.script("", "deliver_flights.py", &args);
+    let mut script = site.script("", "delivery/deliver_flights.py", &args);
     script.envs(test.environment.iter().cloned()).env("FLIGHTS", "0");
     assert!(script.status().unwrap().success());
 }

@@ -1,0 +1,165 @@
+//! Video streams and signaling channels as resources. Media that a gateway has acknowledged survives the end of the pod that
+//! stores it. Clients of a channel meet, whichever gateways they reach.
+
+use std::time::{Duration, Instant};
+
+use e2e::SignalingPeer;
+use e2e::cluster::{NAMESPACE, wait};
+use serde_json::json;
+
+use crate::deliveries::{Site, host, python, succeeds};
+use crate::{Fixture, READY_MAX, installed};
+
+#[test]
+fn gateways_play_parts_and_fragments_in_warm_storage() {
+    let site = Site::new("warm");
+    let (fixture, s3) = (&site.fixture, site.s3.endpoint());
+    let video = "apiVersion: leat.dev/v1alpha1\nkind: VideoStream";
+    let yaml = format!(
+        "{video}\nmetadata: {{name: live}}\n\
+         spec: {{retentionHours: 24, pool: all, lowLatency: {{}}}}\n---\n\
+         {video}\nmetadata: {{name: archive}}\n\
+         spec: {{retentionHours: 24, pool: all, retentionSizeMiB: 64, \
+         warmStorage: {{s3: {{bucket: lake, endpoint: '{s3}', credentials: \
+         {{accessKeyIdRef: {{name: s3, key: id}}, secretAccessKeyRef: {{name: s3, key: secret}}}}}}}}}}\n"
+    );
+    fixture.namespace.apply(&yaml).unwrap();
+    fixture.kubectl(&["wait", "--for=condition=Ready", "videostream", "--all", "--timeout=300s"]);
+    let warm = "video/video_warm_storage.py";
+    for (script, step) in
+        [(warm, Some("send")), (warm, Some("read")), ("video/video_low_latency.py", None)]
+    {
+        let mut client = python(fixture, script);
+        client.arg(&installed().endpoint).args(step);
+        let done = client.env("AWS_ENDPOINT_URL_S3", &s3).output().unwrap();
+        assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    }
+}
+
+#[test]
+fn clients_of_a_signaling_channel_meet_through_any_gateway() {
+    let fixture = Fixture::new("signaling");
+    let pods = ["get", "pods", "-l", "app.kubernetes.io/component=gateway", "-n", NAMESPACE];
+    let pods = [&pods[..], &["-o", "jsonpath={.items[*].status.podIP}"]].concat();
+    let gateways = installed().cluster.kubectl(&pods).unwrap();
+    let gateways: Vec<String> =
+        gateways.split_whitespace().map(|ip| format!("{ip}:4567")).collect();
+    assert_eq!(gateways.len(), 2, "{gateways:?}");
+    // For each gateway.
+    let urls = |channel: &str, role: &str| -> anyhow::Result<Vec<String>> {
+        let mut client = python(&fixture, "video/signaling_urls.py");
+        client.args([&installed().endpoint, channel, role]).args(&gateways);
+        Ok(serde_json::from_slice(&client.output()?.stdout)?)
+    };
+    // Until the gateways know the access key, they refuse it.
+    wait("an accepted access key", READY_MAX, || Ok(urls("door-0", "MASTER").ok())).unwrap();
+    // Each gateway has some of them.
+    for channel in (0..6).map(|at| format!("door-{at}")) {
+        let viewers = urls(&channel, "VIEWER").unwrap();
+        let mut viewer = SignalingPeer::connect(&viewers[0]).unwrap();
+        viewer.send(&json!({"action": "SDP_OFFER", "messagePayload": "b2ZmZXI="}));
+        let masters = urls(&channel, "MASTER").unwrap();
+        let mut master = SignalingPeer::connect(&masters[1]).unwrap();
+        assert_eq!(master.receive().unwrap()["senderClientId"], "phone");
+        let mut second = SignalingPeer::connect(&masters[0]).unwrap();
+        assert_eq!(master.receive(), None);
+        let answer = json!({
+            "action": "SDP_ANSWER", "messagePayload": "YW5zd2Vy", "recipientClientId": "phone",
+        });
+        second.send(&answer);
+        assert_eq!(viewer.receive().unwrap()["messageType"], "SDP_ANSWER");
+        let mut offer = python(&fixture, "video/signaling_offer.py");
+        second.answer_offer_of(offer.args([&format!("http://{}", gateways[0]), &channel]));
+        fixture.kubectl(&["delete", "signalingchannel", &channel]);
+        assert_eq!((viewer.receive(), second.receive()), (None, None));
+    }
+}
+
+#[test]
+fn the_status_has_what_the_recording_of_a_camera_lacks() {
+    let fixture = Fixture::new("camera");
+    let (host, port) = (host(), e2e::free_port().unwrap().to_string());
+    let yaml = format!(
+        "apiVersion: v1\nkind: Secret\nmetadata: {{name: camera}}\nstringData: {{user: admin, password: secret}}\n---\n\
+         apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {{name: door}}\n\
+         spec: {{retentionHours: 24, pool: all, ingest: {{rtsp: {{url: 'rtsp://{host}:{port}/door', credentials: \
+         {{usernameRef: {{name: camera, key: user}}, passwordRef: {{name: camera, key: password}}}}}}}}}}\n"
+    );
+    fixture.namespace.apply(&yaml).unwrap();
+    let mut camera = python(&fixture, "video/video_camera_on_kubernetes.py");
+    succeeds(camera.args([&installed().endpoint, &host, &port]).spawn().unwrap());
+    let left_out = ["get", "videostream/door", "--output", "jsonpath={.status.analysis.leftOut}"];
+    let is_reported = || Ok(fixture.kubectl(&left_out).contains("its format OPUS").then_some(()));
+    wait("the omission in the status", READY_MAX, is_reported).unwrap();
+}
+
+mod smoke {
+    use super::*;
+
+    #[test]
+    fn acknowledged_media_is_played_after_its_pod_was_killed() {
+        let fixture = Fixture::new("video");
+        let yaml = "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {name: seen}\n\
+                    spec: {shardCount: 1, storage: {size: 1Gi}}\n---\n\
+                    apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {name: gate}\n\
+                    spec: {retentionHours: 24, storage: {size: 1Gi}, \
+                    detectors: [{name: motion, motion: {}, stream: {name: seen}}]}\n";
+        fixture.namespace.apply(yaml).unwrap();
+        fixture.kubectl(&["wait", "--for=condition=Ready", "videostream/gate", "--timeout=300s"]);
+        let media = tempfile::NamedTempFile::new().unwrap();
+        succeeds(python(&fixture, "video/video_samples.py").arg(media.path()).spawn().unwrap());
+        let mut sender = python(&fixture, "video/video_upload.py");
+        sender.args([&installed().endpoint, "gate"]).arg(media.path());
+        // Until the gateways know the access key, they refuse it.
+        let deadline = Instant::now() + READY_MAX;
+        loop {
+            let sent = sender.output().unwrap();
+            if sent.status.success() {
+                break;
+            }
+            assert!(Instant::now() < deadline, "{}", String::from_utf8_lossy(&sent.stderr));
+            std::thread::sleep(Duration::from_millis(500));
+        }
+        // The pod with the detector reads the fragments from the pod that stores them.
+        let analysed = || {
+            let path = "jsonpath={.status.analysis.fragments}";
+            fixture.kubectl(&["get", "videostream/gate", "--output", path])
+        };
+        let deadline = Instant::now() + READY_MAX;
+        while analysed().trim().parse::<u64>().unwrap_or(0) < 2 {
+            assert!(Instant::now() < deadline, "no fragment was analysed");
+            std::thread::sleep(Duration::from_secs(1));
+        }
+        fixture.kubectl(&["delete", "pod", "gate-video-stream-0", "--grace-period=0", "--force"]);
+        let mut check = python(&fixture, "video/video_on_kubernetes.py");
+        succeeds(check.arg(&installed().endpoint).arg(media.path()).spawn().unwrap());
+    }
+}
+
+/// The SDK's archive has its native library only for this processor.
+#[cfg(target_arch = "x86_64")]
+mod java {
+    use super::*;
+
+    #[test]
+    #[ignore = "30 deletions: run it with e2e/test.sh --long"]
+    fn media_of_the_producer_sdk_plays_without_a_gap_after_deletions_of_its_pod() {
+        let fixture = Fixture::new("producer");
+        let yaml = "apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {name: camera}\n\
+                spec: {retentionHours: 24, storage: {size: 1Gi}}\n";
+        fixture.namespace.apply(yaml).unwrap();
+        fixture.kubectl(&["wait", "--for=condition=Ready", "videostream/camera", "--timeout=300s"]);
+        let (directory, endpoint) = (tempfile::tempdir().unwrap(), &installed().endpoint);
+        // GetDataEndpoint returns the name of the Service, which only pods know.
+        let ip = endpoint.trim_start_matches("http://").trim_end_matches(":4567");
+        let (key, hosts) =
+            ((&*fixture.key.id, &*fixture.key.secret), format!("{ip} leat.{NAMESPACE}"));
+        let producer = e2e::VideoProducer::start(directory.path(), endpoint, key, &hosts).unwrap();
+        for _ in 0..30 {
+            producer.wait_for_progress().unwrap();
+            fixture.delete_pod("camera-video-stream-0");
+        }
+        producer.wait_for_progress().unwrap();
+        producer.check().unwrap();
+    }
+}
