@@ -220,6 +220,16 @@ pub(crate) struct PodArgs {
     pub(crate) listen: IpAddr,
 }
 
+#[cfg(feature = "kubernetes")]
+impl PodArgs {
+    pub(crate) fn read_config(&self) -> anyhow::Result<node_config::NodeConfig> {
+        let text = std::fs::read_to_string(&self.config);
+        let text =
+            anyhow::Context::with_context(text, || format!("read {}", self.config.display()))?;
+        Ok(node_config::NodeConfig::parse(&text)?)
+    }
+}
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct StreamArgs {
     #[command(flatten)]

@@ -13,6 +13,7 @@ mod budgets;
 mod cluster;
 mod commands;
 mod host;
+mod kinds;
 mod roles;
 mod server;
 mod services;

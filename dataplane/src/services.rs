@@ -7,10 +7,12 @@ use catalog::Catalog;
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
-use resource_catalog::DeliveryCatalog;
+use resource_catalog::{SessionKey, VideoStream};
 use shard::Shards;
 use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
+use video_api::{SignalingOptions, VideoOptions, VideoService};
 
+use crate::kinds::Catalogs;
 use intake::{DeliveryErrors, SourceIntake};
 use own_streams::OwnStreams;
 
@@ -22,17 +24,17 @@ pub(crate) mod tables;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod video;
 
-type Build = fn(&Shared, &Account) -> Arc<dyn Service>;
+type Build = fn(&Shared, &Account, &VideoService) -> Arc<dyn Service>;
 
 /// The services of Leat. Add new services here.
 const SERVICES: &[(&Declaration, Build)] = &[
-    (&streams_api::DECLARATION, |_, account| Arc::new(account.streams.clone())),
-    (&firehose_api::DECLARATION, |shared, account| Arc::new(firehose(shared, account))),
-    (&video_api::DECLARATION, |_, account| Arc::new(account.video.clone())),
-    (&analytics_api::DECLARATION, |shared, account| {
+    (&streams_api::DECLARATION, |_, account, _| Arc::new(account.streams.clone())),
+    (&firehose_api::DECLARATION, |shared, account, _| Arc::new(firehose(shared, account))),
+    (&video_api::DECLARATION, |_, _, video| Arc::new(video.clone())),
+    (&analytics_api::DECLARATION, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION, shared, account))
     }),
-    (&analytics_api::DECLARATION_V1, |shared, account| {
+    (&analytics_api::DECLARATION_V1, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION_V1, shared, account))
     }),
 ];
@@ -47,14 +49,15 @@ pub(crate) fn declarations() -> Vec<&'static Declaration> {
 pub(crate) struct Services {
     all: Arc<[Arc<dyn Service>]>,
     /// Has requests that are not operations.
-    pub(crate) video: video_api::VideoService,
+    pub(crate) video: VideoService,
 }
 
 impl Services {
     pub(crate) fn new(shared: &Shared, account: &Account) -> Services {
+        let video = video(shared, account);
         Services {
-            all: SERVICES.iter().map(|(_, build)| build(shared, account)).collect(),
-            video: account.video.clone(),
+            all: SERVICES.iter().map(|(_, build)| build(shared, account, &video)).collect(),
+            video,
         }
     }
 
@@ -92,19 +95,27 @@ pub(crate) struct Account {
     pub(crate) streams: StreamsService,
     /// The streams that store the records of Firehose producers.
     pub(crate) sources: StreamsService,
-    pub(crate) delivery_streams: Arc<DeliveryCatalog>,
+    pub(crate) catalogs: Catalogs,
     /// Delivery streams with errors, which accept no records.
     pub(crate) delivery_errors: DeliveryErrors,
     /// The current error of each delivery stream.
     pub(crate) delivery_error: DeliveryError,
     pub(crate) applications: AccountApplications,
-    pub(crate) video: video_api::VideoService,
+    pub(crate) video: AccountVideo,
+}
+
+/// The parts of an account's [`VideoOptions`] and [`SignalingOptions`] that differ between roles.
+pub(crate) struct AccountVideo {
+    pub(crate) store: video_store::VideoStore,
+    pub(crate) endpoint: Arc<dyn Fn() -> String + Send + Sync>,
+    pub(crate) session_key: Arc<dyn Fn(&VideoStream) -> SessionKey + Send + Sync>,
+    pub(crate) connector: Arc<dyn video_api::ChannelConnector>,
+    pub(crate) turn: Option<Arc<video_api::TurnServer>>,
 }
 
 /// The analytics applications of an account.
 pub(crate) struct AccountApplications {
-    pub(crate) catalog: Arc<resource_catalog::ApplicationCatalog>,
-    pub(crate) status: analytics_api::ApplicationStatus,
+    pub(crate) status: analytics_api::FindStatus,
     pub(crate) error: analytics_api::ApplicationError,
     pub(crate) snapshots: analytics_api::SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
@@ -123,7 +134,7 @@ impl AccountApplications {
     ) -> analytics_api::AnalyticsService {
         analytics_api::AnalyticsService::new(analytics_api::AnalyticsOptions {
             declaration,
-            catalog: Arc::clone(&self.catalog),
+            catalog: Arc::clone(&account.catalogs.applications),
             clock: Arc::clone(&shared.clock),
             identity: shared.identity(&account.id),
             random: rand::random,
@@ -221,7 +232,7 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
     let (streams, delivery_errors) = (account.sources.clone(), account.delivery_errors.clone());
     let (sources, error) = (account.streams.clone(), Arc::clone(&account.delivery_error));
     FirehoseService::new(FirehoseOptions {
-        catalog: Arc::clone(&account.delivery_streams),
+        catalog: Arc::clone(&account.catalogs.delivery_streams),
         intake: Arc::new(SourceIntake { streams, delivery_errors }),
         clock: Arc::clone(&shared.clock),
         identity: shared.identity(&account.id),
@@ -233,5 +244,22 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         }),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: Some(account.streams.authorizer_with_policies()),
+    })
+}
+
+fn video(shared: &Shared, account: &Account) -> VideoService {
+    let (keys, parts) = (Arc::clone(&shared.keys), &account.video);
+    let video = VideoService::new(VideoOptions {
+        store: parts.store.clone(),
+        identity: shared.identity(&account.id),
+        endpoint: Arc::clone(&parts.endpoint),
+        session_key: Arc::clone(&parts.session_key),
+        has_key: Arc::new(move |id: &str| keys.contains(id)),
+        authorizer: Some(account.streams.authorizer_with_policies()),
+    });
+    video.with_signaling(SignalingOptions {
+        channels: Arc::clone(&account.catalogs.channels),
+        connector: Arc::clone(&parts.connector),
+        turn: parts.turn.clone(),
     })
 }

@@ -150,7 +150,9 @@ SUITES = [
 # Requirements of single tests, in addition to those of their steps.
 TEST_REQUIREMENTS = {
     needs.LONG_RUN: modules("kubernetes", "flink::tables", "installation::releases"),
-    needs.MICROMAMBA: f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}",
+    needs.MICROMAMBA: (
+        f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}"
+    ),
     needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync"),
     needs.IO_URING: named(
         "_on_io_uring",

@@ -1,5 +1,7 @@
 //! Writes to the API server: server-side apply for objects, compare-and-swap for a stream's status and spec.
 
+use std::fmt::Debug;
+
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -14,6 +16,7 @@ use model::UnixMillis;
 use operator_core::{ObjectChange, Removal, SpecEdit, first_difference, labels, unreadable};
 use resource_rules::names;
 use resources::{Stream, StreamStatus};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::events::{self, Note};
@@ -113,24 +116,27 @@ fn replicas(set: &Value) -> u64 {
     set.pointer("/spec/replicas").and_then(Value::as_u64).unwrap_or(1)
 }
 
-/// Adds or removes the finalizer of a stream and changes the spec in the same request; `None` when there is
-/// nothing to change.
-pub(crate) async fn set_finalizer(
-    client: &Client,
-    stream: &Stream,
+pub(crate) fn has_finalizer(resource: &impl Resource) -> bool {
+    resource.finalizers().iter().any(|name| name == names::FINALIZER)
+}
+
+/// Adds or removes the finalizer, and changes the spec of a stream in the same request; `None` when there is nothing to change.
+pub(crate) async fn set_finalizer<K: Resource + Clone + Debug + DeserializeOwned>(
+    api: &Api<K>,
+    resource: &K,
     wanted: bool,
     edit: Option<&SpecEdit>,
-) -> Result<Option<Stream>, ExecuteError> {
-    let mut finalizers: Vec<&str> = stream.finalizers().iter().map(String::as_str).collect();
-    if finalizers.contains(&names::FINALIZER) == wanted {
+) -> Result<Option<K>, ExecuteError> {
+    if has_finalizer(resource) == wanted {
         return Ok(None);
     }
+    let mut finalizers: Vec<&str> = resource.finalizers().iter().map(String::as_str).collect();
     finalizers.retain(|finalizer| *finalizer != names::FINALIZER);
     if wanted {
         finalizers.push(names::FINALIZER);
     }
     let mut patch = json!({"metadata": {
-        "resourceVersion": stream.resource_version(),
+        "resourceVersion": resource.resource_version(),
         "finalizers": finalizers,
     }});
     let mut params = params();
@@ -138,11 +144,8 @@ pub(crate) async fn set_finalizer(
         add_edit(&mut patch, edit);
         params = params_for_shards();
     }
-    let patched = streams(client, stream)
-        .patch(&stream.name_any(), &params, &Patch::Merge(&patch))
-        .await
-        .map_err(ExecuteError::Finalizers)?;
-    Ok(Some(patched))
+    let patched = api.patch(&resource.name_any(), &params, &Patch::Merge(&patch)).await;
+    patched.map(Some).map_err(ExecuteError::Finalizers)
 }
 
 /// Deletes an object. Succeeds when there is none.

@@ -88,26 +88,15 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
     let reporter =
         Reporter { controller: FIELD_MANAGER.to_owned(), instance: Some(args.identity.clone()) };
     let recorder = Recorder::new(client.clone(), reporter);
-    let (all, m, r) = (|| client.clone(), || metrics.clone(), || recorder.clone());
-    let settings = || args.settings();
-    let kept = Arc::clone(&trust);
     let (caches, watches) = observe::start(&client);
-    let watched = (Arc::clone(&caches), watches);
-    let of_streams = Arc::clone(&trust);
-    let parts = || ControllerParts {
-        client: all(),
-        caches: Arc::clone(&caches),
-        settings: settings(),
-        trust: Arc::clone(&trust),
-        metrics: m(),
-        recorder: r(),
-    };
+    let parts =
+        ControllerParts { client, caches, settings: args.settings(), trust, metrics, recorder };
     tokio::select! {
-        () = kept.keep() => {}
-        () = stream::run(all(), watched, settings(), args.pace(), of_streams, m(), r()) => {}
-        () = delivery_stream::run(parts()) => {}
-        () = analytics_app::run(parts()) => {}
-        () = analytics_snapshot::run(parts()) => {}
-        () = video_stream::run(parts()) => {}
+        () = parts.trust.keep() => {}
+        () = stream::run(parts.clone(), watches, args.pace()) => {}
+        () = delivery_stream::run(parts.clone()) => {}
+        () = analytics_app::run(parts.clone()) => {}
+        () = analytics_snapshot::run(parts.clone()) => {}
+        () = video_stream::run(parts.clone()) => {}
     }
 }

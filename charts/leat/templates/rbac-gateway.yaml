@@ -16,14 +16,14 @@ rules:
 # Operations of the AWS API edit the resources. The gateway first checks the permissions of the
 # caller, with the SubjectAccessReviews below.
 - apiGroups: [leat.dev]
-  resources: [streams]
+  resources:
+  {{- range $file, $_ := .Files.Glob "crds/*.yaml" }}
+  - {{ base $file | trimSuffix ".leat.dev.yaml" }}
+  {{- end }}
   verbs: [get, list, watch, create, update, patch, delete]
 - apiGroups: [leat.dev]
   resources: [streams/status]
   verbs: [update, patch]
-- apiGroups: [leat.dev]
-  resources: [deliverystreams, analyticsapps, analyticssnapshots, videostreams, signalingchannels]
-  verbs: [get, list, watch, create, update, patch, delete]
 # Access keys are Secrets with the label leat.dev/access-key=true. RBAC cannot select labels, so
 # this allows all Secrets.
 - apiGroups: [""]

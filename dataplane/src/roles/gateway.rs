@@ -12,9 +12,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use catalog_kube::{
-    Applications, DeliveryStreams, SignalingChannels, Snapshots, Streams, VideoStreams,
-};
 use prometheus_client::registry::Registry;
 use shard_manager::RetentionClock;
 use streams_api::LoadCounters;
@@ -25,6 +22,7 @@ use crate::args::GatewayArgs;
 use crate::budgets::Budgets;
 use crate::cluster::route;
 use crate::host;
+use crate::kinds::Caches;
 use crate::roles::stream::read_keys;
 use crate::server::{Channels, Dashboards, Gateways, Server, ServerOptions};
 use crate::services::Shared;
@@ -52,18 +50,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let node_tls = Arc::new(NodeTls::open(&args.node_tls_dir)?);
     let keys = read_keys(&args.encryption_key_file)?;
     let client = kube::Client::try_default().await.context("find the API server")?;
-    let copy = |name: &str| args.catalog_copy.as_ref().map(|directory| directory.join(name));
-    let (streams, _watching) = Streams::start(client.clone(), None, copy("catalog.json")).await?;
-    let (deliveries, _watching_too) =
-        DeliveryStreams::start(client.clone(), None, copy("delivery-streams.json")).await?;
-    let (videos, _watching_videos) =
-        VideoStreams::start(client.clone(), None, copy("video-streams.json")).await?;
-    let (channels, _watching_channels) =
-        SignalingChannels::start(client.clone(), None, copy("signaling-channels.json")).await?;
-    let (applications, _watching_applications) =
-        Applications::start(client.clone(), None, copy("applications.json")).await?;
-    let (snapshots, _watching_snapshots) =
-        Snapshots::start(client.clone(), None, copy("snapshots.json")).await?;
+    let caches = Arc::new(Caches::watch(&client, args.catalog_copy.as_deref()).await?);
+    let (streams, channels) = (Arc::clone(&caches.streams), Arc::clone(&caches.channels));
 
     let mut registry = Registry::default();
     let load_counters = LoadCounters::default();
@@ -80,15 +68,10 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     };
     let connector = Channels { rooms: rooms.clone(), gateways };
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
-        streams: Arc::clone(&streams),
-        deliveries,
-        videos,
-        channels: Arc::clone(&channels),
+        caches,
         connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
-        applications,
-        snapshots,
         dashboards: dashboards.clone(),
         shared: Shared {
             shards,

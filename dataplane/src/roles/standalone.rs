@@ -26,15 +26,10 @@ use std::time::{Duration, Instant};
 use analytics_runner::{Applications, RunningApplications};
 use anyhow::{Context, bail};
 use auth::{Authenticator, Caller, CredentialsFile};
-use aws_service::Identity;
 use catalog::{Catalog, Entries, LocalCatalog};
 use encryption::MasterKeys;
 use model::Clock;
 use prometheus_client::registry::Registry;
-use resource_catalog::{
-    ApplicationCatalog, DeliveryCatalog, LocalApplicationCatalog, LocalChannelCatalog,
-    LocalDeliveryCatalog, LocalVideoCatalog,
-};
 use shard::Shards;
 use shard_manager::{
     EngineSettings, Reconciler, RetentionClock, ScalingIntervals, ShardManager, start_engine,
@@ -44,17 +39,19 @@ use storage::crashsafe;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
 use tokio::net::TcpListener;
-use video_api::SignalingOptions;
 
 use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::host;
+use crate::kinds::Catalogs;
 use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
 use crate::services::own_streams::OwnStreams;
-use crate::services::{Account, AccountApplications, DeliveryParts, Services, Shared};
+use crate::services::{
+    Account, AccountApplications, AccountVideo, DeliveryParts, Services, Shared,
+};
 use crate::tls::EndpointTls;
 use deliveries::Deliveries;
 use videos::{DataEndpoint, Videos};
@@ -104,10 +101,9 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(&args.data_dir), &mut registry);
     let catalog = Arc::new(LocalCatalog::open(&args.data_dir.join("catalog"))?);
-    let deliveries = Arc::new(LocalDeliveryCatalog::open(&args.data_dir.join("delivery-streams"))?);
     let sources = Arc::new(LocalCatalog::open(&args.data_dir.join("delivery-sources"))?);
-    let applications =
-        Arc::new(LocalApplicationCatalog::open(&args.data_dir.join("applications"))?);
+    let catalogs = Catalogs::open(&args.data_dir)?;
+    let deliveries = Arc::clone(&catalogs.delivery_streams);
     let (engine, _) = start_engine(
         &EngineSettings {
             backend: args.backend,
@@ -122,7 +118,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let video_media = Arc::new(LocalCatalog::open(&args.data_dir.join("video-media"))?);
     let keys = Arc::new(master_keys(&args, &[&catalog, &sources, &video_media])?);
     let videos = Videos {
-        catalog: Arc::new(LocalVideoCatalog::open(&args.data_dir.join("video-streams"))?),
+        catalog: Arc::clone(&catalogs.video_streams),
         media: Arc::clone(&video_media),
         keys: Arc::clone(&keys),
     };
@@ -168,35 +164,19 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let delivery_errors = DeliveryErrors::default();
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
-    let identity = Identity { region: args.region.clone(), account: account.clone() };
     let video_store = videos.store(&shards, Arc::clone(&context.stores));
-    let video = videos.service(
-        identity,
-        video_store.clone(),
-        video_endpoint.clone(),
-        streams.authorizer_with_policies(),
-    );
     let connector = Channels::default();
-    let channels = LocalChannelCatalog::open(&args.data_dir.join("signaling-channels"))?;
-    // Nothing else changes them before the server listens.
-    let signaled = videos::apply_channels(&channels, wanted.channels).await?;
-    let video = video.with_signaling(SignalingOptions {
-        channels: Arc::new(channels),
-        connector: Arc::new(connector.clone()),
-        turn: args.turn.open()?,
-    });
     let account = Account {
         id: account.clone(),
         streams,
         sources: source_streams.clone(),
-        delivery_streams: Arc::clone(&deliveries) as Arc<DeliveryCatalog>,
+        catalogs,
         delivery_errors: delivery_errors.clone(),
         delivery_error: Arc::new(move |stream| {
             let failure = || Some(statuses.of(&stream.name).failure()?.message);
             invalid.get(stream.uid).or_else(failure)
         }),
         applications: AccountApplications {
-            catalog: Arc::clone(&applications) as Arc<ApplicationCatalog>,
             status: {
                 let running = running_applications.clone();
                 Arc::new(move |application| running.status(application))
@@ -221,11 +201,20 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
                 stores: Some(Arc::clone(&context.stores)),
             }),
         },
-        video: video.clone(),
+        video: AccountVideo {
+            store: video_store.clone(),
+            endpoint: {
+                let endpoint = video_endpoint.clone();
+                Arc::new(move || endpoint.get())
+            },
+            session_key: Arc::new(|stream| stream.session_key),
+            connector: Arc::new(connector.clone()),
+            turn: args.turn.open()?,
+        },
     };
     let services = Services::new(&shared, &account);
     manifests::check_master_keys(&wanted.streams, &keys)?;
-    manifests::check_deliveries(&wanted.deliveries)?;
+    manifests::check_deliveries(&wanted.others.delivery_streams)?;
     // Clients that connect before the server is ready wait in the backlog of the socket.
     let listener = TcpListener::bind(args.listen);
     let listener = listener.await.with_context(|| format!("listen on {}", args.listen))?;
@@ -268,23 +257,20 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let applied = manifests::apply(&*catalog, wanted.streams, &keys).await?;
     // Deliveries can write to the streams, which now have the encryption of the manifests.
     let delivering = delivering.start();
-    let delivered = manifests::apply_deliveries(&*deliveries, wanted.deliveries).await?;
-    let filmed = videos.apply(wanted.videos).await?;
-    if !deliveries::wait_until_serving(&deliveries, &sources, &keys).await {
+    let others = account.catalogs.apply(&wanted.others).await?;
+    if !deliveries::wait_until_serving(&*deliveries, &sources, &keys).await {
         tracing::warn!("some delivery streams do not accept records yet");
     }
-    let (applied, applications) = {
-        let directory = args.data_dir.join("analytics");
-        let lines = applications::apply(&*applications, wanted.applications, &directory).await?;
+    let applications = {
+        let (catalog, directory) =
+            (&account.catalogs.applications, args.data_dir.join("analytics"));
+        applications::rename_earlier_progress(&**catalog, &wanted.others.applications, &directory)?;
         let bytes =
             args.memory_analytics.map_or(crate::budgets::available_bytes() / 4, |mib| mib << 20);
         let memory = analytics_runner::StateMemory::ForEach(bytes);
         let running =
             Applications::new(analytics_context, memory, &directory, running_applications);
-        (
-            [applied, lines].concat(),
-            applications::start(applications, running, &args.data_dir).await,
-        )
+        applications::start(Arc::clone(catalog), running, &args.data_dir).await
     };
     let video_tasks = video_tasks::start(
         Arc::clone(&videos.catalog),
@@ -299,9 +285,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             }),
         },
     );
-    for line in
-        applied.iter().chain(&delivered).chain(&filmed).chain(&signaled).chain(&wanted.notes)
-    {
+    for line in applied.iter().chain(&others).chain(&wanted.notes) {
         tracing::info!("{line}");
     }
 

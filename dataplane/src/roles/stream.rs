@@ -18,7 +18,7 @@ use catalog_kube::{ShardPlacement, Streams};
 use encryption::MasterKeys;
 use futures_util::future::join_all;
 use model::{Clock, Passed, ShardLoad, ShardState, StreamUid, SystemClock};
-use node_config::{ADMIN_PORT, CONTROL_HOST, NodeConfig, WIRE_PORT, delivery_host};
+use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host};
 use peer::{Pending, set_up_socket};
 use prometheus_client::registry::Registry;
 use shard::peers::{Host, ServeOptions, serve};
@@ -47,9 +47,7 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let started = Instant::now();
     telemetry::start_logging(args.log_format);
-    let text = std::fs::read_to_string(&args.pod.config);
-    let text = text.with_context(|| format!("read {}", args.pod.config.display()))?;
-    let config = NodeConfig::parse(&text)?;
+    let config = args.pod.read_config()?;
     let data_dir = Path::new(&config.data_dir);
     host::raise_open_files_limit();
     let _lock = host::lock(data_dir)?;
@@ -71,9 +69,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let client = kube::Client::try_default().await.context("find the API server")?;
-    let copy = Some(data_dir.join("catalog.json"));
-    let (streams, _watching) =
-        Streams::start(client, Some(args.pod.namespace.clone()), copy).await?;
+    let streams = Streams::start(client, Some(&args.pod.namespace), Some(data_dir)).await?;
     let manager =
         ShardManager::new(engine.clone(), Shards::default(), data_dir.join("shards"), keys);
     let node = Arc::new(Node {

@@ -14,7 +14,7 @@ use analytics_api::DashboardLink;
 use anyhow::Context;
 use auth::SessionToken;
 use bytes::Bytes;
-use catalog_kube::Applications;
+use catalog_kube::ResourceCache;
 use encryption::MasterKeys;
 use futures_util::stream;
 use http::header::{self, HeaderValue};
@@ -62,7 +62,11 @@ impl Dashboards {
     }
 
     /// Creates the URLs for the applications of a namespace.
-    pub(crate) fn links(self, applications: Arc<Applications>, namespace: &str) -> DashboardLink {
+    pub(crate) fn links(
+        self,
+        applications: Arc<ResourceCache<resources::AnalyticsApp>>,
+        namespace: &str,
+    ) -> DashboardLink {
         let namespace = namespace.to_owned();
         Arc::new(move |application, duration| {
             let resource = applications.resource_name(&namespace, &application.name);

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, LazyLock};
 
-use catalog_kube::{MediaStreams, Streams, VideoNamespace, VideoStreams};
+use catalog_kube::{HiddenStreams, Namespace, ResourceCache, Streams};
 use encryption::MasterKeys;
 use resource_catalog::{SessionKey, VideoStream};
 use video_store::{Buckets, VideoMemory, VideoStore, VideoStoreOptions};
@@ -16,13 +16,13 @@ static MEMORY: LazyLock<VideoMemory> = LazyLock::new(|| Budgets::of_pod().video_
 /// The fragments of the video streams of a namespace.
 pub(crate) fn of_namespace(
     shared: &Shared,
-    (streams, videos): (&Arc<Streams>, &Arc<VideoStreams>),
+    (streams, videos): (&Arc<Streams>, &Arc<ResourceCache<resources::VideoStream>>),
     namespace: &str,
     buckets: Arc<dyn Buckets>,
 ) -> VideoStore {
     VideoStore::new(VideoStoreOptions {
-        catalog: Arc::new(VideoNamespace::new(Arc::clone(videos), namespace)),
-        media: Arc::new(MediaStreams::new(Arc::clone(streams), Arc::clone(videos), namespace)),
+        catalog: Arc::new(Namespace::new(videos, namespace)),
+        media: Arc::new(HiddenStreams::of_videos(streams, videos, namespace)),
         shards: shared.shards.clone(),
         buckets,
         clock: Arc::clone(&shared.clock),

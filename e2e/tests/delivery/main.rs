@@ -7,8 +7,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use e2e::{Leat, Start};
 use e2e::destinations::{ACCESS_KEY, AZURE_KEY, SECRET_KEY, Server};
+use e2e::{Leat, Start};
 
 mod analytics;
 mod buckets;

@@ -5,8 +5,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use e2e::{Leat, Start, faketime, program};
 use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server};
+use e2e::{Leat, Start, faketime, program};
 
 /// Nothing listens there. Delivery streams without records do not contact their destination.
 const UNREACHABLE: &str = "http://127.0.0.1:1";

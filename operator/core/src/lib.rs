@@ -2,6 +2,7 @@
 //! what its status reports. All functions are pure: no client, no clock, no file.
 
 mod analytics;
+mod changes;
 mod delivery;
 mod difference;
 pub mod labels;
@@ -13,6 +14,7 @@ mod status;
 mod stream;
 mod unreconciled;
 mod video;
+mod workload;
 
 pub use analytics::flink::{
     EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest,
@@ -21,21 +23,15 @@ pub use analytics::flink::{
     decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
     snapshot_trigger,
 };
-pub use analytics::sql::{
-    ApplicationDecision, ApplicationObserved, application_conditions, application_members,
-    application_namesake, application_status_patch, decide_application,
-};
-pub use delivery::{
-    DeliveryDecision, DeliveryObserved, decide_delivery, delivery_conditions, delivery_members,
-    delivery_namesake, has_named_source, status_patch,
-};
+pub use changes::ObjectChange;
+pub use delivery::has_named_source;
 pub use difference::first_difference;
 pub use obstacles::{Obstacles, UnreadyPod};
 pub use pod_owners::{Children, is_orphaning, is_ours};
 pub use status::report_rejection;
 pub use stream::{
-    Decision, Finalizer, ObjectChange, Observed, PodCheck, PodReply, Removal, SHARDS_FIELDS,
-    ShardAction, ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, owners,
+    Decision, Finalizer, Observed, PodCheck, PodReply, Removal, SHARDS_FIELDS, ShardAction,
+    ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, owners,
 };
 pub use unreconciled::{uninstalled, unreadable};
-pub use video::{VideoDecision, VideoObserved, decide_video, video_members, video_status_patch};
+pub use workload::{Workload, WorkloadDecision, WorkloadObserved};

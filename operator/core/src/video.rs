@@ -3,177 +3,133 @@
 //! A Stream with two shards stores the fragments, and the gateways serve them. A camera, detectors, notifications, images and
 //! warm storage need a pod in role `video`, which reads these settings from the resource itself.
 
-use std::collections::BTreeSet;
-use std::time::Duration;
-
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
-use resource_rules::{names, secret_names, unsupported_video_fields, validate_video_stream};
+use resource_rules::{names, unsupported_video_fields, validate_video_stream};
 use resources::conditions::{ConditionState, reasons, types};
-use resources::video_stream::{VideoStreamSpec, VideoStreamStatus};
+use resources::pods::PodSettings;
+use resources::video_stream::VideoStreamStatus;
 use resources::{Stream, VideoStream};
 use serde_json::{Map, Value, json};
 
+use crate::changes::differing;
 use crate::labels::PodRole;
-use crate::manifests::{NodeSet, Settings, manifests, scheduling};
-use crate::obstacles::Obstacles;
-use crate::pod_owners::{Children, foreign_object, foreign_stream, owner};
+use crate::manifests::{NodeSet, Settings, manifests};
+use crate::pod_owners::{foreign_stream, owner};
 use crate::pod_states::{Pods, is_current, stream_outage};
 use crate::status::{
     accepted, degraded, find, invalid, not_ready, report, report_refusal, state, unconfirmed,
 };
-use crate::stream::{ObjectChange, differing};
+use crate::workload::{
+    LOOK_PAUSE, RETRY_PAUSE, Workload, WorkloadDecision, WorkloadObserved, spec_errors,
+};
 
 /// One shard for the media of fragments, and one for their index.
 const SHARDS: u32 = 2;
 /// The limits of a Stream, in hours.
 const RETENTION_MIN: u32 = 24;
 const RETENTION_MAX: u32 = 8760;
-const RETRY_PAUSE: Duration = Duration::from_secs(5);
-const LOOK_PAUSE: Duration = Duration::from_secs(60);
 
-/// The observed state of a video stream in the cluster.
-#[derive(Clone, Debug, Default)]
-pub struct VideoObserved {
-    /// The Stream that stores the fragments, if it exists.
-    pub media: Option<Stream>,
-    /// The existing objects of the StatefulSet, by kind, including its Secret.
-    pub children: Children,
-    /// Why pods of the StatefulSet do not run.
-    pub obstacles: Obstacles,
-    /// All video streams that need the same pod.
-    pub members: Vec<VideoStream>,
-}
+impl Workload for VideoStream {
+    const ROLE: PodRole = PodRole::Video;
 
-/// The next changes for a video stream.
-#[derive(Clone, Debug, PartialEq)]
-pub struct VideoDecision {
-    /// Objects to apply, in this order.
-    pub changes: Vec<ObjectChange>,
-    /// The owners of all objects for the pod, also of their Secret. Empty when there is no pod.
-    pub owners: Vec<OwnerReference>,
-    /// The new status.
-    pub status: VideoStreamStatus,
-    /// The time until the next check, unless a change triggers one before.
-    pub next: Duration,
-}
-
-/// The video streams that need the same pod as this one.
-pub fn video_members<'a>(
-    stream: &VideoStream,
-    all: impl Iterator<Item = &'a VideoStream>,
-) -> Vec<VideoStream> {
-    let set = names::video_set(stream);
-    let mut members: Vec<VideoStream> = all
-        .filter(|other| other.metadata.namespace == stream.metadata.namespace)
-        .filter(|other| names::video_set(other) == set && other.metadata.uid != stream.metadata.uid)
-        .filter(|other| other.metadata.deletion_timestamp.is_none())
-        .cloned()
-        .collect();
-    members.push(stream.clone());
-    members.retain(|member| needs_pod(&member.spec));
-    members.sort_by(|left, right| left.metadata.uid.cmp(&right.metadata.uid));
-    members
-}
-
-fn needs_pod(spec: &VideoStreamSpec) -> bool {
-    let images = spec.image_generation.as_ref();
-    spec.ingest.is_some()
-        || spec.detectors.is_some()
-        || spec.notifications.is_some()
-        || spec.warm_storage.is_some()
-        || images.is_some_and(|images| images.enabled != Some(false))
-}
-
-/// Decides on the next changes. A deleted video stream needs none: Kubernetes deletes the objects that it owns.
-#[must_use]
-pub fn decide_video(
-    stream: &VideoStream,
-    settings: &Settings,
-    observed: &VideoObserved,
-    now: UnixMillis,
-) -> VideoDecision {
-    let media = observed.media.as_ref();
-    let mut status = stream.status.clone().unwrap_or_default();
-    let generation = stream.metadata.generation.unwrap_or_default();
-    status.observed_generation = Some(generation);
-    let members: Vec<_> = observed.members.iter().map(|member| &member.metadata).collect();
-    let foreign = foreign_object(&observed.children, &names::video_set(stream), &members);
-    let pods = Pods::of(&observed.children, &observed.obstacles);
-    let pod_refusal = foreign.clone().filter(|_| needs_pod(&stream.spec));
-    let refusal = refusal(stream).or(pod_refusal).map(invalid);
-    if let Some(refusal) =
-        refusal.or_else(|| foreign_stream(media?, "VideoStream", &stream.metadata))
-    {
-        let outage = media.and_then(|media| stream_outage(media, reasons::PODS_NOT_READY));
-        let (before, outage) = (&status.conditions, outage.or_else(|| pods.outage()));
-        status.conditions = report_refusal((before, before), refusal, outage, generation, now);
-        let (changes, owners) = (Vec::new(), Vec::new());
-        return VideoDecision { changes, owners, status, next: RETRY_PAUSE };
+    fn stateful_set(&self) -> String {
+        names::video_set(self)
     }
-    let existing = media.map(|media| ("Stream", json!(media))).into_iter().collect();
-    let mut changes = differing(vec![("Stream", media_stream(stream))], &existing);
-    let set = node_set(stream, observed);
-    let mut owners = Vec::new();
-    if foreign.is_none() && (0 < set.pods || observed.children.contains_key("StatefulSet")) {
-        owners.clone_from(&set.owners);
-        changes.extend(differing(manifests(&set, settings).objects(), &observed.children));
-    }
-    if !needs_pod(&stream.spec) {
-        status.analysis = None;
-    }
-    let phase = media.and_then(|media| media.status.as_ref()?.phase.clone());
-    let is_active = matches!(phase.as_deref(), Some("ACTIVE" | "UPDATING"));
-    status.phase = Some(if is_active { "ACTIVE" } else { "CREATING" }.to_owned());
-    let pods = match needs_pod(&stream.spec) {
-        true => Pods { wanted: set.pods, ..pods },
-        false => Pods { ready: 0, wanted: 0, obstacle: None },
-    };
-    let states = condition_states(stream, &status, media, (&set, pods), !changes.is_empty());
-    status.conditions = report(&status.conditions, &states, generation, now);
-    let is_settled = is_active && changes.is_empty() && pods.ready == pods.wanted;
-    let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
-    VideoDecision { changes, owners, status, next }
-}
 
-fn node_set(stream: &VideoStream, observed: &VideoObserved) -> NodeSet {
-    let is_own = stream.spec.pool.is_none();
-    let members = &observed.members;
-    // All members of a pool must lead to the same settings, so the first member with settings counts.
-    let settings = members.iter().find_map(|member| member.spec.pods.clone());
-    // After the last member has removed these settings, the objects of the pod stay.
-    let owners = if members.is_empty() { std::slice::from_ref(stream) } else { &members[..] };
-    NodeSet {
-        role: PodRole::Video,
-        name: names::video_set(stream),
-        namespace: stream.metadata.namespace.clone().unwrap_or_default(),
-        owners: owners.iter().map(|it| owner("VideoStream", &it.metadata, is_own)).collect(),
-        pods: u32::from(!members.is_empty()),
-        class_name: None,
-        volume_size: String::new(),
-        retains_volumes: false,
-        volume_owner: None,
-        secrets: members.iter().flat_map(|member| secret_names(&member.spec)).collect(),
-        config_maps: BTreeSet::new(),
-        settings: settings.unwrap_or_default(),
+    fn pool(&self) -> Option<&String> {
+        self.spec.pool.as_ref()
+    }
+
+    fn pod_settings(&self) -> Option<&PodSettings> {
+        self.spec.pods.as_ref()
+    }
+
+    fn needs_pods(&self) -> bool {
+        let (spec, images) = (&self.spec, self.spec.image_generation.as_ref());
+        spec.ingest.is_some()
+            || spec.detectors.is_some()
+            || spec.notifications.is_some()
+            || spec.warm_storage.is_some()
+            || images.is_some_and(|images| images.enabled != Some(false))
+    }
+
+    fn conditions(&self) -> &[Condition] {
+        self.status.as_ref().map_or(&[], |status| &status.conditions)
+    }
+
+    fn conditions_of(status: &mut VideoStreamStatus) -> &mut Vec<Condition> {
+        &mut status.conditions
+    }
+
+    fn decide(
+        &self,
+        settings: &Settings,
+        observed: &WorkloadObserved<Self>,
+        now: UnixMillis,
+    ) -> WorkloadDecision<VideoStreamStatus> {
+        let media = observed.stream.as_ref();
+        let mut status = self.status.clone().unwrap_or_default();
+        let generation = self.metadata.generation.unwrap_or_default();
+        status.observed_generation = Some(generation);
+        let foreign = observed.foreign_object(self);
+        let pods = Pods::of(&observed.children, &observed.obstacles);
+        let pod_refusal = foreign.clone().filter(|_| self.needs_pods());
+        let refusal = refusal(self).or(pod_refusal).map(invalid);
+        if let Some(refusal) =
+            refusal.or_else(|| foreign_stream(media?, "VideoStream", &self.metadata))
+        {
+            let outage = media.and_then(|media| stream_outage(media, reasons::PODS_NOT_READY));
+            let (before, outage) = (&status.conditions, outage.or_else(|| pods.outage()));
+            status.conditions = report_refusal((before, before), refusal, outage, generation, now);
+            return WorkloadDecision::only_status(status, RETRY_PAUSE);
+        }
+        let existing = media.map(|media| ("Stream", json!(media))).into_iter().collect();
+        let mut changes = differing(vec![("Stream", media_stream(self))], &existing);
+        let set = observed.node_set(self, u32::from(!observed.members.is_empty()));
+        let needs_secret = foreign.is_none() && 0 < set.pods;
+        let owners = if needs_secret { set.owners.clone() } else { Vec::new() };
+        if foreign.is_none() && (0 < set.pods || observed.children.contains_key("StatefulSet")) {
+            changes.extend(differing(manifests(&set, settings).objects(), &observed.children));
+        }
+        if !self.needs_pods() {
+            status.analysis = None;
+        }
+        let phase = media.and_then(|media| media.status.as_ref()?.phase.clone());
+        let is_active = matches!(phase.as_deref(), Some("ACTIVE" | "UPDATING"));
+        status.phase = Some(if is_active { "ACTIVE" } else { "CREATING" }.to_owned());
+        let pods = match self.needs_pods() {
+            true => Pods { wanted: set.pods, ..pods },
+            false => Pods { ready: 0, wanted: 0, obstacle: None },
+        };
+        let states = condition_states(self, &status, media, (&set, pods), !changes.is_empty());
+        status.conditions = report(&status.conditions, &states, generation, now);
+        let is_settled = is_active && changes.is_empty() && pods.ready == pods.wanted;
+        let next = if is_settled { LOOK_PAUSE } else { RETRY_PAUSE };
+        WorkloadDecision { changes, owners, status, next }
+    }
+
+    /// It contains `analysis` only to remove it.
+    fn operator_part(&self, status: &VideoStreamStatus) -> Value {
+        let mut written = json!(VideoStreamStatus { analysis: None, ..status.clone() });
+        if status.analysis.is_none() && self.status.as_ref().is_some_and(|it| it.analysis.is_some())
+        {
+            written["analysis"] = Value::Null;
+        }
+        written
     }
 }
 
 fn refusal(stream: &VideoStream) -> Option<String> {
-    if let Err(errors) = validate_video_stream(stream) {
-        let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
-        return Some(errors.join("; "));
+    if let Some(errors) = spec_errors(stream, validate_video_stream(stream)) {
+        return Some(errors);
     }
     if stream.spec.retention_hours.is_some_and(|hours| RETENTION_MAX < hours) {
         return Some(format!("spec.retentionHours: set at most {RETENTION_MAX}"));
     }
     // Gateways read the bucket, and must not do so with their own identity.
-    if stream.spec.warm_storage.as_ref().is_some_and(|warm| warm.s3.credentials.is_none()) {
-        return Some(
-            "spec.warmStorage.s3.credentials: set an access key for the bucket".to_owned(),
-        );
-    }
-    scheduling::spec_error(stream.spec.pods.as_ref())
+    let warm = stream.spec.warm_storage.as_ref().filter(|warm| warm.s3.credentials.is_none());
+    warm.map(|_| "spec.warmStorage.s3.credentials: set an access key for the bucket".to_owned())
 }
 
 fn media_stream(stream: &VideoStream) -> Value {
@@ -245,26 +201,6 @@ fn condition_states(
     [accepted(), ready, pods.progressing(is_applying || is_storage_changing), health]
 }
 
-/// The operator's part of a status as a merge patch; `None` when the status is current. The pod writes `analysis`; the patch
-/// contains it only to remove it.
-#[must_use]
-pub fn video_status_patch(stream: &VideoStream, status: &VideoStreamStatus) -> Option<Value> {
-    if stream.status.as_ref() == Some(status) {
-        return None;
-    }
-    let mut written = json!(status);
-    let is_removed = status.analysis.is_none()
-        && stream.status.as_ref().is_some_and(|before| before.analysis.is_some());
-    written.as_object_mut()?.remove("analysis");
-    if is_removed {
-        written["analysis"] = Value::Null;
-    }
-    Some(json!({
-        "metadata": {"resourceVersion": stream.metadata.resource_version},
-        "status": written,
-    }))
-}
-
 #[cfg(test)]
 mod tests {
     use resource_rules::{Manifest, parse_manifests};
@@ -298,13 +234,13 @@ mod tests {
         }
     }
 
-    fn decide(stream: &VideoStream, media: Option<&Stream>) -> VideoDecision {
-        let observed = VideoObserved {
-            media: media.cloned(),
-            members: video_members(stream, std::iter::empty()),
-            ..VideoObserved::default()
+    fn decide(stream: &VideoStream, media: Option<&Stream>) -> WorkloadDecision<VideoStreamStatus> {
+        let observed = WorkloadObserved {
+            stream: media.cloned(),
+            members: stream.members(std::iter::empty()),
+            ..WorkloadObserved::default()
         };
-        decide_video(stream, &settings(), &observed, NOW)
+        Workload::decide(stream, &settings(), &observed, NOW)
     }
 
     fn active(mut media: Value) -> Stream {
@@ -334,7 +270,7 @@ mod tests {
             (Vec::new(), Some("ACTIVE"))
         );
         stream.status = Some(decided.status.clone());
-        assert_eq!(video_status_patch(&stream, &decided.status), None);
+        assert_eq!(stream.status_patch(&decided.status), None);
     }
 
     #[test]
@@ -356,9 +292,9 @@ mod tests {
             "{role:?}"
         );
 
-        let mut observed = VideoObserved::default();
+        let mut observed = WorkloadObserved::default();
         observed.children.insert("StatefulSet", set.clone());
-        let decided = decide_video(&video("retentionHours: 24"), &settings(), &observed, NOW);
+        let decided = Workload::decide(&video("retentionHours: 24"), &settings(), &observed, NOW);
         let set = decided.changes.iter().find(|it| it.object["kind"] == "StatefulSet").unwrap();
         assert_eq!(set.object["spec"]["replicas"], 0);
     }

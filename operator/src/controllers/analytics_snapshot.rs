@@ -4,40 +4,38 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use futures_util::{FutureExt, StreamExt};
+use futures_util::FutureExt;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams, Patch};
+use kube::api::{Api, ListParams};
 use kube::core::DeserializeGuard;
-use kube::runtime::controller::{Action, Config, Controller, Error};
-use kube::runtime::watcher;
+use kube::runtime::controller::Action;
 use model::{Clock, SystemClock};
 use operator_core::{
     EndedTask, FlinkObserved, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure,
     decide_snapshot, is_orphaning, snapshot_source, snapshot_trigger,
 };
-use resource_rules::names;
 use resources::analytics_snapshot::SnapshotPhase;
 use resources::{AnalyticsApp, AnalyticsSnapshot};
-use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
-use super::shared::{ControllerParts, after_error};
-use crate::execute::{self, ExecuteError};
+use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
+use crate::execute::{self, ExecuteError, has_finalizer};
 use crate::job_manager::Job;
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::savepoints;
 
-const CONCURRENCY: u16 = 8;
 /// Limits the memory for copies.
 const COPIES_MAX: usize = 4;
 /// The interval between two looks at a task or a request.
 const LOOK_PAUSE: Duration = Duration::from_secs(1);
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
-const KIND: ReconciledKind = ReconciledKind::AnalyticsSnapshot;
 
-struct Context {
-    parts: ControllerParts,
+impl Kind for AnalyticsSnapshot {
+    const LABEL: ReconciledKind = ReconciledKind::AnalyticsSnapshot;
+}
+
+struct Snapshots {
     /// By the uids of their snapshots.
     tasks: Mutex<HashMap<String, RunningTask>>,
     permits: Arc<Semaphore>,
@@ -57,45 +55,28 @@ impl Drop for RunningTask {
 
 /// Reconciles until a watch ends.
 pub(crate) async fn run(parts: ControllerParts) {
-    let api: Api<DeserializeGuard<AnalyticsSnapshot>> = Api::all(parts.client.clone());
-    let permits = Arc::new(Semaphore::new(COPIES_MAX));
-    Controller::new(api, watcher::Config::default())
-        .with_config(Config::default().concurrency(CONCURRENCY))
-        .run(
-            |snapshot, context: Arc<Context>| async move {
-                let reconcile = async |it: &AnalyticsSnapshot| context.reconcile(it).await;
-                context.parts.reconcile(KIND, &snapshot, reconcile).await
-            },
-            |snapshot, error, _| after_error(KIND, &*snapshot, error),
-            Arc::new(Context { parts, tasks: Mutex::default(), permits }),
-        )
-        .for_each(|result| async {
-            if let Err(Error::QueueError(error)) = result {
-                tracing::warn!(%error, "the watch of AnalyticsSnapshots failed, restarting it");
-            }
-        })
-        .await;
+    let (controller, permits) = (parts.controller(), Arc::new(Semaphore::new(COPIES_MAX)));
+    parts.run(controller, Snapshots { tasks: Mutex::default(), permits }).await;
 }
 
-impl Context {
-    async fn reconcile(
-        &self,
-        snapshot: &AnalyticsSnapshot,
-    ) -> Result<(Action, Outcome), ExecuteError> {
+impl Reconciler for Snapshots {
+    type Resource = AnalyticsSnapshot;
+
+    async fn reconcile(&self, parts: &ControllerParts, snapshot: &AnalyticsSnapshot) -> Reconciled {
         let is_deleted = snapshot.metadata.deletion_timestamp.is_some();
-        if !snapshot.finalizers().iter().any(|it| it == names::FINALIZER) {
+        if !has_finalizer(snapshot) {
             if is_deleted {
                 self.tasks().remove(&snapshot.uid().unwrap_or_default());
                 return Ok((Action::await_change(), Outcome::Unchanged));
             }
-            return self.set_finalizer(snapshot, true).await;
+            return parts.set_finalizer(snapshot, true).await;
         }
         if is_deleted && is_orphaning(&snapshot.metadata) {
-            return self.set_finalizer(snapshot, false).await;
+            return parts.set_finalizer(snapshot, false).await;
         }
         let phase = snapshot.status.as_ref().map(|status| status.phase).unwrap_or_default();
         let applications = match is_deleted || phase == SnapshotPhase::Creating {
-            true => self.applications(snapshot).await?,
+            true => applications(parts, snapshot).await?,
             false => Vec::new(),
         };
         let job = snapshot_source(snapshot, &applications).and_then(Job::of);
@@ -106,15 +87,15 @@ impl Context {
         let ended = self.take_ended(snapshot);
         let observed = SnapshotObserved { applications: &applications, flink, ended };
         let (status, step) =
-            decide_snapshot(snapshot, &self.parts.settings, &observed, SystemClock.now());
+            decide_snapshot(snapshot, &parts.settings, &observed, SystemClock.now());
         let mut stored = snapshot.clone();
         let mut outcome = Outcome::Unchanged;
         if stored.status.as_ref() != Some(&status) {
             stored.status = Some(status);
-            let (api, name) = (self.api(snapshot), snapshot.name_any());
+            let (api, name) = (parts.api(snapshot), snapshot.name_any());
             let written = api.replace_status(&name, &execute::post_params(), &stored).await;
             stored = written.map_err(ExecuteError::Status)?;
-            self.parts.count_write(KIND);
+            parts.count_write(AnalyticsSnapshot::LABEL);
             outcome = Outcome::Changed;
         }
         if !matches!(step, SnapshotStep::Run(_)) {
@@ -123,9 +104,9 @@ impl Context {
         match step {
             SnapshotStep::Idle => return Ok((Action::await_change(), outcome)),
             SnapshotStep::Wait(pause) => return Ok((Action::requeue(pause), outcome)),
-            SnapshotStep::Release => return self.set_finalizer(&stored, false).await,
-            SnapshotStep::Run(task) => self.start(snapshot, task, Duration::ZERO),
-            SnapshotStep::Retry(task) => self.start(snapshot, task, RETRY_PAUSE),
+            SnapshotStep::Release => return parts.set_finalizer(&stored, false).await,
+            SnapshotStep::Run(task) => self.start(parts, snapshot, task, Duration::ZERO),
+            SnapshotStep::Retry(task) => self.start(parts, snapshot, task, RETRY_PAUSE),
             SnapshotStep::Send(request) => {
                 // The next reconcile sees whether Flink has received it.
                 if let Some(job) = job
@@ -137,38 +118,19 @@ impl Context {
         }
         Ok((Action::requeue(LOOK_PAUSE), outcome))
     }
+}
 
-    fn api(&self, snapshot: &AnalyticsSnapshot) -> Api<AnalyticsSnapshot> {
-        Api::namespaced(self.parts.client.clone(), &snapshot.namespace().unwrap_or_default())
-    }
+async fn applications(
+    parts: &ControllerParts,
+    snapshot: &AnalyticsSnapshot,
+) -> Result<Vec<AnalyticsApp>, ExecuteError> {
+    let api: Api<DeserializeGuard<AnalyticsApp>> =
+        Api::namespaced(parts.client.clone(), &snapshot.namespace().unwrap_or_default());
+    let all = api.list(&ListParams::default()).await.map_err(ExecuteError::List)?;
+    Ok(all.items.into_iter().filter_map(|app| app.0.ok()).collect())
+}
 
-    async fn applications(
-        &self,
-        snapshot: &AnalyticsSnapshot,
-    ) -> Result<Vec<AnalyticsApp>, ExecuteError> {
-        let api: Api<DeserializeGuard<AnalyticsApp>> =
-            Api::namespaced(self.parts.client.clone(), &snapshot.namespace().unwrap_or_default());
-        let all = api.list(&ListParams::default()).await.map_err(ExecuteError::List)?;
-        Ok(all.items.into_iter().filter_map(|app| app.0.ok()).collect())
-    }
-
-    async fn set_finalizer(
-        &self,
-        snapshot: &AnalyticsSnapshot,
-        is_wanted: bool,
-    ) -> Result<(Action, Outcome), ExecuteError> {
-        let others = snapshot.finalizers().iter().filter(|it| *it != names::FINALIZER);
-        let finalizers: Vec<&str> =
-            others.map(String::as_str).chain(is_wanted.then_some(names::FINALIZER)).collect();
-        let metadata =
-            json!({"resourceVersion": snapshot.resource_version(), "finalizers": finalizers});
-        let (api, patch) = (self.api(snapshot), Patch::Merge(json!({"metadata": metadata})));
-        let patched = api.patch(&snapshot.name_any(), &execute::params(), &patch).await;
-        patched.map_err(ExecuteError::Finalizers)?;
-        self.parts.count_write(KIND);
-        Ok((Action::await_change(), Outcome::Changed))
-    }
-
+impl Snapshots {
     fn tasks(&self) -> MutexGuard<'_, HashMap<String, RunningTask>> {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -187,12 +149,18 @@ impl Context {
     }
 
     /// Starts a task unless it runs, and cancels any other one of the snapshot.
-    fn start(&self, snapshot: &AnalyticsSnapshot, task: StorageTask, pause: Duration) {
+    fn start(
+        &self,
+        parts: &ControllerParts,
+        snapshot: &AnalyticsSnapshot,
+        task: StorageTask,
+        pause: Duration,
+    ) {
         let (mut tasks, uid) = (self.tasks(), snapshot.uid().unwrap_or_default());
         if tasks.get(&uid).is_some_and(|running| running.task == task) {
             return;
         }
-        let Some(storage) = self.parts.settings.flink_storage.clone() else { return };
+        let Some(storage) = parts.settings.flink_storage.clone() else { return };
         let (name, namespace) = (snapshot.name_any(), snapshot.namespace());
         let (work, permits) = (task.clone(), Arc::clone(&self.permits));
         let handle = tokio::spawn(async move {

@@ -1,82 +1,62 @@
-//! The controller of DeliveryStreams: it observes a delivery stream, decides on changes, applies
-//! them, and reports the status.
+//! The controller of DeliveryStreams.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::StreamExt;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
-use kube::api::{Api, DeleteParams, Patch, Preconditions};
+use kube::api::{Api, DeleteParams, Preconditions};
 use kube::core::DeserializeGuard;
-use kube::runtime::controller::{Action, Config, Controller, Error};
+use kube::runtime::controller::Action;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use model::{Clock, SystemClock, UnixMillis};
-use operator_core::labels::PodRole;
-use operator_core::{
-    DeliveryDecision, DeliveryObserved, decide_delivery, delivery_conditions, delivery_members,
-    delivery_namesake, has_named_source, is_orphaning, status_patch,
-};
+use operator_core::{has_named_source, is_orphaning};
 use resource_rules::{names, stream_uid, uid};
 use resources::{DeliveryStream, Stream, StreamShardState};
-use serde_json::json;
 use wire::LEASE;
 
-use super::shared::{ControllerParts, PodSet, after_error};
-use crate::events;
-use crate::execute::{self, ExecuteError};
+use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
+use super::workload;
+use crate::execute::{self, ExecuteError, has_finalizer};
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::pod_requests::{self, StreamLocation};
 
-const CONCURRENCY: u16 = 8;
-/// Changes within this time cause one reconcile. By then, the local copies have them too.
-const DEBOUNCE: Duration = Duration::from_millis(50);
 /// The pause between two attempts to finish a deletion.
 const FORGET_PAUSE: Duration = Duration::from_secs(2);
 /// The time limit for deleting the checkpoints in the source's shards. After it, the finalizer is
 /// removed anyway.
 const FORGET_MAX: Duration = Duration::from_secs(300);
 
-const KIND: ReconciledKind = ReconciledKind::DeliveryStream;
+impl Kind for DeliveryStream {
+    const LABEL: ReconciledKind = ReconciledKind::DeliveryStream;
+}
 
 type Guarded = DeserializeGuard<DeliveryStream>;
 
-struct Context {
-    parts: ControllerParts,
-    all: Store<Guarded>,
-}
+struct DeliveryStreams(Store<Guarded>);
 
 /// Reconciles until a watch ends.
 pub(crate) async fn run(parts: ControllerParts) {
-    let client = parts.client.clone();
-    let api: Api<Guarded> = Api::all(client.clone());
-    let controller = Controller::new(api, watcher::Config::default());
-    let all = controller.store();
-    let (streams, sets) = (Api::<DeserializeGuard<Stream>>::all(client.clone()), Api::all(client));
-    let readers = all.clone();
-    let context = Arc::new(Context { parts, all });
-    let ours = watcher::Config::default()
-        .labels("app.kubernetes.io/name=leat,app.kubernetes.io/component=delivery");
-    controller
-        .with_config(Config::default().concurrency(CONCURRENCY).debounce(DEBOUNCE))
-        .watches(streams, watcher::Config::default(), move |stream| of_source(&readers, &stream))
-        .owns(sets as Api<StatefulSet>, ours)
-        .run(
-            |stream, context: Arc<Context>| async move {
-                context.parts.caches.filled().await;
-                let reconcile = async |stream: &DeliveryStream| reconcile(stream, &context).await;
-                context.parts.reconcile(KIND, &stream, reconcile).await
-            },
-            |stream, error, _| after_error(KIND, &*stream, error),
-            context,
-        )
-        .for_each(|result| async {
-            if let Err(Error::QueueError(error)) = result {
-                tracing::warn!(%error, "the watch of DeliveryStreams failed, restarting it");
-            }
-        })
-        .await;
+    let controller = workload::controller(&parts, "delivery");
+    let (all, readers) = (controller.store(), controller.store());
+    let (streams, config) = (Api::all(parts.client.clone()), watcher::Config::default());
+    let controller =
+        controller.watches(streams, config, move |stream| of_source(&readers, &stream));
+    parts.run(controller, DeliveryStreams(all)).await;
+}
+
+impl Reconciler for DeliveryStreams {
+    type Resource = DeliveryStream;
+
+    async fn reconcile(&self, parts: &ControllerParts, stream: &DeliveryStream) -> Reconciled {
+        if stream.metadata.deletion_timestamp.is_some() {
+            return finish_deletion(stream, parts).await;
+        }
+        if has_named_source(stream) && !has_finalizer(stream) {
+            return parts.set_finalizer(stream, true).await;
+        }
+        workload::reconcile(parts, stream, &self.0, find_source(stream, parts)).await
+    }
 }
 
 /// The delivery streams that read a Stream.
@@ -98,59 +78,21 @@ fn is_source(source: &Stream, stream: &DeliveryStream) -> bool {
 }
 
 /// If two Streams have the same name in the AWS API, the older one counts.
-fn find_source(stream: &DeliveryStream, ctx: &Context) -> Option<Stream> {
-    let all = ctx.parts.caches.streams.state();
+fn find_source(stream: &DeliveryStream, parts: &ControllerParts) -> Option<Stream> {
+    let all = parts.caches.streams.state();
     let readable = all.iter().filter_map(|source| source.0.as_ref().ok());
     let sources = readable
         .filter(|source| source.namespace() == stream.namespace() && is_source(source, stream));
     sources.reduce(|one, two| if names::is_older_namesake(one, two) { two } else { one }).cloned()
 }
 
-async fn reconcile(
-    stream: &DeliveryStream,
-    ctx: &Context,
-) -> Result<(Action, Outcome), ExecuteError> {
-    if stream.metadata.deletion_timestamp.is_some() {
-        return finish_deletion(stream, ctx).await;
-    }
-    if has_named_source(stream) && !has_finalizer(stream) {
-        set_finalizer(stream, true, ctx).await?;
-        // The next reconcile continues with the finalizer in place.
-        return Ok((Action::requeue(Duration::ZERO), Outcome::Changed));
-    }
-    let now = SystemClock.now();
-    let observed = observe(stream, ctx).await?;
-    let parts = &ctx.parts;
-    let DeliveryDecision { mut changes, owners, mut status, next } =
-        decide_delivery(stream, &parts.settings, &observed, now);
-    let (name, namespace) = (names::delivery_set(stream), stream.namespace().unwrap_or_default());
-    let set = PodSet { role: PodRole::Delivery, name: &name, namespace: &namespace, owners };
-    let secret = observed.children.get("Secret");
-    parts.add_secret(set, secret, &mut changes, now)?;
-    parts
-        .apply(KIND, &mut changes, (delivery_conditions(stream), &mut status.conditions), now)
-        .await?;
-    let mut notes: Vec<_> = events::of_changes(&changes).into_iter().collect();
-    notes.extend(events::of_conditions(delivery_conditions(stream), &status.conditions));
-    let patch = status_patch(stream, &status);
-    let is_changed = patch.is_some() || !changes.is_empty();
-    parts.patch_status(KIND, stream, patch.as_ref()).await?;
-    events::publish(&parts.recorder, stream, notes).await;
-    let outcome = if is_changed { Outcome::Changed } else { Outcome::Unchanged };
-    Ok((Action::requeue(next), outcome))
-}
-
 /// Finishes a deletion: when the pods are gone, the checkpoints in the source's shards are deleted.
-async fn finish_deletion(
-    stream: &DeliveryStream,
-    ctx: &Context,
-) -> Result<(Action, Outcome), ExecuteError> {
+async fn finish_deletion(stream: &DeliveryStream, parts: &ControllerParts) -> Reconciled {
     if !has_finalizer(stream) {
         return Ok((Action::await_change(), Outcome::Unchanged));
     }
     if is_orphaning(&stream.metadata) {
-        set_finalizer(stream, false, ctx).await?;
-        return Ok((Action::await_change(), Outcome::Changed));
+        return parts.set_finalizer(stream, false).await;
     }
     let deleted =
         stream.metadata.deletion_timestamp.as_ref().map_or(0, |time| time.0.as_millisecond());
@@ -163,7 +105,7 @@ async fn finish_deletion(
             return again;
         }
     } else {
-        let sets: Api<StatefulSet> = Api::namespaced(ctx.parts.client.clone(), &namespace);
+        let sets: Api<StatefulSet> = Api::namespaced(parts.client.clone(), &namespace);
         let set = sets.get_opt(&names::delivery_set(stream)).await.map_err(ExecuteError::Remove)?;
         // A set of this name with another owner does not count.
         let set = set.filter(|set| {
@@ -179,7 +121,7 @@ async fn finish_deletion(
         }
     }
     if waited < FORGET_MAX {
-        if let Err(why) = forget(stream, ctx).await {
+        if let Err(why) = forget(stream, parts).await {
             tracing::info!(
                 name = stream.name_any(),
                 namespace,
@@ -196,14 +138,13 @@ async fn finish_deletion(
             "could not delete the checkpoints of a deleted DeliveryStream within 5 minutes, its source Stream keeps them"
         );
     }
-    set_finalizer(stream, false, ctx).await?;
-    Ok((Action::await_change(), Outcome::Changed))
+    parts.set_finalizer(stream, false).await
 }
 
 /// Deletes the delivery stream's checkpoints in the shards of its source, if that exists.
-async fn forget(stream: &DeliveryStream, ctx: &Context) -> Result<(), String> {
+async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), String> {
     let namespace = stream.namespace().unwrap_or_default();
-    let source = find_source(stream, ctx);
+    let source = find_source(stream, parts);
     let source = source.filter(|source| source.metadata.deletion_timestamp.is_none());
     let Some(source) = source else { return Ok(()) };
     let (Some(of), Some(uid)) = (stream_uid(&source), uid(&stream.metadata)) else {
@@ -219,46 +160,7 @@ async fn forget(stream: &DeliveryStream, ctx: &Context) -> Result<(), String> {
         shard_pods,
         &shards,
         &names::delivery_consumer(uid),
-        ctx.parts.trust.material().tls(),
+        parts.trust.material().tls(),
     )
     .await
-}
-
-fn has_finalizer(stream: &DeliveryStream) -> bool {
-    stream.finalizers().iter().any(|name| name == names::FINALIZER)
-}
-
-async fn set_finalizer(
-    stream: &DeliveryStream,
-    wanted: bool,
-    ctx: &Context,
-) -> Result<(), ExecuteError> {
-    let mut finalizers: Vec<&str> = stream.finalizers().iter().map(String::as_str).collect();
-    finalizers.retain(|name| *name != names::FINALIZER);
-    if wanted {
-        finalizers.push(names::FINALIZER);
-    }
-    let patch = json!({"metadata": {
-        "resourceVersion": stream.resource_version(),
-        "finalizers": finalizers,
-    }});
-    let api: Api<DeliveryStream> =
-        Api::namespaced(ctx.parts.client.clone(), &stream.namespace().unwrap_or_default());
-    let (params, patch) = (execute::params(), Patch::Merge(&patch));
-    let patched = api.patch(&stream.name_any(), &params, &patch).await;
-    patched.map_err(ExecuteError::Finalizers)?;
-    ctx.parts.count_write(KIND);
-    Ok(())
-}
-
-async fn observe(stream: &DeliveryStream, ctx: &Context) -> Result<DeliveryObserved, ExecuteError> {
-    let namespace = stream.namespace().unwrap_or_default();
-    let children = ctx.parts.children(&namespace, &names::delivery_set(stream)).await?;
-    let source = find_source(stream, ctx);
-    let all = ctx.all.state();
-    let readable = all.iter().filter_map(|guarded| guarded.0.as_ref().ok());
-    let members = delivery_members(stream, readable.clone());
-    let namesake = delivery_namesake(stream, readable);
-    let obstacles = ctx.parts.caches.obstacles(children.get("StatefulSet"));
-    Ok(DeliveryObserved { children, obstacles, source, members, namesake })
 }

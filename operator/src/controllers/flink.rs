@@ -11,9 +11,8 @@ use kube::core::DeserializeGuard;
 use kube::runtime::controller::Action;
 use model::{Clock, SystemClock};
 use operator_core::{
-    FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, ProgramKey,
-    application_conditions, application_status_patch, autoscales, choose_parallelism, decide_flink,
-    flink_config_maps, flink_job_record, is_ours,
+    FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, ProgramKey, Workload,
+    autoscales, choose_parallelism, decide_flink, flink_config_maps, flink_job_record, is_ours,
 };
 use resource_rules::names;
 use resources::analytics_app::ChosenParallelism;
@@ -21,7 +20,7 @@ use resources::{AnalyticsApp, DeliveryStream};
 use serde_json::{Value, json};
 use tokio_rustls::rustls::crypto::ring;
 
-use super::shared::ControllerParts;
+use super::shared::{ControllerParts, Reconciled};
 use crate::events;
 use crate::execute::{self, ExecuteError};
 use crate::job_manager::Job;
@@ -36,7 +35,7 @@ pub(super) async fn reconcile(
     namesake: Option<String>,
     sql_set: Option<&str>,
     loads: &LoadHistories,
-) -> Result<(Action, Outcome), ExecuteError> {
+) -> Reconciled {
     let (now, namespace, name) =
         (SystemClock.now(), app.namespace().unwrap_or_default(), names::flink_set(app));
     let mut children = children(app, parts, &namespace, &name).await?;
@@ -77,15 +76,15 @@ pub(super) async fn reconcile(
     let settings = &parts.settings;
     let mut decided =
         decide_flink(app, namesake.as_deref(), &key, settings, &children, &observed, now);
-    let conditions = (application_conditions(app), &mut decided.status.conditions);
+    let conditions = (app.conditions(), &mut decided.status.conditions);
     parts.apply(KIND, &mut decided.changes, conditions, now).await?;
     let stateful_sets: Api<StatefulSet> = Api::namespaced(parts.client.clone(), &namespace);
     for set in &decided.removals {
         // In the foreground: it exists until its pods are gone.
         execute::unless_gone(stateful_sets.delete(set, &DeleteParams::foreground()).await)?;
     }
-    let patch = application_status_patch(app, &decided.status);
-    parts.patch_status(KIND, app, patch.as_ref()).await?;
+    let patch = app.status_patch(&decided.status);
+    parts.patch_status(app, patch.as_ref()).await?;
     if let Some((job, request)) = job.as_ref().zip(decided.request.as_ref()) {
         // The next reconcile sees whether Flink has received it.
         if let Err(error) = job.send(request).await {
@@ -96,7 +95,7 @@ pub(super) async fn reconcile(
         own_config_maps(app, parts, &namespace).await;
     }
     let mut notes: Vec<_> = events::of_changes(&decided.changes).into_iter().collect();
-    notes.extend(events::of_conditions(application_conditions(app), &decided.status.conditions));
+    notes.extend(events::of_conditions(app.conditions(), &decided.status.conditions));
     events::publish(&parts.recorder, app, notes).await;
     let is_changed = patch.is_some() || !decided.changes.is_empty();
     let outcome = if is_changed { Outcome::Changed } else { Outcome::Unchanged };

@@ -7,3 +7,4 @@ mod flink;
 pub(crate) mod shared;
 pub(crate) mod stream;
 pub(crate) mod video_stream;
+mod workload;

@@ -1,20 +1,19 @@
-//! The steps that the controllers of DeliveryStreams and of AnalyticsApps have in common.
+//! The loop and the steps that the controllers have in common.
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::StreamExt;
 use k8s_openapi::NamespaceResourceScope;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::api::{Api, Patch};
 use kube::core::DeserializeGuard;
-use kube::runtime::controller::Action;
+use kube::runtime::controller::{Action, Config, Controller, Error};
 use kube::runtime::events::Recorder;
+use kube::runtime::watcher;
 use kube::{Client, Resource, ResourceExt};
 use model::{Clock, SystemClock, UnixMillis};
-use operator_core::labels::PodRole;
 use operator_core::manifests::Settings;
 use operator_core::{ObjectChange, report_rejection};
 use serde::de::DeserializeOwned;
@@ -23,15 +22,46 @@ use tokio::time::Instant;
 
 use crate::execute::{self, ExecuteError};
 use crate::metrics::{KindLabels, Metrics, Outcome, ReconcileLabels, ReconciledKind};
-use crate::observe::{Caches, child_names, read};
+use crate::observe::{Caches, read};
 use crate::trust::Trust;
 
-const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
+const CONCURRENCY: u16 = 8;
+/// Changes within this time cause one reconcile. By then, the local copies have them too.
+const DEBOUNCE: Duration = Duration::from_millis(50);
+pub(super) const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
 const FAILURE_PAUSE: Duration = Duration::from_secs(5);
 /// The time limit of one reconcile.
 const RECONCILE_MAX: Duration = Duration::from_secs(60);
 
+/// The next step for a resource, and what its reconcile did.
+pub(super) type Reconciled = Result<(Action, Outcome), ExecuteError>;
+
+/// A custom resource that the operator reads and writes.
+pub(super) trait Kind:
+    Resource<DynamicType = (), Scope = NamespaceResourceScope>
+    + Clone
+    + Debug
+    + DeserializeOwned
+    + Send
+    + Sync
+    + 'static
+{
+    const LABEL: ReconciledKind;
+}
+
+/// The work of a controller on one resource.
+pub(super) trait Reconciler: Send + Sync + 'static {
+    type Resource: Kind;
+
+    fn reconcile(
+        &self,
+        parts: &ControllerParts,
+        resource: &Self::Resource,
+    ) -> impl Future<Output = Reconciled> + Send;
+}
+
 /// The parts that a controller uses.
+#[derive(Clone)]
 pub(crate) struct ControllerParts {
     pub(crate) client: Client,
     pub(crate) caches: Arc<Caches>,
@@ -41,39 +71,60 @@ pub(crate) struct ControllerParts {
     pub(crate) recorder: Recorder,
 }
 
-/// The pods of a resource, which other resources can share.
-pub(super) struct PodSet<'a> {
-    pub(super) role: PodRole,
-    pub(super) name: &'a str,
-    pub(super) namespace: &'a str,
-    pub(super) owners: Vec<OwnerReference>,
-}
-
 impl ControllerParts {
+    /// A controller that watches the resources of a kind.
+    pub(super) fn controller<K: Kind>(&self) -> Controller<DeserializeGuard<K>> {
+        Controller::new(Api::all(self.client.clone()), watcher::Config::default())
+    }
+
+    /// Reconciles until a watch ends.
+    pub(super) async fn run<R: Reconciler>(
+        self,
+        controller: Controller<DeserializeGuard<R::Resource>>,
+        reconciler: R,
+    ) {
+        let reconcile = |guarded: Arc<DeserializeGuard<R::Resource>>,
+                         context: Arc<(ControllerParts, R)>| async move {
+            let (parts, reconciler) = &*context;
+            parts.caches.filled().await;
+            parts.reconcile(&guarded, |resource| reconciler.reconcile(parts, resource)).await
+        };
+        controller
+            .with_config(Config::default().concurrency(CONCURRENCY).debounce(DEBOUNCE))
+            .run(
+                reconcile,
+                |guarded, error, _| after_error(&guarded, error),
+                Arc::new((self, reconciler)),
+            )
+            .for_each(|result| async { log_watch_error(R::Resource::LABEL, result.err()) })
+            .await;
+    }
+
+    pub(super) fn api<K: Kind>(&self, resource: &K) -> Api<K> {
+        Api::namespaced(self.client.clone(), &resource.namespace().unwrap_or_default())
+    }
+
     pub(super) fn count_write(&self, kind: ReconciledKind) {
         self.metrics.writes.get_or_create(&KindLabels { kind }).inc();
     }
 
     /// Runs `reconcile` for a resource that this version can parse, and reports the others. Counts the result.
-    pub(super) async fn reconcile<K>(
+    pub(super) async fn reconcile<'a, K: Kind, F: Future<Output = Reconciled>>(
         &self,
-        kind: ReconciledKind,
-        guarded: &DeserializeGuard<K>,
-        reconcile: impl AsyncFnOnce(&K) -> Result<(Action, Outcome), ExecuteError>,
-    ) -> Result<Action, ExecuteError>
-    where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
-    {
-        let started = Instant::now();
+        guarded: &'a DeserializeGuard<K>,
+        reconcile: impl FnOnce(&'a K) -> F,
+    ) -> Result<Action, ExecuteError> {
+        let (kind, started) = (K::LABEL, Instant::now());
         let result = match &guarded.0 {
             Ok(resource) => {
                 let result = tokio::time::timeout(RECONCILE_MAX, reconcile(resource)).await;
                 result.unwrap_or(Err(ExecuteError::TooLong))
             }
             Err(unreadable) => {
-                let name = guarded.name_any();
+                let (namespace, name) = (guarded.namespace(), guarded.name_any());
                 tracing::warn!(
                     ?kind,
+                    namespace,
                     name,
                     error = unreadable.error,
                     "cannot parse a resource, ignoring it"
@@ -98,19 +149,6 @@ impl ControllerParts {
         result.map(|(action, _)| action)
     }
 
-    /// The existing objects of a StatefulSet, by kind, including its Secret.
-    pub(super) async fn children(
-        &self,
-        namespace: &str,
-        set: &str,
-    ) -> Result<BTreeMap<&'static str, Value>, ExecuteError> {
-        let lookups = child_names(set).map(|(kind, name)| async move {
-            let object = self.child(namespace, kind, &name).await?;
-            Ok::<_, ExecuteError>(object.map(|object| (kind, object)))
-        });
-        Ok(try_join_all(lookups).await?.into_iter().flatten().collect())
-    }
-
     /// The local copies contain only objects with the operator's labels, so others are read from the API server. So is the
     /// StatefulSet, because its watch can trigger a reconcile before the local copy is updated.
     pub(super) async fn child(
@@ -124,24 +162,6 @@ impl ControllerParts {
             return Ok(cached);
         }
         read(&self.client, namespace, kind, name).await.map_err(ExecuteError::List)
-    }
-
-    /// Adds the Secret of the pods to `changes`, if it has to be written.
-    pub(super) fn add_secret(
-        &self,
-        set: PodSet<'_>,
-        secret: Option<&Value>,
-        changes: &mut Vec<ObjectChange>,
-        now: UnixMillis,
-    ) -> Result<(), ExecuteError> {
-        let PodSet { role, name, namespace, owners } = set;
-        if !owners.is_empty() {
-            let material = self.trust.material();
-            let secret = material.node_secret(role, name, namespace, owners, secret, now)?;
-            // The Secret is applied first, so that the pods find it when they start.
-            changes.splice(..0, secret);
-        }
-        Ok(())
     }
 
     /// Applies changes. If the API server rejects one, it is removed with all later ones, and the decided conditions report
@@ -168,35 +188,45 @@ impl ControllerParts {
     }
 
     /// Merges a patch into the status of a resource. Does nothing without a patch.
-    pub(super) async fn patch_status<K>(
+    pub(super) async fn patch_status<K: Kind>(
         &self,
-        kind: ReconciledKind,
         resource: &K,
         patch: Option<&Value>,
-    ) -> Result<(), ExecuteError>
-    where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Clone
-            + Debug
-            + DeserializeOwned,
-    {
+    ) -> Result<(), ExecuteError> {
         let Some(patch) = patch else { return Ok(()) };
-        let namespace = resource.namespace().unwrap_or_default();
-        let api: Api<K> = Api::namespaced(self.client.clone(), &namespace);
         let (params, patch) = (execute::params(), Patch::Merge(patch));
-        let patched = api.patch_status(&resource.name_any(), &params, &patch).await;
+        let patched = self.api(resource).patch_status(&resource.name_any(), &params, &patch).await;
         patched.map_err(ExecuteError::Status)?;
-        self.count_write(kind);
+        self.count_write(K::LABEL);
         Ok(())
+    }
+
+    /// Adds or removes the finalizer. After it is added, the next reconcile continues at once.
+    pub(super) async fn set_finalizer<K: Kind>(&self, resource: &K, is_wanted: bool) -> Reconciled {
+        execute::set_finalizer(&self.api(resource), resource, is_wanted, None).await?;
+        self.count_write(K::LABEL);
+        let action =
+            if is_wanted { Action::requeue(Duration::ZERO) } else { Action::await_change() };
+        Ok((action, Outcome::Changed))
+    }
+}
+
+/// Logs failures of a watch. Those of reconciles have been logged before.
+pub(super) fn log_watch_error(
+    kind: ReconciledKind,
+    error: Option<Error<ExecuteError, watcher::Error>>,
+) {
+    match error {
+        Some(Error::QueueError(error)) => {
+            tracing::warn!(?kind, %error, "a watch failed, restarting it")
+        }
+        Some(error @ Error::RunnerError(_)) => tracing::warn!(?kind, %error, "a controller failed"),
+        Some(Error::ReconcilerFailed(..) | Error::ObjectNotFound(_)) | None => {}
     }
 }
 
 /// The next step after an error.
-pub(super) fn after_error<K: Resource>(
-    kind: ReconciledKind,
-    resource: &K,
-    error: &ExecuteError,
-) -> Action {
+fn after_error<K: Kind>(resource: &DeserializeGuard<K>, error: &ExecuteError) -> Action {
     if error.is_conflict() {
         return Action::requeue(CONFLICT_PAUSE);
     }
@@ -205,6 +235,6 @@ pub(super) fn after_error<K: Resource>(
     }
     let (namespace, name) = (resource.namespace(), resource.name_any());
     let source = std::error::Error::source(error).map(ToString::to_string);
-    tracing::warn!(?kind, namespace, name, %error, source, "reconciling a resource failed, will retry");
+    tracing::warn!(kind = ?K::LABEL, namespace, name, %error, source, "reconciling a resource failed, will retry");
     Action::requeue(FAILURE_PAUSE)
 }

@@ -6,35 +6,31 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use kube::runtime::controller::{Action, Config, Controller, Error};
-use kube::runtime::events::Recorder;
+use kube::ResourceExt;
+use kube::runtime::controller::{Action, Config, Controller};
 use kube::runtime::reflector::ObjectRef;
-use kube::{Client, ResourceExt};
 use model::{Clock, ShardId, SystemClock, UnixMillis};
-use operator_core::manifests::{Settings, secret_name};
+use operator_core::labels::PodRole;
+use operator_core::manifests::secret_name;
 use operator_core::{
-    Decision, Finalizer, ObjectChange, Observed, PodReply, ShardRequest, decide, labels::PodRole,
-    owners, report_rejection,
+    Decision, Finalizer, ObjectChange, Observed, PodReply, ShardRequest, decide, owners,
+    report_rejection,
 };
 use resource_rules::{names, stream_uid};
 use resources::Stream;
-use tokio::time::Instant;
 
+use super::shared::{CONFLICT_PAUSE, ControllerParts, Kind, Reconciled, log_watch_error};
 use crate::events::{self, Note};
 use crate::execute::{self, ExecuteError};
 use crate::memory::ReconcileMemory;
-use crate::metrics::{self, KindLabels, Metrics, ReconcileLabels, ReconciledKind};
-use crate::observe::{self, Caches, Guarded, Triggers, Watches};
+use crate::metrics::{Outcome, ReconciledKind};
+use crate::observe::{self, Guarded, Triggers, Watches};
 use crate::pod_requests::{self, StreamLocation};
-use crate::trust::Trust;
 use crate::turns::Turns;
 
 const CONCURRENCY: u16 = 32;
 /// Changes within this time cause one reconcile.
 const DEBOUNCE: Duration = Duration::from_millis(20);
-/// The time limit of one reconcile.
-const RECONCILE_MAX: Duration = Duration::from_secs(60);
-const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
 /// The pause after a change of an object. The local copy has the change then.
 const APPLIED_PAUSE: Duration = Duration::from_millis(200);
 /// The pause before requests to pods that failed are repeated.
@@ -45,14 +41,13 @@ const CHECK_PAUSE_MIN: Duration = Duration::from_secs(10);
 /// The interval between checks of an invalid stream, which renew the certificates of its pods.
 const INVALID_PAUSE: Duration = Duration::from_secs(60 * 60);
 
-pub(crate) struct Context {
-    client: Client,
-    settings: Settings,
-    caches: Arc<Caches>,
+impl Kind for Stream {
+    const LABEL: ReconciledKind = ReconciledKind::Stream;
+}
+
+struct Context {
+    parts: ControllerParts,
     memory: Arc<ReconcileMemory>,
-    trust: Arc<Trust>,
-    metrics: Metrics,
-    recorder: Recorder,
     triggers: Triggers,
     turns: Turns,
     pace: Pace,
@@ -68,107 +63,37 @@ pub(crate) struct Pace {
 }
 
 /// Reconciles until a watch ends.
-pub(crate) async fn run(
-    client: Client,
-    (caches, watches): (Arc<Caches>, Watches),
-    settings: Settings,
-    pace: Pace,
-    trust: Arc<Trust>,
-    metrics: Metrics,
-    recorder: Recorder,
-) {
+pub(crate) async fn run(parts: ControllerParts, watches: Watches, pace: Pace) {
     let Watches { memory, touched, pumps, triggers, mut triggered } = watches;
-    let (streams, filled) = (caches.streams.clone(), caches.filled());
-    let context = Context {
-        client,
-        settings,
-        caches,
-        memory,
-        trust,
-        metrics,
-        recorder,
-        triggers,
-        turns: Turns::default(),
-        pace,
-    };
+    let streams = parts.caches.streams.clone();
+    let context = Context { parts, memory, triggers, turns: Turns::default(), pace };
     let triggered = futures_util::stream::poll_fn(move |task| triggered.poll_recv(task));
     let controller = Controller::for_stream(touched, streams)
         .with_config(Config::default().concurrency(CONCURRENCY).debounce(DEBOUNCE))
         .reconcile_on(triggered)
-        .run(
-            move |stream, context: Arc<Context>| {
-                let filled = filled.clone();
-                async move {
-                    filled.await;
-                    reconcile(stream, context).await
-                }
-            },
-            after_error,
-            Arc::new(context),
-        );
+        .run(reconcile, after_error, Arc::new(context));
     let mut pumps: FuturesUnordered<_> = pumps.into_iter().collect();
     tokio::select! {
-        () = controller.for_each(|result| async { log_watch_error(result.err()) }) => {}
+        () = controller.for_each(|result| async { log_watch_error(Stream::LABEL, result.err()) }) => {}
         _ = pumps.next() => {}
     }
 }
 
-/// Logs failures of the watch. [`after_error`] logs those of reconciles.
-fn log_watch_error(error: Option<Error<ExecuteError, kube::runtime::watcher::Error>>) {
-    match error {
-        Some(Error::QueueError(error)) => {
-            tracing::warn!(%error, "the watch of Streams failed, restarting it");
-        }
-        Some(error @ Error::RunnerError(_)) => {
-            tracing::warn!(%error, "the controller of Streams failed")
-        }
-        Some(Error::ReconcilerFailed(..) | Error::ObjectNotFound(_)) | None => {}
-    }
-}
-
 async fn reconcile(guarded: Arc<Guarded>, ctx: Arc<Context>) -> Result<Action, ExecuteError> {
-    let started = Instant::now();
-    let result = match &guarded.0 {
-        Ok(stream) => {
-            // Another stream of the pool triggers this one later. It does not occupy a slot until then.
-            let reference = ObjectRef::from_obj(&*guarded);
-            let Some(turn) = ctx.turns.take(names::stateful_set(stream), reference) else {
-                return Ok(Action::requeue(CHECK_PAUSE_MIN));
-            };
-            let result = tokio::time::timeout(RECONCILE_MAX, reconcile_stream(stream, &ctx)).await;
-            if let Some(next) = turn.end() {
-                // If the queue is full, the regular check of that stream does the work later.
-                let _ = ctx.triggers.try_send(next);
-            }
-            result.unwrap_or(Err(ExecuteError::TooLong))
-        }
-        Err(unreadable) => {
-            let (namespace, name) = (guarded.namespace(), guarded.name_any());
-            tracing::warn!(
-                namespace,
-                name,
-                error = unreadable.error,
-                "cannot parse a Stream, ignoring it"
-            );
-            let (error, now) = (&unreadable.error, SystemClock.now());
-            let reported =
-                execute::report_unreadable(&ctx.client, &ctx.recorder, &*guarded, error, now);
-            reported.await.map(|is_written| {
-                is_written.then(|| count_write(&ctx));
-                (Action::await_change(), metrics::Outcome::Unreadable)
-            })
-        }
+    ctx.parts.caches.filled().await;
+    let take_turn =
+        |stream| ctx.turns.take(names::stateful_set(stream), ObjectRef::from_obj(&*guarded));
+    let turn = match guarded.0.as_ref().map(take_turn) {
+        // Another stream of the pool triggers this one later. It does not occupy a slot until then.
+        Ok(None) => return Ok(Action::requeue(CHECK_PAUSE_MIN)),
+        turn => turn.ok().flatten(),
     };
-    let outcome = match &result {
-        Ok((_, outcome)) => *outcome,
-        Err(error) if error.is_conflict() => metrics::Outcome::Conflict,
-        Err(_) => metrics::Outcome::Failed,
-    };
-    let kind = ReconciledKind::Stream;
-    ctx.metrics.reconciles.get_or_create(&ReconcileLabels { kind, outcome }).inc();
-    let seconds = started.elapsed().as_secs_f64();
-    ctx.metrics.reconcile_seconds.get_or_create(&KindLabels { kind }).observe(seconds);
-    result.map(|(action, _)| action)
+    let result = ctx.parts.reconcile(&guarded, |stream| reconcile_stream(stream, &ctx)).await;
+    if let Some(next) = turn.and_then(|turn| turn.end()) {
+        // If the queue is full, the regular check of that stream does the work later.
+        let _ = ctx.triggers.try_send(next);
+    }
+    result
 }
 
 fn after_error(guarded: Arc<Guarded>, error: &ExecuteError, ctx: Arc<Context>) -> Action {
@@ -188,25 +113,22 @@ fn after_error(guarded: Arc<Guarded>, error: &ExecuteError, ctx: Arc<Context>) -
     tracing::warn!(namespace, name, %error, source, ?pause, "reconciling a Stream failed, will retry");
     if let Some(refusal) = error.refusal() {
         tokio::spawn(async move {
-            events::publish(&ctx.recorder, &*guarded, vec![Note::invalid(refusal)]).await;
+            events::publish(&ctx.parts.recorder, &*guarded, vec![Note::invalid(refusal)]).await;
         });
     }
     Action::requeue(pause)
 }
 
-async fn reconcile_stream(
-    cached: &Stream,
-    ctx: &Arc<Context>,
-) -> Result<(Action, metrics::Outcome), ExecuteError> {
+async fn reconcile_stream(cached: &Stream, ctx: &Arc<Context>) -> Reconciled {
     let now = SystemClock.now();
     let stream = ctx.memory.newest(cached);
-    let mut observed = ctx.caches.observe(&stream, &ctx.memory);
+    let mut observed = ctx.parts.caches.observe(&stream, &ctx.memory);
     let (namespace, set) = (stream.namespace().unwrap_or_default(), names::stateful_set(&stream));
     if stream.metadata.deletion_timestamp.is_none() {
-        let unlabelled = ctx.caches.unlabelled(&ctx.client, &namespace, &set).await;
+        let unlabelled = ctx.parts.caches.unlabelled(&ctx.parts.client, &namespace, &set).await;
         observed.unlabelled = unlabelled.map_err(ExecuteError::List)?;
     }
-    let decision = decide(&stream, &ctx.settings, &observed, now);
+    let decision = decide(&stream, &ctx.parts.settings, &observed, now);
     let live = observed.children.get("StatefulSet");
     let removes_pods = decision.changes.iter().any(|change| execute::is_scale_down(change, live));
     let is_last = decision.finalizer == Finalizer::Remove && live.is_none();
@@ -215,18 +137,18 @@ async fn reconcile_stream(
     }
     // Volumes may be deleted with the pods. So the decision is made again with data from the API
     // server: the local copies may lack a new stream of the pool, whose shards are on these pods.
-    let fresh = observe::fresh(&ctx.client, &stream).await.map_err(ExecuteError::List)?;
+    let fresh = observe::fresh(&ctx.parts.client, &stream).await.map_err(ExecuteError::List)?;
     let Some(stream) = fresh.stream else {
-        return Ok((Action::await_change(), metrics::Outcome::Unchanged));
+        return Ok((Action::await_change(), Outcome::Unchanged));
     };
     let (neighbours, is_partial) = (fresh.neighbours, fresh.is_partial);
-    let again = ctx.caches.observe_with(&stream, neighbours, is_partial, &ctx.memory);
+    let again = ctx.parts.caches.observe_with(&stream, neighbours, is_partial, &ctx.memory);
     let mut observed = Observed { unlabelled: observed.unlabelled, ..again };
     if stream.metadata.deletion_timestamp.is_some() {
-        let result = observe::fresh_set(&ctx.client, &namespace, &set, &mut observed).await;
+        let result = observe::fresh_set(&ctx.parts.client, &namespace, &set, &mut observed).await;
         result.map_err(ExecuteError::List)?;
     }
-    let mut decision = decide(&stream, &ctx.settings, &observed, now);
+    let mut decision = decide(&stream, &ctx.parts.settings, &observed, now);
     if stream.spec.pool.is_some() && is_partial {
         let live = observed.children.get("StatefulSet");
         let keep_pods = |change: ObjectChange| match execute::is_scale_down(&change, live) {
@@ -244,7 +166,7 @@ async fn carry_out(
     decision: Decision,
     now: UnixMillis,
     ctx: &Arc<Context>,
-) -> Result<(Action, metrics::Outcome), ExecuteError> {
+) -> Reconciled {
     let Decision {
         mut changes,
         requests,
@@ -257,21 +179,22 @@ async fn carry_out(
         next,
     } = decision;
     if let Some(removal) = &removal {
-        execute::remove(&ctx.client, stream, removal).await?;
-        count_write(ctx);
+        execute::remove(&ctx.parts.client, stream, removal).await?;
+        ctx.parts.count_write(Stream::LABEL);
     }
     if finalizer != Finalizer::Keep {
         let wanted = finalizer == Finalizer::Add;
-        let written = execute::set_finalizer(&ctx.client, stream, wanted, edit.as_ref()).await?;
+        let written =
+            execute::set_finalizer(&ctx.parts.api(stream), stream, wanted, edit.as_ref()).await?;
         ctx.memory.succeeded(stream);
         let Some(written) = written else {
             // The finalizer was removed before. Other finalizers may still delay the deletion.
-            return Ok((Action::await_change(), metrics::Outcome::Unchanged));
+            return Ok((Action::await_change(), Outcome::Unchanged));
         };
-        count_write(ctx);
+        ctx.parts.count_write(Stream::LABEL);
         ctx.memory.written(written);
         let action = if wanted { Action::requeue(Duration::ZERO) } else { Action::await_change() };
-        return Ok((action, metrics::Outcome::Changed));
+        return Ok((action, Outcome::Changed));
     }
     // The Secret is applied before the pods. It is also renewed for an invalid stream, whose pods
     // are in service.
@@ -286,9 +209,9 @@ async fn carry_out(
     for change in changes {
         let (name, namespace) = (stream.name_any(), stream.namespace());
         tracing::info!(name, namespace, reason = change.reason, "applying an object");
-        match execute::apply(&ctx.client, &change).await {
+        match execute::apply(&ctx.parts.client, &change).await {
             Ok(()) => {
-                count_write(ctx);
+                ctx.parts.count_write(Stream::LABEL);
                 applied.push(change);
             }
             // The other changes are applied: a stream in service can still be resharded.
@@ -302,21 +225,21 @@ async fn carry_out(
     }
     let mut notes: Vec<Note> = events::of_changes(&applied).into_iter().collect();
     notes.extend(events::of_conditions(before, &status.conditions));
-    let written = execute::set_status(&ctx.client, stream, status).await?;
+    let written = execute::set_status(&ctx.parts.client, stream, status).await?;
     let edited = match edit.filter(|_| written.is_none() && refused.is_none()) {
-        Some(edit) => Some(execute::edit_spec(&ctx.client, stream, &edit).await?),
+        Some(edit) => Some(execute::edit_spec(&ctx.parts.client, stream, &edit).await?),
         None => None,
     };
     let written = written.or(edited);
     let is_changed = written.is_some() || !applied.is_empty();
     if let Some(written) = written {
-        count_write(ctx);
+        ctx.parts.count_write(Stream::LABEL);
         ctx.memory.written(written);
     }
     if refused.is_none() {
         ctx.memory.succeeded(stream);
     }
-    events::publish(&ctx.recorder, stream, notes).await;
+    events::publish(&ctx.parts.recorder, stream, notes).await;
     if requests.is_empty() {
         ctx.memory.clear_answers(stream);
     } else {
@@ -334,7 +257,7 @@ async fn carry_out(
     let pause = if measured_shards.is_empty() { pause } else { pause.min(ctx.pace.every) };
     let pause = if applied.is_empty() { pause } else { pause.min(APPLIED_PAUSE) };
     begin_load_request(stream, measured_shards, ctx);
-    let outcome = if is_changed { metrics::Outcome::Changed } else { metrics::Outcome::Unchanged };
+    let outcome = if is_changed { Outcome::Changed } else { Outcome::Unchanged };
     Ok((Action::requeue(pause), outcome))
 }
 
@@ -346,9 +269,9 @@ fn secret_change(
 ) -> Result<Option<ObjectChange>, ExecuteError> {
     let namespace = stream.namespace().unwrap_or_default();
     let set = names::stateful_set(stream);
-    let live = ctx.caches.child("Secret", &namespace, &secret_name(&set));
+    let live = ctx.parts.caches.child("Secret", &namespace, &secret_name(&set));
     let owners = owners(stream, observed);
-    let material = ctx.trust.material();
+    let material = ctx.parts.trust.material();
     Ok(material.node_secret(PodRole::Stream, &set, &namespace, owners, live.as_ref(), now)?)
 }
 
@@ -361,8 +284,8 @@ fn begin_requests(stream: &Stream, requests: Vec<ShardRequest>, ctx: &Arc<Contex
     let shards = location_of(stream, uid);
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
-        let tls = ctx.trust.material().tls();
-        let replies = pod_requests::send_requests(requests, &shards, tls, &ctx.metrics).await;
+        let tls = ctx.parts.trust.material().tls();
+        let replies = pod_requests::send_requests(requests, &shards, tls, &ctx.parts.metrics).await;
         let is_failed = |reply: &PodReply| matches!(reply, PodReply::Failed(_));
         if replies.values().any(is_failed) {
             tokio::time::sleep(REQUEST_PAUSE).await;
@@ -403,9 +326,13 @@ fn begin_load_request(
     let shards = location_of(stream, uid);
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
-        let loads =
-            pod_requests::loads(measured_shards, &shards, quiet_for, ctx.trust.material().tls())
-                .await;
+        let loads = pod_requests::loads(
+            measured_shards,
+            &shards,
+            quiet_for,
+            ctx.parts.trust.material().tls(),
+        )
+        .await;
         ctx.memory.end_load_request(&stream, loads);
         trigger_reconcile(&stream, &ctx).await;
     });
@@ -420,19 +347,16 @@ fn begin_check(
     ctx: &Arc<Context>,
 ) -> Option<Duration> {
     let shards = location_of(stream, stream_uid(stream).filter(|_| !checked_shards.is_empty())?);
-    let incarnation = ctx.caches.incarnation(&shards.namespace, &observed.pods_ready);
+    let incarnation = ctx.parts.caches.incarnation(&shards.namespace, &observed.pods_ready);
     if let Err(pause) = ctx.memory.begin_check(stream, &incarnation, std::time::Instant::now()) {
         return Some(pause);
     }
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
-        let check = pod_requests::check(checked_shards, &shards, ctx.trust.material().tls()).await;
+        let check =
+            pod_requests::check(checked_shards, &shards, ctx.parts.trust.material().tls()).await;
         ctx.memory.end_check(&stream, &incarnation, check, std::time::Instant::now());
         trigger_reconcile(&stream, &ctx).await;
     });
     None
-}
-
-fn count_write(ctx: &Context) {
-    ctx.metrics.writes.get_or_create(&KindLabels { kind: ReconciledKind::Stream }).inc();
 }

@@ -3,7 +3,7 @@
 use aws_protocol::Timestamp;
 use aws_service::Identity;
 use resource_catalog::Application;
-use resources::analytics_app::{FlinkApp, SqlDialect};
+use resources::analytics_app::{ApplicationStatus, FlinkApp, SqlDialect};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -29,7 +29,7 @@ pub(crate) struct Summary {
     application_name: String,
     #[serde(rename = "ApplicationARN")]
     application_arn: String,
-    application_status: &'static str,
+    application_status: ApplicationStatus,
     application_version_id: u64,
     runtime_environment: String,
     application_mode: &'static str,

@@ -36,6 +36,6 @@ mod vpc;
 pub use discovery::{DiscoveredSchema, Sample, SampleSource, Samples};
 pub use ops::OPERATIONS;
 pub use service::{
-    AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationError, ApplicationStatus,
-    DECLARATION, DECLARATION_V1, DashboardLink, FlinkState, SqlSnapshots,
+    AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationError, DECLARATION,
+    DECLARATION_V1, DashboardLink, FindStatus, FlinkState, SqlSnapshots,
 };

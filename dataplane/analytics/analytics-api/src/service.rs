@@ -9,7 +9,9 @@ use model::{Clock, StreamName, UnixMillis};
 use resource_catalog::{Application, ApplicationCatalog, EnhancedSnapshot, SnapshotCatalog};
 use resource_rules::{SpecError, validate_analytics_app};
 use resources::AnalyticsApp;
-use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus, Runtime, SqlSnapshot};
+use resources::analytics_app::{
+    AnalyticsAppSpec, ApplicationStatus, FlinkStatus, Runtime, SqlSnapshot,
+};
 use serde_json::json;
 
 use crate::configuration::Draft;
@@ -30,8 +32,8 @@ pub(crate) const OPERATION_ID: &str = "OperationId";
 pub type ApplicationCheck =
     fn(&AnalyticsAppSpec, Option<&AnalyticsAppSpec>, UnixMillis) -> Result<(), Vec<SpecError>>;
 
-/// Returns AWS's `ApplicationStatus` of an application.
-pub type ApplicationStatus = Arc<dyn Fn(&Application) -> &'static str + Send + Sync>;
+/// Returns the state of an application.
+pub type FindStatus = Arc<dyn Fn(&Application) -> ApplicationStatus + Send + Sync>;
 
 /// Returns why an SQL application does not go on.
 pub type ApplicationError = Arc<dyn Fn(&Application) -> Option<String> + Send + Sync>;
@@ -58,7 +60,7 @@ pub struct AnalyticsOptions {
     pub random: fn() -> u64,
     /// Runs after the checks of `resource_rules`.
     pub check: ApplicationCheck,
-    pub status: ApplicationStatus,
+    pub status: FindStatus,
     pub error: ApplicationError,
     pub snapshots: SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
@@ -131,7 +133,7 @@ impl AnalyticsService {
     pub(crate) fn has_ended(&self, application: &Application) -> bool {
         application.spec.runtime == Runtime::Flink
             && application.should_run()
-            && (self.options.status)(application) == "READY"
+            && (self.options.status)(application) == ApplicationStatus::Ready
     }
 
     /// The time as in `requestTime`.

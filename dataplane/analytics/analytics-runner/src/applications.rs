@@ -8,7 +8,9 @@ use futures_util::future::join_all;
 use model::{StreamUid, UnixMillis};
 use resource_catalog::Application;
 use resource_rules::SpecError;
-use resources::analytics_app::{AnalyticsAppSpec, AppState, Runtime, SqlSnapshot};
+use resources::analytics_app::{
+    AnalyticsAppSpec, AppState, ApplicationStatus, Runtime, SqlSnapshot,
+};
 use tokio::task::block_in_place;
 
 use crate::app::{Stage, check_app};
@@ -59,17 +61,17 @@ impl RunningApplications {
         self.find(application)?.1.error
     }
 
-    /// AWS's `ApplicationStatus`.
-    pub fn status(&self, application: &Application) -> &'static str {
-        match (application.should_run(), self.find(application)) {
-            _ if application.is_deleting => "DELETING",
-            (true, Some((true, status))) if status.is_started => "RUNNING",
-            (true, Some((_, status))) if status.is_started || status.is_updating => "UPDATING",
-            // It also waits here for a reference table that cannot be read.
-            (true, _) => "STARTING",
-            (false, Some(_)) => "STOPPING",
-            (false, None) => "READY",
+    pub fn status(&self, application: &Application) -> ApplicationStatus {
+        if application.is_deleting {
+            return ApplicationStatus::Deleting;
         }
+        let (should_run, found) = (application.should_run(), self.find(application));
+        let Some((is_current, status)) = found else {
+            return ApplicationStatus::of_sql(should_run, false, false);
+        };
+        let is_updating = if status.is_started { !is_current } else { status.is_updating };
+        // It has not started while it waits for a reference table that cannot be read.
+        ApplicationStatus::of_sql(should_run, status.is_started || !should_run, is_updating)
     }
 }
 

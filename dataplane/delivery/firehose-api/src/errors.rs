@@ -10,7 +10,7 @@ use crate::intake::PutError;
 pub(crate) use aws_service::invalid_argument;
 
 /// The name of a delivery stream in error messages.
-pub(crate) const FIREHOSE: ResourceKind = ResourceKind("Firehose");
+pub(crate) const FIREHOSE: ResourceKind = aws_service::ResourceType::DELIVERY_STREAM.kind;
 
 /// An error message lists at most this many faults of a spec.
 const SPEC_ERRORS_MAX: usize = 10;

@@ -52,7 +52,7 @@ pub(crate) fn uncertain(service: &Declaration, error: &ChangeError) -> ApiError 
 }
 
 /// The type of a resource, with its name in error messages, such as `Stream`.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResourceKind(pub &'static str);
 
 impl ResourceKind {

@@ -38,6 +38,8 @@ mod operations;
 mod permission;
 mod reply;
 mod service;
+mod tagged;
+mod target;
 
 pub use authorize::authorize;
 pub use aws_protocol::{Declaration, OperationPath, RequestBody};
@@ -52,6 +54,8 @@ pub use reply::{Body, EventStream, IntoReply, MediaReply, Reply};
 pub use service::{
     Refresh, Request, Run, RunningOperation, Service, call, call_with_memory, check_permission,
 };
+pub use tagged::{ChangeTags, Tagged, TagsChanged};
+pub use target::ResourceTarget;
 
 /// For [`operations!`].
 #[doc(hidden)]

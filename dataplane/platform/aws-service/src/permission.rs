@@ -7,6 +7,7 @@ use auth::{Caller, Policy};
 use aws_protocol::ApiError;
 use model::StreamName;
 
+use crate::errors::ResourceKind;
 use crate::identity::Identity;
 
 /// The permission that an operation requires on its resource, in terms of Kubernetes RBAC.
@@ -108,13 +109,32 @@ pub struct ResourceType {
     pub service: &'static str,
     /// In ARNs, before the name, such as `stream`.
     pub prefix: &'static str,
+    /// True if ARNs end with the time of creation, so that a later resource of the same name has another ARN.
+    pub has_time_in_arn: bool,
+    pub kind: ResourceKind,
 }
 
 impl ResourceType {
-    pub const STREAM: ResourceType =
-        ResourceType { rbac: "streams", service: "kinesis", prefix: "stream" };
+    pub const STREAM: ResourceType = ResourceType::new("Stream", "streams", "kinesis", "stream");
     pub const DELIVERY_STREAM: ResourceType =
-        ResourceType { rbac: "deliverystreams", service: "firehose", prefix: "deliverystream" };
+        ResourceType::new("Firehose", "deliverystreams", "firehose", "deliverystream");
+
+    /// See the fields.
+    #[must_use]
+    pub const fn new(
+        kind: &'static str,
+        rbac: &'static str,
+        service: &'static str,
+        prefix: &'static str,
+    ) -> ResourceType {
+        ResourceType { rbac, service, prefix, has_time_in_arn: false, kind: ResourceKind(kind) }
+    }
+
+    /// The ARN with this text after the prefix.
+    #[must_use]
+    pub fn arn(self, identity: &Identity, name: impl std::fmt::Display) -> String {
+        identity.arn(self.service, format_args!("{}/{name}", self.prefix))
+    }
 }
 
 impl AdditionalPermission {
@@ -156,9 +176,7 @@ impl AdditionalPermission {
 
     /// The ARN of the resource, for error messages.
     pub(crate) fn arn(&self, identity: &Identity) -> String {
-        let ResourceType { service, prefix, .. } = self.resource_type;
-        let name = self.name.as_ref().map_or("*", StreamName::as_str);
-        identity.arn(service, format_args!("{prefix}/{name}"))
+        self.resource_type.arn(identity, self.name.as_ref().map_or("*", StreamName::as_str))
     }
 }
 

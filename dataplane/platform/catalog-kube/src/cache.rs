@@ -3,24 +3,21 @@
 mod refresh;
 
 use std::collections::{BTreeMap, HashMap};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::Duration;
 
 use catalog::{DataKey, Stored, Stream as CatalogStream};
 use futures_util::StreamExt;
-use k8s_openapi::NamespaceResourceScope;
 use kube::core::DeserializeGuard;
 use kube::runtime::WatchStreamExt;
 use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, Resource, ResourceExt};
 use model::{ShardId, StreamName};
+use resource_catalog::CatalogResource;
 use resources::Stream;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use self::refresh::Comparisons;
@@ -34,60 +31,11 @@ const API_SERVER_WAIT_MAX: Duration = Duration::from_secs(5);
 const COPY_PAUSE_MIN: Duration = Duration::from_millis(50);
 const COPY_PAUSE_FACTOR: u32 = 10;
 
-/// A custom resource that the catalog reads and writes.
-pub trait CatalogResource:
-    Resource<DynamicType = (), Scope = NamespaceResourceScope>
-    + Clone
-    + std::fmt::Debug
-    + Serialize
-    + DeserializeOwned
-    + Send
-    + Sync
-    + 'static
-{
-    /// The resource's representation in the catalog.
-    type Value: Stored + Clone + Send + Sync + 'static;
-
-    /// Converts the resource.
-    ///
-    /// # Errors
-    /// The reason why the resource is invalid and cannot be served.
-    fn to_catalog(&self) -> Result<Self::Value, String>;
-
-    /// The resource for a new entry in `namespace`.
-    fn new_in(namespace: &str, value: &Self::Value) -> Self;
-
-    /// The changes that turn this resource, which describes `current`, into one that describes `wanted`.
-    fn edit(&self, current: &Self::Value, wanted: &Self::Value) -> ResourceEdit<Self>;
-
-    /// True for an entry that is being deleted or has been deleted.
-    fn is_deleting(value: &Self::Value) -> bool;
-
-    /// The entry, marked as being deleted.
-    fn into_deleting(value: Self::Value) -> Self::Value;
-
-    /// True for a resource that belongs to another one, such as a delivery stream's stream. The AWS API hides it.
-    fn is_internal(&self) -> bool;
-}
-
-/// A changed resource, in two parts that are stored one after the other.
-pub struct ResourceEdit<K> {
-    /// The resource with its new status. It is stored first, because the spec may refer to it.
-    pub(crate) status: Option<K>,
-    /// The resource with its new spec or metadata.
-    pub(crate) rest: Option<K>,
-}
-
 /// An entry of the catalog and the resource that it was read from.
-pub(crate) struct Entry<K: CatalogResource> {
-    pub(crate) value: Arc<K::Value>,
-    pub(crate) resource: Arc<K>,
-}
-
-impl<K: CatalogResource> Clone for Entry<K> {
-    fn clone(&self) -> Entry<K> {
-        Entry { value: Arc::clone(&self.value), resource: Arc::clone(&self.resource) }
-    }
+#[derive(Clone)]
+pub struct Cached<K: CatalogResource> {
+    pub value: Arc<K::Entry>,
+    pub resource: Arc<K>,
 }
 
 /// A shard and the pod that serves it.
@@ -101,7 +49,7 @@ pub struct ShardPlacement {
     pub shard: ShardId,
 }
 
-type ByName<K> = BTreeMap<StreamName, Entry<K>>;
+type ByName<K> = BTreeMap<StreamName, Cached<K>>;
 
 /// All resources of one kind, in one namespace or in all namespaces.
 pub struct ResourceCache<K: CatalogResource> {
@@ -128,7 +76,7 @@ pub enum WatchError {
 }
 
 impl<K: CatalogResource> ResourceCache<K> {
-    /// Starts to watch the resources of `namespace`, or of all namespaces, and to write them to the file `copy`.
+    /// Starts to watch the resources of `namespace`, or of all namespaces, and to copy them to a file in `directory`.
     /// Returns once all resources have been read. With a copy from an earlier run, returns after at most
     /// five seconds.
     ///
@@ -136,15 +84,15 @@ impl<K: CatalogResource> ResourceCache<K> {
     /// See [`WatchError`].
     pub async fn start(
         client: Client,
-        namespace: Option<String>,
-        copy: Option<PathBuf>,
-    ) -> Result<(Arc<ResourceCache<K>>, JoinHandle<()>), WatchError> {
+        namespace: Option<&str>,
+        directory: Option<&Path>,
+    ) -> Result<Arc<ResourceCache<K>>, WatchError> {
         let cache = Arc::new(ResourceCache {
             client,
-            namespace,
+            namespace: namespace.map(str::to_owned),
             entries: RwLock::default(),
             changes: watch::Sender::new(0),
-            copy,
+            copy: directory.map(|directory| directory.join(format!("{}.json", K::STORE))),
             comparisons: Comparisons::default(),
         });
         let copied = match &cache.copy {
@@ -153,9 +101,8 @@ impl<K: CatalogResource> ResourceCache<K> {
         };
         let has_copy = copied.is_some();
         cache.replace_all(copied.unwrap_or_default());
-        let (ready, is_ready) = watch::channel(false);
-        let watching = tokio::spawn(Arc::clone(&cache).watch(ready));
-        let mut is_ready = is_ready;
+        let (ready, mut is_ready) = watch::channel(false);
+        tokio::spawn(Arc::clone(&cache).watch(ready));
         let ready = is_ready.wait_for(|ready| *ready);
         let wait = if has_copy { API_SERVER_WAIT_MAX } else { API_SERVER_WAIT_MAX * 12 };
         match tokio::time::timeout(wait, ready).await {
@@ -167,7 +114,7 @@ impl<K: CatalogResource> ResourceCache<K> {
             }
             Err(_) => return Err(WatchError::Unreachable),
         }
-        Ok((cache, watching))
+        Ok(cache)
     }
 
     pub(crate) fn read(&self) -> RwLockReadGuard<'_, HashMap<String, ByName<K>>> {
@@ -180,7 +127,7 @@ impl<K: CatalogResource> ResourceCache<K> {
 
     /// The entries of all namespaces.
     #[must_use]
-    pub fn all(&self) -> Vec<(String, Arc<K::Value>)> {
+    pub fn all(&self) -> Vec<(String, Arc<K::Entry>)> {
         let read = self.read();
         let entries = read.iter().flat_map(|(namespace, by_name)| {
             by_name.values().map(move |entry| (namespace.clone(), Arc::clone(&entry.value)))
@@ -188,12 +135,15 @@ impl<K: CatalogResource> ResourceCache<K> {
         entries.collect()
     }
 
-    /// The generations of the resources, by their names. For a cache of one namespace.
+    /// The entries whose resources match.
     #[must_use]
-    pub fn generations(&self) -> HashMap<String, i64> {
+    pub fn select(&self, matches: impl Fn(&K) -> bool) -> Vec<Cached<K>> {
         let read = self.read();
-        let resources = read.values().flat_map(BTreeMap::values).map(|entry| &entry.resource);
-        resources.filter_map(|it| Some((it.name_any(), it.meta().generation?))).collect()
+        read.values()
+            .flat_map(BTreeMap::values)
+            .filter(|it| matches(&it.resource))
+            .cloned()
+            .collect()
     }
 
     /// Notifies of every change.
@@ -210,7 +160,7 @@ impl<K: CatalogResource> ResourceCache<K> {
 
     /// Adds or replaces an entry, unless the cache has a newer version of the resource. Returns the newest version,
     /// or `None` if the resource is invalid or an older resource has its name in the AWS API.
-    pub(crate) fn insert(&self, resource: K) -> Option<Arc<K::Value>> {
+    pub(crate) fn insert(&self, resource: K) -> Option<Arc<K::Entry>> {
         let namespace = resource.namespace()?;
         let value = match resource.to_catalog() {
             Ok(value) => Arc::new(value),
@@ -233,18 +183,23 @@ impl<K: CatalogResource> ResourceCache<K> {
                 return None;
             }
         }
-        let entry = Entry { value: Arc::clone(&value), resource: Arc::new(resource) };
+        let entry = Cached { value: Arc::clone(&value), resource: Arc::new(resource) };
         by_name.insert(value.name().clone(), entry);
         drop(entries);
         self.changes.send_modify(|number| *number += 1);
         Some(value)
     }
 
-    /// The name of the resource whose name in the AWS API is `stream`.
+    /// The resource with this name in the AWS API.
     #[must_use]
-    pub fn resource_name(&self, namespace: &str, stream: &StreamName) -> Option<String> {
-        let read = self.read();
-        Some(read.get(namespace)?.get(stream)?.resource.name_any())
+    pub fn resource(&self, namespace: &str, name: &StreamName) -> Option<Arc<K>> {
+        Some(Arc::clone(&self.read().get(namespace)?.get(name)?.resource))
+    }
+
+    /// The name in Kubernetes of the resource with this name in the AWS API.
+    #[must_use]
+    pub fn resource_name(&self, namespace: &str, name: &StreamName) -> Option<String> {
+        Some(self.resource(namespace, name)?.name_any())
     }
 
     pub(crate) fn remove(&self, resource: &K) {
@@ -370,7 +325,7 @@ fn age(resource: &impl Resource) -> impl Ord {
     (metadata.creation_timestamp.as_ref().map(|time| time.0), metadata.uid.clone())
 }
 
-fn placements(namespace: &str, entry: &Entry<Stream>) -> Vec<ShardPlacement> {
+fn placements(namespace: &str, entry: &Cached<Stream>) -> Vec<ShardPlacement> {
     let Some(status) = &entry.resource.status else {
         return Vec::new();
     };

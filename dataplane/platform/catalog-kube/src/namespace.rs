@@ -1,24 +1,26 @@
 //! The catalog entries of one namespace. Each namespace is an AWS account.
 
+use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{Account, Catalog, Change, ChangeError, Entries, Stored};
 use either::Either;
-use kube::api::{DeleteParams, PostParams, Preconditions};
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::{Api, Error, ResourceExt};
 use model::StreamName;
+use resource_catalog::{CatalogResource, ResourceEdit};
 use resources::Stream;
 use tokio::sync::watch;
 
-use crate::cache::{CatalogResource, Entry, ResourceCache, ResourceEdit};
+use crate::cache::{Cached, ResourceCache};
 
 /// How long a request waits for a read past the cache.
 const REFRESH_MAX: Duration = Duration::from_secs(10);
 
-/// The resources of one kind in one namespace. Internal resources (see [`CatalogResource::is_internal`]) are hidden
-/// from reads, but can be changed.
+/// The resources of one kind in one namespace. Reads skip [hidden](CatalogResource::is_hidden) ones, but they can be changed.
 pub struct Namespace<K: CatalogResource> {
     cache: Arc<ResourceCache<K>>,
     namespace: Arc<str>,
@@ -26,28 +28,22 @@ pub struct Namespace<K: CatalogResource> {
 
 impl<K: CatalogResource> Namespace<K> {
     #[must_use]
-    pub fn new(cache: Arc<ResourceCache<K>>, namespace: &str) -> Namespace<K> {
-        Namespace { cache, namespace: namespace.into() }
-    }
-
-    pub(crate) fn namespace(&self) -> &str {
-        &self.namespace
-    }
-
-    pub(crate) fn client(&self) -> kube::Client {
-        self.cache.client.clone()
+    pub fn new(cache: &Arc<ResourceCache<K>>, namespace: &str) -> Namespace<K> {
+        Namespace { cache: Arc::clone(cache), namespace: namespace.into() }
     }
 
     fn api(&self) -> Api<K> {
         Api::namespaced(self.cache.client.clone(), &self.namespace)
     }
 
-    pub(crate) fn entry(&self, name: &StreamName) -> Option<Entry<K>> {
+    pub(crate) fn entry(&self, name: &StreamName) -> Option<Cached<K>> {
         self.cache.read().get(&*self.namespace)?.get(name).cloned()
     }
 
-    async fn store(&self, wanted: K::Value) -> Result<Arc<K::Value>, ChangeError> {
+    async fn store(&self, mut wanted: K::Entry) -> Result<Arc<K::Entry>, ChangeError> {
         let name = wanted.name().clone();
+        // The spec refers to the Secret, so the Secret is stored first.
+        self.store_secrets(&name, K::take_secrets(&mut wanted)).await?;
         let entry = self.entry(&name).ok_or_else(|| ChangeError::Missing(name.clone()))?;
         if entry.value.version() != wanted.version() {
             return Err(ChangeError::Conflict(name));
@@ -70,7 +66,7 @@ impl<K: CatalogResource> Namespace<K> {
         self.cache.insert(stored).ok_or(ChangeError::Missing(name))
     }
 
-    async fn delete(&self, entry: &Entry<K>) -> Result<Arc<K::Value>, ChangeError> {
+    async fn delete(&self, entry: &Cached<K>) -> Result<Arc<K::Entry>, ChangeError> {
         let (name, resource) = (entry.value.name(), &entry.resource);
         let params = DeleteParams {
             preconditions: Some(Preconditions {
@@ -87,29 +83,66 @@ impl<K: CatalogResource> Namespace<K> {
             }
             Either::Right(_) => {
                 self.cache.remove(resource);
-                Ok(Arc::new(K::into_deleting((*entry.value).clone())))
+                let mut deleted = (*entry.value).clone();
+                K::set_deleting(&mut deleted);
+                Ok(Arc::new(deleted))
             }
         }
+    }
+
+    /// Stores credentials from a request in a Secret, whose earlier entries remain. The resource owns the Secret, so Kubernetes
+    /// deletes both together.
+    async fn store_secrets(
+        &self,
+        name: &StreamName,
+        secrets: Option<(String, BTreeMap<String, String>)>,
+    ) -> Result<(), ChangeError> {
+        let Some((secret_name, secrets)) = secrets else { return Ok(()) };
+        let owner = self.entry(name).ok_or_else(|| ChangeError::Missing(name.clone()))?.resource;
+        let mut secret = Secret { string_data: Some(secrets), ..Secret::default() };
+        secret.metadata.name = Some(secret_name.clone());
+        secret.owner_references_mut().extend(owner.owner_ref(&()));
+        let api: Api<Secret> = Api::namespaced(self.cache.client.clone(), &self.namespace);
+        let existing = api.get_opt(&secret_name).await.map_err(|error| refused(name, error))?;
+        let is_foreign = existing.is_some_and(|existing| {
+            !existing.owner_references().iter().any(|of| Some(&of.uid) == owner.uid().as_ref())
+        });
+        if is_foreign {
+            return Err(ChangeError::Refused(format!(
+                "the credentials cannot be stored: Secret {secret_name} exists and does not belong to this {}; use SecretsManagerConfiguration instead",
+                K::kind(&())
+            )));
+        }
+        let params =
+            PatchParams { field_manager: write_params().field_manager, ..PatchParams::default() };
+        let patched = api.patch(&secret_name, &params, &Patch::Merge(&secret)).await;
+        match patched {
+            Err(Error::Api(status)) if status.code == 404 => {
+                api.create(&write_params(), &secret).await.map(drop)
+            }
+            patched => patched.map(drop),
+        }
+        .map_err(|error| refused(name, error))
     }
 }
 
 /// Names the gateway as the manager of the fields that it writes, so that a conflict tells users who changed them.
-pub(crate) fn write_params() -> PostParams {
+fn write_params() -> PostParams {
     PostParams { field_manager: Some("leat-gateway".to_owned()), ..PostParams::default() }
 }
 
-impl<K: CatalogResource> Entries<K::Value> for Namespace<K> {
-    fn get(&self, name: &StreamName) -> Option<Arc<K::Value>> {
-        self.entry(name).filter(|entry| !entry.resource.is_internal()).map(|entry| entry.value)
+impl<K: CatalogResource> Entries<K::Entry> for Namespace<K> {
+    fn get(&self, name: &StreamName) -> Option<Arc<K::Entry>> {
+        self.entry(name).filter(|entry| !entry.resource.is_hidden()).map(|entry| entry.value)
     }
 
-    fn list(&self, after: Option<&str>, limit: usize) -> Vec<Arc<K::Value>> {
+    fn list(&self, after: Option<&str>, limit: usize) -> Vec<Arc<K::Entry>> {
         let entries = self.cache.read();
         let Some(by_name) = entries.get(&*self.namespace) else {
             return Vec::new();
         };
-        let value = |(_, entry): (&StreamName, &Entry<K>)| {
-            (!entry.resource.is_internal()).then(|| Arc::clone(&entry.value))
+        let value = |(_, entry): (&StreamName, &Cached<K>)| {
+            (!entry.resource.is_hidden()).then(|| Arc::clone(&entry.value))
         };
         match after.map(str::parse::<StreamName>) {
             None => by_name.iter().filter_map(value).take(limit).collect(),
@@ -137,19 +170,32 @@ impl<K: CatalogResource> Entries<K::Value> for Namespace<K> {
         })
     }
 
-    fn create(&self, new: K::Value) -> Change<'_, Arc<K::Value>> {
+    fn create(&self, mut new: K::Entry) -> Change<'_, Arc<K::Entry>> {
         Box::pin(async move {
-            let name = new.name().clone();
+            let (name, secrets) = (new.name().clone(), K::take_secrets(&mut new));
             let resource = K::new_in(&self.namespace, &new);
-            match self.api().create(&write_params(), &resource).await {
-                Ok(stored) => self.cache.insert(stored).ok_or(ChangeError::Missing(name)),
-                Err(Error::Api(status)) if status.code == 409 => Err(ChangeError::Exists(name)),
-                Err(error) => Err(refused(&name, error)),
+            let created = match self.api().create(&write_params(), &resource).await {
+                Ok(stored) => {
+                    self.cache.insert(stored).ok_or(ChangeError::Missing(name.clone()))?
+                }
+                Err(Error::Api(status)) if status.code == 409 => {
+                    return Err(ChangeError::Exists(name));
+                }
+                Err(error) => return Err(refused(&name, error)),
+            };
+            let Err(error) = self.store_secrets(&name, secrets).await else { return Ok(created) };
+            // Without its credentials the resource could not work, and its name would be taken.
+            if let Err(error) = self.remove(name.clone(), created.version()).await {
+                tracing::warn!(
+                    kind = %K::kind(&()), %name, %error,
+                    "deleting a new resource whose credentials could not be stored failed, delete it by hand"
+                );
             }
+            Err(error)
         })
     }
 
-    fn replace(&self, changed: K::Value) -> Change<'_, Arc<K::Value>> {
+    fn replace(&self, changed: K::Entry) -> Change<'_, Arc<K::Entry>> {
         Box::pin(self.store(changed))
     }
 
@@ -176,7 +222,7 @@ impl Catalog for Namespace<Stream> {
     }
 }
 
-pub(crate) fn refused(name: &StreamName, error: Error) -> ChangeError {
+fn refused(name: &StreamName, error: Error) -> ChangeError {
     match error {
         Error::Api(status) if status.code == 409 => ChangeError::Conflict(name.clone()),
         Error::Api(status) if status.code == 404 => ChangeError::Missing(name.clone()),

@@ -1,16 +1,18 @@
-//! Delivery streams in a catalog. Their spec is the same as that of the resource, so that `kubectl apply` and a
-//! call of the AWS API have the same effect.
-
-mod file;
+//! Delivery streams in a catalog.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use catalog::{Entries, Store};
 use model::{StreamName, StreamUid, UnixMillis};
-use resource_rules::delivery::{DeliverySettings, SettingsHashes};
-use resource_rules::{SpecError, delivery_settings, names};
+use resource_rules::delivery::{DeliverySettings, SettingsHashes, destination_version};
+use resource_rules::{SpecError, delivery_settings, fixed_in_delivery_stream, names};
 use resources::delivery_stream::DeliveryStreamSpec;
+use serde::{Deserialize, Serialize};
+
+use crate::aws_only;
+use crate::file::stored;
+use crate::kind::{CatalogResource, Header, LocalResource, millis};
 
 /// The longest name of a delivery stream. It is half as long as the longest name of a stream.
 pub const NAME_CHARS_MAX: usize = 64;
@@ -18,7 +20,8 @@ pub const NAME_CHARS_MAX: usize = 64;
 const SECRET_SUFFIX: &str = "-delivery";
 
 /// A delivery stream: its spec and its state.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct DeliveryStream {
     /// The name, unique among delivery streams.
     pub name: StreamName,
@@ -27,8 +30,10 @@ pub struct DeliveryStream {
     pub uid: StreamUid,
     /// Increases with each stored change.
     pub version: u64,
+    #[serde(rename = "created_ms")]
     pub created: UnixMillis,
     /// The time of the last change, if there was one.
+    #[serde(rename = "updated_ms")]
     pub updated: Option<UnixMillis>,
     pub phase: DeliveryPhase,
     /// The desired configuration, which `resource-rules` has validated.
@@ -44,7 +49,8 @@ pub struct DeliveryStream {
 }
 
 /// The state of a delivery stream, as in AWS's DeliveryStreamStatus.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum DeliveryPhase {
     /// The stream for the producers' records is being created.
     Creating,
@@ -111,6 +117,95 @@ pub type DeliveryCatalog = dyn Entries<DeliveryStream>;
 
 /// The catalog of a single process.
 pub type LocalDeliveryCatalog = Store<DeliveryStream>;
+
+stored!(DeliveryStream);
+
+impl CatalogResource for resources::DeliveryStream {
+    type Entry = DeliveryStream;
+    const STORE: &'static str = "delivery-streams";
+
+    fn to_entry(&self, header: Header) -> Result<DeliveryStream, String> {
+        let status = self.status.as_ref();
+        Ok(DeliveryStream {
+            updated: status.and_then(|status| status.destination_changed.as_ref()).map(millis),
+            phase: match status.and_then(|status| status.phase.as_deref()) {
+                _ if self.metadata.deletion_timestamp.is_some() => DeliveryPhase::Deleting,
+                Some("ACTIVE") => DeliveryPhase::Active,
+                _ => DeliveryPhase::Creating,
+            },
+            destination_version: destination_version(self),
+            aws_only: aws_only::read(self),
+            ..self.new_entry(header)
+        })
+    }
+
+    fn with_spec_of(name: &str, entry: &DeliveryStream) -> Self {
+        Self::new(name, entry.spec.clone())
+    }
+
+    fn write(&mut self, entry: &DeliveryStream) {
+        self.spec.clone_from(&entry.spec);
+        aws_only::write(self, &entry.aws_only);
+    }
+
+    fn aws_name(&self) -> String {
+        self.delivery_stream_name().to_owned()
+    }
+
+    fn set_aws_name(&mut self, name: String) {
+        self.spec.delivery_stream_name = Some(name);
+    }
+
+    fn is_deleting(entry: &DeliveryStream) -> bool {
+        entry.phase == DeliveryPhase::Deleting
+    }
+
+    fn set_deleting(entry: &mut DeliveryStream) {
+        entry.phase = DeliveryPhase::Deleting;
+    }
+
+    fn is_hidden(&self) -> bool {
+        false
+    }
+
+    fn take_secrets(entry: &mut DeliveryStream) -> Option<(String, BTreeMap<String, String>)> {
+        let secrets = std::mem::take(&mut entry.secrets);
+        (!secrets.is_empty()).then(|| (DeliveryStream::secret_name(&entry.name), secrets))
+    }
+}
+
+impl LocalResource for resources::DeliveryStream {
+    fn new_entry(&self, Header { name, uid, version, created }: Header) -> DeliveryStream {
+        DeliveryStream {
+            name,
+            uid,
+            version,
+            created,
+            updated: None,
+            phase: DeliveryPhase::Creating,
+            spec: self.spec.clone(),
+            destination_version: 1,
+            secrets: BTreeMap::new(),
+            aws_only: BTreeMap::new(),
+        }
+    }
+
+    fn configure(&self, entry: &mut DeliveryStream, now: UnixMillis) -> Result<(), String> {
+        let mut wanted = self.spec.clone();
+        if wanted.tags.is_empty() {
+            wanted.tags.clone_from(&entry.spec.tags);
+        }
+        if entry.spec == wanted {
+            return Ok(());
+        }
+        if let Some(what) = fixed_in_delivery_stream(&entry.spec, &wanted) {
+            return Err(what.to_string());
+        }
+        (entry.spec, entry.updated) = (wanted, Some(now));
+        entry.destination_version += 1;
+        Ok(())
+    }
+}
 
 #[cfg(test)]
 mod tests {

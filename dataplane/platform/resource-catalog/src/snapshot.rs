@@ -4,6 +4,8 @@ use catalog::{Entries, Stored};
 use model::StreamName;
 use resources::AnalyticsSnapshot;
 
+use crate::kind::{CatalogResource, Header};
+
 /// A savepoint of Apache Flink that belongs to no application.
 #[derive(Clone, Debug)]
 pub struct EnhancedSnapshot {
@@ -44,5 +46,38 @@ impl Stored for EnhancedSnapshot {
 
     fn decode(bytes: &[u8]) -> Result<EnhancedSnapshot, String> {
         serde_json::from_slice::<AnalyticsSnapshot>(bytes).map_err(|it| it.to_string())?.try_into()
+    }
+}
+
+impl CatalogResource for AnalyticsSnapshot {
+    type Entry = EnhancedSnapshot;
+    const STORE: &'static str = "snapshots";
+
+    fn to_entry(&self, header: Header) -> Result<EnhancedSnapshot, String> {
+        Ok(EnhancedSnapshot { name: header.name, resource: self.clone() })
+    }
+
+    fn with_spec_of(name: &str, entry: &EnhancedSnapshot) -> AnalyticsSnapshot {
+        AnalyticsSnapshot::new(name, entry.resource.spec.clone())
+    }
+
+    fn write(&mut self, entry: &EnhancedSnapshot) {
+        self.spec.clone_from(&entry.resource.spec);
+    }
+
+    fn aws_name(&self) -> String {
+        self.snapshot_name().to_owned()
+    }
+
+    fn set_aws_name(&mut self, name: String) {
+        self.spec.snapshot_name = Some(name);
+    }
+
+    fn is_deleting(entry: &EnhancedSnapshot) -> bool {
+        entry.resource.metadata.deletion_timestamp.is_some()
+    }
+
+    fn is_hidden(&self) -> bool {
+        false
     }
 }

@@ -1,7 +1,4 @@
-//! Video streams and signaling channels in a catalog. The spec of a video stream is the same as that of the resource, so that
-//! `kubectl apply` and a call of the AWS API have the same effect.
-
-mod file;
+//! Video streams in a catalog.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,9 +6,17 @@ use std::fmt;
 use catalog::{Entries, Store};
 use model::{StreamName, StreamUid, UnixMillis};
 use resources::video_stream::VideoStreamSpec;
+use serde::{Deserialize, Serialize};
+
+use crate::aws_only;
+use crate::file::stored;
+use crate::kind::{CatalogResource, Header, LocalResource};
+
+const DEVICE_NAME: &str = "DeviceName";
 
 /// A video stream: its spec and its state.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct VideoStream {
     /// The name, unique among video streams.
     pub name: StreamName,
@@ -20,6 +25,7 @@ pub struct VideoStream {
     pub version: u64,
     /// The version in the AWS API. Tags leave it alone.
     pub revision: u64,
+    #[serde(rename = "created_ms")]
     pub created: UnixMillis,
     /// The desired configuration, which `resource-rules` has validated.
     pub spec: VideoStreamSpec,
@@ -30,7 +36,7 @@ pub struct VideoStream {
 }
 
 /// The key that signs the session tokens of a video stream. A new key ends all sessions. `Debug` does not show it.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionKey(pub [u64; 4]);
 
 impl fmt::Debug for SessionKey {
@@ -78,27 +84,57 @@ pub type VideoCatalog = dyn Entries<VideoStream>;
 /// The catalog of a single process.
 pub type LocalVideoCatalog = Store<VideoStream>;
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+stored!(VideoStream, "revision");
 
-    #[tokio::test]
-    async fn video_streams_are_read_as_they_were_stored() {
-        let directory = tempfile::tempdir().unwrap();
-        let catalog = LocalVideoCatalog::open(directory.path()).unwrap();
-        let created = VideoStream {
-            name: "gate".parse().unwrap(),
-            uid: StreamUid(7),
-            version: 0,
-            revision: 5,
-            created: UnixMillis(1_700_000_000_000),
-            spec: serde_json::from_str(r#"{"retentionHours": 24}"#).unwrap(),
-            tags: BTreeMap::from([("site".to_owned(), "north".to_owned())]),
-            device_name: Some("camera".to_owned()),
-            session_key: SessionKey([1, 2, 3, u64::MAX]),
-        };
-        let stored = catalog.create(created).await.unwrap();
-        let again = LocalVideoCatalog::open(directory.path()).unwrap();
-        assert_eq!(again.get(&stored.name), Some(stored));
+impl CatalogResource for resources::VideoStream {
+    type Entry = VideoStream;
+    const STORE: &'static str = "video-streams";
+    const NAME_MEMBER: &'static str = "StreamName";
+
+    fn to_entry(&self, header: Header) -> Result<VideoStream, String> {
+        Ok(VideoStream {
+            revision: aws_only::revision(self),
+            tags: aws_only::tags(self),
+            device_name: aws_only::read(self).remove(DEVICE_NAME),
+            // Gateways derive it from the master keys, because many users may read the resource.
+            session_key: SessionKey([0; 4]),
+            ..self.new_entry(header)
+        })
+    }
+
+    fn with_spec_of(name: &str, entry: &VideoStream) -> Self {
+        Self::new(name, entry.spec.clone())
+    }
+
+    fn write(&mut self, entry: &VideoStream) {
+        match self.spec == entry.spec {
+            true => aws_only::raise_revision(self, entry.revision),
+            false => self.spec.clone_from(&entry.spec),
+        }
+        aws_only::set_tags(self, &entry.tags);
+        aws_only::set(self, DEVICE_NAME, entry.device_name.clone());
+    }
+}
+
+impl LocalResource for resources::VideoStream {
+    fn new_entry(&self, Header { name, uid, version, created }: Header) -> VideoStream {
+        VideoStream {
+            name,
+            uid,
+            version,
+            revision: 1,
+            created,
+            spec: self.spec.clone(),
+            tags: BTreeMap::new(),
+            device_name: None,
+            session_key: SessionKey(rand::random()),
+        }
+    }
+
+    fn configure(&self, entry: &mut VideoStream, _: UnixMillis) -> Result<(), String> {
+        if entry.spec != self.spec {
+            (entry.spec, entry.revision) = (self.spec.clone(), entry.revision + 1);
+        }
+        Ok(())
     }
 }

@@ -3,17 +3,12 @@
 use std::borrow::Cow;
 
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
-use resources::{
-    API_VERSION, AnalyticsApp, AnalyticsSnapshot, DeliveryStream, SignalingChannel, Stream,
-    VideoStream,
-};
+use kube_core::ObjectMeta;
+use resources::API_VERSION;
 use serde::{Deserialize, Serialize};
 use serde_yaml::Value;
 
-use crate::validate::{
-    SpecError, validate, validate_analytics_app, validate_analytics_snapshot,
-    validate_delivery_stream, validate_signaling_channel, validate_video_stream,
-};
+use crate::validate::{self, SpecError};
 use document::{Document, Fault, documents};
 
 mod document;
@@ -49,8 +44,8 @@ pub enum ManifestError {
     /// The document is a resource of an unsupported API version or kind.
     #[error(
         "line {line}: {api_version} {kind} is not supported by this version; supported: \
-         {API_VERSION} Stream, DeliveryStream, AnalyticsApp, AnalyticsSnapshot, VideoStream, \
-         SignalingChannel, and v1 Secret and ConfigMap"
+         {API_VERSION} {}, and v1 Secret and ConfigMap",
+        KINDS.join(", ")
     )]
     Unknown { line: usize, api_version: String, kind: String },
 }
@@ -66,19 +61,62 @@ impl ManifestError {
     }
 }
 
-/// A resource in a manifest file.
-#[derive(Clone, Debug)]
-pub enum Manifest {
-    Stream(Box<Stream>),
-    DeliveryStream(Box<DeliveryStream>),
-    AnalyticsApp(Box<AnalyticsApp>),
-    AnalyticsSnapshot(Box<AnalyticsSnapshot>),
-    VideoStream(Box<VideoStream>),
-    SignalingChannel(Box<SignalingChannel>),
-    /// Credentials and keys that other resources refer to.
-    Secret(Box<Secret>),
-    /// Files that other resources refer to, such as reference tables.
-    ConfigMap(Box<ConfigMap>),
+/// Defines [`Manifest`] for these kinds, each with the function that validates it.
+macro_rules! manifests {
+    ($($kind:ident: $validate:path,)*) => {
+        const KINDS: &[&str] = &[$(stringify!($kind)),*];
+
+        /// A resource in a manifest file.
+        #[derive(Clone, Debug, Serialize)]
+        #[serde(untagged)]
+        pub enum Manifest {
+            $($kind(Box<resources::$kind>),)*
+            /// Credentials and keys that other resources refer to.
+            Secret(Box<Secret>),
+            /// Files that other resources refer to, such as reference tables.
+            ConfigMap(Box<ConfigMap>),
+        }
+
+        impl Manifest {
+            /// `None` for an unknown kind.
+            fn read(document: &Document<'_>, of: &TypeMeta) -> Option<Result<Manifest, Fault>> {
+                Some(match (of.api_version.as_str(), of.kind.as_str()) {
+                    $((API_VERSION, stringify!($kind)) => document.read().map(Manifest::$kind),)*
+                    ("v1", "Secret") => document.read().map(Manifest::Secret),
+                    ("v1", "ConfigMap") => document.read().map(Manifest::ConfigMap),
+                    _ => return None,
+                })
+            }
+
+            fn kind_and_metadata(&self) -> (&'static str, &ObjectMeta) {
+                match self {
+                    $(Manifest::$kind(resource) => (stringify!($kind), &resource.metadata),)*
+                    Manifest::Secret(secret) => ("Secret", &secret.metadata),
+                    Manifest::ConfigMap(config_map) => ("ConfigMap", &config_map.metadata),
+                }
+            }
+
+            /// Validates the resource.
+            ///
+            /// # Errors
+            /// All errors in the resource.
+            pub fn validate(&self) -> Result<(), Vec<SpecError>> {
+                match self {
+                    $(Manifest::$kind(resource) => $validate(&**resource).map(drop),)*
+                    Manifest::Secret(_) | Manifest::ConfigMap(_) => Ok(()),
+                }
+            }
+        }
+    };
+}
+
+manifests! {
+    Stream: validate::validate,
+    DeliveryStream: validate::validate_delivery_stream,
+    AnalyticsApp: validate::validate_analytics_app,
+    AnalyticsSnapshot: validate::validate_analytics_snapshot,
+    VideoStream: validate::validate_video_stream,
+    SignalingChannel: validate::validate_by_schema,
 }
 
 impl Manifest {
@@ -101,49 +139,14 @@ impl Manifest {
 
     /// The kind in lower case, as `kubectl` writes it before a name.
     #[must_use]
-    pub fn kind(&self) -> &'static str {
-        match self {
-            Manifest::Stream(_) => "stream",
-            Manifest::DeliveryStream(_) => "deliverystream",
-            Manifest::AnalyticsApp(_) => "analyticsapp",
-            Manifest::AnalyticsSnapshot(_) => "analyticssnapshot",
-            Manifest::VideoStream(_) => "videostream",
-            Manifest::SignalingChannel(_) => "signalingchannel",
-            Manifest::Secret(_) => "secret",
-            Manifest::ConfigMap(_) => "configmap",
-        }
+    pub fn kind(&self) -> String {
+        self.kind_and_metadata().0.to_lowercase()
     }
 
     /// The name of the resource; empty if it has none.
     #[must_use]
     pub fn name(&self) -> &str {
-        let metadata = match self {
-            Manifest::Stream(stream) => &stream.metadata,
-            Manifest::DeliveryStream(stream) => &stream.metadata,
-            Manifest::AnalyticsApp(app) => &app.metadata,
-            Manifest::AnalyticsSnapshot(snapshot) => &snapshot.metadata,
-            Manifest::VideoStream(stream) => &stream.metadata,
-            Manifest::SignalingChannel(channel) => &channel.metadata,
-            Manifest::Secret(secret) => &secret.metadata,
-            Manifest::ConfigMap(config_map) => &config_map.metadata,
-        };
-        metadata.name.as_deref().unwrap_or_default()
-    }
-
-    /// Validates the resource.
-    ///
-    /// # Errors
-    /// All errors in the resource.
-    pub fn validate(&self) -> Result<(), Vec<SpecError>> {
-        match self {
-            Manifest::Stream(stream) => validate(stream).map(drop),
-            Manifest::DeliveryStream(stream) => validate_delivery_stream(stream).map(drop),
-            Manifest::AnalyticsApp(app) => validate_analytics_app(app),
-            Manifest::AnalyticsSnapshot(snapshot) => validate_analytics_snapshot(snapshot),
-            Manifest::VideoStream(stream) => validate_video_stream(stream),
-            Manifest::SignalingChannel(channel) => validate_signaling_channel(channel),
-            Manifest::Secret(_) | Manifest::ConfigMap(_) => Ok(()),
-        }
+        self.kind_and_metadata().1.name.as_deref().unwrap_or_default()
     }
 }
 
@@ -195,20 +198,10 @@ fn parse_document(document: &Document<'_>) -> Result<Manifest, ManifestError> {
         let resource = resource(&document.value);
         ManifestError::Malformed { line, resource, what }
     };
-    let TypeMeta { api_version, kind } = document.read().map_err(malformed)?;
-    let manifest = match (api_version.as_str(), kind.as_str()) {
-        (API_VERSION, "Stream") => document.read().map(Manifest::Stream),
-        (API_VERSION, "DeliveryStream") => document.read().map(Manifest::DeliveryStream),
-        (API_VERSION, "AnalyticsApp") => document.read().map(Manifest::AnalyticsApp),
-        (API_VERSION, "AnalyticsSnapshot") => document.read().map(Manifest::AnalyticsSnapshot),
-        (API_VERSION, "VideoStream") => document.read().map(Manifest::VideoStream),
-        (API_VERSION, "SignalingChannel") => document.read().map(Manifest::SignalingChannel),
-        ("v1", "Secret") => document.read().map(Manifest::Secret),
-        ("v1", "ConfigMap") => document.read().map(Manifest::ConfigMap),
-        _ => {
-            let line = document.line_of("kind");
-            return Err(ManifestError::Unknown { line, api_version, kind });
-        }
+    let type_meta = document.read().map_err(malformed)?;
+    let Some(manifest) = Manifest::read(document, &type_meta) else {
+        let TypeMeta { api_version, kind } = type_meta;
+        return Err(ManifestError::Unknown { line: document.line_of("kind"), api_version, kind });
     };
     manifest.map_err(malformed)
 }
@@ -343,7 +336,7 @@ mod tests {
 
     /// Validates the manifests on the pages in a folder of the manual. Returns the kinds in each
     /// YAML block.
-    fn check_pages(folder: &str) -> Vec<BTreeSet<&'static str>> {
+    fn check_pages(folder: &str) -> Vec<BTreeSet<String>> {
         let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs");
         let entries = std::fs::read_dir(format!("{manual}/{folder}")).unwrap();
         let pages = entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_file());
@@ -398,6 +391,7 @@ mod tests {
                 kinds.insert(manifest.kind());
             }
         }
-        assert_eq!(kinds.len(), 5, "an example of each kind: {kinds:?}");
+        // A snapshot needs an application that runs.
+        assert_eq!(kinds.len(), KINDS.len() - 1, "an example of each other kind: {kinds:?}");
     }
 }

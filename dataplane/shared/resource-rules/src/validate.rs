@@ -7,7 +7,6 @@ mod delivery_stream;
 mod destination;
 mod prefix;
 mod refusals;
-mod signaling_channel;
 mod video_stream;
 
 use std::borrow::Cow;
@@ -21,8 +20,8 @@ use resources::{DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, St
 
 pub use analytics_app::validate_analytics_app;
 pub use analytics_snapshot::validate_analytics_snapshot;
+pub use bounds::validate_by_schema;
 pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_delivery_stream};
-pub use signaling_channel::validate_signaling_channel;
 pub use video_stream::validate_video_stream;
 
 use refusals::Refusals;

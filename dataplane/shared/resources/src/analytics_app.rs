@@ -3,6 +3,7 @@
 mod flink;
 mod flink_status;
 mod sql;
+mod status;
 
 use std::collections::BTreeMap;
 
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use flink::*;
 pub use flink_status::*;
 pub use sql::*;
+pub use status::ApplicationStatus;
 
 use crate::pods::{AwsCredentials, PodSettings, VolumeSettings};
 use crate::schemas;

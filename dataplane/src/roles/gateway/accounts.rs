@@ -5,33 +5,27 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::Authorizer;
-use catalog_kube::{
-    ApplicationNamespace, ChannelNamespace, DeliveryNamespace, DeliveryStreams, NamespaceCatalog,
-    SignalingChannels, SnapshotNamespace, SourceStreams, Streams, VideoStreams,
-};
+use catalog_kube::{HiddenStreams, Namespace};
+use resource_catalog::Application;
 use resource_rules::names::account_id;
-use video_api::{ChannelConnector, SignalingOptions, TurnServer, VideoOptions, VideoService};
+use resources::AnalyticsApp;
+use video_api::{ChannelConnector, TurnServer, VideoService};
 
 use super::access_reviews::{AccessReviews, FindResource};
 use crate::accounts::Accounts;
 use crate::cluster::secrets;
+use crate::kinds::Caches;
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
-use crate::services::{Account, AccountApplications, Services, Shared, video};
+use crate::services::{Account, AccountApplications, AccountVideo, Services, Shared, video};
 
 /// The parts of [`Namespaces`].
 pub(super) struct AccountsOptions {
-    pub(super) streams: Arc<Streams>,
-    pub(super) deliveries: Arc<DeliveryStreams>,
-    pub(super) videos: Arc<VideoStreams>,
+    pub(super) caches: Arc<Caches>,
     /// The URL that GetDataEndpoint returns.
     pub(super) video_endpoint: String,
-    pub(super) channels: Arc<SignalingChannels>,
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
-    pub(super) applications: Arc<catalog_kube::Applications>,
-    pub(super) snapshots: Arc<catalog_kube::Snapshots>,
     pub(super) dashboards: crate::server::Dashboards,
     pub(super) shared: Shared,
     pub(super) client: kube::Client,
@@ -72,7 +66,7 @@ impl Namespaces {
             return Some(namespace.clone());
         }
         drop(users);
-        let namespaces = self.options.streams.namespaces().into_iter();
+        let namespaces = self.options.caches.streams.namespaces().into_iter();
         // Two namespaces can have the same account id. `min` always selects the same one.
         namespaces.filter(|namespace| account_id(namespace) == account).min()
     }
@@ -89,126 +83,82 @@ impl Namespaces {
     }
 
     fn build(&self, account: &str, namespace: &str) -> Services {
-        let AccountsOptions { shared, client, .. } = &self.options;
-        let streams = || Arc::clone(&self.options.streams);
-        let deliveries = || Arc::clone(&self.options.deliveries);
-        let find = self.find_resource(namespace);
-        let reviews = AccessReviews::new(client.clone(), find, namespace);
-        let authorizer: Arc<dyn Authorizer> = Arc::new(reviews);
-        let catalog = NamespaceCatalog::new(streams(), namespace);
-        let sources = SourceStreams::new(streams(), deliveries(), namespace);
-        let (errors, of) = (deliveries(), namespace.to_owned());
-        let own_streams = shared.streams(account, Arc::new(catalog), Some(authorizer));
-        let (keys, session_keys) = (Arc::clone(&shared.keys), Arc::clone(&shared.keys));
-        let (own, url) = (namespace.to_owned(), self.options.video_endpoint.clone());
+        let AccountsOptions { caches, shared, client, .. } = &self.options;
+        let (all, own) = (Arc::clone(caches), namespace.to_owned());
+        let find: FindResource =
+            Box::new(move |plural, name| all.resource_name(plural, &own, name));
+        let authorizer = Arc::new(AccessReviews::new(client.clone(), find, namespace));
+        let streams = Arc::new(Namespace::new(&caches.streams, namespace));
+        let sources = Arc::new(HiddenStreams::of_deliveries(
+            &caches.streams,
+            &caches.delivery_streams,
+            namespace,
+        ));
+        let samples = SampleReader {
+            streams: streams.clone(),
+            sources: sources.clone(),
+            shards: shared.shards.clone(),
+            stores: None,
+        };
+        let (deliveries, own) = (Arc::clone(&caches.delivery_streams), namespace.to_owned());
         let account = Account {
             id: account.to_owned(),
+            streams: shared.streams(account, streams, Some(authorizer)),
             // Firehose checks permissions before it stores records there.
-            sources: shared.streams(account, Arc::new(sources), None),
-            delivery_streams: Arc::new(DeliveryNamespace::new(deliveries(), namespace)),
+            sources: shared.streams(account, sources, None),
+            catalogs: caches.catalogs(namespace),
             delivery_errors: DeliveryErrors::default(),
-            delivery_error: Arc::new(move |stream| errors.last_error(&of, &stream.name)),
-            applications: self.applications(namespace),
-            video: VideoService::new(VideoOptions {
-                store: video::of_namespace(
-                    shared,
-                    (&self.options.streams, &self.options.videos),
-                    namespace,
-                    secrets::buckets(client.clone(), namespace, &shared.region),
-                ),
-                identity: shared.identity(account),
-                endpoint: Arc::new(move || url.clone()),
-                session_key: Arc::new(move |stream| {
-                    video::session_key(&session_keys, &own, stream)
-                }),
-                has_key: Arc::new(move |id: &str| keys.contains(id)),
-                authorizer: Some(own_streams.authorizer_with_policies()),
-            })
-            .with_signaling(SignalingOptions {
-                channels: Arc::new(ChannelNamespace::new(
-                    Arc::clone(&self.options.channels),
-                    namespace,
-                )),
-                connector: Arc::clone(&self.options.connector),
-                turn: self.options.turn.clone(),
+            delivery_error: Arc::new(move |stream| {
+                let resource = deliveries.resource(&own, &stream.name)?;
+                resource.status.as_ref()?.pods.iter().find_map(|pod| pod.last_error.clone())
             }),
-            streams: own_streams,
+            applications: self.applications(namespace, samples),
+            video: self.video_parts(namespace),
         };
         Services::new(shared, &account)
     }
 
-    /// Finds the name of a Kubernetes resource by its type and its name in the AWS API.
-    fn find_resource(&self, namespace: &str) -> FindResource {
-        let (streams, deliveries) =
-            (Arc::clone(&self.options.streams), Arc::clone(&self.options.deliveries));
-        let applications = Arc::clone(&self.options.applications);
-        let snapshots = Arc::clone(&self.options.snapshots);
-        let videos = Arc::clone(&self.options.videos);
-        let channels = Arc::clone(&self.options.channels);
-        let namespace = namespace.to_owned();
-        Box::new(move |kind, name| match kind {
-            "streams" => streams.resource_name(&namespace, name),
-            "videostreams" => videos.resource_name(&namespace, name),
-            "signalingchannels" => channels.resource_name(&namespace, name),
-            "analyticsapps" => applications.resource_name(&namespace, name),
-            "analyticssnapshots" => snapshots.resource_name(&namespace, name),
-            _ => deliveries.resource_name(&namespace, name),
-        })
+    fn video_parts(&self, namespace: &str) -> AccountVideo {
+        let AccountsOptions { caches, shared, client, .. } = &self.options;
+        let buckets = secrets::buckets(client.clone(), namespace, &shared.region);
+        let (keys, own) = (Arc::clone(&shared.keys), namespace.to_owned());
+        let url = self.options.video_endpoint.clone();
+        AccountVideo {
+            store: video::of_namespace(
+                shared,
+                (&caches.streams, &caches.video_streams),
+                namespace,
+                buckets,
+            ),
+            endpoint: Arc::new(move || url.clone()),
+            session_key: Arc::new(move |stream| video::session_key(&keys, &own, stream)),
+            connector: Arc::clone(&self.options.connector),
+            turn: self.options.turn.clone(),
+        }
     }
 
-    fn applications(&self, namespace: &str) -> AccountApplications {
-        let AccountsOptions { streams, deliveries, applications, shared, .. } = &self.options;
-        let sources = SourceStreams::new(Arc::clone(streams), Arc::clone(deliveries), namespace);
-        let (cache, of) = (Arc::clone(applications), namespace.to_owned());
-        let (flink_cache, flink_of) = (Arc::clone(&cache), of.clone());
+    fn applications(&self, namespace: &str, samples: SampleReader) -> AccountApplications {
+        let caches = &self.options.caches;
+        let resource = || {
+            let (cache, own) = (Arc::clone(&caches.applications), namespace.to_owned());
+            move |application: &Application| cache.resource(&own, &application.name)
+        };
+        let (status, error, snapshots, flink) = (resource(), resource(), resource(), resource());
+        let progress = |app: Arc<AnalyticsApp>| app.status.as_ref()?.progress.clone();
         AccountApplications {
-            catalog: Arc::new(ApplicationNamespace::new(Arc::clone(applications), namespace)),
-            status: Arc::new(move |application| {
-                let phase = cache.phase(&of, &application.name);
-                match (application.should_run(), phase.as_deref()) {
-                    _ if application.is_deleting => "DELETING",
-                    (true, Some("RUNNING")) if cache.has_new_version(&of, &application.name) => {
-                        "UPDATING"
-                    }
-                    (true, Some("RUNNING")) => "RUNNING",
-                    (true, Some("UPDATING")) => "UPDATING",
-                    (true, Some("ROLLING_BACK")) => "ROLLING_BACK",
-                    (true, Some("AUTOSCALING")) => "AUTOSCALING",
-                    (true, _) if cache.has_ended(&of, &application.name) => "READY",
-                    (true, _) => "STARTING",
-                    (false, Some("FORCE_STOPPING")) => "FORCE_STOPPING",
-                    (false, Some("READY") | None) => "READY",
-                    (false, _) => "STOPPING",
-                }
+            status: Arc::new(move |it| it.status_in_cluster(status(it).as_deref())),
+            error: Arc::new(move |it| error(it).and_then(progress)?.last_error),
+            snapshots: Arc::new(move |it| {
+                snapshots(it).and_then(progress).unwrap_or_default().snapshots
             }),
-            dashboard: Some(
-                self.options.dashboards.clone().links(Arc::clone(applications), namespace),
-            ),
-            error: {
-                let (cache, namespace) = (Arc::clone(applications), namespace.to_owned());
-                Arc::new(move |application| {
-                    cache.sql_progress(&namespace, &application.name)?.last_error
-                })
-            },
-            snapshots: {
-                let (cache, namespace) = (Arc::clone(applications), namespace.to_owned());
-                Arc::new(move |application| {
-                    cache.sql_progress(&namespace, &application.name).unwrap_or_default().snapshots
-                })
-            },
-            flink: Some(Arc::new(move |application| {
-                flink_cache.flink_state(&flink_of, &application.name).unwrap_or_default()
+            flink: Some(Arc::new(move |it| {
+                flink(it).and_then(|app| app.status.as_ref()?.flink.clone()).unwrap_or_default()
             })),
-            enhanced_snapshots: Some(Arc::new(SnapshotNamespace::new(
-                Arc::clone(&self.options.snapshots),
-                namespace,
-            ))),
-            samples: Arc::new(SampleReader {
-                streams: Arc::new(NamespaceCatalog::new(Arc::clone(streams), namespace)),
-                sources: Arc::new(sources),
-                shards: shared.shards.clone(),
-                stores: None,
-            }),
+            enhanced_snapshots: Some(Arc::new(Namespace::new(&caches.snapshots, namespace))),
+            dashboard: Some(
+                self.options.dashboards.clone().links(Arc::clone(&caches.applications), namespace),
+            ),
+            samples: Arc::new(samples),
         }
     }
 }

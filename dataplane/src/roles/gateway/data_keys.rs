@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{ChangeError, Entries, Stream};
-use catalog_kube::{NamespaceCatalog, Streams};
+use catalog_kube::{Namespace, Streams};
 use encryption::MasterKeys;
 use model::StreamUid;
 
@@ -22,7 +22,7 @@ pub(super) fn start(streams: Arc<Streams>, keys: Arc<MasterKeys>) {
         loop {
             let logged = std::mem::take(&mut errors);
             for (namespace, stream, key_id) in streams.without_data_key() {
-                let catalog = NamespaceCatalog::new(Arc::clone(&streams), &namespace);
+                let catalog = Namespace::new(&streams, &namespace);
                 match add_key(&catalog, &keys, &stream, &key_id).await {
                     // Another gateway has already created the key, or the operator has changed the stream.
                     Ok(()) | Err(Failed::Change(ChangeError::Conflict(_))) => {}
@@ -56,7 +56,7 @@ enum Failed {
 }
 
 async fn add_key(
-    catalog: &NamespaceCatalog,
+    catalog: &Namespace<resources::Stream>,
     keys: &MasterKeys,
     stream: &Stream,
     key_id: &str,

@@ -4,17 +4,18 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use aws_service::Identity;
-use catalog_kube::SignalingChannels;
+use catalog_kube::ResourceCache;
 use resource_rules::names::account_id;
+use resources::SignalingChannel;
 use video_api::{SignalingRooms, channel_arn};
 
 /// Starts a background task that disconnects the clients of deleted channels.
 pub(super) fn disconnect_deleted(
-    channels: Arc<SignalingChannels>,
+    channels: Arc<ResourceCache<SignalingChannel>>,
     rooms: SignalingRooms,
     region: String,
 ) {
-    let list = move |channels: &SignalingChannels| -> HashSet<String> {
+    let list = move |channels: &ResourceCache<SignalingChannel>| -> HashSet<String> {
         let arn = |(namespace, channel): (String, Arc<_>)| {
             let identity = Identity { region: region.clone(), account: account_id(&namespace) };
             channel_arn(&identity, &channel)

@@ -6,11 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use analytics_runner::{AppFiles, Applications, ProgressReports, ReferenceTables, TableData};
-use catalog::{ChangeError, Entries};
 use connectors::Stores;
-use model::{Clock, StreamName, StreamUid, SystemClock};
-use resource_catalog::{Application, ApplicationCatalog, LocalApplicationCatalog};
-use resource_rules::{SpecError, application_version_hash, validate_analytics_app};
+use resource_catalog::ApplicationCatalog;
 use resources::AnalyticsApp;
 use resources::analytics_app::ReferenceDataSource;
 use storage::crashsafe;
@@ -49,15 +46,6 @@ impl ReferenceTables for LocalTables {
     }
 }
 
-/// Checks an application of a manifest.
-///
-/// # Errors
-/// All errors of the application.
-pub(super) fn check(app: &AnalyticsApp) -> Result<(), Vec<SpecError>> {
-    validate_analytics_app(app)?;
-    analytics_runner::check_spec(&app.spec, None, SystemClock.now())
-}
-
 /// An error for each entry of a ConfigMap that an application needs and the files do not have.
 pub(super) fn missing_entries(apps: &[AnalyticsApp], config_maps: &ConfigMaps) -> Vec<String> {
     let mut errors = Vec::new();
@@ -79,76 +67,23 @@ pub(super) fn missing_entries(apps: &[AnalyticsApp], config_maps: &ConfigMaps) -
     errors
 }
 
-/// Creates missing applications and updates changed ones. Returns a log line for each. The directory has the progress of the
-/// applications.
-pub(super) async fn apply(
+/// Earlier versions had no catalog of applications, and named the files with their progress after them. Renames these files.
+pub(super) fn rename_earlier_progress(
     catalog: &ApplicationCatalog,
-    apps: Vec<AnalyticsApp>,
+    apps: &[AnalyticsApp],
     directory: &Path,
-) -> anyhow::Result<Vec<String>> {
-    let mut lines = Vec::new();
-    for app in apps {
-        let name: StreamName = app.application_name().parse().expect("the resource is valid");
-        let done = loop {
-            match apply_one(catalog, &name, &app, directory).await {
-                Err(error) if matches!(error.downcast_ref(), Some(ChangeError::Conflict(_))) => {}
-                done => break done?,
-            }
-        };
-        lines.push(format!("analyticsapp/{name} {done}"));
-    }
-    Ok(lines)
-}
-
-async fn apply_one(
-    catalog: &ApplicationCatalog,
-    name: &StreamName,
-    app: &AnalyticsApp,
-    directory: &Path,
-) -> anyhow::Result<&'static str> {
-    let mut wanted = app.spec.clone();
-    wanted.application_name = None;
-    let Some(current) = catalog.get(name) else {
-        let uid = StreamUid(rand::random());
-        // Earlier versions had no catalog of applications, and named these files after them.
-        let earlier = directory.join(format!("{name}.json"));
-        let has_progress = earlier.exists();
-        if has_progress {
-            let progress = std::fs::read(&earlier)?;
-            crashsafe::write_file(&AppFiles::new(directory, uid.0).progress, &progress)?;
-        }
-        let new = Application {
-            name: name.clone(),
-            uid,
-            version: 0,
-            created: SystemClock.now(),
-            updated: None,
-            is_deleting: false,
-            spec: wanted,
-            application_version: 1,
-            aws_only: BTreeMap::new(),
-        };
-        catalog.create(new).await?;
-        if has_progress {
+) -> std::io::Result<()> {
+    for application in
+        apps.iter().filter_map(|app| catalog.get(&app.application_name().parse().ok()?))
+    {
+        let earlier = directory.join(format!("{}.json", application.name));
+        let progress = AppFiles::new(directory, application.uid.0).progress;
+        if earlier.exists() && !progress.exists() {
+            crashsafe::write_file(&progress, &std::fs::read(&earlier)?)?;
             crashsafe::remove_file(&earlier)?;
         }
-        return Ok("created");
-    };
-    // Fields that the manifest does not set stay as the API set them.
-    if wanted.tags.is_empty() {
-        wanted.tags.clone_from(&current.spec.tags);
     }
-    wanted.reset_time = wanted.reset_time.or_else(|| current.spec.reset_time.clone());
-    if current.spec == wanted {
-        return Ok("unchanged");
-    }
-    let mut changed = (*current).clone();
-    if application_version_hash(&changed.spec) != application_version_hash(&wanted) {
-        changed.application_version += 1;
-    }
-    (changed.spec, changed.updated) = (wanted, Some(SystemClock.now()));
-    catalog.replace(changed).await?;
-    Ok("configured")
+    Ok(())
 }
 
 /// The background task that runs the applications of a catalog.
@@ -158,7 +93,7 @@ pub(super) struct RunningTask {
 }
 
 pub(super) async fn start(
-    catalog: Arc<LocalApplicationCatalog>,
+    catalog: Arc<ApplicationCatalog>,
     mut applications: Applications,
     data_dir: &Path,
 ) -> RunningTask {

@@ -17,7 +17,7 @@ use catalog::{Catalog, ChangeError, Entries, LocalCatalog, Phase, Settings, Stre
 use delivery::{Context, Groups, RunResult, Sharing, Source, consumer_names};
 use encryption::{MasterKeys, UnwrapError};
 use model::Boundaries;
-use resource_catalog::{DeliveryPhase, DeliveryStream, LocalDeliveryCatalog};
+use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 use resource_rules::delivery::SourceSettings;
 use serde_json::json;
 use shard::Shards;
@@ -34,7 +34,7 @@ const START_MAX: Duration = Duration::from_secs(30);
 
 /// The options of [`Deliveries`].
 pub(super) struct DeliveriesOptions {
-    pub(super) catalog: Arc<LocalDeliveryCatalog>,
+    pub(super) catalog: Arc<DeliveryCatalog>,
     /// The streams that store the records of DirectPut producers.
     pub(super) sources: Arc<LocalCatalog>,
     /// The service on `sources`.
@@ -84,7 +84,7 @@ impl RunningDeliveries {
 /// Waits until all delivery streams accept records, and encrypt them if their specs demand it with a known key. Returns
 /// false after [`START_MAX`].
 pub(super) async fn wait_until_serving(
-    catalog: &LocalDeliveryCatalog,
+    catalog: &DeliveryCatalog,
     sources: &LocalCatalog,
     keys: &MasterKeys,
 ) -> bool {

@@ -10,6 +10,8 @@ use anyhow::{Context, bail};
 use serde::{Deserialize, Serialize};
 use storage::crashsafe;
 
+use crate::kinds::Catalogs;
+
 const FILE_NAME: &str = "inventory.json";
 /// Larger files are compared by size only, so that a large state does not delay a start.
 const CHECKSUM_BYTES_MAX: u64 = 1 << 20;
@@ -21,18 +23,20 @@ enum Reaction {
     Refuse,
 }
 
-/// Each directory, with the reactions to a missing file and to a changed one. An older file can have a shorter
-/// retention. Leat deletes the records of delivery streams and video streams that have no file.
-const DIRECTORIES: [(&str, Reaction, Reaction); 8] = [
-    ("analytics", Reaction::Warn, Reaction::Warn),
-    ("applications", Reaction::Warn, Reaction::Warn),
-    ("catalog", Reaction::Warn, Reaction::Refuse),
-    ("delivery-sources", Reaction::Refuse, Reaction::Refuse),
-    ("delivery-streams", Reaction::Refuse, Reaction::Refuse),
-    ("signaling-channels", Reaction::Warn, Reaction::Warn),
-    ("video-media", Reaction::Refuse, Reaction::Refuse),
-    ("video-streams", Reaction::Refuse, Reaction::Refuse),
-];
+/// The directories besides those of [`Catalogs`].
+const DIRECTORIES: &[&str] = &["analytics", "catalog", "delivery-sources", "video-media"];
+
+/// The reactions to a missing file and to a changed one. An older file can have a shorter retention. Leat deletes the records
+/// of delivery streams and video streams that have no file.
+fn reactions(file: &Path) -> (Reaction, Reaction) {
+    match file.iter().next().and_then(|directory| directory.to_str()) {
+        Some("catalog") => (Reaction::Warn, Reaction::Refuse),
+        Some("delivery-sources" | "delivery-streams" | "video-media" | "video-streams") => {
+            (Reaction::Refuse, Reaction::Refuse)
+        }
+        _ => (Reaction::Warn, Reaction::Warn),
+    }
+}
 
 /// The files by their paths in the data directory.
 type Inventory = BTreeMap<PathBuf, Fingerprint>;
@@ -54,7 +58,8 @@ impl Fingerprint {
 /// Writes the inventory. No task may change the files any more.
 pub(super) fn write(data_dir: &Path) -> io::Result<()> {
     let mut inventory = Inventory::new();
-    let mut directories = Vec::from(DIRECTORIES.map(|(name, ..)| PathBuf::from(name)));
+    let mut directories =
+        Vec::from_iter(DIRECTORIES.iter().chain(Catalogs::DIRECTORIES).map(PathBuf::from));
     while let Some(directory) = directories.pop() {
         let entries = match fs::read_dir(data_dir.join(&directory)) {
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
@@ -81,27 +86,26 @@ pub(super) fn check(data_dir: &Path) -> anyhow::Result<()> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         bytes => bytes.with_context(|| format!("read {}", file.display()))?,
     };
-    let inventory = serde_json::from_slice(&inventory).unwrap_or_else(|error| {
+    let inventory: Inventory = serde_json::from_slice(&inventory).unwrap_or_else(|error| {
         tracing::warn!(%error, "{} is damaged, starting without its checks", file.display());
         Inventory::new()
     });
     let mut refusals = Vec::new();
-    for (name, if_missing, if_changed) in DIRECTORIES {
-        for (path, listed) in inventory.iter().filter(|(path, _)| path.starts_with(name)) {
-            let path = data_dir.join(path);
-            let (reaction, difference) = match Fingerprint::of(&path) {
-                Ok(found) if found == *listed => continue,
-                Ok(_) => (if_changed, "has changed"),
-                Err(error) if error.kind() == ErrorKind::NotFound => (if_missing, "has vanished"),
-                Err(error) => return Err(error).context(format!("read {}", path.display())),
-            };
-            let difference = format!("{} {difference} since Leat stopped", path.display());
-            match reaction {
-                Reaction::Warn => {
-                    tracing::warn!("{difference}; unless that is intended, restore it")
-                }
-                Reaction::Refuse => refusals.push(difference),
+    for (path, listed) in &inventory {
+        let (if_missing, if_changed) = reactions(path);
+        let path = data_dir.join(path);
+        let (reaction, difference) = match Fingerprint::of(&path) {
+            Ok(found) if found == *listed => continue,
+            Ok(_) => (if_changed, "has changed"),
+            Err(error) if error.kind() == ErrorKind::NotFound => (if_missing, "has vanished"),
+            Err(error) => return Err(error).context(format!("read {}", path.display())),
+        };
+        let difference = format!("{} {difference} since Leat stopped", path.display());
+        match reaction {
+            Reaction::Warn => {
+                tracing::warn!("{difference}; unless that is intended, restore it")
             }
+            Reaction::Refuse => refusals.push(difference),
         }
     }
     if !refusals.is_empty() {

@@ -9,13 +9,14 @@ use catalog::{
     Catalog, ChangeError, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric, Stream,
 };
 use encryption::{MasterKeys, UnwrapError};
-use model::{Boundaries, Clock, ScaleLimits, StreamName, StreamUid, SystemClock};
-use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
+use k8s_openapi::api::core::v1::ConfigMap;
+use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
 
 use super::secrets::LocalSecrets;
+use crate::kinds::{Manifests, new_entry};
 
 /// The timeout for applied streams to become ACTIVE.
 const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -24,10 +25,7 @@ const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
 #[derive(Default)]
 pub(super) struct DesiredResources {
     pub(super) streams: Vec<ValidStream>,
-    pub(super) deliveries: Vec<DeliveryStreamResource>,
-    pub(super) applications: Vec<resources::AnalyticsApp>,
-    pub(super) videos: Vec<resources::VideoStream>,
-    pub(super) channels: Vec<resources::SignalingChannel>,
+    pub(super) others: Manifests,
     pub(super) config_maps: BTreeMap<(String, String), Vec<u8>>,
     pub(super) secrets: LocalSecrets,
     /// Log lines about fields that have no effect here.
@@ -73,7 +71,10 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
             }
         }
     }
-    errors.extend(super::applications::missing_entries(&wanted.applications, &wanted.config_maps));
+    errors.extend(super::applications::missing_entries(
+        &wanted.others.applications,
+        &wanted.config_maps,
+    ));
     if errors.is_empty() {
         return Ok(wanted);
     }
@@ -90,69 +91,56 @@ fn stored_name(manifest: &Manifest) -> &str {
 
 impl DesiredResources {
     fn take(&mut self, manifest: Manifest) -> Result<(), Vec<SpecError>> {
-        match manifest {
-            Manifest::Stream(stream) => {
-                let resource = format!("stream/{}", stream.stream_name());
-                self.notes.extend(report_pod_fields(&resource, &json!(stream.spec)));
-                self.streams.push(resource_rules::validate(&stream)?);
-            }
-            Manifest::DeliveryStream(stream) => {
-                resource_rules::validate_delivery_stream(&stream)?;
-                let name = stream.metadata.name.as_deref().unwrap_or_default();
-                let resource = format!("deliverystream/{name}");
-                self.notes.extend(report_pod_fields(&resource, &json!(stream.spec)));
-                self.deliveries.push(*stream);
-            }
-            Manifest::Secret(secret) => self.secrets.add(*secret),
-            Manifest::ConfigMap(config_map) => {
-                let name = config_map.metadata.name.unwrap_or_default();
-                let texts = config_map.data.unwrap_or_default().into_iter();
-                let texts = texts.map(|(key, text)| (key, text.into_bytes()));
-                let data = config_map.binary_data.unwrap_or_default().into_iter();
-                let entries = texts.chain(data.map(|(key, data)| (key, data.0)));
-                self.config_maps.extend(entries.map(|(key, data)| ((name.clone(), key), data)));
-            }
+        let refuse = |field: &'static str, what: &str| {
+            Err(vec![SpecError { field: field.into(), what: what.to_owned() }])
+        };
+        if !matches!(manifest, Manifest::AnalyticsSnapshot(_)) {
+            manifest.validate()?;
+        }
+        match &manifest {
+            Manifest::Stream(stream) => self.streams.push(resource_rules::validate(stream)?),
+            Manifest::Secret(secret) => self.secrets.add((**secret).clone()),
+            Manifest::ConfigMap(config_map) => self.add_config_map((**config_map).clone()),
             Manifest::AnalyticsApp(app) => {
-                let name = app.metadata.name.as_deref().unwrap_or_default();
-                let resource = format!("analyticsapp/{name}");
-                self.notes.extend(report_pod_fields(&resource, &json!(app.spec)));
-                let is_same = |other: &resources::AnalyticsApp| {
-                    other.application_name() == app.application_name()
-                };
-                if self.applications.iter().any(is_same) {
+                let mut earlier = self.others.applications.iter();
+                if earlier.any(|other| other.application_name() == app.application_name()) {
                     let what = "another application of these files has this name; use another one";
-                    return Err(vec![SpecError {
-                        field: "metadata.name".into(),
-                        what: what.to_owned(),
-                    }]);
+                    return refuse("metadata.name", what);
                 }
-                super::applications::check(&app)?;
-                self.applications.push(*app);
+                analytics_runner::check_spec(&app.spec, None, SystemClock.now())?;
             }
             Manifest::AnalyticsSnapshot(_) => {
                 let what = "is for Apache Flink on Kubernetes; here, set snapshots.take in the application";
-                return Err(vec![SpecError { field: "kind".into(), what: what.to_owned() }]);
+                return refuse("kind", what);
             }
             Manifest::VideoStream(stream) => {
-                super::videos::check(&stream)?;
-                let resource =
-                    format!("videostream/{}", stream.metadata.name.as_deref().unwrap_or_default());
-                self.notes.extend(report_pod_fields(&resource, &json!(stream.spec)));
-                self.videos.push(*stream);
+                let unsupported = resource_rules::unsupported_video_fields(&stream.spec);
+                if !unsupported.is_empty() {
+                    return Err(unsupported);
+                }
             }
-            Manifest::SignalingChannel(channel) => {
-                resource_rules::validate_signaling_channel(&channel)?;
-                self.channels.push(*channel);
-            }
+            _ => {}
         }
+        let resource = format!("{}/{}", manifest.kind(), stored_name(&manifest));
+        self.notes.extend(report_pod_fields(&resource, &json!(manifest)["spec"]));
+        self.others.add(manifest);
         Ok(())
+    }
+
+    fn add_config_map(&mut self, config_map: ConfigMap) {
+        let name = config_map.metadata.name.unwrap_or_default();
+        let texts = config_map.data.unwrap_or_default().into_iter();
+        let texts = texts.map(|(key, text)| (key, text.into_bytes()));
+        let data = config_map.binary_data.unwrap_or_default().into_iter();
+        let entries = texts.chain(data.map(|(key, data)| (key, data.0)));
+        self.config_maps.extend(entries.map(|(key, data)| ((name.clone(), key), data)));
     }
 }
 
-/// Fields for pods, their volumes and the bucket with the checkpoints of Flink. They have no effect in a single process, and are
-/// reported in the log.
-const POD_FIELDS: [&str; 8] = [
+/// Fields that have no effect in a single process, and are reported in the log. Most are for pods and their volumes.
+const POD_FIELDS: [&str; 9] = [
     "/checkpointing/s3",
+    "/deliveryStreamName",
     "/pods",
     "/pool",
     "/replicas",
@@ -327,79 +315,19 @@ fn shard_metric(metric: ShardLevelMetric) -> ShardMetric {
 pub(super) fn check_deliveries(resources: &[DeliveryStreamResource]) -> anyhow::Result<()> {
     let mut errors = Vec::new();
     for resource in resources {
-        let name = resource.metadata.name.as_deref().unwrap_or_default();
-        let stream = new_delivery_stream(&name.parse()?, resource);
+        let stream = new_entry(resource)?;
         if let Err(error) = delivery::validate(&stream) {
-            errors.push(format!("deliverystream/{name}: {:#}", anyhow::Error::from(error)));
+            errors.push(format!(
+                "deliverystream/{}: {:#}",
+                stream.name,
+                anyhow::Error::from(error)
+            ));
         }
     }
     if errors.is_empty() {
         return Ok(());
     }
     bail!("nothing was applied:\n  {}", errors.join("\n  "))
-}
-
-fn new_delivery_stream(name: &StreamName, resource: &DeliveryStreamResource) -> DeliveryStream {
-    DeliveryStream {
-        name: name.clone(),
-        uid: StreamUid(rand::random()),
-        version: 0,
-        created: SystemClock.now(),
-        updated: None,
-        phase: DeliveryPhase::Creating,
-        spec: resource.spec.clone(),
-        destination_version: 1,
-        secrets: BTreeMap::new(),
-        aws_only: BTreeMap::new(),
-    }
-}
-
-/// Like [`apply`], for delivery streams.
-pub(super) async fn apply_deliveries(
-    catalog: &DeliveryCatalog,
-    resources: Vec<DeliveryStreamResource>,
-) -> anyhow::Result<Vec<String>> {
-    let mut lines = Vec::new();
-    for resource in resources {
-        let name = resource.metadata.name.as_deref().unwrap_or_default();
-        let name: StreamName = name.parse().context("the resource is valid")?;
-        let done = loop {
-            match Box::pin(apply_delivery(catalog, &name, &resource)).await {
-                Err(ChangeError::Conflict(_)) => {}
-                done => break done?,
-            }
-        };
-        lines.push(format!("deliverystream/{name} {done}"));
-    }
-    Ok(lines)
-}
-
-async fn apply_delivery(
-    catalog: &DeliveryCatalog,
-    name: &StreamName,
-    resource: &DeliveryStreamResource,
-) -> Result<&'static str, ChangeError> {
-    let Some(current) = catalog.get(name) else {
-        catalog.create(new_delivery_stream(name, resource)).await?;
-        return Ok("created");
-    };
-    let mut wanted = resource.spec.clone();
-    if wanted.tags.is_empty() {
-        // Fields that the manifest does not set stay as the API set them.
-        wanted.tags.clone_from(&current.spec.tags);
-    }
-    if current.spec == wanted {
-        return Ok("unchanged");
-    }
-    if let Some(what) = resource_rules::fixed_in_delivery_stream(&current.spec, &wanted) {
-        return Err(ChangeError::Refused(format!("deliverystream/{name}: {what}")));
-    }
-    let mut changed = (*current).clone();
-    changed.spec = wanted;
-    changed.updated = Some(SystemClock.now());
-    changed.destination_version += 1;
-    catalog.replace(changed).await?;
-    Ok("configured")
 }
 
 #[cfg(test)]

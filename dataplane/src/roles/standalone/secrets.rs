@@ -4,17 +4,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::Entries;
 use connectors::{MissingSecret, Secrets};
 use k8s_openapi::api::core::v1::Secret;
-use resource_catalog::{DeliveryStream, LocalDeliveryCatalog};
+use resource_catalog::{DeliveryCatalog, DeliveryStream};
 use resources::pods::SecretRef;
 
 /// The entries of the Secrets in manifest files, by the names of Secret and entry, and the secrets of delivery streams.
 #[derive(Default)]
 pub(super) struct LocalSecrets {
     entries: BTreeMap<(String, String), Vec<u8>>,
-    catalog: Option<Arc<LocalDeliveryCatalog>>,
+    catalog: Option<Arc<DeliveryCatalog>>,
 }
 
 impl LocalSecrets {
@@ -28,7 +27,7 @@ impl LocalSecrets {
     }
 
     /// Adds the secrets of delivery streams.
-    pub(super) fn with(self, catalog: Arc<LocalDeliveryCatalog>) -> LocalSecrets {
+    pub(super) fn with(self, catalog: Arc<DeliveryCatalog>) -> LocalSecrets {
         LocalSecrets { catalog: Some(catalog), ..self }
     }
 }

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::Entries;
-use resource_catalog::LocalVideoCatalog;
+use resource_catalog::VideoCatalog;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use video_analysis::{Context, VideoTasks};
@@ -18,7 +17,7 @@ pub(super) struct RunningTasks {
     task: JoinHandle<()>,
 }
 
-pub(super) fn start(catalog: Arc<LocalVideoCatalog>, context: Context) -> RunningTasks {
+pub(super) fn start(catalog: Arc<VideoCatalog>, context: Context) -> RunningTasks {
     let (stopping, mut stopped) = watch::channel(false);
     let mut tasks = VideoTasks::new(context);
     let task = tokio::spawn(async move {

@@ -4,20 +4,13 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use aws_service::{Authorizer, Identity};
 use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
 use connectors::Stores;
 use encryption::{MasterKeys, UnwrapError};
-use model::{Boundaries, Clock, StreamName, StreamUid, SystemClock};
-use resource_catalog::{
-    LocalChannelCatalog, LocalVideoCatalog, SessionKey, SignalingChannel, VideoStream,
-};
-use resource_rules::{SpecError, unsupported_video_fields, validate_video_stream};
-use resources::video_stream::VideoStreamSpec;
-use resources::{SignalingChannel as SignalingChannelResource, VideoStream as VideoStreamResource};
+use model::{Boundaries, Clock, SystemClock};
+use resource_catalog::{VideoCatalog, VideoStream};
 use shard::Shards;
 use tokio::task::JoinHandle;
-use video_api::{VideoOptions, VideoService};
 use video_store::{VideoStore, VideoStoreOptions};
 
 use super::deliveries::master_key;
@@ -40,12 +33,16 @@ impl DataEndpoint {
         // The server starts only once.
         let _ = self.0.set(url.trim_end_matches('/').to_owned());
     }
+
+    pub(super) fn get(&self) -> String {
+        self.0.get().cloned().unwrap_or_default()
+    }
 }
 
 /// The catalogs of video streams.
 #[derive(Clone)]
 pub(super) struct Videos {
-    pub(super) catalog: Arc<LocalVideoCatalog>,
+    pub(super) catalog: Arc<VideoCatalog>,
     /// The hidden streams.
     pub(super) media: Arc<LocalCatalog>,
     pub(super) keys: Arc<MasterKeys>,
@@ -62,31 +59,13 @@ enum VideoStepError {
 impl Videos {
     pub(super) fn store(&self, shards: &Shards, stores: Arc<dyn Stores>) -> VideoStore {
         VideoStore::new(VideoStoreOptions {
-            catalog: Arc::clone(&self.catalog) as Arc<resource_catalog::VideoCatalog>,
+            catalog: Arc::clone(&self.catalog),
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
             shards: shards.clone(),
             buckets: Arc::new(BucketReader::of_stores(stores)),
             clock: Arc::new(SystemClock),
             random: rand::random,
             memory: Budgets::of_standalone().video_memory(),
-        })
-    }
-
-    pub(super) fn service(
-        &self,
-        identity: Identity,
-        store: VideoStore,
-        endpoint: DataEndpoint,
-        authorizer: Arc<dyn Authorizer>,
-    ) -> VideoService {
-        let keys = Arc::clone(&self.keys);
-        VideoService::new(VideoOptions {
-            store,
-            identity,
-            endpoint: Arc::new(move || endpoint.0.get().cloned().unwrap_or_default()),
-            session_key: Arc::new(|stream| stream.session_key),
-            has_key: Arc::new(move |id: &str| keys.contains(id)),
-            authorizer: Some(authorizer),
         })
     }
 
@@ -162,101 +141,4 @@ impl Videos {
         }
         Ok(())
     }
-
-    /// Creates missing video streams and updates changed ones. Returns a log line for each.
-    pub(super) async fn apply(
-        &self,
-        resources: Vec<VideoStreamResource>,
-    ) -> anyhow::Result<Vec<String>> {
-        let mut lines = Vec::new();
-        for resource in resources {
-            let name: StreamName = resource.metadata.name.as_deref().unwrap_or_default().parse()?;
-            let done = loop {
-                match self.apply_one(&name, &resource.spec).await {
-                    Err(ChangeError::Conflict(_)) => {}
-                    done => break done?,
-                }
-            };
-            lines.push(format!("videostream/{name} {done}"));
-        }
-        Ok(lines)
-    }
-
-    async fn apply_one(
-        &self,
-        name: &StreamName,
-        spec: &VideoStreamSpec,
-    ) -> Result<&'static str, ChangeError> {
-        let Some(current) = self.catalog.get(name) else {
-            let new = VideoStream {
-                name: name.clone(),
-                uid: StreamUid(rand::random()),
-                version: 0,
-                revision: 1,
-                created: SystemClock.now(),
-                spec: spec.clone(),
-                tags: Default::default(),
-                device_name: None,
-                session_key: SessionKey(rand::random()),
-            };
-            self.catalog.create(new).await?;
-            return Ok("created");
-        };
-        if current.spec == *spec {
-            return Ok("unchanged");
-        }
-        let changed = VideoStream {
-            spec: spec.clone(),
-            revision: current.revision + 1,
-            ..(*current).clone()
-        };
-        self.catalog.replace(changed).await?;
-        Ok("configured")
-    }
-}
-
-/// Like [`Videos::apply`], for signaling channels.
-pub(super) async fn apply_channels(
-    catalog: &LocalChannelCatalog,
-    resources: Vec<SignalingChannelResource>,
-) -> anyhow::Result<Vec<String>> {
-    let mut lines = Vec::new();
-    for resource in resources {
-        let name: StreamName = resource.metadata.name.as_deref().unwrap_or_default().parse()?;
-        let message_ttl = resource.spec.message_ttl_seconds;
-        let message_ttl = message_ttl
-            .map_or(SignalingChannel::MESSAGE_TTL, |seconds| Duration::from_secs(seconds.into()));
-        let done = match catalog.get(&name) {
-            None => {
-                let (created, tags) = (SystemClock.now(), Default::default());
-                let name = name.clone();
-                let new =
-                    SignalingChannel { name, version: 0, revision: 1, created, message_ttl, tags };
-                catalog.create(new).await?;
-                "created"
-            }
-            Some(current) if current.message_ttl == message_ttl => "unchanged",
-            Some(current) => {
-                let changed = SignalingChannel {
-                    message_ttl,
-                    revision: current.revision + 1,
-                    ..(*current).clone()
-                };
-                catalog.replace(changed).await?;
-                "configured"
-            }
-        };
-        lines.push(format!("signalingchannel/{name} {done}"));
-    }
-    Ok(lines)
-}
-
-/// Checks a video stream of a manifest.
-///
-/// # Errors
-/// All errors of the resource, and its fields that this version does not implement.
-pub(super) fn check(stream: &VideoStreamResource) -> Result<(), Vec<SpecError>> {
-    validate_video_stream(stream)?;
-    let errors = unsupported_video_fields(&stream.spec);
-    if errors.is_empty() { Ok(()) } else { Err(errors) }
 }

@@ -9,7 +9,7 @@ use model::{ConsumerName, ShardId, StreamName};
 use shard::Unavailable;
 
 /// The name of a stream in error messages.
-pub(crate) const STREAM: ResourceKind = ResourceKind("Stream");
+pub(crate) const STREAM: ResourceKind = aws_service::ResourceType::STREAM.kind;
 
 /// Ends a valid request that has the parameter DryRun.
 pub(crate) fn check_dry_run(operation: &str, dry_run: Option<bool>) -> Result<(), ApiError> {

@@ -20,29 +20,6 @@ pub(crate) type Tags = BTreeMap<String, String>;
 
 const RBAC_RESOURCE: &str = "streams";
 
-/// For operations that do not name a stream.
-pub(crate) struct AllStreams;
-
-impl Target for AllStreams {
-    type Found = ();
-
-    fn arn(&self, _: &Identity) -> String {
-        "*".to_owned()
-    }
-
-    fn rbac_resource(&self) -> &'static str {
-        RBAC_RESOURCE
-    }
-
-    fn name(&self) -> Option<&StreamName> {
-        None
-    }
-
-    fn found(self, _: &Identity) -> Result<(), ApiError> {
-        Ok(())
-    }
-}
-
 /// The stream that a request names.
 pub(crate) struct StreamTarget {
     name: StreamName,
@@ -140,7 +117,7 @@ impl Target for ConsumerTarget {
 }
 
 /// The stream or consumer that an ARN names.
-pub(crate) enum ResourceTarget {
+pub(crate) enum ArnTarget {
     Stream(StreamTarget),
     Consumer(ConsumerTarget),
 }
@@ -150,12 +127,12 @@ pub(crate) enum FoundResource {
     Consumer(FoundConsumer),
 }
 
-impl ResourceTarget {
-    pub(crate) fn new(call: &Call<'_>, arn: Arn) -> Result<ResourceTarget, ApiError> {
+impl ArnTarget {
+    pub(crate) fn new(call: &Call<'_>, arn: Arn) -> Result<ArnTarget, ApiError> {
         match arn.resource {
-            Resource::Stream(name) => Ok(ResourceTarget::Stream(StreamTarget::new(call, name))),
+            Resource::Stream(name) => Ok(ArnTarget::Stream(StreamTarget::new(call, name))),
             Resource::Consumer(id) => {
-                Ok(ResourceTarget::Consumer(ConsumerTarget::new(call.service, id)))
+                Ok(ArnTarget::Consumer(ConsumerTarget::new(call.service, id)))
             }
             Resource::Other => Err(ApiError::new(
                 ErrorCode::ResourceNotFoundException,
@@ -165,13 +142,13 @@ impl ResourceTarget {
     }
 }
 
-impl Target for ResourceTarget {
+impl Target for ArnTarget {
     type Found = FoundResource;
 
     fn arn(&self, identity: &Identity) -> String {
         match self {
-            ResourceTarget::Stream(stream) => stream.arn(identity),
-            ResourceTarget::Consumer(consumer) => consumer.arn(identity),
+            ArnTarget::Stream(stream) => stream.arn(identity),
+            ArnTarget::Consumer(consumer) => consumer.arn(identity),
         }
     }
 
@@ -181,24 +158,22 @@ impl Target for ResourceTarget {
 
     fn name(&self) -> Option<&StreamName> {
         match self {
-            ResourceTarget::Stream(stream) => stream.name(),
-            ResourceTarget::Consumer(consumer) => consumer.name(),
+            ArnTarget::Stream(stream) => stream.name(),
+            ArnTarget::Consumer(consumer) => consumer.name(),
         }
     }
 
     fn policy(&self) -> Option<&Policy> {
         match self {
-            ResourceTarget::Stream(stream) => stream.policy(),
-            ResourceTarget::Consumer(consumer) => consumer.policy(),
+            ArnTarget::Stream(stream) => stream.policy(),
+            ArnTarget::Consumer(consumer) => consumer.policy(),
         }
     }
 
     fn found(self, identity: &Identity) -> Result<FoundResource, ApiError> {
         match self {
-            ResourceTarget::Stream(stream) => stream.found(identity).map(FoundResource::Stream),
-            ResourceTarget::Consumer(consumer) => {
-                consumer.found(identity).map(FoundResource::Consumer)
-            }
+            ArnTarget::Stream(stream) => stream.found(identity).map(FoundResource::Stream),
+            ArnTarget::Consumer(consumer) => consumer.found(identity).map(FoundResource::Consumer),
         }
     }
 }

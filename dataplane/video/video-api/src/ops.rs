@@ -62,7 +62,7 @@ use self::edge::{
     list_edge_agent_configurations, missing_edge_configuration, start_edge_configuration_update,
 };
 use crate::service::VideoService;
-use crate::target::{Call, StreamReference, VideoTarget, arn};
+use crate::target::{Call, StreamReference, VideoTarget, arn, video_target};
 
 /// The protocol of Kinesis Video Streams.
 pub static DECLARATION: Declaration = Declaration {
@@ -176,7 +176,7 @@ fn reference(
     arn: Option<&String>,
 ) -> Result<VideoTarget, ApiError> {
     let reference = StreamReference::parse(name.map(String::as_str), arn.map(String::as_str))?;
-    Ok(VideoTarget::new(call.service, reference))
+    Ok(video_target(call.service, reference))
 }
 
 /// The version in the API has only letters and digits.

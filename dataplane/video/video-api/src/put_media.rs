@@ -17,7 +17,7 @@ use video_store::{Recording, RecordingStep, StorageError};
 use crate::ack::{self, AckStage};
 use crate::errors::not_ready;
 use crate::service::VideoService;
-use crate::target::{StreamReference, VideoTarget};
+use crate::target::{StreamReference, video_target};
 
 const ACTION: &str = "kinesisvideo:PutMedia";
 const PERMISSION: Permission = Permission::new("create").on("media");
@@ -81,7 +81,7 @@ impl VideoService {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let reference =
             StreamReference::parse(header("x-amzn-stream-name"), header("x-amzn-stream-arn"))?;
-        authorize(self, caller, ACTION, PERMISSION, VideoTarget::new(self, reference)).await
+        authorize(self, caller, ACTION, PERMISSION, video_target(self, reference)).await
     }
 }
 

@@ -33,7 +33,7 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use model::UnixMillis;
 use resource_rules::names;
 use resources::AnalyticsApp;
-use resources::analytics_app::{AnalyticsAppStatus, FlinkRun, FlinkStatus};
+use resources::analytics_app::{AnalyticsAppStatus, ApplicationStatus, FlinkRun, FlinkStatus};
 use resources::conditions::{ConditionState, reasons, types};
 use serde_json::Value;
 
@@ -47,12 +47,12 @@ pub use snapshot::{
 };
 
 use crate::analytics::sql::{note_version, refused};
+use crate::changes::{ObjectChange, differing};
 use crate::difference::quantity;
 use crate::manifests::Settings;
 use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, is_ours};
 use crate::status::{accepted, not_ready, report, state};
-use crate::stream::{ObjectChange, differing};
 
 const JOB_MANAGER_MEMORY: &str = "1600m";
 const KPU_MEMORY: &str = "4Gi";
@@ -176,7 +176,7 @@ pub fn decide_flink(
     let version = status.application_version.unwrap_or_default();
     history::note_version(app, &mut step.flink, version, now);
     let change = history::Change {
-        phase_before: status.phase.as_deref(),
+        phase_before: status.application_status(),
         phase: step.phase,
         version_before,
         version,
@@ -185,13 +185,13 @@ pub fn decide_flink(
     let snapshot = step.flink.snapshots.last();
     status.last_snapshot_name = snapshot.map(|snapshot| snapshot.name.clone());
     status.last_snapshot_time = snapshot.map(|snapshot| snapshot.created.clone());
-    status.phase = Some(step.phase.to_owned());
+    status.phase = Some(step.phase.to_string());
     let states = condition_states(&step.flink, step.phase, observed, obstacle);
     let generation = app.metadata.generation.unwrap_or_default();
     status.conditions = report(&status.conditions, &states, generation, now);
     let is_settled = changes.is_empty()
         && step.flink.pending_snapshot.is_none()
-        && (matches!(step.phase, "READY" | "RUNNING"));
+        && (matches!(step.phase, ApplicationStatus::Ready | ApplicationStatus::Running));
     status.flink = Some(step.flink);
     let next = if is_settled { LOOK_PAUSE } else { STEP_PAUSE };
     FlinkDecision { changes, removals, status, request: step.request, next }
@@ -290,7 +290,7 @@ impl Cluster<'_> {
 
 fn condition_states(
     flink: &FlinkStatus,
-    phase: &str,
+    phase: ApplicationStatus,
     observed: &FlinkObserved,
     obstacle: Option<&String>,
 ) -> Vec<ConditionState> {
@@ -310,14 +310,16 @@ fn condition_states(
     let end_state = flink.run.as_ref().and_then(|run| run.end_state.as_deref());
     let why = flink.last_failure.clone();
     let ready = match (phase, end_state) {
-        ("READY", None) => not_ready(reasons::STOPPED, "state is Stopped".to_owned()),
-        ("READY", Some(JobObserved::FINISHED)) => {
+        (ApplicationStatus::Ready, None) => {
+            not_ready(reasons::STOPPED, "state is Stopped".to_owned())
+        }
+        (ApplicationStatus::Ready, Some(JobObserved::FINISHED)) => {
             not_ready(reasons::STOPPED, "the job has finished".to_owned())
         }
-        ("READY", Some(end)) => {
+        (ApplicationStatus::Ready, Some(end)) => {
             not_ready(reasons::FAILED, format!("the job is {end}: {}", why.unwrap_or_default()))
         }
-        ("STARTING", _)
+        (ApplicationStatus::Starting, _)
             if flink.run.is_none()
                 && observed.pods == 0
                 && let Some(why) = why =>
@@ -328,7 +330,9 @@ fn condition_states(
         _ => state(types::READY, false, reasons::PODS_NOT_READY, doing.clone()),
     };
     let progressing = match phase {
-        "READY" | "RUNNING" => state(types::PROGRESSING, false, reasons::UP_TO_DATE, String::new()),
+        ApplicationStatus::Ready | ApplicationStatus::Running => {
+            state(types::PROGRESSING, false, reasons::UP_TO_DATE, String::new())
+        }
         _ => state(types::PROGRESSING, true, reasons::ROLLING_OUT, doing),
     };
     let degraded = match (&flink.failed_digest, &flink.last_failure, job.failure) {

@@ -34,16 +34,19 @@ fn to_lake(more: &str) -> DeliveryStream {
     stream("to-lake", &format!("{{destination: {{s3: {{bucket: lake}}}}, {more}}}"))
 }
 
-fn alone(stream: &DeliveryStream) -> DeliveryObserved {
-    DeliveryObserved { members: vec![stream.clone()], ..DeliveryObserved::default() }
+fn alone(stream: &DeliveryStream) -> WorkloadObserved<DeliveryStream> {
+    WorkloadObserved { members: vec![stream.clone()], ..WorkloadObserved::default() }
 }
 
 /// Applies all changes and makes the pods ready, several times. Returns the kinds of the applied
 /// objects.
-fn settle(stream: &mut DeliveryStream, observed: &mut DeliveryObserved) -> Vec<String> {
+fn settle(
+    stream: &mut DeliveryStream,
+    observed: &mut WorkloadObserved<DeliveryStream>,
+) -> Vec<String> {
     let mut kinds = Vec::new();
     for _ in 0..3 {
-        let decided = decide_delivery(stream, &settings(), observed, NOW);
+        let decided = Workload::decide(stream, &settings(), observed, NOW);
         stream.status = Some(decided.status);
         for change in decided.changes {
             kinds.push(change.kind.to_owned());
@@ -51,7 +54,7 @@ fn settle(stream: &mut DeliveryStream, observed: &mut DeliveryObserved) -> Vec<S
                 let mut source: Stream = serde_json::from_value(change.object).unwrap();
                 let phase = Some("ACTIVE".to_owned());
                 source.status = Some(StreamStatus { phase, ..StreamStatus::default() });
-                observed.source = Some(source);
+                observed.stream = Some(source);
             } else {
                 let mut object = change.object;
                 object["status"]["readyReplicas"] = object["spec"]["replicas"].clone();
@@ -66,7 +69,7 @@ fn settle(stream: &mut DeliveryStream, observed: &mut DeliveryObserved) -> Vec<S
 }
 
 fn condition(stream: &DeliveryStream, type_: &str) -> String {
-    let found = delivery_conditions(stream).iter().find(|it| it.type_ == type_).unwrap();
+    let found = stream.conditions().iter().find(|it| it.type_ == type_).unwrap();
     format!("{} {} {}", found.status, found.reason, found.message)
 }
 
@@ -79,7 +82,7 @@ fn objects_are_created_once_and_then_it_is_ready() {
         kinds.join(" "),
         "Stream ServiceAccount Role RoleBinding ConfigMap Service NetworkPolicy PodDisruptionBudget StatefulSet"
     );
-    let source = observed.source.as_ref().unwrap();
+    let source = observed.stream.as_ref().unwrap();
     assert_eq!(source.metadata.name.as_deref(), Some("to-lake-delivery"));
     assert_eq!(source.spec.shard_count, Some(2));
     assert_eq!(source.spec.encryption.as_ref().unwrap().key_id, "alias/a");
@@ -90,7 +93,7 @@ fn objects_are_created_once_and_then_it_is_ready() {
         (status.phase.as_deref(), status.destination.as_deref()),
         (Some("ACTIVE"), Some("s3"))
     );
-    assert_eq!(status_patch(&stream, status), None, "a second check writes nothing");
+    assert_eq!(stream.status_patch(status), None, "a second check writes nothing");
 }
 
 #[test]
@@ -107,16 +110,16 @@ fn scaling_down_removes_the_status_of_removed_pods() {
     let pods =
         vec![pod("to-lake-delivery-0", None), pod("to-lake-delivery-2", Some("AccessDenied"))];
     stream.status.as_mut().unwrap().pods = pods;
-    let decided = decide_delivery(&stream, &settings(), &observed, NOW);
-    assert!(status_patch(&stream, &decided.status).unwrap()["status"].get("pods").is_none());
+    let decided = Workload::decide(&stream, &settings(), &observed, NOW);
+    assert!(stream.status_patch(&decided.status).unwrap()["status"].get("pods").is_none());
     stream.status = Some(decided.status);
     let degraded = condition(&stream, "Degraded");
     assert_eq!(degraded, "True DestinationFails to-lake-delivery-2: AccessDenied");
 
     stream.spec.replicas = Some(1);
     observed.members = vec![stream.clone()];
-    let decided = decide_delivery(&stream, &settings(), &observed, NOW);
-    let patch = status_patch(&stream, &decided.status).unwrap();
+    let decided = Workload::decide(&stream, &settings(), &observed, NOW);
+    let patch = stream.status_patch(&decided.status).unwrap();
     assert_eq!(patch["status"]["pods"].as_array().unwrap().len(), 1);
     assert_eq!(decided.changes.len(), 1, "the StatefulSet");
     assert_eq!(
@@ -145,7 +148,7 @@ fn it_is_not_ready_without_its_source() {
     let mut stream = to_lake("source: {stream: {name: clicks}}");
     let mut observed = alone(&stream);
     settle(&mut stream, &mut observed);
-    assert_eq!(observed.source, None, "the operator does not create a named source");
+    assert_eq!(observed.stream, None, "the operator does not create a named source");
     assert_eq!(condition(&stream, "Ready"), "False SourceNotReady Stream clicks does not exist");
     assert_eq!(stream.status.as_ref().unwrap().phase.as_deref(), Some("ACTIVE"));
 }
@@ -154,8 +157,8 @@ fn it_is_not_ready_without_its_source() {
 fn an_existing_stream_of_another_owner_is_not_changed() {
     let stream = to_lake("replicas: 1");
     let foreign = Stream::new("to-lake-delivery", Default::default());
-    let observed = DeliveryObserved { source: Some(foreign), ..alone(&stream) };
-    let decided = decide_delivery(&stream, &settings(), &observed, NOW);
+    let observed = WorkloadObserved { stream: Some(foreign), ..alone(&stream) };
+    let decided = Workload::decide(&stream, &settings(), &observed, NOW);
     assert_eq!(decided.changes, []);
     let accepted = &decided.status.conditions[0];
     assert!(accepted.status == "False");
@@ -171,7 +174,7 @@ fn existing_objects_of_another_owner_are_not_changed() {
         let foreign = json!({"metadata": {"name": name, "labels": {"app": "other"}}, "spec": {"replicas": 9}});
         let mut observed = observed.clone();
         observed.children.insert(kind, foreign);
-        let decided = decide_delivery(&stream, &settings(), &observed, NOW);
+        let decided = Workload::decide(&stream, &settings(), &observed, NOW);
         assert_eq!((decided.changes, decided.owners), (vec![], vec![]));
         let accepted = &decided.status.conditions[0];
         assert!(accepted.status == "False");
@@ -180,7 +183,7 @@ fn existing_objects_of_another_owner_are_not_changed() {
     // Removed labels are restored.
     let labels = &mut observed.children.get_mut("StatefulSet").unwrap()["metadata"]["labels"];
     labels.as_object_mut().unwrap().clear();
-    let decided = decide_delivery(&stream, &settings(), &observed, NOW);
+    let decided = Workload::decide(&stream, &settings(), &observed, NOW);
     assert_eq!(decided.changes.len(), 1);
 }
 
@@ -190,7 +193,7 @@ fn an_invalid_spec_changes_nothing_and_is_reported() {
     let mut observed = alone(&stream);
     settle(&mut stream, &mut observed);
     stream.spec.destination.s3.as_mut().unwrap().bucket = String::new();
-    let decided = decide_delivery(&stream, &settings(), &observed, NOW);
+    let decided = Workload::decide(&stream, &settings(), &observed, NOW);
     assert_eq!(decided.changes, []);
     stream.status = Some(decided.status);
     assert!(condition(&stream, "Accepted").starts_with("False Invalid spec.destination.s3.bucket"));
@@ -206,11 +209,11 @@ fn pods_of_a_pool_can_read_the_secrets_of_all_members() {
     };
     let (one, mut two) = (stream("one", &secret("a")), stream("two", &secret("b")));
     two.spec.replicas = None;
-    let members = delivery_members(&one, [one.clone(), two.clone(), to_lake("replicas: 9")].iter());
+    let members = one.members([one.clone(), two.clone(), to_lake("replicas: 9")].iter());
     assert_eq!(members.len(), 2);
     let of = |stream: &DeliveryStream| {
-        let observed = DeliveryObserved { members: members.clone(), ..DeliveryObserved::default() };
-        let mut changes = decide_delivery(stream, &settings(), &observed, NOW).changes;
+        let observed = WorkloadObserved { members: members.clone(), ..WorkloadObserved::default() };
+        let mut changes = Workload::decide(stream, &settings(), &observed, NOW).changes;
         changes.remove(0);
         changes
     };
@@ -230,11 +233,11 @@ fn the_older_of_two_keeps_a_shared_name_in_the_aws_api() {
     let spec = "{deliveryStreamName: to-lake, destination: {s3: {bucket: lake}}}";
     let (older, younger) = (to_lake("tags: {}"), stream("two", spec));
     let all = [older.clone(), younger.clone()];
-    assert_eq!(delivery_namesake(&older, all.iter()), None);
-    let namesake = delivery_namesake(&younger, all.iter());
+    assert_eq!(older.namesake(all.iter()), None);
+    let namesake = younger.namesake(all.iter());
     assert_eq!(namesake.as_deref(), Some("to-lake"));
-    let observed = DeliveryObserved { namesake, ..alone(&younger) };
-    let decided = decide_delivery(&younger, &settings(), &observed, NOW);
+    let observed = WorkloadObserved { namesake, ..alone(&younger) };
+    let decided = Workload::decide(&younger, &settings(), &observed, NOW);
     assert!(decided.changes.is_empty() && decided.status.conditions[0].status == "False");
 }
 
@@ -243,7 +246,7 @@ fn a_source_that_cannot_encrypt_records_is_reported() {
     let mut stream = to_lake("encryption: {keyId: alias/none}");
     let mut observed = alone(&stream);
     settle(&mut stream, &mut observed);
-    let source = observed.source.as_mut().unwrap().status.as_mut().unwrap();
+    let source = observed.stream.as_mut().unwrap().status.as_mut().unwrap();
     let missing = ConditionState {
         condition: types::READY,
         holds: false,

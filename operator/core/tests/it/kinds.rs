@@ -1,9 +1,8 @@
 //! The rules for the status and for the pods that hold for every kind of resource.
 
 use operator_core::{
-    ApplicationObserved, Children, DeliveryObserved, FlinkChildren, FlinkObserved, JobObserved,
-    ObjectChange, Obstacles, ProgramKey, VideoObserved, decide_application, decide_delivery,
-    decide_flink, decide_video, report_rejection,
+    Children, FlinkChildren, FlinkObserved, JobObserved, ObjectChange, Obstacles, ProgramKey,
+    Workload, WorkloadObserved, decide_flink, report_rejection,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -102,21 +101,36 @@ impl World {
             }
             Kind::Delivery => {
                 let (source, members) = (self.storage.clone(), vec![parse(resource)]);
-                let observed =
-                    DeliveryObserved { children, obstacles, source, members, namesake: None };
-                let decided = decide_delivery(&parse(resource), settings, &observed, NOW);
+                let observed = WorkloadObserved {
+                    children,
+                    obstacles,
+                    stream: source,
+                    members,
+                    namesake: None,
+                };
+                let decided =
+                    resources::DeliveryStream::decide(&parse(resource), settings, &observed, NOW);
                 (decided.changes, json!(decided.status))
             }
             Kind::Sql => {
                 let members = vec![parse(resource)];
-                let observed = ApplicationObserved { children, obstacles, members, namesake: None };
-                let decided = decide_application(&parse(resource), settings, &observed, NOW);
+                let observed =
+                    WorkloadObserved { children, obstacles, members, ..Default::default() };
+                let decided =
+                    resources::AnalyticsApp::decide(&parse(resource), settings, &observed, NOW);
                 (decided.changes, json!(decided.status))
             }
             Kind::Video => {
                 let (media, members) = (self.storage.clone(), vec![parse(resource)]);
-                let observed = VideoObserved { media, children, obstacles, members };
-                let decided = decide_video(&parse(resource), settings, &observed, NOW);
+                let observed = WorkloadObserved {
+                    stream: media,
+                    children,
+                    obstacles,
+                    members,
+                    namesake: None,
+                };
+                let decided =
+                    resources::VideoStream::decide(&parse(resource), settings, &observed, NOW);
                 (decided.changes, json!(decided.status))
             }
             Kind::Flink => {
@@ -343,8 +357,9 @@ fn a_video_stream_without_a_pod_ignores_a_stateful_set_with_its_name() {
     world.resource["spec"] = json!({"retentionHours": 24});
     let theirs = json!({"metadata": {"name": "it-analysis"}, "spec": {"replicas": 3}});
     let children = Children::from([("StatefulSet", theirs)]);
-    let observed = VideoObserved { children, ..VideoObserved::default() };
-    let decided = decide_video(&parse(&world.resource), &world.settings, &observed, NOW);
+    let observed = WorkloadObserved { children, ..WorkloadObserved::default() };
+    let decided =
+        resources::VideoStream::decide(&parse(&world.resource), &world.settings, &observed, NOW);
     assert_eq!(decided.changes.iter().map(|change| change.kind).collect::<Vec<_>>(), ["Stream"]);
 }
 

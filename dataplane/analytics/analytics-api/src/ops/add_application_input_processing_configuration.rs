@@ -13,7 +13,7 @@ use super::{changed, check_request, expected_version};
 use crate::configuration::{Described, Draft};
 use crate::input::{Input, InputProcessing};
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name, reprogrammed};
 use crate::texts::{ID, NAME};
 
 shapes! {
@@ -34,7 +34,7 @@ pub(crate) fn check(
     check_request(&request)?;
     let expected = expected_version(request.CurrentApplicationVersionId, None)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name).reprogrammed(Vec::new()), (request, expected)))
+    Ok((reprogrammed(application_target(call, name)), (request, expected)))
 }
 
 pub(crate) async fn run(

@@ -12,7 +12,7 @@ use super::{changed, check_request, expected_version};
 use crate::configuration::{Described, Draft};
 use crate::output::Output;
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name, reprogrammed};
 use crate::texts::NAME;
 
 shapes! {
@@ -31,10 +31,9 @@ pub(crate) fn check(
     let request: Request = call.decode()?;
     check_request(&request)?;
     let expected = expected_version(request.CurrentApplicationVersionId, None)?;
-    let uses =
-        request.Output.as_ref().map(Output::uses).transpose()?.flatten().into_iter().collect();
+    let uses = request.Output.as_ref().map(Output::uses).transpose()?.flatten();
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name).reprogrammed(uses), (request, expected)))
+    Ok((reprogrammed(application_target(call, name)).requiring(uses), (request, expected)))
 }
 
 pub(crate) async fn run(

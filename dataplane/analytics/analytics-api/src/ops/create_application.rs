@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aws_protocol::shapes::{Anything, Counted, Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, ResourceTarget, invalid_argument};
 use model::{StreamName, StreamUid};
 use resource_catalog::Application;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, FlinkApp, Runtime, SqlApp};
@@ -23,7 +23,7 @@ use crate::logging::{self, LoggingOption};
 use crate::output::Output as SqlOutputShape;
 use crate::reference::Reference;
 use crate::service::AnalyticsService;
-use crate::target::{Call, NewApplication, parse_name};
+use crate::target::{APPLICATIONS, Call, parse_name};
 use crate::texts::{ARN, CODE, NAME};
 use crate::unused::{Encryption, SystemRollback, UnusedSettings};
 use crate::uses;
@@ -85,7 +85,7 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(NewApplication, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, Request), ApiError> {
     let mut request: Request = call.decode()?;
     check_request(&request)?;
     let runtime = request.RuntimeEnvironment.as_deref().unwrap_or(RUNTIME);
@@ -99,7 +99,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(NewApplication, Request), ApiErr
     request.ApplicationConfiguration.get_or_insert_default().SqlApplicationConfiguration =
         Some(sql);
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((NewApplication { name, uses }, request))
+    Ok((APPLICATIONS.creating(name).requiring(uses), request))
 }
 
 pub(crate) async fn run(

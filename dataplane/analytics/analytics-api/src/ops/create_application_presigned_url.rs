@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::check_request;
 use crate::errors::unsupported;
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, inspected, parse_name};
 use crate::texts::NAME;
 
 const DASHBOARD: &str = "FLINK_DASHBOARD_URL";
@@ -33,7 +33,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Request), Api
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name).inspected(), request))
+    Ok((inspected(application_target(call, name)), request))
 }
 
 pub(crate) async fn run(

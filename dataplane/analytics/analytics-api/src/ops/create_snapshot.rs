@@ -2,17 +2,18 @@
 
 use aws_protocol::shapes::{Counted, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, ResourceTarget, invalid_argument};
 use model::StreamName;
 use resources::AnalyticsSnapshotSpec;
+use resources::analytics_app::ApplicationStatus;
 use serde_json::Value;
 
 use super::{check_request, operations, tags};
 use crate::enhanced_snapshot::operation::SnapshotOperation;
-use crate::enhanced_snapshot::target::{NewSnapshot, snapshot_name};
+use crate::enhanced_snapshot::target::{SNAPSHOTS, snapshot_name};
 use crate::enhanced_snapshot::{self, SNAPSHOT_NAME};
 use crate::service::AnalyticsService;
-use crate::target::{Call, parse_name};
+use crate::target::{APPLICATIONS, Call, parse_name};
 use crate::texts::{DESCRIPTION, NAME};
 
 shapes! {
@@ -26,13 +27,20 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(NewSnapshot, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     call.service.snapshot_catalog()?;
     let name = snapshot_name(request.SnapshotName.as_ref())?;
     let application = Some(parse_name(request.ApplicationName.as_ref())?);
-    Ok((NewSnapshot { name, application }, request))
+    // As for CreateApplicationSnapshot.
+    let update = application.map(|name| AdditionalPermission {
+        action: "kinesisanalytics:CreateSnapshot",
+        permission: Permission::new("update"),
+        resource_type: APPLICATIONS,
+        name: Some(name),
+    });
+    Ok((SNAPSHOTS.creating(name).requiring(update), request))
 }
 
 pub(crate) async fn run(
@@ -47,7 +55,7 @@ pub(crate) async fn run(
     let application = service.options.catalog.get(&source).ok_or_else(missing)?;
     operations::require_flink(&application)?;
     let status = (service.options.status)(&application);
-    if status != "RUNNING" {
+    if status != ApplicationStatus::Running {
         let message = format!("Application {source} is {status}, and must be RUNNING.");
         return Err(ApiError::new(ErrorCode::InvalidApplicationConfigurationException, message));
     }

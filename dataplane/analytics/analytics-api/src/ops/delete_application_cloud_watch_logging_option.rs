@@ -12,7 +12,7 @@ use super::{changed, check_request, expected_version};
 use crate::configuration::{Described, Draft};
 use crate::logging;
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::{ID, NAME, TOKEN};
 
 shapes! {
@@ -34,7 +34,7 @@ pub(crate) fn check(
     let expected =
         expected_version(request.CurrentApplicationVersionId, request.ConditionalToken.as_ref())?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), (request, expected)))
+    Ok((application_target(call, name), (request, expected)))
 }
 
 pub(crate) async fn run(

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{changed, check_request, expected_version};
 use crate::configuration::{Draft, Resource};
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::{ID, NAME};
 
 shapes! {
@@ -32,7 +32,7 @@ pub(crate) fn check(
     check_request(&request)?;
     let expected = expected_version(request.CurrentApplicationVersionId, None)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), (request, expected)))
+    Ok((application_target(call, name), (request, expected)))
 }
 
 pub(crate) async fn run(

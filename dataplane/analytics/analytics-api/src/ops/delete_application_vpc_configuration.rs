@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::{changed, check_request, expected_version};
 use crate::configuration::Draft;
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::{ID, NAME, TOKEN};
 use crate::vpc;
 
@@ -34,7 +34,7 @@ pub(crate) fn check(
     let expected =
         expected_version(request.CurrentApplicationVersionId, request.ConditionalToken.as_ref())?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), (request, expected)))
+    Ok((application_target(call, name), (request, expected)))
 }
 
 pub(crate) async fn run(

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::enhanced_snapshot::description::created;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
-use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
+use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name, snapshot_target};
 use crate::enhanced_snapshot::{check_phase, status};
 use crate::errors::SNAPSHOT;
 use crate::service::AnalyticsService;
@@ -29,7 +29,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("delete");
 
 pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, Timestamp), ApiError> {
     let request: Request = call.decode()?;
-    let target = SnapshotTarget::new(call, snapshot_name(request.snapshot_name.as_ref())?)?;
+    let target = snapshot_target(call, snapshot_name(request.snapshot_name.as_ref())?)?;
     let missing = || invalid_argument("SnapshotCreationTimestamp is required.");
     Ok((target, request.snapshot_creation_timestamp.ok_or_else(missing)?))
 }

@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::check_request;
 use crate::description::Detail;
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::NAME;
 
 shapes! {
@@ -34,7 +34,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, ()), ApiError
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), ()))
+    Ok((application_target(call, name), ()))
 }
 
 pub(crate) async fn run(

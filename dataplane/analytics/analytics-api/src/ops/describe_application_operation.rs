@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{check_request, operations};
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::{NAME, OPERATION};
 
 shapes! {
@@ -26,7 +26,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, String), ApiE
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request.OperationId.unwrap_or_default()))
+    Ok((application_target(call, name), request.OperationId.unwrap_or_default()))
 }
 
 pub(crate) async fn run(

@@ -13,7 +13,7 @@ use super::check_request;
 use super::operations::timestamp;
 use crate::description::Detail;
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::NAME;
 
 shapes! {
@@ -36,7 +36,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, u64), ApiErro
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
     let version = request.ApplicationVersionId.and_then(|version| u64::try_from(version).ok());
-    Ok((ApplicationTarget::new(call, name), version.unwrap_or_default()))
+    Ok((application_target(call, name), version.unwrap_or_default()))
 }
 
 pub(crate) async fn run(

@@ -9,7 +9,7 @@ use resource_catalog::EnhancedSnapshot;
 use serde_json::{Value, json};
 
 use super::check_request;
-use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
+use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name, snapshot_target};
 use crate::enhanced_snapshot::{SNAPSHOT_NAME, description};
 use crate::service::AnalyticsService;
 use crate::target::Call;
@@ -25,7 +25,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get");
 pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, ()), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((SnapshotTarget::new(call, snapshot_name(request.SnapshotName.as_ref())?)?, ()))
+    Ok((snapshot_target(call, snapshot_name(request.SnapshotName.as_ref())?)?, ()))
 }
 
 pub(crate) async fn run(

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::check_request;
 use crate::enhanced_snapshot::SNAPSHOT_NAME;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
-use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
+use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name, snapshot_target};
 use crate::service::AnalyticsService;
 use crate::target::Call;
 use crate::texts::OPERATION;
@@ -28,7 +28,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get");
 pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, String), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    let target = SnapshotTarget::new(call, snapshot_name(request.SnapshotName.as_ref())?)?;
+    let target = snapshot_target(call, snapshot_name(request.SnapshotName.as_ref())?)?;
     Ok((target, request.SnapshotOperationId.unwrap_or_default()))
 }
 

@@ -2,7 +2,7 @@
 
 use aws_protocol::shapes::{Anything, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, ResourceTarget, invalid_argument};
 use model::StreamName;
 use resources::analytics_app::S3Location;
 use serde::Serialize;
@@ -15,7 +15,7 @@ use crate::input::StartingPosition;
 use crate::parts::PartDetails;
 use crate::schema::SourceSchema;
 use crate::service::AnalyticsService;
-use crate::target::{AllApplications, Call};
+use crate::target::{APPLICATIONS, Call};
 use crate::texts::{ARN, KEY};
 
 shapes! {
@@ -46,7 +46,7 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllApplications, SampleSource), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, SampleSource), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     if request.InputProcessingConfiguration.is_some() {
@@ -62,7 +62,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(AllApplications, SampleSource), 
         }
         SampleSource::Object(_) => Vec::new(),
     };
-    Ok((AllApplications { uses }, source))
+    Ok((APPLICATIONS.all().requiring(uses), source))
 }
 
 pub(crate) async fn run(

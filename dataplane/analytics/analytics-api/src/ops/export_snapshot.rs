@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use aws_protocol::shapes::{Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Body, Permission};
+use aws_service::{AdditionalPermission, Body, Permission};
 use resource_catalog::EnhancedSnapshot;
 use resources::analytics_snapshot::{BucketDirectory, SnapshotExport, SnapshotPhase};
 use serde_json::{Value, json};
 
 use super::check_request;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
-use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
+use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name, snapshot_target};
 use crate::enhanced_snapshot::{Encryption, Location, S3, SNAPSHOT_NAME, check_phase};
 use crate::service::AnalyticsService;
 use crate::target::Call;
@@ -42,7 +42,9 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, BucketDirectory)
     let destination = request.ExportDestinationConfiguration.unwrap_or_default();
     Encryption::check_destination(destination.DestinationEncryptionConfiguration.as_ref())?;
     let to = Location::directory(destination.DestinationS3PrefixLocation.as_ref())?;
-    Ok((SnapshotTarget::new(call, snapshot_name(request.SnapshotName.as_ref())?)?.exported(), to))
+    let target = snapshot_target(call, snapshot_name(request.SnapshotName.as_ref())?)?;
+    // The state can have values from the records of any stream.
+    Ok((target.requiring([AdditionalPermission::read_stream(None)]), to))
 }
 
 pub(crate) async fn run(

@@ -2,14 +2,14 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, Nested, OneOf, shapes};
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget};
 use model::StreamName;
 use resources::AnalyticsSnapshotSpec;
 use serde_json::Value;
 
 use super::{check_request, tags};
 use crate::enhanced_snapshot::operation::SnapshotOperation;
-use crate::enhanced_snapshot::target::{NewSnapshot, snapshot_name};
+use crate::enhanced_snapshot::target::{SNAPSHOTS, snapshot_name};
 use crate::enhanced_snapshot::{self, Encryption, Location, S3, SNAPSHOT_NAME};
 use crate::service::AnalyticsService;
 use crate::target::Call;
@@ -34,7 +34,9 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(NewSnapshot, AnalyticsSnapshotSpec), ApiError> {
+pub(crate) fn check(
+    call: &Call<'_>,
+) -> Result<(ResourceTarget<StreamName>, AnalyticsSnapshotSpec), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     Encryption::check_destination(request.DestinationEncryptionConfiguration.as_ref())?;
@@ -48,7 +50,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(NewSnapshot, AnalyticsSnapshotSp
         ..AnalyticsSnapshotSpec::default()
     };
     let name = snapshot_name(request.SnapshotName.as_ref())?;
-    Ok((NewSnapshot { name, application: None }, spec))
+    Ok((SNAPSHOTS.creating(name), spec))
 }
 
 pub(crate) async fn run(

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::pages::page;
 use super::{check_request, operations};
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::{NAME, OPERATION, TOKEN};
 
 shapes! {
@@ -31,7 +31,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Request), Api
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request))
+    Ok((application_target(call, name), request))
 }
 
 pub(crate) async fn run(

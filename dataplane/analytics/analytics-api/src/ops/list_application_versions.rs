@@ -7,12 +7,13 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Within, shapes};
 use aws_service::{Body, Permission};
 use resource_catalog::Application;
+use resources::analytics_app::ApplicationStatus;
 use serde_json::{Value, json};
 
 use super::check_request;
 use super::pages::page;
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::{NAME, TOKEN};
 
 shapes! {
@@ -30,7 +31,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Request), Api
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request))
+    Ok((application_target(call, name), request))
 }
 
 pub(crate) async fn run(
@@ -46,11 +47,14 @@ pub(crate) async fn run(
             .any(|it| it.operation == "RollbackApplication" && it.from_version == Some(version))
     };
     let earlier = state.versions.iter().rev().map(|stored| stored.version);
-    let earlier = earlier
-        .filter(|version| *version < current)
-        .map(|version| (version, if is_left(version) { "ROLLED_BACK" } else { "READY" }));
+    let earlier = earlier.filter(|version| *version < current).map(|version| {
+        (
+            version,
+            if is_left(version) { ApplicationStatus::RolledBack } else { ApplicationStatus::Ready },
+        )
+    });
     let all = std::iter::once((current, (service.options.status)(&application))).chain(earlier);
-    let entry = |(version, status): (u64, &str)| {
+    let entry = |(version, status): (u64, ApplicationStatus)| {
         let entry = json!({"ApplicationVersionId": version, "ApplicationStatus": status});
         (version.to_string(), entry)
     };

@@ -2,13 +2,13 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Within, shapes};
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget};
 use serde::Serialize;
 
 use super::check_request;
 use crate::description::Summary;
 use crate::service::AnalyticsService;
-use crate::target::{AllApplications, Call};
+use crate::target::{APPLICATIONS, Call};
 use crate::texts::NAME;
 
 const PAGE_DEFAULT: usize = 50;
@@ -35,10 +35,10 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllApplications, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((AllApplications { uses: Vec::new() }, request))
+    Ok((APPLICATIONS.all(), request))
 }
 
 pub(crate) async fn run(

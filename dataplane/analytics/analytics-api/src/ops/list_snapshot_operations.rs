@@ -12,7 +12,7 @@ use super::check_request;
 use super::pages::{filter, page};
 use crate::enhanced_snapshot::SNAPSHOT_NAME;
 use crate::enhanced_snapshot::operation::SnapshotOperation;
-use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name};
+use crate::enhanced_snapshot::target::{SnapshotTarget, snapshot_name, snapshot_target};
 use crate::service::AnalyticsService;
 use crate::target::Call;
 use crate::texts::TOKEN;
@@ -34,7 +34,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get");
 pub(crate) fn check(call: &Call<'_>) -> Result<(SnapshotTarget, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((SnapshotTarget::new(call, snapshot_name(request.SnapshotName.as_ref())?)?, request))
+    Ok((snapshot_target(call, snapshot_name(request.SnapshotName.as_ref())?)?, request))
 }
 
 pub(crate) async fn run(

@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{OneOf, Within, shapes};
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget};
 use serde_json::Value;
 
 use super::check_request;
 use super::pages::{filter, page};
 use crate::enhanced_snapshot::description::{created, summary};
-use crate::enhanced_snapshot::target::AllSnapshots;
+use crate::enhanced_snapshot::target::SNAPSHOTS;
 use crate::service::AnalyticsService;
 use crate::target::Call;
 use crate::texts::{NAME, TOKEN};
@@ -29,10 +29,10 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllSnapshots, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((AllSnapshots, request))
+    Ok((SNAPSHOTS.all(), request))
 }
 
 pub(crate) async fn run(

@@ -6,7 +6,7 @@ use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
 use super::check_request;
-use super::tagged::{Tagged, TaggedTarget};
+use super::tagged::{Tagged, TaggedTarget, tagged_target};
 use crate::service::AnalyticsService;
 use crate::target::Call;
 use crate::texts::ARN;
@@ -22,7 +22,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get").on("tags");
 pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, ()), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?, ()))
+    Ok((tagged_target(call, request.ResourceARN.as_ref())?, ()))
 }
 
 pub(crate) async fn run(

@@ -7,13 +7,13 @@ use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission, invalid_argument};
 use resource_catalog::Application;
 use resource_rules::{restore_of_run, with_version};
-use resources::analytics_app::{AnalyticsAppSpec, FlinkStatus};
+use resources::analytics_app::{AnalyticsAppSpec, ApplicationStatus, FlinkStatus};
 
 use super::update_application::Output;
 use super::{check_request, operations};
 use crate::configuration::Draft;
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name, reprogrammed};
 use crate::texts::NAME;
 
 shapes! {
@@ -37,7 +37,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, ExpectedVersi
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
     let version = request.CurrentApplicationVersionId.and_then(|it| u64::try_from(it).ok());
-    Ok((ApplicationTarget::new(call, name).reprogrammed(Vec::new()), ExpectedVersion(version)))
+    Ok((reprogrammed(application_target(call, name)), ExpectedVersion(version)))
 }
 
 pub(crate) async fn run(
@@ -47,7 +47,10 @@ pub(crate) async fn run(
 ) -> Result<Body<Output>, ApiError> {
     let state = operations::flink_state(service, &application)?;
     let status = (service.options.status)(&application);
-    if !matches!(status, "RUNNING" | "UPDATING" | "AUTOSCALING") {
+    if !matches!(
+        status,
+        ApplicationStatus::Running | ApplicationStatus::Updating | ApplicationStatus::Autoscaling
+    ) {
         let message = format!("Application {} is {status}; it must run.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }

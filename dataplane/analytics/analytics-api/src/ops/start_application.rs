@@ -15,7 +15,7 @@ use crate::configuration::Described;
 use crate::flink::{FlinkRun, RestoreSettings, Run};
 use crate::input::StartingPosition;
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name, reprogrammed};
 use crate::texts::{ID, NAME};
 
 shapes! {
@@ -46,12 +46,12 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Request), Api
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    let mut target = ApplicationTarget::new(call, name);
+    let mut target = application_target(call, name);
     let run = request.RunConfiguration.as_ref();
     if RestoreSettings::has_foreign_state(
         run.and_then(|it| it.ApplicationRestoreConfiguration.as_ref()),
     ) {
-        target = target.reprogrammed(Vec::new());
+        target = reprogrammed(target);
     }
     Ok((target, request))
 }

@@ -7,12 +7,12 @@ use aws_protocol::shapes::{Anything, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
 use resource_catalog::Application;
-use resources::analytics_app::{AppState, Runtime};
+use resources::analytics_app::{AppState, ApplicationStatus, Runtime};
 use serde_json::Value;
 
 use super::{check_request, operations};
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::NAME;
 
 shapes! {
@@ -29,7 +29,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, bool), ApiErr
     let request: Request = call.decode()?;
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
-    Ok((ApplicationTarget::new(call, name), request.Force == Some(true)))
+    Ok((application_target(call, name), request.Force == Some(true)))
 }
 
 pub(crate) async fn run(
@@ -39,7 +39,8 @@ pub(crate) async fn run(
 ) -> Result<Body<Value>, ApiError> {
     let stop = |application: &mut Application| {
         let is_forced = is_forced && application.spec.runtime == Runtime::Flink;
-        let is_stopping = is_forced && (service.options.status)(application) != "READY";
+        let is_stopping =
+            is_forced && (service.options.status)(application) != ApplicationStatus::Ready;
         if application.spec.state == Some(AppState::Stopped) && !is_stopping {
             let message = format!("Application {} is not running.", application.name);
             return Err(ApiError::new(ErrorCode::ResourceInUseException, message));

@@ -5,7 +5,7 @@ use aws_protocol::shapes::{Counted, Nested, shapes};
 use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
-use super::tagged::{Tagged, TaggedTarget};
+use super::tagged::{Tagged, TaggedTarget, tagged_target};
 use super::{check_request, tags};
 use crate::service::AnalyticsService;
 use crate::target::Call;
@@ -24,7 +24,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, tags::Tags), ApiEr
     let request: Request = call.decode()?;
     check_request(&request)?;
     let added = tags::to_map(request.Tags.as_deref().unwrap_or_default());
-    Ok((TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?, added))
+    Ok((tagged_target(call, request.ResourceARN.as_ref())?, added))
 }
 
 pub(crate) async fn run(
@@ -36,6 +36,6 @@ pub(crate) async fn run(
         tags.extend(added.clone());
         tags::check_count(tags)
     };
-    tagged.change_tags(service, change).await?;
+    tagged.change_tags(service, &change).await?;
     Ok(Body(json!({})))
 }

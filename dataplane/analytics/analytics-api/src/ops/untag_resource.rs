@@ -5,7 +5,7 @@ use aws_protocol::shapes::{Counted, shapes};
 use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
-use super::tagged::{Tagged, TaggedTarget};
+use super::tagged::{Tagged, TaggedTarget, tagged_target};
 use super::{check_request, tags};
 use crate::service::AnalyticsService;
 use crate::target::Call;
@@ -23,10 +23,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("update").on("tags");
 pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, Vec<String>), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((
-        TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?,
-        request.TagKeys.unwrap_or_default(),
-    ))
+    Ok((tagged_target(call, request.ResourceARN.as_ref())?, request.TagKeys.unwrap_or_default()))
 }
 
 pub(crate) async fn run(
@@ -38,6 +35,6 @@ pub(crate) async fn run(
         tags.retain(|key, _| !removed.contains(key));
         Ok(())
     };
-    tagged.change_tags(service, change).await?;
+    tagged.change_tags(service, &change).await?;
     Ok(Body(json!({})))
 }

@@ -21,7 +21,7 @@ use crate::logging::{self, LoggingOption};
 use crate::output::Output as SqlOutput;
 use crate::reference::Reference;
 use crate::service::{AnalyticsService, ExpectedVersion};
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name, reprogrammed};
 use crate::texts::{ARN, CODE, NAME, TOKEN};
 use crate::unused::{Encryption, SystemRollback, UnusedSettings};
 use crate::vpc::{self, VpcConfiguration};
@@ -95,8 +95,9 @@ pub(crate) fn check(
         uses.extend(new.collect::<Result<Vec<AdditionalPermission>, ApiError>>()?);
     }
     let name = parse_name(request.ApplicationName.as_ref())?;
-    let target = ApplicationTarget::new(call, name);
-    let target = if request.changes_program() { target.reprogrammed(uses) } else { target };
+    let target = application_target(call, name);
+    let target =
+        if request.changes_program() { reprogrammed(target).requiring(uses) } else { target };
     Ok((target, (request, expected)))
 }
 

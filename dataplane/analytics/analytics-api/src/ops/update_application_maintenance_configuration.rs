@@ -12,7 +12,7 @@ use super::{changed, check_request, operations};
 use crate::configuration::{Described, Draft};
 use crate::maintenance;
 use crate::service::AnalyticsService;
-use crate::target::{ApplicationTarget, Call, parse_name};
+use crate::target::{ApplicationTarget, Call, application_target, parse_name};
 use crate::texts::NAME;
 
 static TIME: TextRule = TextRule::like(5, 5, "([01][0-9]|2[0-3]):[0-5][0-9]");
@@ -35,7 +35,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ApplicationTarget, Window), ApiE
     check_request(&request)?;
     let name = parse_name(request.ApplicationName.as_ref())?;
     let window = request.ApplicationMaintenanceConfigurationUpdate.unwrap_or_default();
-    Ok((ApplicationTarget::new(call, name), window))
+    Ok((application_target(call, name), window))
 }
 
 pub(crate) async fn run(

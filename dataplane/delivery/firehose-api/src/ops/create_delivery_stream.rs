@@ -3,7 +3,9 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Checks, Counted, Nested, OneOf, Shape, shapes};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{
+    AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, invalid_argument,
+};
 use model::{StreamName, StreamUid};
 use resource_catalog::{DeliveryPhase, DeliveryStream};
 use resources::delivery_stream::DeliveryStreamSpec;
@@ -18,7 +20,7 @@ use crate::errors::{self, FIREHOSE};
 use crate::service::FirehoseService;
 use crate::source::{self, DirectPutSource, KinesisStreamSource, TYPES};
 use crate::sse::{self, EncryptionInput};
-use crate::target::{Call, NewDeliveryStream, arn};
+use crate::target::{Call, arn};
 use crate::texts::NAME;
 
 shapes! {
@@ -57,7 +59,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("create");
 
 pub(crate) fn check(
     call: &Call<'_>,
-) -> Result<(NewDeliveryStream, (Request, Destinations)), ApiError> {
+) -> Result<(ResourceTarget<StreamName>, (Request, Destinations)), ApiError> {
     let request: Request = call.decode()?;
     let destinations: Destinations = call.decode()?;
     let mut checks = Checks::of_configuration();
@@ -70,7 +72,9 @@ pub(crate) fn check(
     let source = source.map(str::parse).transpose();
     let source =
         source.map_err(|_| invalid_argument("KinesisStreamARN is not that of a stream."))?;
-    Ok((NewDeliveryStream { name, source }, (request, destinations)))
+    // Otherwise the caller could have the records of any stream delivered.
+    let read = source.map(|name| AdditionalPermission::read_stream(Some(name)));
+    Ok((ResourceType::DELIVERY_STREAM.creating(name).requiring(read), (request, destinations)))
 }
 
 pub(crate) async fn run(

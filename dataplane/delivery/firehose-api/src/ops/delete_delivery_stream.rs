@@ -11,7 +11,7 @@ use resource_catalog::{DeliveryPhase, DeliveryStream};
 use super::{Empty, checked_name};
 use crate::errors::{FIREHOSE, status};
 use crate::service::FirehoseService;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 use crate::texts::NAME;
 
 shapes! {
@@ -27,7 +27,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("delete");
 pub(crate) fn check(call: &Call<'_>) -> Result<(DeliveryStreamTarget, ()), ApiError> {
     let request: Request = call.decode()?;
     let name = checked_name(&request, request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), ()))
+    Ok((stream_target(call, name), ()))
 }
 
 pub(crate) async fn run(

@@ -16,7 +16,7 @@ use crate::errors::status;
 use crate::service::FirehoseService;
 use crate::source::{SourceDescription, type_of};
 use crate::sse::EncryptionDescription;
-use crate::target::{Call, DeliveryStreamTarget, arn};
+use crate::target::{Call, DeliveryStreamTarget, arn, stream_target};
 use crate::texts::{DESTINATION_ID, NAME};
 
 shapes! {
@@ -68,7 +68,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get");
 pub(crate) fn check(call: &Call<'_>) -> Result<(DeliveryStreamTarget, Request), ApiError> {
     let request: Request = call.decode()?;
     let name = checked_name(&request, request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), request))
+    Ok((stream_target(call, name), request))
 }
 
 pub(crate) async fn run(

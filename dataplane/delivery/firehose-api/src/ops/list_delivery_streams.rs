@@ -2,12 +2,12 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Checks, OneOf, Shape, Within, shapes};
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget, ResourceType};
 use serde::Serialize;
 
 use crate::service::FirehoseService;
 use crate::source::{TYPES, type_of};
-use crate::target::{AllDeliveryStreams, Call};
+use crate::target::Call;
 use crate::texts::NAME;
 
 const PAGE_DEFAULT: usize = 10;
@@ -31,12 +31,12 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllDeliveryStreams, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Request), ApiError> {
     let request: Request = call.decode()?;
     let mut checks = Checks::of_configuration();
     request.check(&mut checks, "");
     checks.finish()?;
-    Ok((AllDeliveryStreams, request))
+    Ok((ResourceType::DELIVERY_STREAM.all(), request))
 }
 
 pub(crate) async fn run(

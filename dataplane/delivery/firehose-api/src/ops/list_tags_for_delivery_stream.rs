@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::{checked_name, tags};
 use crate::service::FirehoseService;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 use crate::texts::{NAME, TAG_KEY};
 
 shapes! {
@@ -34,7 +34,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get").on("tags");
 pub(crate) fn check(call: &Call<'_>) -> Result<(DeliveryStreamTarget, Request), ApiError> {
     let request: Request = call.decode()?;
     let name = checked_name(&request, request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), request))
+    Ok((stream_target(call, name), request))
 }
 
 pub(crate) async fn run(

@@ -14,7 +14,7 @@ use crate::errors::{self, FIREHOSE};
 use crate::intake::{PutError, RecordId};
 use crate::service::FirehoseService;
 use crate::source::type_of;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 
 /// The size limit of a record.
 const DATA_BYTES_MAX: usize = 1_024_000;
@@ -40,7 +40,7 @@ pub(crate) fn check<'a>(
     }
     checks.finish()?;
     let name = parse_name(request.delivery_stream_name.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), record))
+    Ok((stream_target(call, name), record))
 }
 
 pub(crate) async fn run(

@@ -13,7 +13,7 @@ use super::{check_name, parse_name};
 use crate::errors;
 use crate::intake::{PutError, RecordId};
 use crate::service::FirehoseService;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 
 const RECORDS_MAX: usize = 500;
 const BYTES_MAX: usize = 4 << 20;
@@ -41,7 +41,7 @@ pub(crate) fn check<'a>(
         )));
     }
     let name = parse_name(request.delivery_stream_name.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), records))
+    Ok((stream_target(call, name), records))
 }
 
 pub(crate) async fn run(

@@ -10,7 +10,7 @@ use resource_catalog::DeliveryStream;
 use super::{Empty, checked_name};
 use crate::service::FirehoseService;
 use crate::sse::{self, EncryptionInput};
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 use crate::texts::NAME;
 
 shapes! {
@@ -25,7 +25,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("update");
 pub(crate) fn check(call: &Call<'_>) -> Result<(DeliveryStreamTarget, Request), ApiError> {
     let request: Request = call.decode()?;
     let name = checked_name(&request, request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), request))
+    Ok((stream_target(call, name), request))
 }
 
 pub(crate) async fn run(

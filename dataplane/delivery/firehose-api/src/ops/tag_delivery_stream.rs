@@ -10,7 +10,7 @@ use resource_catalog::DeliveryStream;
 use super::tags::{self, Tags};
 use super::{Empty, checked_name};
 use crate::service::FirehoseService;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 use crate::texts::NAME;
 
 shapes! {
@@ -26,7 +26,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(DeliveryStreamTarget, Tags), Api
     let request: Request = call.decode()?;
     let name = checked_name(&request, request.DeliveryStreamName.as_ref())?;
     let added = tags::to_map(request.Tags.as_deref().unwrap_or_default())?;
-    Ok((DeliveryStreamTarget::new(call, name), added))
+    Ok((stream_target(call, name), added))
 }
 
 pub(crate) async fn run(

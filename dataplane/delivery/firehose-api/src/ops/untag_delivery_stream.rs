@@ -9,7 +9,7 @@ use resource_catalog::DeliveryStream;
 
 use super::{Empty, checked_name, tags};
 use crate::service::FirehoseService;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, stream_target};
 use crate::texts::{NAME, TAG_KEY};
 
 shapes! {
@@ -24,7 +24,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("update").on("tags");
 pub(crate) fn check(call: &Call<'_>) -> Result<(DeliveryStreamTarget, Vec<String>), ApiError> {
     let request: Request = call.decode()?;
     let name = checked_name(&request, request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name), request.TagKeys.unwrap_or_default()))
+    Ok((stream_target(call, name), request.TagKeys.unwrap_or_default()))
 }
 
 pub(crate) async fn run(

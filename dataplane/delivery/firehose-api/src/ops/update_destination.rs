@@ -13,7 +13,7 @@ use super::{Empty, parse_name};
 use crate::destination::{self, DestinationKind, Destinations, ID};
 use crate::errors;
 use crate::service::FirehoseService;
-use crate::target::{Call, DeliveryStreamTarget};
+use crate::target::{Call, DeliveryStreamTarget, redirected, stream_target};
 use crate::texts::{DESTINATION_ID, NAME, VERSION_ID};
 
 shapes! {
@@ -37,7 +37,7 @@ pub(crate) fn check(
     destinations.check(&mut checks, "");
     checks.finish()?;
     let name = parse_name(request.DeliveryStreamName.as_ref())?;
-    Ok((DeliveryStreamTarget::new(call, name).redirected(), (request, destinations)))
+    Ok((redirected(stream_target(call, name)), (request, destinations)))
 }
 
 pub(crate) async fn run(

@@ -9,9 +9,10 @@ use catalog::Stored;
 use kube::api::ListParams;
 use kube::core::DeserializeGuard;
 use kube::{Api, ResourceExt};
+use resource_catalog::CatalogResource;
 use tokio::time::Instant;
 
-use super::{CatalogResource, ResourceCache};
+use super::ResourceCache;
 
 /// The pause between two lists of a namespace: at least this, and at least [`PAUSE_FACTOR`] times the duration of the last
 /// list. All requests in between share the next list.

@@ -1,9 +1,5 @@
 //! The rules for analytics applications that concern several fields.
 
-use std::sync::LazyLock;
-
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
-use kube_core::CustomResourceExt;
 use resources::AnalyticsApp;
 use resources::analytics_app::{
     AnalyticsAppSpec, AppState, Checkpointing, FlinkApp, FlinkJar, RecordSchema, RestoreType,
@@ -15,9 +11,6 @@ use super::{Refusals, SpecError, bounds};
 
 #[cfg(test)]
 mod tests;
-
-static SCHEMA: LazyLock<JSONSchemaProps> =
-    LazyLock::new(|| bounds::spec_schema(AnalyticsApp::crd()));
 
 /// Validates an application.
 ///
@@ -31,7 +24,7 @@ pub fn validate_analytics_app(app: &AnalyticsApp) -> Result<(), Vec<SpecError>> 
     if let Some(name) = &spec.application_name {
         refusals.stream_name("spec.applicationName", name);
     }
-    bounds::check(&SCHEMA, spec, &mut refusals);
+    bounds::check::<AnalyticsApp>(spec, &mut refusals);
     match spec.runtime {
         Runtime::Sql => check_runtime_sql(spec, &mut refusals),
         Runtime::Flink => check_runtime_flink(spec, &mut refusals),

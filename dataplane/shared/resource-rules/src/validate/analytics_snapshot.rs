@@ -1,15 +1,8 @@
 //! The rules for snapshots.
 
-use std::sync::LazyLock;
-
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
-use kube_core::CustomResourceExt;
 use resources::AnalyticsSnapshot;
 
 use super::{Refusals, SpecError, bounds};
-
-static SCHEMA: LazyLock<JSONSchemaProps> =
-    LazyLock::new(|| bounds::spec_schema(AnalyticsSnapshot::crd()));
 
 /// Validates a snapshot.
 ///
@@ -27,7 +20,7 @@ pub fn validate_analytics_snapshot(snapshot: &AnalyticsSnapshot) -> Result<(), V
         "spec",
         "set exactly one of application and importFrom",
     );
-    bounds::check(&SCHEMA, spec, &mut refusals);
+    bounds::check::<AnalyticsSnapshot>(spec, &mut refusals);
     refusals.into_result()
 }
 

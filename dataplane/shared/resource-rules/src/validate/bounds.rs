@@ -5,28 +5,51 @@
 //! no check, because parsing a resource ensures them. The modules beside this one repeat the CEL
 //! rules, except those for immutable fields, which need the previous version of the resource.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube_core::Resource;
+use kube_core::object::HasSpec;
 use regex_lite::Regex;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::Refusals;
+use super::{Refusals, SpecError};
 
-/// The schema of the spec in a resource definition.
-pub(super) fn spec_schema(mut definition: CustomResourceDefinition) -> JSONSchemaProps {
-    let schema = definition.spec.versions.remove(0).schema;
-    let root = schema.and_then(|schema| schema.open_api_v3_schema);
-    let spec = root.and_then(|root| root.properties?.remove("spec"));
-    spec.expect("a definition of ours describes its spec")
+/// The schemas of the specs, by kind.
+static SCHEMAS: LazyLock<BTreeMap<String, JSONSchemaProps>> = LazyLock::new(|| {
+    let entry = |mut definition: CustomResourceDefinition| {
+        let root = definition.spec.versions.remove(0).schema?.open_api_v3_schema?;
+        Some((definition.spec.names.kind, root.properties?.remove("spec")?))
+    };
+    resources::definitions().into_iter().filter_map(entry).collect()
+});
+
+/// Adds an error for every value of `spec` that violates the schema of its kind.
+pub(super) fn check<K>(spec: &K::Spec, refusals: &mut Refusals)
+where
+    K: Resource<DynamicType = ()> + HasSpec<Spec: Serialize>,
+{
+    let spec = serde_json::to_value(spec).expect("a spec has a JSON form");
+    check_value(&SCHEMAS[&*K::kind(&())], &spec, "spec", refusals);
 }
 
-/// Adds an error for every value of `spec` that violates `schema`.
-pub(super) fn check(schema: &JSONSchemaProps, spec: &impl Serialize, refusals: &mut Refusals) {
-    let spec = serde_json::to_value(spec).expect("a spec has a JSON form");
-    check_value(schema, &spec, "spec", refusals);
+/// Validates a resource that has no rules besides its schema.
+///
+/// # Errors
+/// All errors in the name and the spec.
+pub fn validate_by_schema<K>(resource: &K) -> Result<(), Vec<SpecError>>
+where
+    K: Resource<DynamicType = ()> + HasSpec<Spec: Serialize>,
+{
+    let mut refusals = Refusals::default();
+    refusals.stream_name("metadata.name", resource.meta().name.as_deref().unwrap_or_default());
+    check::<K>(resource.spec(), &mut refusals);
+    refusals.into_result()
 }
 
 fn check_value(schema: &JSONSchemaProps, value: &Value, path: &str, refusals: &mut Refusals) {
@@ -128,9 +151,18 @@ mod tests {
     }
 
     #[test]
+    fn a_value_outside_its_range_is_refused() {
+        let check = |seconds| {
+            let spec = resources::SignalingChannelSpec { message_ttl_seconds: Some(seconds) };
+            validate_by_schema(&resources::SignalingChannel::new("door", spec))
+        };
+        assert_eq!(check(5), Ok(()));
+        assert_eq!(check(4).unwrap_err()[0].to_string(), "spec.messageTtlSeconds: 4; set 5 to 120");
+    }
+
+    #[test]
     fn all_patterns_compile() {
-        let schemas = resources::definitions().into_iter().map(spec_schema);
-        let count: usize = schemas.map(|schema| check_patterns(&schema)).sum();
+        let count: usize = SCHEMAS.values().map(check_patterns).sum();
         assert!(20 < count, "only {count} patterns were found");
     }
 }

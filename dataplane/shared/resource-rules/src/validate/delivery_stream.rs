@@ -1,9 +1,5 @@
 //! The rules for delivery streams that concern several fields.
 
-use std::sync::LazyLock;
-
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
-use kube_core::CustomResourceExt;
 use resources::DeliveryStream;
 use resources::delivery_stream::{
     Backup, BackupMode, Deaggregation, DeliveryStreamSpec, FormatConversion, ObjectCompression,
@@ -19,9 +15,6 @@ mod tests;
 
 /// The maximum length of a name, as in AWS.
 const NAME_CHARS_MAX: usize = 64;
-
-static SCHEMA: LazyLock<JSONSchemaProps> =
-    LazyLock::new(|| bounds::spec_schema(DeliveryStream::crd()));
 
 /// Validates a delivery stream and applies the defaults.
 ///
@@ -53,7 +46,7 @@ pub fn delivery_settings(spec: &DeliveryStreamSpec) -> Result<DeliverySettings, 
 }
 
 fn check_spec(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
-    bounds::check(&SCHEMA, spec, refusals);
+    bounds::check::<DeliveryStream>(spec, refusals);
     check_source(spec, refusals);
     let is_partitioned =
         spec.dynamic_partitioning.as_ref().is_some_and(|it| it.enabled == Some(true));

@@ -1,9 +1,5 @@
 //! The rules for video streams that concern several fields.
 
-use std::sync::LazyLock;
-
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
-use kube_core::CustomResourceExt;
 use resources::VideoStream;
 use resources::video_stream::{
     AudioDetector, Detector, ImageFormat, ImageGeneration, Ingest, Line, ModelInput, ModelOutput,
@@ -17,9 +13,6 @@ mod alerts;
 #[cfg(test)]
 mod tests;
 
-static SCHEMA: LazyLock<JSONSchemaProps> =
-    LazyLock::new(|| bounds::spec_schema(VideoStream::crd()));
-
 /// Validates a video stream.
 ///
 /// # Errors
@@ -29,7 +22,7 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
     let name = stream.metadata.name.as_deref().unwrap_or_default();
     refusals.stream_name("metadata.name", name);
     let spec = &stream.spec;
-    bounds::check(&SCHEMA, spec, &mut refusals);
+    bounds::check::<VideoStream>(spec, &mut refusals);
     refusals.refuse_if(
         spec.retention_size_mib.is_some() && spec.retention_hours.unwrap_or(0) == 0,
         "spec.retentionSizeMiB",

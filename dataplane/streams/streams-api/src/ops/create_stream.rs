@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aws_protocol::ApiError;
 use aws_protocol::validate::Violations;
-use aws_service::{Permission, invalid_argument};
+use aws_service::{Permission, ResourceTarget, ResourceType, invalid_argument};
 use catalog::{Distribution, Mode, Settings, Stream};
 use model::{Boundaries, StreamName, StreamUid, limits};
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use crate::mode::{
 };
 use crate::service::StreamsService;
 use crate::stream_ref::StreamRef;
-use crate::target::{AllStreams, Call};
+use crate::target::Call;
 
 /// The number of shards of a new stream in PROVISIONED mode.
 const SHARDS_DEFAULT: i64 = 1;
@@ -105,9 +105,9 @@ fn too_many_shards(count: i64) -> ApiError {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllStreams, CreateStream), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, CreateStream), ApiError> {
     let request: Request = call.decode()?;
-    Ok((AllStreams, request.check()?))
+    Ok((ResourceType::STREAM.all(), request.check()?))
 }
 
 pub(crate) async fn run(

@@ -1,12 +1,12 @@
 //! DescribeLimits. Leat has no account limits, so it returns the largest numbers that the service model allows.
 
 use aws_protocol::ApiError;
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget, ResourceType};
 use catalog::Mode;
 use serde::{Deserialize, Serialize};
 
 use crate::service::StreamsService;
-use crate::target::{AllStreams, Call};
+use crate::target::Call;
 
 const UNLIMITED: usize = 1_000_000;
 
@@ -26,9 +26,9 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllStreams, ()), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, ()), ApiError> {
     let Request {} = call.decode()?;
-    Ok((AllStreams, ()))
+    Ok((ResourceType::STREAM.all(), ()))
 }
 
 pub(crate) async fn run(service: &StreamsService, _: (), _: ()) -> Result<Body<Output>, ApiError> {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::resource::Arn;
 use crate::service::StreamsService;
-use crate::target::{Call, FoundResource, ResourceTarget};
+use crate::target::{ArnTarget, Call, FoundResource};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -25,11 +25,11 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("get").on("policy").overruling_policy();
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget, ()), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ArnTarget, ()), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let arn = Arn::check_resource(&mut checks, request.resource_arn.as_deref());
-    Ok((ResourceTarget::new(call, Arn::found(checks, arn)?)?, ()))
+    Ok((ArnTarget::new(call, Arn::found(checks, arn)?)?, ()))
 }
 
 pub(crate) async fn run(

@@ -2,14 +2,14 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::validate::Violations;
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget, ResourceType};
 use serde::{Deserialize, Serialize};
 
 use super::paging::decode_token;
 use crate::service::StreamsService;
 use crate::shapes::StreamSummary;
 use crate::stream_ref::check_name;
-use crate::target::{AllStreams, Call};
+use crate::target::Call;
 use crate::token;
 
 const PAGE_DEFAULT: i64 = 100;
@@ -35,7 +35,7 @@ pub(crate) struct Output {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllStreams, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Request), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let Request { limit, exclusive_start_stream_name, next_token } = &request;
@@ -44,7 +44,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(AllStreams, Request), ApiError> 
     check_name(&mut checks, "exclusiveStartStreamName", start);
     checks.length("nextToken", next_token.as_deref(), 1..=1_048_576);
     checks.finish()?;
-    Ok((AllStreams, request))
+    Ok((ResourceType::STREAM.all(), request))
 }
 
 pub(crate) async fn run(

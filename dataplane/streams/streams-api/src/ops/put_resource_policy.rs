@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::resource::{Arn, Resource};
 use crate::service::StreamsService;
-use crate::target::{Call, FoundResource, ResourceTarget};
+use crate::target::{ArnTarget, Call, FoundResource};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -23,7 +23,7 @@ pub(crate) struct Request {
 pub(crate) const PERMISSION: Permission =
     Permission::new("update").on("policy").overruling_policy();
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget, Arc<Policy>), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ArnTarget, Arc<Policy>), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let arn = Arn::check_resource(&mut checks, request.resource_arn.as_deref());
@@ -38,7 +38,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget, Arc<Policy>), Ap
         Resource::Other => request.resource_arn.unwrap_or_default(),
     };
     policy.check_applies_to(&resource, &super::actions()).map_err(invalid)?;
-    Ok((ResourceTarget::new(call, arn)?, Arc::new(policy)))
+    Ok((ArnTarget::new(call, arn)?, Arc::new(policy)))
 }
 
 pub(crate) async fn run(

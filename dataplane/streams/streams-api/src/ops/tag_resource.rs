@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::tags;
 use crate::resource::Arn;
 use crate::service::StreamsService;
-use crate::target::{Call, FoundResource, ResourceTarget, Tags};
+use crate::target::{ArnTarget, Call, FoundResource, Tags};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -22,14 +22,14 @@ pub(crate) struct Request {
 
 pub(crate) const PERMISSION: Permission = Permission::new("update").on("tags");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget, Tags), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ArnTarget, Tags), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let arn = Arn::check_resource(&mut checks, request.resource_arn.as_deref());
     checks.required("tags", request.tags.as_ref());
     tags::check(&mut checks, request.tags.as_ref());
     let arn = Arn::found(checks, arn)?;
-    Ok((ResourceTarget::new(call, arn)?, request.tags.unwrap_or_default()))
+    Ok((ArnTarget::new(call, arn)?, request.tags.unwrap_or_default()))
 }
 
 pub(crate) async fn run(

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::tags;
 use crate::resource::Arn;
 use crate::service::StreamsService;
-use crate::target::{Call, FoundResource, ResourceTarget};
+use crate::target::{ArnTarget, Call, FoundResource};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -20,13 +20,13 @@ pub(crate) struct Request {
 
 pub(crate) const PERMISSION: Permission = Permission::new("update").on("tags");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget, Vec<String>), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ArnTarget, Vec<String>), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let arn = Arn::check_resource(&mut checks, request.resource_arn.as_deref());
     tags::check_keys(&mut checks, request.tag_keys.as_deref());
     let arn = Arn::found(checks, arn)?;
-    Ok((ResourceTarget::new(call, arn)?, request.tag_keys.unwrap_or_default()))
+    Ok((ArnTarget::new(call, arn)?, request.tag_keys.unwrap_or_default()))
 }
 
 pub(crate) async fn run(

@@ -2,14 +2,14 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::validate::Violations;
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget, ResourceType};
 use catalog::{Account, Commitment};
 use serde::Deserialize;
 
 use crate::account::{COMMITMENT_MIN, Output};
 use crate::errors::STREAM;
 use crate::service::StreamsService;
-use crate::target::{AllStreams, Call};
+use crate::target::Call;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -25,7 +25,7 @@ struct Input {
 
 pub(crate) const PERMISSION: Permission = Permission::new("update");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllStreams, bool), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, bool), ApiError> {
     const PATH: &str = "minimumThroughputBillingCommitment";
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
@@ -37,7 +37,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(AllStreams, bool), ApiError> {
         is_enabled = checks.one_of(&path, status, &[("ENABLED", true), ("DISABLED", false)]);
     }
     checks.finish()?;
-    Ok((AllStreams, is_enabled.unwrap_or_default()))
+    Ok((ResourceType::STREAM.all(), is_enabled.unwrap_or_default()))
 }
 
 pub(crate) async fn run(

@@ -9,7 +9,7 @@ use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
 
 use crate::service::VideoService;
-use crate::signaling::target::{ChannelTarget, arn};
+use crate::signaling::target::{ChannelTarget, arn, channel_of_arn};
 use crate::target::Call;
 
 shapes! {
@@ -21,7 +21,7 @@ shapes! {
 /// The channel with this ARN.
 pub(super) fn channel(call: &Call<'_>, arn: Option<&String>) -> Result<ChannelTarget, ApiError> {
     let arn = arn.ok_or_else(|| invalid_argument("ChannelARN is required."))?;
-    ChannelTarget::of_arn(call.service.signaling()?, arn)
+    channel_of_arn(call.service.signaling()?, arn)
 }
 
 pub(super) fn check_version(
@@ -51,7 +51,7 @@ pub(super) fn describe(service: &VideoService, channel: &Arc<SignalingChannel>) 
         "ChannelType": "SINGLE_MASTER",
         "ChannelStatus": "ACTIVE",
         "CreationTime": channel.created.0 as f64 / 1000.0,
-        "SingleMasterConfiguration": {"MessageTtlSeconds": channel.message_ttl.as_secs()},
+        "SingleMasterConfiguration": {"MessageTtlSeconds": channel.message_ttl_seconds},
         "Version": version(channel),
     })
 }

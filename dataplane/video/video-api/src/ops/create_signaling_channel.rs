@@ -1,10 +1,8 @@
 //! CreateSignalingChannel.
 
-use std::time::Duration;
-
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, Nested, OneOf, shapes};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{Body, Permission, ResourceTarget, invalid_argument};
 use model::StreamName;
 use resource_catalog::SignalingChannel;
 use serde_json::{Value, json};
@@ -14,7 +12,7 @@ use super::check_request;
 use super::tags::{self, Tag};
 use crate::service::VideoService;
 use crate::signaling::state::SIGNALING_CHANNEL;
-use crate::signaling::target::{ChannelNames, arn};
+use crate::signaling::target::{CHANNELS, arn};
 use crate::target::Call;
 use crate::texts::NAME;
 
@@ -29,7 +27,7 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ChannelNames, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, Request), ApiError> {
     call.service.signaling()?;
     let request: Request = call.decode()?;
     check_request(&request)?;
@@ -39,22 +37,21 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ChannelNames, Request), ApiError
     tags::check(&tags::to_map(request.Tags.as_deref().unwrap_or_default()))?;
     let name = request.ChannelName.as_ref().and_then(|name| name.parse().ok());
     let name = name.ok_or_else(|| invalid_argument("ChannelName is not valid."))?;
-    Ok((ChannelNames(Some(name)), request))
+    Ok((CHANNELS.creating(name), request))
 }
 
 pub(crate) async fn run(
     service: &VideoService,
-    name: Option<StreamName>,
+    name: StreamName,
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
-    let name = name.ok_or_else(|| invalid_argument("ChannelName is required."))?;
     let ttl = request.SingleMasterConfiguration.and_then(|it| it.MessageTtlSeconds);
     let channel = SignalingChannel {
         name,
         version: 0,
         revision: 1,
         created: service.now(),
-        message_ttl: ttl.map_or(SignalingChannel::MESSAGE_TTL, Duration::from_secs),
+        message_ttl_seconds: ttl.unwrap_or(SignalingChannel::MESSAGE_TTL_SECONDS),
         tags: tags::to_map(&request.Tags.unwrap_or_default()),
     };
     let created = service.signaling()?.options.channels.create(channel).await;

@@ -2,7 +2,7 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Within, shapes};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{Body, Permission, ResourceTarget, invalid_argument};
 use model::{StreamName, StreamUid};
 use resource_catalog::{SessionKey, VideoStream};
 use resources::Encryption;
@@ -13,7 +13,7 @@ use super::tags::{self, Tags};
 use super::{RETENTION_HOURS_MAX, check_request};
 use crate::errors::VIDEO_STREAM;
 use crate::service::VideoService;
-use crate::target::{Call, NewVideoStream, arn};
+use crate::target::{Call, VIDEO_STREAMS, arn};
 use crate::texts::{DEVICE_NAME, KEY_ID, MEDIA_TYPE, NAME};
 
 shapes! {
@@ -29,13 +29,13 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(NewVideoStream, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     tags::check(request.Tags.as_ref().unwrap_or(&Tags::new()))?;
     let name = request.StreamName.as_ref().and_then(|name| name.parse().ok());
     let name = name.ok_or_else(|| invalid_argument("StreamName is not valid."))?;
-    Ok((NewVideoStream(name), request))
+    Ok((VIDEO_STREAMS.creating(name), request))
 }
 
 pub(crate) async fn run(

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{channels, check_request};
 use crate::service::VideoService;
-use crate::signaling::target::ChannelTarget;
+use crate::signaling::target::{ChannelTarget, channel_of_name};
 use crate::target::Call;
 use crate::texts::{ARN, NAME};
 
@@ -27,7 +27,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ChannelTarget, ()), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     let target = match (&request.ChannelARN, &request.ChannelName) {
-        (None, Some(name)) => ChannelTarget::of_name(call.service.signaling()?, name)?,
+        (None, Some(name)) => channel_of_name(call.service.signaling()?, name)?,
         (None, None) => return Err(invalid_argument("ChannelName or ChannelARN is required.")),
         (arn, _) => channels::channel(call, arn.as_ref())?,
     };

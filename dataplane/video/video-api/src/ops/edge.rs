@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget};
 use resource_catalog::VideoStream;
 use serde_json::{Value, json};
 
 use crate::service::VideoService;
-use crate::target::{AllVideoStreams, Call};
+use crate::target::{Call, VIDEO_STREAMS};
 
 /// DescribeEdgeConfiguration and DeleteEdgeConfiguration.
 pub(crate) mod missing_edge_configuration {
@@ -45,8 +45,8 @@ pub(crate) mod list_edge_agent_configurations {
 
     pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-    pub(crate) fn check(_: &Call<'_>) -> Result<(AllVideoStreams, ()), ApiError> {
-        Ok((AllVideoStreams, ()))
+    pub(crate) fn check(_: &Call<'_>) -> Result<(ResourceTarget<()>, ()), ApiError> {
+        Ok((VIDEO_STREAMS.all(), ()))
     }
 
     pub(crate) async fn run(_: &VideoService, (): (), (): ()) -> Result<Body<Value>, ApiError> {

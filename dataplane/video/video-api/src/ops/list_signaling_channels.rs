@@ -2,13 +2,12 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, Within, shapes};
-use aws_service::{Body, Permission};
-use model::StreamName;
+use aws_service::{Body, Permission, ResourceTarget};
 use serde_json::{Value, json};
 
 use super::{channels, check_request, page_token, parse_page_token};
 use crate::service::VideoService;
-use crate::signaling::target::ChannelNames;
+use crate::signaling::target::CHANNELS;
 use crate::target::Call;
 use crate::texts::{NAME, TOKEN};
 
@@ -28,16 +27,16 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ChannelNames, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Request), ApiError> {
     call.service.signaling()?;
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((ChannelNames(None), request))
+    Ok((CHANNELS.all(), request))
 }
 
 pub(crate) async fn run(
     service: &VideoService,
-    _: Option<StreamName>,
+    (): (),
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     let limit = request.MaxResults.and_then(|limit| usize::try_from(limit).ok());

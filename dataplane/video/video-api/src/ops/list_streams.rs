@@ -2,12 +2,12 @@
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{OneOf, Within, shapes};
-use aws_service::{Body, Permission};
+use aws_service::{Body, Permission, ResourceTarget};
 use serde_json::{Value, json};
 
 use super::{check_request, describe, page_token, parse_page_token};
 use crate::service::VideoService;
-use crate::target::{AllVideoStreams, Call};
+use crate::target::{Call, VIDEO_STREAMS};
 use crate::texts::{NAME, TOKEN};
 
 const PAGE_DEFAULT: usize = 10_000;
@@ -26,10 +26,10 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("list");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(AllVideoStreams, Request), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Request), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    Ok((AllVideoStreams, request))
+    Ok((VIDEO_STREAMS.all(), request))
 }
 
 pub(crate) async fn run(

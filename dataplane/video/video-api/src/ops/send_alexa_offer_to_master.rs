@@ -58,7 +58,7 @@ pub(crate) async fn run(
     };
     let answer = tokio::select! {
         answer = answer => answer?,
-        () = tokio::time::sleep(channel.message_ttl) => None,
+        () = tokio::time::sleep(std::time::Duration::from_secs(channel.message_ttl_seconds)) => None,
         () = service.stopped() => None,
     };
     let silent = || {

@@ -6,7 +6,7 @@ use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
 use super::check_request;
-use super::tagged::{Tagged, TaggedTarget};
+use super::tagged::{Tagged, TaggedTarget, tagged_target};
 use super::tags::{self, Tag, Tags};
 use crate::service::VideoService;
 use crate::target::Call;
@@ -26,7 +26,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, Tags), ApiError> {
     check_request(&request)?;
     let added = tags::to_map(request.Tags.as_deref().unwrap_or_default());
     tags::check(&added)?;
-    Ok((TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?, added))
+    Ok((tagged_target(call, request.ResourceARN.as_ref())?, added))
 }
 
 pub(crate) async fn run(
@@ -38,6 +38,6 @@ pub(crate) async fn run(
         tags.extend(added.clone());
         tags::check(tags)
     };
-    resource.change_tags(service, change).await?;
+    resource.change_tags(service, &change).await?;
     Ok(Body(json!({})))
 }

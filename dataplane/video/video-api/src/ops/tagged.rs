@@ -3,92 +3,57 @@
 use std::sync::Arc;
 
 use aws_protocol::ApiError;
-use aws_service::{Identity, Target};
-use model::StreamName;
+use aws_service::{ChangeTags, ResourceTarget, TagsChanged};
 use resource_catalog::{SignalingChannel, VideoStream};
 
 use super::tags::Tags;
 use super::{channels, reference};
 use crate::service::VideoService;
-use crate::signaling::target::ChannelTarget;
-use crate::target::{Call, VideoTarget};
+use crate::target::Call;
 
-pub(crate) enum TaggedTarget {
-    Stream(VideoTarget),
-    Channel(ChannelTarget),
+pub(crate) type Tagged = Arc<dyn aws_service::Tagged<VideoService>>;
+pub(crate) type TaggedTarget = ResourceTarget<Tagged>;
+
+pub(super) fn tagged_target(
+    call: &Call<'_>,
+    arn: Option<&String>,
+) -> Result<TaggedTarget, ApiError> {
+    Ok(match arn.is_some_and(|arn| arn.contains(":channel/")) {
+        true => channels::channel(call, arn)?.map(|it| it as Tagged),
+        false => reference(call, None, arn)?.map(|it| it as Tagged),
+    })
 }
 
-pub(crate) enum Tagged {
-    Stream(Arc<VideoStream>),
-    Channel(Arc<SignalingChannel>),
-}
-
-impl TaggedTarget {
-    pub(super) fn of_arn(call: &Call<'_>, arn: Option<&String>) -> Result<TaggedTarget, ApiError> {
-        match arn.is_some_and(|arn| arn.contains(":channel/")) {
-            true => channels::channel(call, arn).map(TaggedTarget::Channel),
-            false => reference(call, None, arn).map(TaggedTarget::Stream),
-        }
-    }
-}
-
-impl Target for TaggedTarget {
-    type Found = Tagged;
-
-    fn arn(&self, identity: &Identity) -> String {
-        match self {
-            TaggedTarget::Stream(stream) => stream.arn(identity),
-            TaggedTarget::Channel(channel) => channel.arn(identity),
-        }
+impl aws_service::Tagged<VideoService> for VideoStream {
+    fn tags(&self) -> &Tags {
+        &self.tags
     }
 
-    fn rbac_resource(&self) -> &'static str {
-        match self {
-            TaggedTarget::Stream(stream) => stream.rbac_resource(),
-            TaggedTarget::Channel(channel) => channel.rbac_resource(),
-        }
-    }
-
-    fn name(&self) -> Option<&StreamName> {
-        match self {
-            TaggedTarget::Stream(stream) => stream.name(),
-            TaggedTarget::Channel(channel) => channel.name(),
-        }
-    }
-
-    fn found(self, identity: &Identity) -> Result<Tagged, ApiError> {
-        match self {
-            TaggedTarget::Stream(stream) => stream.found(identity).map(Tagged::Stream),
-            TaggedTarget::Channel(channel) => channel.found(identity).map(Tagged::Channel),
-        }
+    fn change_tags<'a>(
+        &'a self,
+        service: &'a VideoService,
+        change: ChangeTags<'a>,
+    ) -> TagsChanged<'a> {
+        let change = move |stream: &mut VideoStream| change(&mut stream.tags).map(|()| true);
+        Box::pin(async move { service.change_tags(&self.name, change).await.map(drop) })
     }
 }
 
-impl Tagged {
-    pub(super) fn tags(&self) -> &Tags {
-        match self {
-            Tagged::Stream(stream) => &stream.tags,
-            Tagged::Channel(channel) => &channel.tags,
-        }
+impl aws_service::Tagged<VideoService> for SignalingChannel {
+    fn tags(&self) -> &Tags {
+        &self.tags
     }
 
-    pub(super) async fn change_tags(
-        &self,
-        service: &VideoService,
-        change: impl Fn(&mut Tags) -> Result<(), ApiError>,
-    ) -> Result<(), ApiError> {
-        match self {
-            Tagged::Stream(stream) => {
-                let change = |stream: &mut VideoStream| change(&mut stream.tags).map(|()| true);
-                service.change_tags(&stream.name, change).await.map(drop)
-            }
-            Tagged::Channel(channel) => {
-                let signaling = service.signaling()?;
-                let (catalog, identity) = (&*signaling.options.channels, service.identity());
-                let change =
-                    |channel: &mut SignalingChannel| change(&mut channel.tags).map(|()| true);
-                signaling.changes.change(catalog, identity, &channel.name, change).await.map(drop)
-            }
-        }
+    fn change_tags<'a>(
+        &'a self,
+        service: &'a VideoService,
+        change: ChangeTags<'a>,
+    ) -> TagsChanged<'a> {
+        let change = move |it: &mut SignalingChannel| change(&mut it.tags).map(|()| true);
+        Box::pin(async move {
+            let signaling = service.signaling()?;
+            let (catalog, identity) = (&*signaling.options.channels, service.identity());
+            signaling.changes.change(catalog, identity, &self.name, change).await.map(drop)
+        })
     }
 }

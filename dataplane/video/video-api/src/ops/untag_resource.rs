@@ -6,7 +6,7 @@ use aws_service::{Body, Permission};
 use serde_json::{Value, json};
 
 use super::check_request;
-use super::tagged::{Tagged, TaggedTarget};
+use super::tagged::{Tagged, TaggedTarget, tagged_target};
 use super::tags::Tags;
 use crate::service::VideoService;
 use crate::target::Call;
@@ -24,7 +24,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("update").on("tags");
 pub(crate) fn check(call: &Call<'_>) -> Result<(TaggedTarget, Vec<String>), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    let target = TaggedTarget::of_arn(call, request.ResourceARN.as_ref())?;
+    let target = tagged_target(call, request.ResourceARN.as_ref())?;
     Ok((target, request.TagKeyList.unwrap_or_default()))
 }
 
@@ -37,6 +37,6 @@ pub(crate) async fn run(
         tags.retain(|key, _| !keys.contains(key));
         Ok(())
     };
-    resource.change_tags(service, change).await?;
+    resource.change_tags(service, &change).await?;
     Ok(Body(json!({})))
 }

@@ -15,7 +15,7 @@ use super::get_images::{CLOCKS, jpeg_quality};
 use super::{check_request, reference};
 use crate::errors::no_retention;
 use crate::service::VideoService;
-use crate::target::{Call, VideoTarget};
+use crate::target::{Call, VideoTarget, redirected};
 use crate::texts::{ARN, NAME};
 
 static URI: TextRule = TextRule::like(1, 255, "s3://[a-z0-9][a-z0-9.-]{2,62}(/.*)?");
@@ -53,7 +53,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Option<ImageGenerat
     check_request(&request)?;
     let mut target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
     if request.ImageGenerationConfiguration.is_some() {
-        target.require_reading();
+        target = redirected(target);
     }
     Ok((target, request.ImageGenerationConfiguration.map(Configuration::into_spec).transpose()?))
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, OneOf, TextRule, shapes};
-use aws_service::{Body, Permission, invalid_argument};
+use aws_service::{AdditionalPermission, Body, Permission, invalid_argument};
 use http::Uri;
 use model::StreamName;
 use resource_catalog::VideoStream;
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::{check_request, reference};
 use crate::errors::no_retention;
 use crate::service::VideoService;
-use crate::target::{Call, VideoTarget};
+use crate::target::{Call, VideoTarget, redirected};
 use crate::texts::{ARN, NAME};
 
 static URI: TextRule = TextRule::any(1, 255);
@@ -55,13 +55,13 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Option<Wanted>), Ap
     check_request(&request)?;
     let mut target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
     let Some(configuration) = request.NotificationConfiguration else { return Ok((target, None)) };
-    target.require_reading();
+    target = redirected(target);
     let uri = configuration.DestinationConfig.and_then(|it| it.Uri).unwrap_or_default();
     let streams = call.service.identity().arn("kinesis", format_args!("stream/"));
     let receiver = match uri.strip_prefix(&streams).and_then(|name| name.parse::<StreamName>().ok())
     {
         Some(name) => {
-            target.require_writing(name.clone());
+            target = target.requiring([AdditionalPermission::write_stream(Some(name.clone()))]);
             Receiver::Stream(name)
         }
         None if is_url(&uri) => Receiver::Webhook(uri),

@@ -1,7 +1,6 @@
 //! UpdateSignalingChannel. Connected clients keep the settings with which they connected.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Nested, shapes};
@@ -40,7 +39,7 @@ pub(crate) async fn run(
     let ttl = request.SingleMasterConfiguration.and_then(|it| it.MessageTtlSeconds);
     let update = |channel: &mut SignalingChannel| {
         channels::check_version(channel, request.CurrentVersion.as_ref())?;
-        channel.message_ttl = ttl.map_or(channel.message_ttl, Duration::from_secs);
+        channel.message_ttl_seconds = ttl.unwrap_or(channel.message_ttl_seconds);
         channel.revision += 1;
         Ok(true)
     };

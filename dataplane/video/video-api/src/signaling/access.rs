@@ -6,8 +6,9 @@ use aws_service::{Permission, authorize, invalid_argument};
 
 use super::permit::ChannelAccess;
 use super::room::Member;
-use super::target::{ChannelTarget, arn};
+use super::target::arn;
 use crate::service::VideoService;
+use crate::signaling::target::channel_of_arn;
 use crate::texts::is_client_id;
 
 const CHANNEL: &str = "X-Amz-ChannelARN";
@@ -68,9 +69,9 @@ impl VideoService {
                 ("kinesisvideo:ConnectAsViewer", VIEWER, Member::Viewer(id))
             }
         };
-        let mut target = ChannelTarget::of_arn(signaling, &named)?;
-        if !target.exists() && self.read_new_resources().await.unwrap_or(false) {
-            target = ChannelTarget::of_arn(signaling, &named)?;
+        let mut target = channel_of_arn(signaling, &named)?;
+        if target.resource().is_none() && self.read_new_resources().await.unwrap_or(false) {
+            target = channel_of_arn(signaling, &named)?;
         }
         let channel = authorize(self, caller, action, permission, target).await?;
         Ok(ChannelAccess::new(arn(self.identity(), &channel), &channel, member))

@@ -21,7 +21,7 @@ impl ChannelAccess {
     }
 
     pub(super) fn new(arn: String, channel: &SignalingChannel, member: Member) -> ChannelAccess {
-        let message_ttl_seconds = channel.message_ttl.as_secs();
+        let message_ttl_seconds = channel.message_ttl_seconds;
         ChannelAccess { channel: arn, member, message_ttl_seconds }
     }
 

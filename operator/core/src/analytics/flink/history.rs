@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::UnixMillis;
 use resource_rules::{names, versioned_spec};
 use resources::AnalyticsApp;
-use resources::analytics_app::{FlinkOperation, FlinkStatus, FlinkVersion};
+use resources::analytics_app::{ApplicationStatus, FlinkOperation, FlinkStatus, FlinkVersion};
 use serde_json::json;
 
 use super::time::text;
@@ -24,9 +24,9 @@ const UPDATE: &str = "UpdateApplication";
 const ROLLBACK: &str = "RollbackApplication";
 
 /// The phases and versions before and after a step.
-pub(super) struct Change<'a> {
-    pub(super) phase_before: Option<&'a str>,
-    pub(super) phase: &'a str,
+pub(super) struct Change {
+    pub(super) phase_before: Option<ApplicationStatus>,
+    pub(super) phase: ApplicationStatus,
     pub(super) version_before: Option<u64>,
     pub(super) version: u64,
 }
@@ -57,12 +57,12 @@ pub(super) fn note_version(
 pub(super) fn note_operations(
     app: &AnalyticsApp,
     flink: &mut FlinkStatus,
-    change: &Change<'_>,
+    change: &Change,
     now: UnixMillis,
 ) {
     let is_settled = match change.phase {
-        "READY" => true,
-        "RUNNING" => flink.run.as_ref().is_some_and(|run| run.has_worked),
+        ApplicationStatus::Ready => true,
+        ApplicationStatus::Running => flink.run.as_ref().is_some_and(|run| run.has_worked),
         _ => false,
     };
     let next = operation(change.phase);
@@ -83,7 +83,7 @@ pub(super) fn note_operations(
         // The pods of a change start after those before have ended.
         is_part = next == Some(START) && current.operation != "StopApplication"
             || next == Some(&*current.operation);
-        let has_failed = change.phase == "STARTING" && error.is_some();
+        let has_failed = change.phase == ApplicationStatus::Starting && error.is_some();
         // The previous run has gone on, because the new one could not have started.
         let is_refused =
             flink.failed_digest.is_some() && [START, UPDATE].contains(&&*current.operation);
@@ -135,13 +135,13 @@ pub(super) fn note_operations(
 }
 
 /// The name of the operation during which an application has this phase.
-fn operation(phase: &str) -> Option<&'static str> {
+fn operation(phase: ApplicationStatus) -> Option<&'static str> {
     match phase {
-        "STARTING" => Some(START),
-        "STOPPING" | "FORCE_STOPPING" => Some("StopApplication"),
-        "UPDATING" => Some(UPDATE),
-        "ROLLING_BACK" => Some(ROLLBACK),
-        "AUTOSCALING" => Some("AutoScaling"),
+        ApplicationStatus::Starting => Some(START),
+        ApplicationStatus::Stopping | ApplicationStatus::ForceStopping => Some("StopApplication"),
+        ApplicationStatus::Updating => Some(UPDATE),
+        ApplicationStatus::RollingBack => Some(ROLLBACK),
+        ApplicationStatus::Autoscaling => Some("AutoScaling"),
         _ => None,
     }
 }

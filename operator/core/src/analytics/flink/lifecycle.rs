@@ -14,7 +14,8 @@ mod retention;
 use model::UnixMillis;
 use resources::AnalyticsApp;
 use resources::analytics_app::{
-    AppState, ChosenParallelism, FlinkRun, FlinkSnapshot, FlinkStatus, PendingSnapshot, Snapshots,
+    AppState, ApplicationStatus, ChosenParallelism, FlinkRun, FlinkSnapshot, FlinkStatus,
+    PendingSnapshot, Snapshots,
 };
 
 use super::access::NamedStream;
@@ -89,7 +90,7 @@ pub enum JobRequest {
 pub(super) struct Transition {
     pub(super) flink: FlinkStatus,
     /// AWS's `ApplicationStatus`.
-    pub(super) phase: &'static str,
+    pub(super) phase: ApplicationStatus,
     /// The operator sends it after it has stored the status.
     pub(super) request: Option<JobRequest>,
 }
@@ -153,7 +154,7 @@ fn begin_run(
         flink.last_failure = None;
     }
     let phase = match (wanted.is_stopped, observed.pods) {
-        (true, 0) => "READY",
+        (true, 0) => ApplicationStatus::Ready,
         (true, _) => wanted.stopping(),
         (false, _) => wanted.starting(&flink),
     };
@@ -190,8 +191,8 @@ fn continue_run(
     let mut phase = match (wanted.is_stopped, is_current) {
         (true, _) => wanted.stopping(),
         (false, false) => wanted.changing(&run, &flink),
-        (false, true) if run.end_state.is_some() => "READY",
-        (false, true) if run.has_worked || job.is_running() => "RUNNING",
+        (false, true) if run.end_state.is_some() => ApplicationStatus::Ready,
+        (false, true) if run.has_worked || job.is_running() => ApplicationStatus::Running,
         (false, true) => wanted.starting(&flink),
     };
     if must_end && wanted.skips_snapshot(&run) {
@@ -236,32 +237,38 @@ fn continue_run(
 }
 
 impl DesiredState<'_> {
-    fn stopping(&self) -> &'static str {
-        if self.snapshots().skip == Some(true) { "FORCE_STOPPING" } else { "STOPPING" }
+    fn stopping(&self) -> ApplicationStatus {
+        if self.snapshots().skip == Some(true) {
+            ApplicationStatus::ForceStopping
+        } else {
+            ApplicationStatus::Stopping
+        }
     }
 
     /// The phase until a new run works.
-    fn starting(&self, flink: &FlinkStatus) -> &'static str {
+    fn starting(&self, flink: &FlinkStatus) -> ApplicationStatus {
         match &flink.previous_run {
-            _ if flink.failed_digest.as_ref() == Some(&self.digest) => "ROLLING_BACK",
+            _ if flink.failed_digest.as_ref() == Some(&self.digest) => {
+                ApplicationStatus::RollingBack
+            }
             Some(previous) if !flink.was_stopped => self.changing(previous, flink),
-            _ => "STARTING",
+            _ => ApplicationStatus::Starting,
         }
     }
 
     /// The phase of a change from the settings of `run`.
-    fn changing(&self, run: &FlinkRun, flink: &FlinkStatus) -> &'static str {
+    fn changing(&self, run: &FlinkRun, flink: &FlinkStatus) -> ApplicationStatus {
         let before = RunSettings::of_run(run);
         if self.rolls_back(&before) {
-            "ROLLING_BACK"
+            ApplicationStatus::RollingBack
         } else if run.end_state.is_some() {
-            "STARTING"
+            ApplicationStatus::Starting
         } else if autoscaling::chosen(self.app, flink).is_some()
             && autoscaling::differ_only_in_parallelism(&before, &self.settings)
         {
-            "AUTOSCALING"
+            ApplicationStatus::Autoscaling
         } else {
-            "UPDATING"
+            ApplicationStatus::Updating
         }
     }
 

@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use model::UnixMillis;
 use resource_rules::{names, pending_restore, validate_analytics_snapshot};
-use resources::analytics_app::{AppState, FlinkRun, FlinkStatus, PendingSnapshot, Runtime};
+use resources::analytics_app::{
+    AppState, ApplicationStatus, FlinkRun, FlinkStatus, PendingSnapshot, Runtime,
+};
 use resources::analytics_snapshot::{
     BucketDirectory, ExportStatus, SnapshotApplication, SnapshotExport, SnapshotPhase,
 };
@@ -373,8 +375,8 @@ fn starts_from(app: &AnalyticsApp, savepoint: &BucketDirectory) -> bool {
 /// True if no other run of an application is about to begin.
 fn is_settled(app: &AnalyticsApp) -> bool {
     matches!(
-        app.status.as_ref().and_then(|status| status.phase.as_deref()),
-        Some("RUNNING" | "READY")
+        app.status.as_ref().and_then(|status| status.application_status()),
+        Some(ApplicationStatus::Running | ApplicationStatus::Ready)
     )
 }
 

@@ -1,6 +1,6 @@
 //! A stream survives the conversion to a resource and back.
 
-use model::HashKey;
+use model::{HashKey, StreamUid};
 
 use super::*;
 
@@ -55,19 +55,19 @@ fn apply(resource: &Stream, edit: ResourceEdit<Stream>) -> Stream {
 fn a_stream_survives_the_conversion_to_a_resource_and_back() {
     let wanted = stream();
     let new = CatalogStream { policy: None, consumers: BTreeMap::new(), ..wanted.clone() };
-    let resource = stored(new_resource("shop", &new), 7);
+    let resource = stored(Stream::new_in("shop", &new), 7);
     assert_eq!(resource.spec.stream_name.as_deref(), Some("Clicks"));
-    let first = to_catalog(&resource).unwrap();
+    let first = resource.to_catalog().unwrap();
     assert_eq!((first.uid, first.version, first.phase), (wanted.uid, 7, Phase::Creating));
     let edited = edit(&resource, &first, &CatalogStream { version: 7, ..wanted.clone() });
-    let read = to_catalog(&apply(&resource, edited)).unwrap();
+    let read = apply(&resource, edited).to_catalog().unwrap();
     assert_eq!(read, CatalogStream { version: 7, ..wanted });
 }
 
 #[test]
 fn only_changed_parts_are_stored() {
-    let resource = stored(new_resource("shop", &stream()), 7);
-    let current = to_catalog(&resource).unwrap();
+    let resource = stored(Stream::new_in("shop", &stream()), 7);
+    let current = resource.to_catalog().unwrap();
     let nothing = edit(&resource, &current, &current);
     assert!(nothing.rest.is_none() && nothing.status.is_none());
     let consumer = Consumer { created: NOW, ..Consumer::default() };
@@ -82,7 +82,7 @@ fn encryption_in_a_spec_needs_a_data_key() {
     let encryption = |key_id: &str| Some(Encryption { key_id: key_id.to_owned() });
     let spec = StreamSpec { encryption: encryption("alias/a"), ..StreamSpec::default() };
     let applied = stored(Stream::new("clicks", spec), 7);
-    let current = to_catalog(&applied).unwrap();
+    let current = applied.to_catalog().unwrap();
     assert_eq!(current.settings.encryption, Some(DataKey::NOT_CREATED));
 
     let mut wanted = current.clone();
@@ -95,18 +95,18 @@ fn encryption_in_a_spec_needs_a_data_key() {
         vec![DataKey { number: 1, key_id: "alias/a".to_owned(), wrapped: vec![1; 40] }];
     wanted.settings.encryption = Some(1);
     let mut changed = apply(&applied, edit(&applied, &current, &wanted));
-    assert_eq!(to_catalog(&changed).unwrap().settings.encryption, Some(1));
+    assert_eq!(changed.to_catalog().unwrap().settings.encryption, Some(1));
     changed.spec.encryption = encryption("alias/b");
-    let other = to_catalog(&changed).unwrap().settings.encryption;
+    let other = changed.to_catalog().unwrap().settings.encryption;
     assert_eq!(other, Some(DataKey::NOT_CREATED), "the data key of another master key");
     changed.spec.encryption = None;
-    assert_eq!(to_catalog(&changed).unwrap().settings.encryption, None);
+    assert_eq!(changed.to_catalog().unwrap().settings.encryption, None);
 }
 
 #[test]
 fn shards_of_equal_size_are_stored_as_a_count() {
-    let resource = stored(new_resource("shop", &stream()), 7);
-    let current = to_catalog(&resource).unwrap();
+    let resource = stored(Stream::new_in("shop", &stream()), 7);
+    let current = resource.to_catalog().unwrap();
     let spec = |boundaries: Boundaries| {
         let wanted = CatalogStream { desired: boundaries, ..current.clone() };
         let spec = apply(&resource, edit(&resource, &current, &wanted)).spec;
@@ -121,7 +121,7 @@ fn shards_of_equal_size_are_stored_as_a_count() {
 #[test]
 fn the_phase_is_the_operators_until_the_spec_changes() {
     let wanted = CatalogStream { desired: Boundaries::uniform(2).unwrap(), ..stream() };
-    let mut resource = stored(new_resource("shop", &wanted), 7);
+    let mut resource = stored(Stream::new_in("shop", &wanted), 7);
     let mut shards = ShardMap::new(&wanted.desired, NOW);
     shards.finish(&[]);
     let pods = shards.shards().iter().map(|s| (s.id, "clicks-stream-0".to_owned())).collect();
@@ -129,14 +129,14 @@ fn the_phase_is_the_operators_until_the_spec_changes() {
     let status = resource.status.get_or_insert_default();
     topology.write_to(status);
     status.phase = Some("ACTIVE".to_owned());
-    let updating = to_catalog(&resource).unwrap().phase;
+    let updating = resource.to_catalog().unwrap().phase;
     assert_eq!(updating, Phase::Updating, "the stream has no data key yet");
     let data_keys = wanted.data_keys.iter().map(encode_data_key).collect();
     resource.status.get_or_insert_default().data_keys = data_keys;
-    assert_eq!(to_catalog(&resource).unwrap().phase, Phase::Active);
+    assert_eq!(resource.to_catalog().unwrap().phase, Phase::Active);
     resource.spec.shard_count = Some(3);
     assert_eq!(
-        to_catalog(&resource).unwrap().phase,
+        resource.to_catalog().unwrap().phase,
         Phase::Updating,
         "the operator has not seen the change"
     );
@@ -145,5 +145,5 @@ fn the_phase_is_the_operators_until_the_spec_changes() {
         Some(k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(
             k8s_openapi::jiff::Timestamp::UNIX_EPOCH,
         ));
-    assert_eq!(to_catalog(&resource).unwrap().phase, Phase::Deleting);
+    assert_eq!(resource.to_catalog().unwrap().phase, Phase::Deleting);
 }

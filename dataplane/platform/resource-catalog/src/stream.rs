@@ -1,4 +1,4 @@
-//! Converts between the Stream resource and the catalog's stream, without I/O.
+//! Converts between the Stream resource and the stream of `catalog`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,36 +8,28 @@ use catalog::{
     Consumer, DataKey, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric,
     Stream as CatalogStream,
 };
-use kube::ResourceExt;
-use model::{Boundaries, ScaleLimits, ShardMap, StreamUid, UnixMillis, limits};
-use resource_rules::{
-    Topology, ValidMode, decode_boundaries, encode_boundaries, names, stream_uid, validate,
-};
+use kube_core::ResourceExt;
+use model::{Boundaries, ScaleLimits, ShardMap, UnixMillis, limits};
+use resource_rules::{Topology, ValidMode, decode_boundaries, encode_boundaries, validate};
 use resources::{
     DistributionStrategy, Encryption, Limits, Mode as SpecMode, ShardLevelMetric, Stream,
     StreamConsumer, StreamDataKey, StreamSpec, StreamStatus,
 };
 
-use crate::cache::{CatalogResource, ResourceEdit};
+use crate::kind::{CatalogResource, Header, ResourceEdit};
 
-fn to_catalog(resource: &Stream) -> Result<CatalogStream, String> {
-    let uid = StreamUid(stream_uid(resource).ok_or("metadata.uid is no UUID")?);
-    let name = resource.stream_name().parse().map_err(|error| format!("name: {error}"))?;
+fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> {
+    let Header { name, uid, version, created } = header;
     let status = resource.status.clone().unwrap_or_default();
-    let created = resource.created().map_or(UnixMillis(0), |time| {
-        UnixMillis(u64::try_from(time.0.as_millisecond()).unwrap_or_default())
-    });
     let data_keys = status.data_keys.iter().map(decode_data_key).collect::<Result<Vec<_>, _>>()?;
     let desired = desired(resource, &status);
     let topology = Topology::of(&status).map_err(|error| error.to_string())?;
     let shards = topology.map_or_else(|| ShardMap::new(&desired, created), |found| found.shards);
-    let version = resource.metadata.resource_version.as_deref().unwrap_or_default();
     let settings = settings(&resource.spec, &data_keys);
     Ok(CatalogStream {
         name,
         uid,
-        // Every known API server uses a number. The version is compared here, and returned unchanged.
-        version: version.parse().unwrap_or_default(),
+        version,
         created,
         phase: phase(resource, &status, &shards, &desired, &settings),
         settings,
@@ -119,31 +111,50 @@ fn settings(spec: &StreamSpec, data_keys: &[DataKey]) -> Settings {
 }
 
 impl CatalogResource for Stream {
-    type Value = CatalogStream;
+    type Entry = CatalogStream;
+    const STORE: &'static str = "catalog";
 
-    fn to_catalog(&self) -> Result<CatalogStream, String> {
-        to_catalog(self)
+    fn to_entry(&self, header: Header) -> Result<CatalogStream, String> {
+        to_entry(self, header)
     }
 
-    fn new_in(namespace: &str, value: &CatalogStream) -> Stream {
-        new_resource(namespace, value)
+    fn with_spec_of(name: &str, _: &CatalogStream) -> Stream {
+        Stream::new(name, StreamSpec::default())
     }
 
-    fn edit(&self, current: &CatalogStream, wanted: &CatalogStream) -> ResourceEdit<Stream> {
-        edit(self, current, wanted)
+    fn write(&mut self, stream: &CatalogStream) {
+        apply_settings(&mut self.spec, &stream.settings, &stream.data_keys);
+        if stream.settings.mode == Mode::Provisioned {
+            set_boundaries(&mut self.spec, &stream.desired);
+        }
+        self.spec.tags = stream.tags.clone();
     }
 
-    fn is_deleting(value: &CatalogStream) -> bool {
-        value.phase == Phase::Deleting
+    fn aws_name(&self) -> String {
+        self.stream_name().to_owned()
     }
 
-    fn into_deleting(value: CatalogStream) -> CatalogStream {
-        CatalogStream { phase: Phase::Deleting, ..value }
+    fn set_aws_name(&mut self, name: String) {
+        self.spec.stream_name = Some(name);
     }
 
-    fn is_internal(&self) -> bool {
+    fn is_deleting(stream: &CatalogStream) -> bool {
+        stream.phase == Phase::Deleting
+    }
+
+    fn set_deleting(stream: &mut CatalogStream) {
+        stream.phase = Phase::Deleting;
+    }
+
+    /// True for the storage of another resource.
+    fn is_hidden(&self) -> bool {
         let owners = self.owner_references();
         owners.iter().any(|owner| matches!(&*owner.kind, "DeliveryStream" | "VideoStream"))
+    }
+
+    /// Users and autoscalers own fields of the spec, so only changed ones are written.
+    fn edit(&self, current: &CatalogStream, wanted: &CatalogStream) -> ResourceEdit<Stream> {
+        edit(self, current, wanted)
     }
 }
 
@@ -179,22 +190,6 @@ fn edit(
             ..resource.clone()
         }),
     }
-}
-
-fn new_resource(namespace: &str, stream: &CatalogStream) -> Stream {
-    let mut spec = StreamSpec::default();
-    apply_settings(&mut spec, &stream.settings, &stream.data_keys);
-    if stream.settings.mode == Mode::Provisioned {
-        set_boundaries(&mut spec, &stream.desired);
-    }
-    spec.tags = stream.tags.clone();
-    let name = names::resource_name(stream.name.as_str());
-    if name != stream.name.as_str() {
-        spec.stream_name = Some(stream.name.to_string());
-    }
-    let mut resource = Stream::new(&name, spec);
-    resource.metadata.namespace = Some(namespace.to_owned());
-    resource
 }
 
 /// Shards of equal size are stored as a shard count alone, so that users and autoscalers can change the count.
