@@ -17,7 +17,7 @@ use wire::LEASE;
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
 use super::workload;
-use crate::execute::{self, ExecuteError, has_finalizer};
+use crate::execute::{ExecuteError, has_finalizer};
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::pod_requests::{self, StreamLocation};
 

@@ -8,7 +8,7 @@ use model::StreamName;
 use resource_catalog::EnhancedSnapshot;
 
 use crate::errors::SNAPSHOT;
-use crate::target::{self, Call};
+use crate::target::Call;
 
 pub(crate) type SnapshotTarget = ResourceTarget<Arc<EnhancedSnapshot>>;
 
