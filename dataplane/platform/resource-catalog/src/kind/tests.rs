@@ -33,7 +33,7 @@ fn check<K: CatalogResource<Entry: PartialEq + Debug>>(file: Value, changes: &[f
 
 #[test]
 fn applications() {
-    let spec = json!({"applicationName": "Front_Door", "runtime": "SQL", "sql": {"code": "x", "inputs": []}});
+    let spec = json!({"applicationName": "Front_Door", "runtime": "SQL", "sql": {"code": "x"}});
     let file = json!({"uid": UID, "updated_ms": null, "application_version": 1, "spec": spec,
         "aws_only": {"RoleARN": "\"arn\""}});
     check::<resources::AnalyticsApp>(
