@@ -3,6 +3,8 @@
 mod formatter;
 mod pattern;
 
+use model::calendar::{date_of, days_before};
+
 use crate::types::Unit;
 
 pub(crate) use formatter::Formatter;
@@ -65,35 +67,6 @@ impl Parts {
             .into_iter()
             .try_fold(0_i64, |sum, (count, length)| sum.checked_add(count.checked_mul(length)?))
     }
-}
-
-/// The number of days from 1970-01-01 to the first day of a month. March is the first month of the calculation, so that a
-/// leap day is the last day of its year.
-fn days_before(year: i64, month: i64) -> i64 {
-    let year = if month < 3 { year - 1 } else { year };
-    let days_of_years =
-        365 * year + year.div_euclid(4) - year.div_euclid(100) + year.div_euclid(400);
-    let days_of_months = (153 * ((month + 9) % 12) + 2) / 5;
-    days_of_years + days_of_months - 719_468
-}
-
-fn days_in_month(year: i64, month: i64) -> i64 {
-    days_before(year + month / 12, month % 12 + 1) - days_before(year, month)
-}
-
-/// The year, month and day of a number of days since 1970-01-01.
-fn date_of(days: i64) -> (i64, i64, i64) {
-    // The inverse of `days_before`. The calendar repeats after 400 years, and years begin in March.
-    let days = days + 719_468;
-    let (cycle, day) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * day + 2) / 153;
-    (
-        400 * cycle + year + i64::from(10 <= month),
-        (month + 2) % 12 + 1,
-        day - (153 * month + 2) / 5 + 1,
-    )
 }
 
 /// The start of the unit in which a time is.
@@ -256,28 +229,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_those_of_the_calendar() {
-        // Days since 1970, counted one by one.
-        let (mut year, mut month, mut day) = (1895, 1, 1);
-        let start = parse("1895-01-01").unwrap() / DAY_MILLIS;
-        assert_eq!(start, -27_393);
-        for days in start..start + 100_000 {
-            assert_eq!(date_of(days), (year, month, day));
-            let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-            let length = match month {
-                2 if is_leap => 29,
-                2 => 28,
-                4 | 6 | 9 | 11 => 30,
-                _ => 31,
-            };
-            day += 1;
-            if length < day {
-                (month, day) = (month + 1, 1);
-            }
-            if 12 < month {
-                (year, month) = (year + 1, 1);
-            }
-        }
+    fn dates_before_1970_are_read() {
+        assert_eq!(parse("1895-01-01"), Some(-27_393 * DAY_MILLIS));
     }
 
     #[test]

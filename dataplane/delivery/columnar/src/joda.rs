@@ -4,6 +4,8 @@
 //! As in Joda-Time, a number may have fewer digits than the pattern has letters, names are English in any case,
 //! and missing fields have the values of 1970-01-01T00:00:00Z.
 
+use model::date_pattern::{Token, tokens};
+
 use crate::timestamp::{self, MICROS_PER_DAY, MICROS_PER_SECOND};
 
 const MONTHS: [&str; 12] = [
@@ -90,19 +92,15 @@ impl JodaPattern {
     /// A description of the invalid part.
     pub(crate) fn parse(pattern: &str) -> Result<JodaPattern, String> {
         let mut parts = Vec::new();
-        let mut rest = pattern;
-        while let Some(letter) = rest.chars().next() {
-            if letter == '\'' {
-                rest = take_quoted(rest, &mut parts)?;
-                continue;
-            }
-            let same = rest.len() - rest.trim_start_matches(letter).len();
-            let (run, after) = rest.split_at(same);
-            rest = after;
-            if letter.is_ascii_alphabetic() {
-                parts.push(letter_part(letter, same, starts_with_number(after))?);
-            } else {
-                push_literal(&mut parts, run);
+        let mut tokens = tokens(pattern).into_iter().map(|(_, token)| token).peekable();
+        while let Some(token) = tokens.next() {
+            match token {
+                Token::Letters(letter, count) => {
+                    parts.push(letter_part(letter, count, tokens.peek().is_some_and(is_number))?);
+                }
+                Token::Quoted(text) => push_literal(&mut parts, &text),
+                Token::Other(character) => push_literal(&mut parts, &character.to_string()),
+                Token::Unclosed(_) => return Err("a quote without an end".to_owned()),
             }
         }
         if parts.is_empty() {
@@ -150,34 +148,11 @@ fn letter_part(letter: char, length: usize, is_number_next: bool) -> Result<Part
     }
 }
 
-fn starts_with_number(pattern: &str) -> bool {
-    let Some(letter) = pattern.chars().next() else {
-        return false;
-    };
-    let length = pattern.len() - pattern.trim_start_matches(letter).len();
-    match letter {
-        'M' => length < 3,
-        _ => "yYdDeHkKhmsS".contains(letter),
-    }
-}
-
-/// Reads a text in quotes. Two consecutive quotes mean one quote, inside and outside of a quoted text.
-fn take_quoted<'a>(pattern: &'a str, parts: &mut Vec<Part>) -> Result<&'a str, String> {
-    let mut rest = &pattern[1..];
-    if let Some(after) = rest.strip_prefix('\'') {
-        push_literal(parts, "'");
-        return Ok(after);
-    }
-    loop {
-        let (text, after) = rest.split_once('\'').ok_or("a quote without an end")?;
-        push_literal(parts, text);
-        match after.strip_prefix('\'') {
-            Some(more) => {
-                push_literal(parts, "'");
-                rest = more;
-            }
-            None => return Ok(after),
-        }
+fn is_number(token: &Token) -> bool {
+    match token {
+        Token::Letters('M', count) => *count < 3,
+        Token::Letters(letter, _) => "yYdDeHkKhmsS".contains(*letter),
+        _ => false,
     }
 }
 

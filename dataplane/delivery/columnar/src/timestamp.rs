@@ -1,5 +1,7 @@
 //! Dates and timestamps without a time zone. All input and output is in UTC.
 
+use model::calendar::{days_before, days_in_month};
+
 use crate::number::{parse_decimal, parse_integer};
 
 pub(crate) const MICROS_PER_SECOND: i64 = 1_000_000;
@@ -58,10 +60,7 @@ pub(crate) fn day_of(year: i64, month: i64, day: i64) -> Option<i64> {
     if day < 1 || days_in_month(year, month) < day {
         return None;
     }
-    // With a year that starts in March, the leap day is the last day.
-    let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
-    let leap_days = year / 4 - year / 100 + year / 400;
-    Some(year * 365 + leap_days + (month * 153 + 2) / 5 + day - 1 - 719_468)
+    Some(days_before(year, month) + day - 1)
 }
 
 /// The same as [`day_of`], for the number of the day in its year.
@@ -77,15 +76,6 @@ pub(crate) fn in_range(micros: i64) -> Option<i64> {
 
 fn from_units(number: i64, micros: i64) -> Option<i64> {
     in_range(number.checked_mul(micros)?)
-}
-
-fn days_in_month(year: i64, month: i64) -> i64 {
-    match month {
-        4 | 6 | 9 | 11 => 30,
-        2 if year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) => 29,
-        2 => 28,
-        _ => 31,
-    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -190,14 +190,8 @@ fn day(value: &Value) -> Option<i32> {
 
 /// Converts days since 1970 to months since 1970, in the Gregorian calendar.
 fn month(day: i32) -> i32 {
-    // Days since March 1 of the year 0, in cycles of 400 years.
-    let days = i64::from(day) + 719_468;
-    let (cycle, of_cycle) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (of_cycle - of_cycle / 1_460 + of_cycle / 36_524 - of_cycle / 146_096) / 365;
-    let of_year = of_cycle - (365 * year + year / 4 - year / 100);
-    // The month, counted from March.
-    let month = (5 * of_year + 2) / 153;
-    ((cycle * 400 + year - 1970) * 12 + month + 2) as i32
+    let (year, month, _) = model::calendar::date_of(day.into());
+    ((year - 1970) * 12 + month - 1) as i32
 }
 
 fn truncate(value: Value, width: u32) -> Option<Value> {

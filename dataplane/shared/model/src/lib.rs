@@ -5,7 +5,9 @@
 //! reject invalid values, so other code does not check them again.
 
 mod boundaries;
+pub mod calendar;
 mod clock_jump;
+pub mod date_pattern;
 mod delivery;
 mod digits;
 pub mod guid;

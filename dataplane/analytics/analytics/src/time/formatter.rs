@@ -1,8 +1,10 @@
 //! The date patterns of Java's `DateTimeFormatter`. Unlike those of `SimpleDateFormat`, they read a text strictly: all of it,
 //! with as many digits as letters. `S` is a digit of the fraction, and `[…]` is optional.
 
+use model::calendar::days_in_month;
+
 use super::pattern::{DAYS, MONTHS, Pattern, PatternPart, field, take_number, take_zone};
-use super::{DAY_MILLIS, Parts, days_in_month, time_of_day};
+use super::{DAY_MILLIS, Parts, time_of_day};
 
 const LETTERS: &str = "GyuYMLdDEecFwWQqahHkKmsSnANXxZz";
 const QUARTERS: [&str; 4] = ["1st quarter", "2nd quarter", "3rd quarter", "4th quarter"];

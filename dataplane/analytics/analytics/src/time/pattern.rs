@@ -2,7 +2,10 @@
 //!
 //! Text after the last field is ignored, and missing fields have their first value.
 
-use super::{DAY_MILLIS, Parts, date_of, days_before};
+use model::calendar::{date_of, days_before};
+use model::date_pattern::{Token, tokens};
+
+use super::{DAY_MILLIS, Parts};
 
 pub(super) const MONTHS: [&str; 12] = [
     "January",
@@ -67,41 +70,23 @@ impl Pattern {
         has_optional_parts: bool,
     ) -> Result<Vec<PatternPart>, char> {
         let mut parts: Vec<PatternPart> = Vec::new();
-        let mut is_quoted = false;
-        let mut characters = text.chars().peekable();
-        while let Some(character) = characters.next() {
-            let literal = match character {
-                '\'' if characters.next_if_eq(&'\'').is_some() => '\'',
-                '\'' => {
-                    is_quoted = !is_quoted;
-                    continue;
+        for (_, token) in tokens(text) {
+            let part = match token {
+                Token::Letters(letter, _) if !letters.contains(letter) => return Err(letter),
+                Token::Letters(letter, count) => {
+                    PatternPart::Field(letter, count.min(REPEATED_MAX))
                 }
-                '[' | ']' if has_optional_parts && !is_quoted => {
-                    let is_start = character == '[';
-                    parts.push(if is_start {
-                        PatternPart::OptionalStart
-                    } else {
-                        PatternPart::OptionalEnd
-                    });
-                    continue;
-                }
-                letter if !is_quoted && letter.is_ascii_alphabetic() => {
-                    if !letters.contains(letter) {
-                        return Err(letter);
-                    }
-                    match parts.last_mut() {
-                        Some(PatternPart::Field(last, count)) if *last == letter => {
-                            *count = REPEATED_MAX.min(*count + 1);
-                        }
-                        _ => parts.push(PatternPart::Field(letter, 1)),
-                    }
-                    continue;
-                }
-                other => other,
+                Token::Other('[') if has_optional_parts => PatternPart::OptionalStart,
+                Token::Other(']') if has_optional_parts => PatternPart::OptionalEnd,
+                Token::Other(character) => PatternPart::Text(character.into()),
+                Token::Unclosed(text) if text.is_empty() => continue,
+                Token::Quoted(text) | Token::Unclosed(text) => PatternPart::Text(text),
             };
-            match parts.last_mut() {
-                Some(PatternPart::Text(text)) => text.push(literal),
-                _ => parts.push(PatternPart::Text(literal.to_string())),
+            match (parts.last_mut(), part) {
+                (Some(PatternPart::Text(before)), PatternPart::Text(text)) => {
+                    before.push_str(&text)
+                }
+                (_, part) => parts.push(part),
             }
         }
         Ok(parts)

@@ -5,6 +5,8 @@
 
 use std::fmt::Write;
 
+use model::date_pattern::{Token, tokens};
+
 use super::time::{Moment, Week};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,36 +133,31 @@ pub enum PatternProblem {
 
 impl Pattern {
     pub(super) fn parse(text: &str) -> Result<Pattern, PatternError> {
-        let chars: Vec<char> = text.chars().collect();
         let mut items = Vec::new();
         let mut optional_depth = 0_usize;
-        let mut at = 0;
-        while let Some(&char) = chars.get(at) {
-            let start = at;
-            let fail = |problem| Err(PatternError { position: start, problem });
-            at += 1;
-            match char {
-                'a'..='z' | 'A'..='Z' => {
-                    let count = chars[start..].iter().take_while(|next| **next == char).count();
-                    at = start + count;
-                    match field(char, count) {
-                        Ok(field) => items.push(Item::Field(field)),
-                        Err(problem) => return fail(problem),
-                    }
-                }
-                '\'' => match quoted(&chars[at..]) {
-                    Some((text, length)) => {
-                        push_text(&mut items, &text);
-                        at += length;
-                    }
-                    None => return fail(PatternProblem::UnclosedQuote),
+        for (position, token) in tokens(text) {
+            let fail = |problem| Err(PatternError { position, problem });
+            match token {
+                Token::Letters(letter, count) => match field(letter, count) {
+                    Ok(field) => items.push(Item::Field(field)),
+                    Err(problem) => return fail(problem),
                 },
+                // Unlike other formats, DateTimeFormatter reads `''''` as one quote in quotes.
+                Token::Quoted(text)
+                    if text.starts_with("''") && text.chars().all(|it| it == '\'') =>
+                {
+                    push_text(&mut items, &text[1..])
+                }
+                Token::Quoted(text) => push_text(&mut items, &text),
+                Token::Unclosed(_) => return fail(PatternProblem::UnclosedQuote),
                 // An optional section is always written, because all fields of an instant are known.
-                '[' => optional_depth += 1,
-                ']' if 0 < optional_depth => optional_depth -= 1,
-                ']' => return fail(PatternProblem::StrayBracket),
-                '{' | '}' | '#' => return fail(PatternProblem::Reserved(char)),
-                other => push_text(&mut items, other.encode_utf8(&mut [0; 4])),
+                Token::Other('[') => optional_depth += 1,
+                Token::Other(']') if 0 < optional_depth => optional_depth -= 1,
+                Token::Other(']') => return fail(PatternProblem::StrayBracket),
+                Token::Other(char @ ('{' | '}' | '#')) => {
+                    return fail(PatternProblem::Reserved(char));
+                }
+                Token::Other(other) => push_text(&mut items, other.encode_utf8(&mut [0; 4])),
             }
         }
         Ok(Pattern { items })
@@ -180,27 +177,6 @@ fn push_text(items: &mut Vec<Item>, text: &str) {
     match items.last_mut() {
         Some(Item::Text(before)) => before.push_str(text),
         _ => items.push(Item::Text(text.to_owned())),
-    }
-}
-
-/// Returns the text up to the closing quote, and the number of characters that were read. Two quotes are an
-/// escaped quote.
-fn quoted(chars: &[char]) -> Option<(String, usize)> {
-    let mut text = String::new();
-    let mut at = 0;
-    loop {
-        match (chars.get(at)?, chars.get(at + 1)) {
-            ('\'', Some('\'')) => {
-                text.push('\'');
-                at += 2;
-            }
-            ('\'', _) if text.is_empty() => return Some(("'".to_owned(), at + 1)),
-            ('\'', _) => return Some((text, at + 1)),
-            (other, _) => {
-                text.push(*other);
-                at += 1;
-            }
-        }
     }
 }
 
