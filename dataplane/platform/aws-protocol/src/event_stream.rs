@@ -67,7 +67,7 @@ impl Message {
         };
         let total = be_u32(&prelude[0..4]) as usize;
         let headers = be_u32(&prelude[4..8]) as usize;
-        if crc32fast::hash(&prelude[..8]) != be_u32(&prelude[8..12]) {
+        if crc_fast::crc32_iso_hdlc(&prelude[..8]) != be_u32(&prelude[8..12]) {
             return Err(FrameError::Checksum);
         }
         let payload_start = PRELUDE_BYTES.saturating_add(headers);
@@ -78,7 +78,7 @@ impl Message {
             return Ok(None);
         }
         let payload_end = total - CRC_BYTES;
-        if crc32fast::hash(&bytes[..payload_end]) != be_u32(&bytes[payload_end..total]) {
+        if crc_fast::crc32_iso_hdlc(&bytes[..payload_end]) != be_u32(&bytes[payload_end..total]) {
             return Err(FrameError::Checksum);
         }
         let headers = decode_headers(&bytes[PRELUDE_BYTES..payload_start])?;
@@ -128,7 +128,7 @@ fn message(headers: &[(&str, &str)], payload: &[u8]) -> Bytes {
     let mut message = BytesMut::with_capacity(total);
     message.put_u32(field(total));
     message.put_u32(field(headers_bytes));
-    message.put_u32(crc32fast::hash(&message));
+    message.put_u32(crc_fast::crc32_iso_hdlc(&message));
     for (name, value) in headers {
         message.put_u8(name.len() as u8);
         message.put_slice(name.as_bytes());
@@ -137,7 +137,7 @@ fn message(headers: &[(&str, &str)], payload: &[u8]) -> Bytes {
         message.put_slice(value.as_bytes());
     }
     message.put_slice(payload);
-    message.put_u32(crc32fast::hash(&message));
+    message.put_u32(crc_fast::crc32_iso_hdlc(&message));
     message.freeze()
 }
 
@@ -237,7 +237,7 @@ mod tests {
         }
         let prelude = |total: u32, headers: u32| {
             let mut bytes = [total.to_be_bytes(), headers.to_be_bytes()].concat();
-            bytes.extend(crc32fast::hash(&bytes).to_be_bytes());
+            bytes.extend(crc_fast::crc32_iso_hdlc(&bytes).to_be_bytes());
             bytes
         };
         check(&prelude(u32::MAX, 0), Err(FrameError::Length));

@@ -81,7 +81,9 @@ impl WarmBucket {
         let Some(checksum) = entry.warm_checksum else { return Ok(None) };
         let key = self.keys.of_fragment(entry.number);
         match self.buckets.read(&self.location, &key, length).await? {
-            Some(media) if length == entry.bytes && crc32fast::hash(&media) != checksum => {
+            Some(media)
+                if length == entry.bytes && crc_fast::crc32_iso_hdlc(&media) != checksum =>
+            {
                 Err(format!("the object {key} is damaged"))
             }
             None => {

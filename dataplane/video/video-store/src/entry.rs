@@ -1,5 +1,6 @@
 //! The entry of a fragment in the index shard.
 
+use crc_fast::{CrcAlgorithm, Digest};
 use media::FragmentSummary;
 use model::{Offset, UnixMillis};
 use serde::{Deserialize, Serialize};
@@ -94,7 +95,7 @@ pub(crate) struct OpenEntry {
     partial_segments: Vec<PartialSegment>,
     /// The fragment until the end of its last partial segment.
     playable: Option<FragmentSummary>,
-    warm_checksum: Option<crc32fast::Hasher>,
+    warm_checksum: Option<Digest>,
 }
 
 impl OpenEntry {
@@ -111,7 +112,7 @@ impl OpenEntry {
             records: Vec::new(),
             partial_segments: Vec::new(),
             playable: None,
-            warm_checksum: is_warm.then(crc32fast::Hasher::new),
+            warm_checksum: is_warm.then(|| Digest::new(CrcAlgorithm::Crc32IsoHdlc)),
         }
     }
 
@@ -146,7 +147,7 @@ impl OpenEntry {
             let last = PartialSegment { records: self.record_count(), end_ms: summary.length_ms };
             self.partial_segments.push(last);
         }
-        let warm_checksum = self.warm_checksum.take().map(crc32fast::Hasher::finalize);
+        let warm_checksum = self.warm_checksum.take().map(|it| it.finalize() as u32);
         FragmentEntry { warm_checksum, ..self.entry(summary) }
     }
 

@@ -117,7 +117,7 @@ impl Appender {
     /// Writes the bytes, and leaves `bytes` empty.
     pub(super) fn append(&self, bytes: &mut Vec<u8>) -> StateResult<Blob> {
         let length = bytes.len();
-        bytes.extend(crc32fast::hash(bytes).to_le_bytes());
+        bytes.extend(crc_fast::crc32_iso_hdlc(bytes).to_le_bytes());
         let mut end = self.0.end.lock().unwrap_or_else(PoisonError::into_inner);
         let (file, offset) = match end.take().filter(|(_, offset)| *offset < FILE_BYTES_MAX) {
             Some(current) => current,
@@ -164,7 +164,7 @@ impl Blob {
         let mut bytes = vec![0; self.length + CHECKSUM_BYTES];
         self.file.read_at(self.offset, &mut bytes)?;
         let (data, checksum) = bytes.split_at(self.length);
-        if checksum != crc32fast::hash(data).to_le_bytes() {
+        if checksum != crc_fast::crc32_iso_hdlc(data).to_le_bytes() {
             let (file, offset) = (self.file.number(), self.offset);
             return Err(StateError::Damaged(format!("wrong checksum in file {file} at {offset}")));
         }
