@@ -1,6 +1,5 @@
 //! The commands that are no role of a server.
 
-pub(crate) mod bench;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod flink;
 pub(crate) mod seccomp;

@@ -35,6 +35,9 @@ const SHUTDOWN_MAX: Duration = Duration::from_secs(1);
 fn main() -> anyhow::Result<()> {
     refuse_missing_feature()?;
     let args = Args::parse();
+    if let Command::Bench { args } = args.command {
+        return load_generator::run(std::iter::once("leat bench".into()).chain(args));
+    }
     // The allocator requests huge pages, and one used byte makes a whole page resident. An idle process would need
     // several times its memory. Older kernels do not support this call, and the error is ignored.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
@@ -64,10 +67,9 @@ fn main() -> anyhow::Result<()> {
             Command::FlinkFiles(args) => commands::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
             Command::AwsNames(args) => commands::flink::answer_for_aws(args).await,
-            Command::Decode => unreachable!("it runs without a runtime"),
+            Command::Bench { .. } | Command::Decode => unreachable!("they have run above"),
             Command::InstallSeccomp(args) => commands::seccomp::run(&args),
             Command::Sql(command) => commands::sql::run(&command).await,
-            Command::Bench { args } => commands::bench::run(args),
         }
     });
     // Calculations of SQL applications can take long, and cannot be interrupted.

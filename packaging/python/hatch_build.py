@@ -30,7 +30,6 @@ class ProgramInWheel(BuildHookInterface):
             command = ["cargo", "build", "--release", "--locked", "--package", "dataplane"]
             subprocess.run(command, cwd=REPOSITORY, check=True)
             programs = REPOSITORY / "target/release"
-        # `leat bench` starts leat-bench from its own directory.
         for name in ("leat", "leat-bench"):
             build_data["force_include"][f"{programs}/{name}"] = f"leat/bin/{name}"
         build_data["pure_python"] = False

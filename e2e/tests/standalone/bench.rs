@@ -1,4 +1,4 @@
-//! Tests of `leat bench`, which is a separate program that `leat` starts.
+//! Tests of `leat bench`.
 
 use std::process::{Command, Output};
 
@@ -35,16 +35,14 @@ fn leat_bench_passes_its_arguments_on() {
 }
 
 #[test]
-fn leat_bench_says_what_to_install_when_its_program_is_missing() {
-    let directory = tempfile::tempdir().unwrap();
-    let alone = directory.path().join("leat");
-    // Children of other tests would inherit a file that this process writes, which could then not be executed.
-    assert!(Command::new("cp").arg(e2e::program()).arg(&alone).status().unwrap().success());
-    let output = bench(&alone, &["--create"]);
-    assert!(!output.status.success());
-    let error = String::from_utf8(output.stderr).unwrap();
-    assert!(
-        error.contains("leat-bench") && error.contains("cargo install --path dataplane"),
-        "{error}"
-    );
+fn leat_and_leat_bench_work_without_each_other() {
+    for (name, args) in [("leat", &["bench", "--help"][..]), ("leat-bench", &["--help"])] {
+        let directory = tempfile::tempdir().unwrap();
+        let (program, alone) = (e2e::program().with_file_name(name), directory.path().join(name));
+        // Children of other tests would inherit a file that this process writes, which could then not be executed.
+        assert!(Command::new("cp").arg(program).arg(&alone).status().unwrap().success());
+        let help =
+            String::from_utf8(Command::new(alone).args(args).output().unwrap().stdout).unwrap();
+        assert!(help.contains("--connections"), "{name}: {help}");
+    }
 }

@@ -1,21 +1,20 @@
 //! `leat bench`: a load generator for any Kinesis endpoint.
-//!
-//! This package is a library because `cargo install --path dataplane` must install the program `leat-bench` beside
-//! `leat`, while the server must not contain the load generator.
 
 mod args;
 mod check;
 mod measure;
 mod record;
 
+use std::ffi::OsString;
+
 use clap::Parser;
 
-/// Parses the command line and runs the load.
+/// Runs the load. The first argument is the name of the program.
 ///
 /// # Errors
 /// The endpoint fails, or the records read back differ from the written ones.
-pub fn main() -> anyhow::Result<()> {
-    let args = args::Args::parse();
+pub fn run(args: impl IntoIterator<Item = OsString>) -> anyhow::Result<()> {
+    let args = args::Args::parse_from(args);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(measure::run(args))
 }
