@@ -1,6 +1,6 @@
 //! The options of Flink's formats `json` and `csv`, for reading and for writing.
 
-use crate::input::CsvSyntax;
+use crate::csv::CsvSyntax;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FormatOptions {

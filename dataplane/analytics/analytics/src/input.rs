@@ -1,7 +1,6 @@
 //! Converts the records of a source to rows, by the schema of the input.
 
 mod builder;
-mod csv;
 mod discover;
 mod flink;
 mod json;
@@ -14,15 +13,14 @@ use std::sync::Arc;
 use arrow_array::{ArrayRef, Int64Array, LargeStringArray};
 use arrow_buffer::OffsetBuffer;
 
+use crate::csv::CsvSyntax;
 use crate::expression::convert::{self, Conversion, parse_exact, parsed, shown};
 use crate::output::OutputFormat;
 use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar};
 use crate::time;
 use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type};
-
 use builder::ColumnBuilder;
-pub(crate) use csv::CsvSyntax;
 pub use discover::{discover, discover_for_query};
 pub(crate) use flink::FlinkRules;
 use json_object::ObjectPaths;

@@ -21,6 +21,7 @@
 
 mod aggregate;
 mod cases;
+mod csv;
 mod engine;
 mod error;
 mod expression;

@@ -5,8 +5,6 @@ use delivery_core::objects::NamingError;
 use delivery_core::objects::redshift::CopyError;
 use resource_rules::SpecError;
 
-use crate::sinks::redshift::UrlError;
-
 /// An invalid configuration. The owner of the delivery stream has to change it.
 #[derive(Debug, thiserror::Error)]
 pub enum SetupError {
@@ -44,4 +42,26 @@ pub enum SetupError {
         /// The supported alternative.
         instead: &'static str,
     },
+}
+
+/// An invalid JDBC URL.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum UrlError {
+    #[error("does not begin with jdbc:redshift:// or jdbc:postgresql://")]
+    Scheme,
+    #[error("{0:?} is not a host; write a name, an IPv4 address, or an IPv6 address in brackets")]
+    Host(String),
+    #[error("{0:?} is not a port")]
+    Port(String),
+    #[error("has no database; write HOST:PORT/DATABASE")]
+    Database,
+    #[error("{name}={value} is not known; write ssl=true or ssl=false")]
+    Ssl {
+        /// `ssl` or `sslmode`.
+        name: &'static str,
+        value: String,
+    },
+    /// The URL switches TLS off, but the resource configures it.
+    #[error("switches TLS off, but tls configures certificates; remove one of the two")]
+    PlainWithTls,
 }

@@ -18,8 +18,6 @@ use delivery_core::objects::redshift::{CopyCredentials, CopyError, copy_command}
 use model::Clock;
 use resource_rules::delivery::{RedshiftDatabase, RedshiftSettings};
 
-pub(crate) use url::UrlError;
-
 use connectors::Secrets;
 use connectors::aws::json::CallError;
 use connectors::http::TransferError;

@@ -1,5 +1,7 @@
 //! JDBC URLs of databases.
 
+use crate::setup_error::UrlError;
+
 const REDSHIFT: &str = "jdbc:redshift://";
 const REDSHIFT_PORT: u16 = 5439;
 const POSTGRESQL: &str = "jdbc:postgresql://";
@@ -15,27 +17,6 @@ pub(crate) struct JdbcUrl {
     pub(crate) port: u16,
     pub(crate) database: String,
     pub(crate) is_plain: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum UrlError {
-    #[error("does not begin with {REDSHIFT} or {POSTGRESQL}")]
-    Scheme,
-    #[error("{0:?} is not a host; write a name, an IPv4 address, or an IPv6 address in brackets")]
-    Host(String),
-    #[error("{0:?} is not a port")]
-    Port(String),
-    #[error("has no database; write HOST:PORT/DATABASE")]
-    Database,
-    #[error("{name}={value} is not known; write ssl=true or ssl=false")]
-    Ssl {
-        /// `ssl` or `sslmode`.
-        name: &'static str,
-        value: String,
-    },
-    /// The URL switches TLS off, but the resource configures it.
-    #[error("switches TLS off, but tls configures certificates; remove one of the two")]
-    PlainWithTls,
 }
 
 impl JdbcUrl {

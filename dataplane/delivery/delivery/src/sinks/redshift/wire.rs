@@ -21,8 +21,8 @@ use tokio_postgres::config::SslMode;
 use tokio_postgres::{Config, NoTls};
 
 use super::url::JdbcUrl;
-use super::{CONNECT_MAX, LoadError, UrlError, connection};
-use crate::setup_error::SetupError;
+use super::{CONNECT_MAX, LoadError, connection};
+use crate::setup_error::{SetupError, UrlError};
 
 const CANCEL_MAX: Duration = Duration::from_secs(10);
 /// The connector is only used to read Secrets. It sends no requests.

@@ -15,7 +15,7 @@ pub(crate) struct CsvSyntax {
 }
 
 /// The fields of a row, or why it cannot be read.
-pub(super) type Fields = Result<Vec<String>, String>;
+pub(crate) type Fields = Result<Vec<String>, String>;
 
 /// The text behind a field.
 enum After<'a> {
@@ -37,7 +37,7 @@ impl CsvSyntax {
     }
 
     /// The rows of a text, each with at most `fields_max` fields.
-    pub(super) fn rows(&self, text: &str, fields_max: usize) -> impl Iterator<Item = Fields> {
+    pub(crate) fn rows(&self, text: &str, fields_max: usize) -> impl Iterator<Item = Fields> {
         let mut rest = text;
         std::iter::from_fn(move || {
             rest = Some(self.next_row(rest)).filter(|rest| !rest.is_empty())?;
