@@ -138,7 +138,7 @@ pub trait LocalResource: CatalogResource<Entry: PartialEq> {
     /// A new entry with the spec of this resource.
     fn new_entry(&self, header: Header) -> Self::Entry;
 
-    /// Applies the spec to an entry. Fields that the manifest does not set stay as the API set them.
+    /// Applies the spec to an entry. Each kind decides whether an omitted field keeps its value or returns to its default.
     ///
     /// # Errors
     /// The spec changes a field that is fixed.
