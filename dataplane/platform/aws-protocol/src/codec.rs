@@ -11,10 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{ApiError, ErrorCode};
 use body_error::BodyError;
+pub use json_tokens::JsonTokens;
 
 mod body_error;
 mod cbor;
 mod json;
+mod json_tokens;
 
 /// The largest number of values in a body. The largest valid PutRecords has about 2,000. Without this limit, a body
 /// with millions of empty records would need many times its size when decoded.

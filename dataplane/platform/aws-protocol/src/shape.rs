@@ -19,9 +19,9 @@ impl<'a> From<&'a str> for Text<'a> {
     }
 }
 
-impl From<String> for Text<'_> {
-    fn from(text: String) -> Self {
-        Text(Cow::Owned(text))
+impl<'a> From<Cow<'a, str>> for Text<'a> {
+    fn from(text: Cow<'a, str>) -> Text<'a> {
+        Text(text)
     }
 }
 

@@ -15,6 +15,7 @@ use serde::de::value::CowStrDeserializer;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Unexpected, Visitor};
 use serde::{Deserialize, forward_to_deserialize_any};
 
+use super::JsonTokens;
 use super::body_error::{BodyError, DEPTH_MAX};
 
 /// Decodes the value in `body`. Fails if anything follows it, or if it contains more than `values_max` values. Of each
@@ -23,76 +24,31 @@ pub(super) fn from_slice<'de, T: Deserialize<'de>>(
     body: &'de [u8],
     values_max: usize,
 ) -> Result<T, BodyError> {
-    let mut deserializer =
-        Deserializer { body, position: 0, depth_left: DEPTH_MAX, values_left: values_max };
+    let mut deserializer = Deserializer {
+        tokens: JsonTokens::of_slice(body),
+        depth_left: DEPTH_MAX,
+        values_left: values_max,
+    };
     let value = T::deserialize(&mut deserializer)?;
-    match deserializer.peek() {
+    match deserializer.tokens.peek() {
         None => Ok(value),
         Some(_) => Err(BodyError::Malformed),
     }
 }
 
 struct Deserializer<'de> {
-    body: &'de [u8],
-    position: usize,
+    tokens: JsonTokens<'de>,
     depth_left: usize,
     values_left: usize,
 }
 
 impl<'de> Deserializer<'de> {
-    /// Skips white space, and returns the next byte without consuming it.
-    fn peek(&mut self) -> Option<u8> {
-        loop {
-            let next = *self.body.get(self.position)?;
-            if !matches!(next, b' ' | b'\n' | b'\r' | b'\t') {
-                return Some(next);
-            }
-            self.position += 1;
-        }
-    }
-
-    /// Consumes the next byte if it is `wanted`.
-    fn consume(&mut self, wanted: u8) -> bool {
-        let is_next = self.peek() == Some(wanted);
-        self.position += usize::from(is_next);
-        is_next
-    }
-
-    fn literal(&mut self, text: &str) -> Result<(), BodyError> {
-        if !self.body[self.position..].starts_with(text.as_bytes()) {
-            return Err(BodyError::Malformed);
-        }
-        self.position += text.len();
-        Ok(())
-    }
-
-    /// Consumes a string. Without escapes, its bytes are borrowed as they are, and may not be valid.
-    fn string(&mut self) -> Result<Cow<'de, [u8]>, BodyError> {
-        if !self.consume(b'"') {
-            return Err(BodyError::Malformed);
-        }
-        let start = self.position;
-        let mut has_escapes = false;
-        loop {
-            let rest = self.body.get(self.position..).unwrap_or_default();
-            let at = memchr::memchr2(b'"', b'\\', rest).ok_or(BodyError::Malformed)?;
-            self.position += at + 1;
-            if rest[at] == b'"' {
-                break;
-            }
-            has_escapes = true;
-            self.position += 1;
-        }
-        if !has_escapes {
-            return Ok(Cow::Borrowed(&self.body[start..self.position - 1]));
-        }
-        let quoted = &self.body[start - 1..self.position];
-        let text: String = serde_json::from_slice(quoted).map_err(|_| BodyError::Malformed)?;
-        Ok(Cow::Owned(text.into_bytes()))
+    fn expect<const N: usize>(&mut self, token: &[u8; N]) -> Result<(), BodyError> {
+        self.tokens.take(token).then_some(()).ok_or(BodyError::Malformed)
     }
 
     fn text(&mut self) -> Result<Cow<'de, str>, BodyError> {
-        text(self.string()?)
+        self.tokens.text().ok_or(BodyError::Malformed)
     }
 
     /// Reads a number. The fraction of a whole number is cut off.
@@ -101,12 +57,7 @@ impl<'de> Deserializer<'de> {
         is_whole: bool,
         visitor: V,
     ) -> Result<V::Value, BodyError> {
-        let rest = &self.body[self.position..];
-        let is_part = |byte: &u8| byte.is_ascii_digit() || b"+-.eE".contains(byte);
-        let length = rest.iter().position(|byte| !is_part(byte)).unwrap_or(rest.len());
-        self.position += length;
-        let number: serde_json::Number =
-            serde_json::from_slice(&rest[..length]).map_err(|_| BodyError::Malformed)?;
+        let number = self.tokens.number().ok_or(BodyError::Malformed)?;
         match (number.as_u64(), number.as_i64(), number.as_f64()) {
             (Some(number), ..) => visitor.visit_u64(number),
             (_, Some(number), _) => visitor.visit_i64(number),
@@ -119,10 +70,10 @@ impl<'de> Deserializer<'de> {
     /// Reads the items of a list or an object, one level deeper.
     fn nested<T>(
         &mut self,
-        end: u8,
+        [start, end]: [u8; 2],
         visit: impl FnOnce(&mut Items<'_, 'de>) -> Result<T, BodyError>,
     ) -> Result<T, BodyError> {
-        self.position += 1;
+        self.expect(&[start])?;
         self.depth_left = self.depth_left.checked_sub(1).ok_or(BodyError::Malformed)?;
         let mut items = Items { deserializer: self, end, is_first: true, is_done: false };
         let value = visit(&mut items)?;
@@ -134,24 +85,10 @@ impl<'de> Deserializer<'de> {
     }
 }
 
-fn text(string: Cow<'_, [u8]>) -> Result<Cow<'_, str>, BodyError> {
-    match string {
-        Cow::Borrowed(bytes) => {
-            // Without an early end, the compiler checks many bytes at a time.
-            let has_controls = bytes.iter().fold(false, |found, byte| found | (*byte < b' '));
-            let text = str::from_utf8(bytes).ok().filter(|_| !has_controls);
-            text.map(Cow::Borrowed).ok_or(BodyError::Malformed)
-        }
-        Cow::Owned(bytes) => {
-            String::from_utf8(bytes).map(Cow::Owned).map_err(|_| BodyError::Malformed)
-        }
-    }
-}
-
 macro_rules! whole_numbers {
     ($($method:ident)*) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
-            match self.peek() {
+            match self.tokens.peek() {
                 Some(b'-' | b'0'..=b'9') => self.visit_number(true, visitor),
                 _ => self.deserialize_any(visitor),
             }
@@ -163,32 +100,32 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
     type Error = BodyError;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
-        match self.peek().ok_or(BodyError::Malformed)? {
+        match self.tokens.peek().ok_or(BodyError::Malformed)? {
             b'"' => match self.text()? {
                 Cow::Borrowed(text) => visitor.visit_borrowed_str(text),
                 Cow::Owned(text) => visitor.visit_string(text),
             },
-            b'{' => self.nested(b'}', |members| visitor.visit_map(members)),
-            b'[' => self.nested(b']', |items| visitor.visit_seq(items)),
-            b't' => self.literal("true").and_then(|()| visitor.visit_bool(true)),
-            b'f' => self.literal("false").and_then(|()| visitor.visit_bool(false)),
-            b'n' => self.literal("null").and_then(|()| visitor.visit_unit()),
+            b'{' => self.nested(*b"{}", |members| visitor.visit_map(members)),
+            b'[' => self.nested(*b"[]", |items| visitor.visit_seq(items)),
+            b't' => self.expect(b"true").and_then(|()| visitor.visit_bool(true)),
+            b'f' => self.expect(b"false").and_then(|()| visitor.visit_bool(false)),
+            b'n' => self.expect(b"null").and_then(|()| visitor.visit_unit()),
             b'-' | b'0'..=b'9' => self.visit_number(false, visitor),
             _ => Err(BodyError::Malformed),
         }
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
-        match self.peek() {
-            Some(b'n') => self.literal("null").and_then(|()| visitor.visit_none()),
+        match self.tokens.peek() {
+            Some(b'n') => self.expect(b"null").and_then(|()| visitor.visit_none()),
             _ => visitor.visit_some(self),
         }
     }
 
     /// Returns the bytes of a string, which may not be UTF-8.
     fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
-        match self.peek() {
-            Some(b'"') => match self.string()? {
+        match self.tokens.peek() {
+            Some(b'"') => match self.tokens.bytes().ok_or(BodyError::Malformed)? {
                 Cow::Borrowed(bytes) => visitor.visit_borrowed_bytes(bytes),
                 Cow::Owned(bytes) => visitor.visit_byte_buf(bytes),
             },
@@ -202,8 +139,8 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, BodyError> {
-        match self.peek() {
-            Some(b'{') => self.nested(b'}', |members| visitor.visit_map(members)),
+        match self.tokens.peek() {
+            Some(b'{') => self.nested(*b"{}", |members| visitor.visit_map(members)),
             Some(b'[') => Err(de::Error::invalid_type(Unexpected::Seq, &visitor)),
             // `deserialize_any` would do, but would double the code for each structure.
             _ => {
@@ -215,11 +152,13 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
 
     /// Reads the name of a member. Letters and digits, which all known names consist of, need no check for UTF-8.
     fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
-        match self.string()? {
-            Cow::Borrowed(name) if name.iter().all(u8::is_ascii_alphanumeric) => {
+        let mut ahead = self.tokens;
+        match ahead.bytes() {
+            Some(Cow::Borrowed(name)) if name.iter().all(u8::is_ascii_alphanumeric) => {
+                self.tokens = ahead;
                 visitor.visit_borrowed_bytes(name)
             }
-            name => match text(name)? {
+            _ => match self.text()? {
                 Cow::Borrowed(name) => visitor.visit_borrowed_str(name),
                 Cow::Owned(name) => visitor.visit_string(name),
             },
@@ -241,7 +180,7 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, BodyError> {
-        match self.peek() {
+        match self.tokens.peek() {
             Some(b'"') => visitor.visit_enum(CowStrDeserializer::new(self.text()?)),
             _ => self.deserialize_any(visitor),
         }
@@ -271,14 +210,12 @@ impl Items<'_, '_> {
     /// Returns true if there is another item. Otherwise it consumes the closing bracket.
     fn advance(&mut self) -> Result<bool, BodyError> {
         let deserializer = &mut *self.deserializer;
-        if deserializer.consume(self.end) {
+        if deserializer.tokens.take(&[self.end]) {
             self.is_done = true;
             return Ok(false);
         }
         if !std::mem::take(&mut self.is_first) {
-            if !deserializer.consume(b',') {
-                return Err(BodyError::Malformed);
-            }
+            deserializer.expect(b",")?;
             let left = deserializer.values_left.checked_sub(1);
             deserializer.values_left = left.ok_or(BodyError::TooManyValues)?;
         }
@@ -308,7 +245,7 @@ impl<'de> MapAccess<'de> for &mut Items<'_, 'de> {
         seed: K,
     ) -> Result<Option<K::Value>, BodyError> {
         match self.advance()? {
-            true if self.deserializer.peek() == Some(b'"') => {
+            true if self.deserializer.tokens.peek() == Some(b'"') => {
                 seed.deserialize(&mut *self.deserializer).map(Some)
             }
             true => Err(BodyError::Malformed),
@@ -317,9 +254,7 @@ impl<'de> MapAccess<'de> for &mut Items<'_, 'de> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, BodyError> {
-        match self.deserializer.consume(b':') {
-            true => seed.deserialize(&mut *self.deserializer),
-            false => Err(BodyError::Malformed),
-        }
+        self.deserializer.expect(b":")?;
+        seed.deserialize(&mut *self.deserializer)
     }
 }
