@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use anyhow::bail;
+use flink_bucket::Server;
 use futures_util::{StreamExt, TryStreamExt};
-use object_store::aws::AmazonS3Builder;
+use object_store::aws::AwsCredential;
 use object_store::buffered::BufWriter;
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
@@ -49,18 +50,18 @@ fn failure(error: &anyhow::Error) -> TaskFailure {
 impl Directory {
     fn open(directory: &BucketDirectory, storage: &FlinkStorage) -> anyhow::Result<Directory> {
         let FlinkStorage { location, key } = storage;
-        let mut builder = AmazonS3Builder::from_env()
-            .with_bucket_name(&directory.bucket)
-            .with_region(location.region.as_deref().unwrap_or("us-east-1"))
-            // Parts and whole files can take longer than the default limit.
-            .with_config("timeout".parse()?, "1h")
-            .with_allow_http(true);
-        if let Some(endpoint) = &location.endpoint {
-            builder = builder.with_endpoint(endpoint);
-        }
-        if let Some((id, secret)) = key {
-            builder = builder.with_access_key_id(id).with_secret_access_key(secret);
-        }
+        let key = key.clone().map(|(key_id, secret_key)| AwsCredential {
+            key_id,
+            secret_key,
+            token: None,
+        });
+        let server = Server {
+            endpoint: location.endpoint.as_deref(),
+            region: location.region.as_deref(),
+            key,
+        };
+        // Parts and whole files can take longer than the default limit.
+        let builder = server.client_for(&directory.bucket).with_config("timeout".parse()?, "1h");
         let (bucket, path) = (directory.bucket.clone(), Path::parse(&directory.prefix)?);
         Ok(Directory { store: Arc::new(builder.build()?), bucket, path })
     }

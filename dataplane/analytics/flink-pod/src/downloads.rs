@@ -5,8 +5,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
+use flink_bucket::Server;
 use futures_util::{StreamExt, TryStreamExt, stream::BoxStream};
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AwsCredential};
 use object_store::{GetOptions, ObjectStore};
 use reqwest::{Certificate, Client, Url};
 use serde::Deserialize;
@@ -177,20 +178,18 @@ async fn open_object(path: &str, s3: &S3) -> anyhow::Result<Chunks> {
 }
 
 fn open_bucket(bucket: &str, s3: &S3) -> anyhow::Result<AmazonS3> {
-    let mut builder = AmazonS3Builder::from_env().with_bucket_name(bucket).with_allow_http(true);
-    builder = builder.with_region(s3.region.as_deref().unwrap_or("us-east-1"));
-    if let Some(endpoint) = &s3.endpoint {
-        builder = builder.with_endpoint(endpoint);
-    }
-    if s3.has_key {
-        let id = std::env::var("S3_ACCESS_KEY_ID").context("read S3_ACCESS_KEY_ID")?;
-        let secret = std::env::var("S3_SECRET_ACCESS_KEY").context("read S3_SECRET_ACCESS_KEY")?;
-        builder = builder.with_access_key_id(id).with_secret_access_key(secret);
-        if let Ok(token) = std::env::var("S3_SESSION_TOKEN") {
-            builder = builder.with_token(token);
-        }
-    }
-    Ok(builder.build()?)
+    let key = s3.has_key.then(key_of_environment).transpose()?;
+    let server = Server { endpoint: s3.endpoint.as_deref(), region: s3.region.as_deref(), key };
+    Ok(server.client_for(bucket).build()?)
+}
+
+fn key_of_environment() -> anyhow::Result<AwsCredential> {
+    let variable = |name| std::env::var(name).with_context(|| format!("read {name}"));
+    Ok(AwsCredential {
+        key_id: variable("S3_ACCESS_KEY_ID")?,
+        secret_key: variable("S3_SECRET_ACCESS_KEY")?,
+        token: variable("S3_SESSION_TOKEN").ok(),
+    })
 }
 
 /// A URL can have a password or a signature.
