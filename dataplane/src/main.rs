@@ -22,12 +22,10 @@ mod turn;
 
 use std::time::{Duration, Instant};
 
+use allocator as _;
 use clap::Parser;
 
 use crate::args::{Args, Command};
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The time for background threads to end after everything else has stopped.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(1);

@@ -5,6 +5,7 @@
 
 use std::path::PathBuf;
 
+use allocator as _;
 use clap::{Parser, Subcommand};
 
 mod append;
@@ -16,9 +17,6 @@ mod list;
 mod loopback;
 mod read;
 mod start;
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Benchmarks of Leat, compared with the speed of the disk. Needs fio.
 #[derive(Parser)]

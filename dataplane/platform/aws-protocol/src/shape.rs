@@ -95,8 +95,10 @@ impl<'a> Blob<'a> {
     pub fn append_to(&self, target: &mut Vec<u8>) {
         match &self.0 {
             BlobData::Bytes(bytes) => target.extend_from_slice(bytes),
-            BlobData::Base64(text, _) => {
-                decode_base64(text, target).expect("it was checked when it was read");
+            BlobData::Base64(text, count) => {
+                // The decoder would let `target` grow by just this blob, and so copy it for each blob.
+                target.reserve(*count);
+                STANDARD.decode_append(text, target).expect("it was checked when it was read");
             }
         }
     }
@@ -109,16 +111,6 @@ impl<'a> Blob<'a> {
         let count = STANDARD.decoded_length(&text).ok()?;
         Some(Blob(BlobData::Base64(text, count)))
     }
-}
-
-fn decode_base64(text: &[u8], target: &mut Vec<u8>) -> Result<(), base64_turbo::Error> {
-    // The decoder also needs room for the padding, for which `target` may have no capacity.
-    let (groups, last_group) = text.split_at(text.len().saturating_sub(4));
-    base64_turbo::STANDARD.decode_vec(groups, target)?;
-    let mut last_bytes = [0; 3];
-    let count = base64_turbo::STANDARD.decode_slice(last_group, &mut last_bytes)?;
-    target.extend_from_slice(&last_bytes[..count]);
-    Ok(())
 }
 
 impl<'de: 'a, 'a> Deserialize<'de> for Blob<'a> {

@@ -116,7 +116,7 @@ async fn read_shard(
         let records = reply["Records"].as_array().context("GetRecords has no Records")?;
         for record in records {
             let data = record["Data"].as_str().context("a record has no Data")?;
-            numbers.push(number_of(&base64_turbo::STANDARD.decode(data)?)?);
+            numbers.push(number_of(&base64_simd::STANDARD.decode_to_vec(data)?)?);
         }
         progress.inc(records.len() as u64);
         let shards = reply["ChildShards"].as_array().into_iter().flatten();

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
-use base64_turbo::STANDARD;
+use base64_simd::STANDARD;
 use hdrhistogram::Histogram;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::{Deserialize, Serialize};
@@ -295,8 +295,8 @@ impl Connection {
     }
 
     fn body(&self, numbers: &[u64]) -> Vec<u8> {
-        let mut text = vec![0; STANDARD.encoded_len(self.size)];
-        let record_bytes = text.len() + "{'PartitionKey':'','Data':''},".len() + 20;
+        let record_bytes =
+            STANDARD.encoded_length(self.size) + "{'PartitionKey':'','Data':''},".len() + 20;
         let mut body =
             format!("{{\"StreamName\":{},\"Records\":[", Value::from(&*self.stream)).into_bytes();
         body.reserve(numbers.len() * record_bytes);
@@ -306,8 +306,7 @@ impl Connection {
             serde_json::to_writer(&mut body, number).expect("a number has a JSON form");
             body.extend_from_slice(b"\",\"Data\":\"");
             fill_record(*number, &mut record);
-            STANDARD.encode_slice(&record, &mut text).expect("the text has the right length");
-            body.extend_from_slice(&text);
+            STANDARD.encode_append(&record, &mut body);
             body.extend_from_slice(b"\"},");
         }
         body.pop();
