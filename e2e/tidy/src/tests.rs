@@ -172,7 +172,8 @@ fn unsafe_and_io_uring_are_used_in_storage_only() {
 fn every_file_is_part_of_a_module() {
     let mut reached = BTreeSet::new();
     for (folder, _) in packages().values() {
-        let mut open = vec![folder.join("src/lib.rs"), folder.join("src/main.rs")];
+        let mut open =
+            ["src/lib.rs", "src/main.rs", "build.rs"].map(|root| folder.join(root)).to_vec();
         let tests = fs::read_dir(folder.join("tests")).into_iter().flatten().flatten();
         open.extend(tests.map(|entry| entry.path().join("main.rs")));
         let programs = fs::read_dir(folder.join("src/bin")).into_iter().flatten().flatten();
