@@ -1283,7 +1283,7 @@ spec:
                   referenceDataSources:
                     description: Tables with reference data, for joins.
                     items:
-                      description: A table with reference data, for joins. Set exactly one of s3 and configMap.
+                      description: A table with reference data, for joins. Set exactly one of s3, directory and configMap.
                       properties:
                         configMap:
                           description: An entry of a ConfigMap in the same namespace.
@@ -1303,6 +1303,26 @@ spec:
                           - key
                           - name
                           type: object
+                        directory:
+                          description: A file of up to 1 GiB. The prefix is its whole path in the directory. Only for leat standalone.
+                          nullable: true
+                          properties:
+                            path:
+                              description: The directory. A relative path begins at --files-dir.
+                              maxLength: 1024
+                              minLength: 1
+                              type: string
+                            prefix:
+                              description: The start of the paths of files. Empty when not set.
+                              maxLength: 1024
+                              nullable: true
+                              type: string
+                          required:
+                          - path
+                          type: object
+                          x-kubernetes-validations:
+                          - message: 'directory is for leat standalone: on Kubernetes, use a bucket'
+                            rule: '!has(self.path)'
                         refreshIntervalSeconds:
                           description: |-
                             The interval between two checks for a new version, in seconds. The data is read only at the
@@ -1500,7 +1520,7 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - message: set exactly one of s3 and configMap
-                        rule: '[has(self.s3), has(self.configMap)].exists_one(set, set)'
+                        rule: '[has(self.s3), has(self.directory), has(self.configMap)].exists_one(set, set)'
                     maxItems: 16
                     nullable: true
                     type: array

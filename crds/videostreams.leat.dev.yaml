@@ -751,6 +751,26 @@ spec:
                 description: Writes pictures of tagged fragments to a bucket. Off when not set.
                 nullable: true
                 properties:
+                  directory:
+                    description: A directory instead of the bucket. Only for leat standalone.
+                    nullable: true
+                    properties:
+                      path:
+                        description: The directory. A relative path begins at --files-dir.
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      prefix:
+                        description: The start of the paths of files. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                    required:
+                    - path
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'directory is for leat standalone: on Kubernetes, use a bucket'
+                      rule: '!has(self.path)'
                   enabled:
                     description: True to write pictures. true when not set.
                     nullable: true
@@ -788,7 +808,8 @@ spec:
                     nullable: true
                     type: integer
                   s3:
-                    description: The bucket for the pictures.
+                    description: The bucket for the pictures. Set this or directory.
+                    nullable: true
                     properties:
                       bucket:
                         description: The bucket.
@@ -893,12 +914,12 @@ spec:
                     minimum: 1.0
                     nullable: true
                     type: integer
-                required:
-                - s3
                 type: object
                 x-kubernetes-validations:
                 - message: 'jpegQuality is for format JPEG: remove it'
                   rule: '!has(self.jpegQuality) || !has(self.format) || self.format == ''JPEG'''
+                - message: set s3, the bucket for the pictures
+                  rule: has(self.s3) || has(self.directory)
               ingest:
                 description: A source from which Leat fetches media. Producers can call PutMedia as well.
                 nullable: true

@@ -15,10 +15,10 @@ ln -s "$cargo_home"/{registry,config.toml} "$folder/cargo"
 # Another Leat may use the default port. Other tests use lower ports than this one, and outgoing connections higher ones.
 port=$((30000 + RANDOM % 2000))
 commands=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' README.md |
-    sed "s/127.0.0.1:4567/127.0.0.1:$port/; s/^leat standalone/& --listen 127.0.0.1:$port/")
+    sed "s/127.0.0.1:4567/127.0.0.1:$port/; s/^leat \(standalone\|demo\)/& --listen 127.0.0.1:$port/; s/^leat demo/& --seconds 3/")
 unset RUSTC_WORKSPACE_WRAPPER AWS_PROFILE
 export PATH=$folder/root/bin:$PWD/e2e/.venv/bin:$PATH
-export AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true AWS_MAX_ATTEMPTS=10
+export AWS_ENDPOINT_URL=http://127.0.0.1:$port AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true AWS_MAX_ATTEMPTS=10
 export CARGO_HOME=$folder/cargo CARGO_INSTALL_ROOT=$folder/root CARGO_TARGET_DIR=$folder/target
 
 # paste_in DIRECTORY COMMANDS

@@ -8,6 +8,10 @@ use clap::{Parser, Subcommand};
 use storage::Backend;
 use telemetry::LogFormat;
 
+use crate::commands::apply::ApplyArgs;
+use crate::commands::get::GetArgs;
+use crate::commands::put::PutArgs;
+use crate::commands::tail::TailArgs;
 use crate::server::host_name;
 use crate::turn::TurnArgs;
 
@@ -21,6 +25,11 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Run a made-up shop with all four services, and show its results as they come.
+    ///
+    /// Cash registers write sales to a stream, an SQL application sums them up, a delivery stream writes Parquet
+    /// files, and a camera at the door raises alerts. Ctrl-C stops the shop.
+    Demo(DemoArgs),
     /// Serve Kinesis Data Streams from a local directory, in this one process.
     ///
     /// Point any AWS client at it by its endpoint alone:
@@ -34,6 +43,28 @@ pub(crate) enum Command {
     /// acknowledged record is lost if it is killed.
     #[command(verbatim_doc_comment)]
     Standalone(StandaloneArgs),
+    /// Write the lines of a file or of standard input to a stream.
+    ///
+    ///   echo hello | leat put clicks --create
+    ///   leat put flights flights.csv --key carrier
+    #[command(verbatim_doc_comment)]
+    Put(PutArgs),
+    /// Print the records of a stream as they arrive.
+    ///
+    ///   leat tail clicks
+    ///   leat tail clicks --from 10m --json
+    ///   leat tail clicks --no-follow > clicks.txt
+    #[command(verbatim_doc_comment)]
+    Tail(TailArgs),
+    /// List streams, deliveries, applications and cameras, with their state.
+    Get(GetArgs),
+    /// Create or change the resources of a running `leat standalone`, like `kubectl apply`.
+    Apply(ApplyArgs),
+    /// Print a script that completes commands and options in a shell.
+    ///
+    ///   source <(leat completions bash)
+    #[command(verbatim_doc_comment)]
+    Completions { shell: clap_complete::Shell },
     /// Store shards in a pod. Only the operator runs this command.
     #[cfg(feature = "kubernetes")]
     Stream(StreamArgs),
@@ -119,6 +150,22 @@ pub(crate) struct QueryArgs {
 }
 
 #[derive(Debug, clap::Args)]
+pub(crate) struct DemoArgs {
+    /// Print the manifest of the shop, and exit.
+    #[arg(long)]
+    pub(crate) print: bool,
+    /// Store all data in this directory. A later run continues with it.
+    #[arg(long, value_name = "DIR", default_value = "leat-demo")]
+    pub(crate) data_dir: PathBuf,
+    /// Listen on this loopback address.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:4567")]
+    pub(crate) listen: SocketAddr,
+    /// Stop after this time.
+    #[arg(long, value_name = "SECONDS")]
+    pub(crate) seconds: Option<u64>,
+}
+
+#[derive(Debug, Parser)]
 pub(crate) struct StandaloneArgs {
     /// Apply the resources in this YAML file at start, like `kubectl apply`. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
@@ -126,6 +173,10 @@ pub(crate) struct StandaloneArgs {
     /// Store all data in this directory. Created if it does not exist.
     #[arg(long, value_name = "DIR", default_value = "leat-data")]
     pub(crate) data_dir: PathBuf,
+    /// Where the relative paths of `directory` in resources begin. `leat apply` can name only paths within it.
+    /// Default: the folder "files" in --data-dir.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) files_dir: Option<PathBuf>,
     /// Listen on this address. Addresses other than loopback require --credentials-file.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:4567")]
     pub(crate) listen: SocketAddr,

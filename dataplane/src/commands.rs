@@ -1,6 +1,13 @@
 //! The commands that are no role of a server.
 
+pub(crate) mod apply;
+pub(crate) mod completions;
+pub(crate) mod demo;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod flink;
+pub(crate) mod get;
+pub(crate) mod output;
+pub(crate) mod put;
 pub(crate) mod seccomp;
 pub(crate) mod sql;
+pub(crate) mod tail;

@@ -16,6 +16,7 @@ use resource_rules::Manifest;
 macro_rules! kinds {
     ($($field:ident: $kind:ident,)*) => {
         /// The catalogs of one account.
+        #[derive(Clone)]
         pub(crate) struct Catalogs {
             $(pub(crate) $field: Arc<dyn Entries<<resources::$kind as CatalogResource>::Entry>>,)*
         }
@@ -42,13 +43,12 @@ macro_rules! kinds {
                 Ok(Catalogs { $($field: Arc::new(Store::open(&data_dir.join(resources::$kind::STORE))?),)* })
             }
 
-            /// Creates missing entries and updates changed ones. Returns a log line for each.
-            pub(crate) async fn apply(&self, manifests: &Manifests) -> anyhow::Result<Vec<String>> {
-                let mut lines = Vec::new();
+            /// Creates missing entries and updates changed ones. Adds a line for people about each.
+            pub(crate) async fn apply(&self, manifests: &Manifests, lines: &mut Vec<String>) -> anyhow::Result<()> {
                 $(for resource in &manifests.$field {
                     lines.push(Box::pin(apply(&*self.$field, resource)).await?);
                 })*
-                Ok(lines)
+                Ok(())
             }
         }
 

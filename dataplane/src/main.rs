@@ -44,11 +44,27 @@ fn main() -> anyhow::Result<()> {
         return Ok(decoder_process::serve(budgets::available_bytes() as u64)?);
     }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+    let is_for_people = matches!(
+        args.command,
+        Command::Demo(_) | Command::Put(_) | Command::Tail(_) | Command::Get(_) | Command::Apply(_)
+    );
+    if is_for_people {
+        telemetry::start_logging_of_warnings();
+    }
     let mut standalone = None;
     let result = runtime.block_on(async {
         match args.command {
             Command::Standalone(args) => {
                 standalone = Some(Box::pin(roles::standalone::run(args)).await?);
+                Ok(())
+            }
+            Command::Demo(args) => Box::pin(commands::demo::run(args, &mut standalone)).await,
+            Command::Put(args) => commands::put::run(args).await,
+            Command::Tail(args) => commands::tail::run(&args).await,
+            Command::Get(args) => commands::get::run(&args).await,
+            Command::Apply(args) => commands::apply::run(&args).await,
+            Command::Completions { shell } => {
+                commands::completions::run(shell);
                 Ok(())
             }
             #[cfg(feature = "kubernetes")]
@@ -75,6 +91,11 @@ fn main() -> anyhow::Result<()> {
     runtime.shutdown_timeout(SHUTDOWN_MAX);
     if let Some(standalone) = standalone {
         standalone.close(stopping.elapsed() < SHUTDOWN_MAX);
+    }
+    if is_for_people && let Err(error) = &result {
+        // In one line, and without a backtrace where RUST_BACKTRACE is set.
+        commands::output::note(&format!("Error: {error:#}"));
+        std::process::exit(1);
     }
     result
 }

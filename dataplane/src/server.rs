@@ -285,6 +285,8 @@ impl Server {
         let headers = response.headers_mut();
         let text = HeaderValue::try_from(id.to_string()).expect("hex digits and dashes");
         headers.insert("x-amzn-requestid", text);
+        let (name, value) = model::SERVED_BY_LEAT;
+        headers.insert(name, HeaderValue::from_static(value));
         if method != Method::OPTIONS {
             let text = RequestId::extended(&rand::random());
             let text = HeaderValue::try_from(text).expect("base64 is valid in headers");

@@ -1,5 +1,6 @@
 //! The AWS services of an account. The roles that serve the API or deliver records build them here.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use aws_service::{Authorizer, Declaration, Identity, Service};
@@ -14,11 +15,13 @@ use video_api::{SignalingOptions, VideoOptions, VideoService};
 
 use crate::kinds::Catalogs;
 use intake::{DeliveryErrors, SourceIntake};
+use manifests::{ApplyFiles, ManifestService};
 use own_streams::OwnStreams;
 
 pub(crate) mod analytics;
 pub(crate) mod buckets;
 pub(crate) mod intake;
+pub(crate) mod manifests;
 pub(crate) mod own_streams;
 pub(crate) mod tables;
 #[cfg(feature = "kubernetes")]
@@ -36,6 +39,10 @@ const SERVICES: &[(&Declaration, Build)] = &[
     }),
     (&analytics_api::DECLARATION_V1, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION_V1, shared, account))
+    }),
+    (&manifests::DECLARATION, |shared, account, _| {
+        let (identity, apply) = (shared.identity(&account.id), account.apply_files.clone());
+        Arc::new(ManifestService { identity, apply })
     }),
 ];
 
@@ -102,6 +109,8 @@ pub(crate) struct Account {
     pub(crate) delivery_error: DeliveryError,
     pub(crate) applications: AccountApplications,
     pub(crate) video: AccountVideo,
+    /// `None` on Kubernetes.
+    pub(crate) apply_files: Option<ApplyFiles>,
 }
 
 /// The parts of an account's [`VideoOptions`] and [`SignalingOptions`] that differ between roles.
@@ -154,6 +163,8 @@ impl AccountApplications {
 /// The parts of deliveries that differ between roles.
 pub(crate) struct DeliveryParts {
     pub(crate) secrets: Arc<dyn connectors::Secrets>,
+    /// Where the relative paths of directories begin. `None` in pods, which have no such directories.
+    pub(crate) files_dir: Option<PathBuf>,
     pub(crate) memory_mib: usize,
     pub(crate) metrics: delivery::Metrics,
 }
@@ -211,10 +222,11 @@ impl Shared {
         catalog: Arc<dyn Catalog>,
         parts: DeliveryParts,
     ) -> Arc<delivery::Context> {
-        let DeliveryParts { secrets, memory_mib, metrics } = parts;
+        let DeliveryParts { secrets, files_dir, memory_mib, metrics } = parts;
+        let stores = connectors::ObjectStores::new(Arc::clone(&secrets), &self.region);
         Arc::new(delivery::Context {
             clock: Arc::clone(&self.clock),
-            stores: Arc::new(connectors::ObjectStores::new(Arc::clone(&secrets), &self.region)),
+            stores: Arc::new(stores.with_files_dir(files_dir)),
             secrets,
             streams: Arc::new(OwnStreams { streams, catalog }),
             random: rand::random,

@@ -14,7 +14,7 @@ mod signaling;
 pub mod small_disk;
 mod video_producer;
 
-pub use clients::python;
+pub use clients::{flights, python};
 pub use leat::{Leat, Start, program};
 pub use ports::{free_port, free_ports};
 pub use put_script::PutScript;

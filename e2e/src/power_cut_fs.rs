@@ -328,7 +328,8 @@ impl Filesystem for Served {
         let mut disk = lock(&self.disk);
         let renamed = disk.find(parent, name).and_then(|number| {
             if parent != new_parent {
-                return Err(Errno::EXDEV);
+                disk.directory(new_parent)?.change(Change::Set(text(new_name)?, number));
+                return disk.remove(parent, name);
             }
             let change = Change::Rename(text(name)?, text(new_name)?, number);
             disk.directory(parent)?.change(change);

@@ -43,9 +43,64 @@ spec:
               backup:
                 description: |-
                   The bucket for records that could not be delivered, or for copies of all records. Required
-                  for destinations other than s3, gcs, azureBlob, stream and kafka.
+                  for destinations other than s3, gcs, azureBlob, directory, stream and kafka.
                 nullable: true
                 properties:
+                  directory:
+                    description: A directory instead of the bucket. Only for leat standalone.
+                    nullable: true
+                    properties:
+                      compression:
+                        description: The compression of objects. UNCOMPRESSED when not set.
+                        enum:
+                        - UNCOMPRESSED
+                        - GZIP
+                        - ZIP
+                        - Snappy
+                        - HADOOP_SNAPPY
+                        - ZSTD
+                        nullable: true
+                        type: string
+                      customTimeZone:
+                        description: The time zone of timestamps in keys, as in Europe/Berlin. UTC when not set.
+                        maxLength: 50
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      errorOutputPrefix:
+                        description: |-
+                          The start of the keys of refused records. Can contain !{firehose:error-output-type}, and
+                          must contain it if there are other expressions. Required if prefix contains expressions.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      fileExtension:
+                        description: |-
+                          The end of object keys, as in .json.gz. The extension of the compression or format when not
+                          set.
+                        maxLength: 128
+                        nullable: true
+                        pattern: ^\.[0-9a-z!\-_.*'()]+$
+                        type: string
+                      path:
+                        description: The directory. A relative path begins at --files-dir.
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      prefix:
+                        description: |-
+                          The start of object keys. Can contain !{timestamp:...}, !{firehose:random-string} and
+                          partition keys. Without a timestamp expression, yyyy/MM/dd/HH/ follows, unless there are only
+                          partition keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                    required:
+                    - path
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'directory is for leat standalone: on Kubernetes, use a bucket'
+                      rule: '!has(self.path)'
                   mode:
                     description: |-
                       The records that the backup bucket receives. Disabled: none. FailedOnly: records that could not
@@ -406,6 +461,61 @@ spec:
                     - account
                     - container
                     type: object
+                  directory:
+                    description: Files in a directory. Only for leat standalone.
+                    nullable: true
+                    properties:
+                      compression:
+                        description: The compression of objects. UNCOMPRESSED when not set.
+                        enum:
+                        - UNCOMPRESSED
+                        - GZIP
+                        - ZIP
+                        - Snappy
+                        - HADOOP_SNAPPY
+                        - ZSTD
+                        nullable: true
+                        type: string
+                      customTimeZone:
+                        description: The time zone of timestamps in keys, as in Europe/Berlin. UTC when not set.
+                        maxLength: 50
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      errorOutputPrefix:
+                        description: |-
+                          The start of the keys of refused records. Can contain !{firehose:error-output-type}, and
+                          must contain it if there are other expressions. Required if prefix contains expressions.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      fileExtension:
+                        description: |-
+                          The end of object keys, as in .json.gz. The extension of the compression or format when not
+                          set.
+                        maxLength: 128
+                        nullable: true
+                        pattern: ^\.[0-9a-z!\-_.*'()]+$
+                        type: string
+                      path:
+                        description: The directory. A relative path begins at --files-dir.
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      prefix:
+                        description: |-
+                          The start of object keys. Can contain !{timestamp:...}, !{firehose:random-string} and
+                          partition keys. Without a timestamp expression, yyyy/MM/dd/HH/ follows, unless there are only
+                          partition keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                    required:
+                    - path
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'directory is for leat standalone: on Kubernetes, use a bucket'
+                      rule: '!has(self.path)'
                   elasticsearch:
                     description: Documents in Elasticsearch.
                     nullable: true
@@ -2357,9 +2467,9 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - message: 'set exactly one destination: s3, gcs, azureBlob, redshift, elasticsearch, opensearch, snowflake, httpEndpoint, splunk, iceberg, stream or kafka'
-                  rule: '[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.redshift), has(self.elasticsearch), has(self.opensearch), has(self.snowflake), has(self.httpEndpoint), has(self.splunk), has(self.iceberg), has(self.stream), has(self.kafka)].exists_one(set, set)'
+                  rule: '[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.redshift), has(self.elasticsearch), has(self.opensearch), has(self.snowflake), has(self.httpEndpoint), has(self.splunk), has(self.iceberg), has(self.stream), has(self.kafka), has(self.directory)].exists_one(set, set)'
               dynamicPartitioning:
-                description: Sorts records into objects by keys in their content. Only for s3, gcs and azureBlob.
+                description: Sorts records into objects by keys in their content. Only for s3, gcs, azureBlob and directory.
                 nullable: true
                 properties:
                   activePartitionsMax:
@@ -2398,7 +2508,7 @@ spec:
                 - keyId
                 type: object
               formatConversion:
-                description: Converts JSON records to Parquet or ORC. Only for s3, gcs and azureBlob.
+                description: Converts JSON records to Parquet or ORC. Only for s3, gcs, azureBlob and directory.
                 nullable: true
                 properties:
                   input:
@@ -3564,13 +3674,13 @@ spec:
             - message: 'encryption is for directPut: set it on the source Stream instead'
               rule: '!has(self.encryption) || !has(self.source) || !has(self.source.stream)'
             - message: 'dynamicPartitioning needs destination s3, gcs or azureBlob: remove it'
-              rule: '!has(self.dynamicPartitioning) || !has(self.dynamicPartitioning.enabled) || !self.dynamicPartitioning.enabled || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob)'
+              rule: '!has(self.dynamicPartitioning) || !has(self.dynamicPartitioning.enabled) || !self.dynamicPartitioning.enabled || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory)'
             - message: 'formatConversion needs destination s3, gcs or azureBlob: remove it'
-              rule: '!has(self.formatConversion) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob)'
+              rule: '!has(self.formatConversion) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory)'
             - message: 'compaction needs destination s3, gcs, azureBlob or iceberg: remove it'
-              rule: '!has(self.compaction) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.iceberg)'
+              rule: '!has(self.compaction) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory) || has(self.destination.iceberg)'
             - message: 'this destination can reject records permanently: set backup.s3 to keep them'
-              rule: (has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.stream) || has(self.destination.kafka)
+              rule: (has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory) || has(self.destination.stream) || has(self.destination.kafka)
           status:
             default:
               observedGeneration: 0

@@ -3,7 +3,6 @@
 mod query;
 
 use std::fs;
-use std::io::Write;
 use std::path::Path;
 
 use analytics::{Case, Outcome};
@@ -14,6 +13,7 @@ use resource_rules::{Manifest, SpecError, parse_manifests};
 use resources::analytics_app::{ReferenceDataSource, Runtime, SqlApp};
 
 use crate::args::SqlCommand;
+use crate::commands::output::print;
 
 pub(crate) async fn run(command: &SqlCommand) -> anyhow::Result<()> {
     let mut results = Vec::new();
@@ -114,12 +114,5 @@ fn run_case(file: &Path) -> bool {
             print(&format!("FAILED  {}: {error:#}", file.display()));
             false
         }
-    }
-}
-
-/// Prints a line. Ends the process if nobody reads any more, as after `| head`.
-fn print(text: &str) {
-    if writeln!(std::io::stdout(), "{text}").is_err() {
-        std::process::exit(0);
     }
 }

@@ -103,6 +103,7 @@ impl Pod {
         let catalog: Arc<dyn Catalog> = Arc::new(Namespace::new(&streams, namespace));
         let secrets = Arc::new(NamespaceSecrets::new(client.clone(), namespace));
         let parts = DeliveryParts {
+            files_dir: None,
             secrets: Arc::clone(&secrets) as _,
             memory_mib: args.memory_delivery.unwrap_or(Budgets::of_pod().delivery),
             metrics: ::delivery::Metrics::register(&mut registry),

@@ -14,11 +14,14 @@
 //!  data-dir/video-streams/NAME.json         the video streams
 //!  data-dir/video-media/UID.json            the streams that store their fragments
 //!  data-dir/signaling-channels/NAME.json    the signaling channels
+//!  data-dir/config-objects/objects.json     the Secrets and ConfigMaps of `leat apply`
+//!  data-dir/files/                          the directories that resources name, without --files-dir
 //!  data-dir/shards/UID/SHARD/*.segment      the records of all these streams
 //! ```
 
 use std::fs::File;
 use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -48,19 +51,23 @@ use crate::kinds::Catalogs;
 use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
+use crate::services::manifests::ManifestFile;
 use crate::services::own_streams::OwnStreams;
 use crate::services::{
     Account, AccountApplications, AccountVideo, DeliveryParts, Services, Shared,
 };
 use crate::tls::EndpointTls;
+use applier::Applier;
+use config_objects::{ConfigObjects, ConfigStore};
 use deliveries::Deliveries;
 use videos::{DataEndpoint, Videos};
 
 mod applications;
+mod applier;
+mod config_objects;
 mod deliveries;
 mod inventory;
 mod manifests;
-mod secrets;
 mod video_tasks;
 mod videos;
 
@@ -88,11 +95,24 @@ impl StoppedServer {
 
 /// Serves until the process receives a stop signal.
 pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
-    let started = Instant::now();
     telemetry::start_logging(args.log_format);
+    let files = ManifestFile::read_all(&args.manifests)?;
+    serve(args, &files, async |_| std::future::pending().await).await
+}
+
+/// Applies the files, and serves until the process receives a stop signal or `work` completes. `work` gets the address
+/// of the server.
+pub(crate) async fn serve(
+    args: StandaloneArgs,
+    files: &[ManifestFile],
+    work: impl AsyncFnOnce(SocketAddr),
+) -> anyhow::Result<StoppedServer> {
+    let started = Instant::now();
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
-    let wanted = manifests::read(&args.manifests)?;
+    let wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
+    let files_dir =
+        std::path::absolute(args.files_dir.clone().unwrap_or_else(|| args.data_dir.join("files")))?;
     wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
     let lock = host::lock(&args.data_dir)?;
@@ -135,8 +155,11 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let account = &args.account_id;
     let streams = shared.streams(account, Arc::clone(&catalog) as Arc<dyn Catalog>, None);
     let source_streams = shared.streams(account, Arc::clone(&sources) as Arc<dyn Catalog>, None);
+    let config =
+        Arc::new(ConfigStore::open(&args.data_dir, &wanted.config, Arc::clone(&deliveries))?);
     let parts = DeliveryParts {
-        secrets: Arc::new(wanted.secrets.with(Arc::clone(&deliveries))),
+        secrets: Arc::clone(&config) as Arc<dyn connectors::Secrets>,
+        files_dir: Some(files_dir.clone()),
         memory_mib: args.memory_delivery.unwrap_or(Budgets::of_standalone().delivery),
         metrics: delivery::Metrics::register(&mut registry),
     };
@@ -153,7 +176,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             catalog: Arc::clone(&sources) as Arc<dyn Catalog>,
         }),
         tables: Arc::new(applications::LocalTables {
-            config_maps: wanted.config_maps,
+            config: Arc::clone(&config),
             stores: Arc::clone(&context.stores),
         }),
         metrics: analytics_runner::Metrics::register(&mut registry),
@@ -166,7 +189,18 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     let video_endpoint = DataEndpoint::default();
     let video_store = videos.store(&shards, Arc::clone(&context.stores));
     let connector = Channels::default();
+    let applier = Applier {
+        streams: Arc::clone(&catalog),
+        sources: Arc::clone(&sources),
+        catalogs: catalogs.clone(),
+        config,
+        keys: Arc::clone(&keys),
+        applications: running_applications.clone(),
+        videos: video_store.clone(),
+        files_dir: files_dir.clone(),
+    };
     let account = Account {
+        apply_files: Some(applier.into_function()),
         id: account.clone(),
         streams,
         sources: source_streams.clone(),
@@ -254,10 +288,10 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         context,
         delivery_errors,
     });
-    let applied = manifests::apply(&*catalog, wanted.streams, &keys).await?;
+    let mut applied = manifests::apply(&*catalog, &wanted.streams, &keys).await?;
     // Deliveries can write to the streams, which now have the encryption of the manifests.
     let delivering = delivering.start();
-    let others = account.catalogs.apply(&wanted.others).await?;
+    account.catalogs.apply(&wanted.others, &mut applied).await?;
     if !deliveries::wait_until_serving(&*deliveries, &sources, &keys).await {
         tracing::warn!("some delivery streams do not accept records yet");
     }
@@ -285,7 +319,7 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
             }),
         },
     );
-    for line in applied.iter().chain(&others).chain(&wanted.notes) {
+    for line in applied.iter().chain(&wanted.notes).chain(&wanted.directory_notes(&files_dir)) {
         tracing::info!("{line}");
     }
 
@@ -302,7 +336,13 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
         dashboards: None,
     });
     // From here on, a stop signal causes an orderly shutdown. Before, it ends the process at once.
-    let stopped = host::stop_signal()?;
+    let signal = host::stop_signal()?;
+    let stopped = async {
+        tokio::select! {
+            () = signal => {}
+            () = work(address) => {}
+        }
+    };
     readiness.set(true);
     announce(&args, address, started.elapsed());
     server.serve(listener, stopped, Duration::ZERO, DRAIN_MAX).await;
@@ -375,7 +415,7 @@ fn master_keys(args: &StandaloneArgs, catalogs: &[&LocalCatalog]) -> anyhow::Res
     Ok(keys)
 }
 
-fn announce(args: &StandaloneArgs, address: std::net::SocketAddr, started: Duration) {
+fn announce(args: &StandaloneArgs, address: SocketAddr, started: Duration) {
     let scheme = if args.tls_cert.is_some() { "https" } else { "http" };
     tracing::info!(
         data_dir = %args.data_dir.display(),

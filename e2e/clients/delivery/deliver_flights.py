@@ -8,6 +8,7 @@ With - as DELIVERY_STREAM, the script only reads. With `nothing` as READER, it o
     json|parquet|orc BUCKET PREFIX [OBJECTS_MAX]
                                BUCKET is a name for S3, s3+http://HOST:PORT/NAME for another S3 server,
                                gs+http://HOST:PORT/NAME for Google Cloud Storage,
+                               dir+PATH for a directory,
                                or az+http://HOST:PORT/ACCOUNT/NAME for Azure Blob Storage
     stream STREAM [KEY_COLUMN] the records of a Stream, whose partition keys must be the values of the column
     stream-repeating STREAM    the same, but repeated records are allowed
@@ -45,6 +46,7 @@ import io
 import itertools
 import json
 import os
+import pathlib
 import sys
 import threading
 import time
@@ -246,12 +248,29 @@ class Azure:
             return None
 
 
+class Directory:
+    """The destination directory."""
+
+    def __init__(self, parent: str, name: str) -> None:
+        self.root = pathlib.Path(parent, name)
+
+    def keys(self, prefix: str) -> list[str]:
+        files = (pathlib.Path(folder, name) for folder, _, names in os.walk(self.root / prefix) for name in names)
+        return [str(file.relative_to(self.root)) for file in files]
+
+    def get(self, key: str) -> bytes | None:
+        try:
+            return (self.root / key).read_bytes()
+        except FileNotFoundError:
+            return None
+
+
 def bucket_of(text):
     kind, separator, rest = text.partition("+")
     if not separator:
         return S3(os.environ["AWS_ENDPOINT_URL_S3"], text)
     endpoint, _, bucket = rest.rpartition("/")
-    return {"s3": S3, "gs": Google, "az": Azure}[kind](endpoint, bucket)
+    return {"s3": S3, "gs": Google, "az": Azure, "dir": Directory}[kind](endpoint, bucket)
 
 
 class Objects(Reader):

@@ -6,7 +6,7 @@ use crate::{ALL_FLIGHTS, CREDENTIALS, Site, buckets, kills, s3};
 
 /// A spec that writes an object for each shard, carrier and second. The closing brace of
 /// `destination` is missing.
-fn spec(more: &str, destination: &str) -> String {
+pub(crate) fn spec(more: &str, destination: &str) -> String {
     format!(
         "source: {{directPut: {{shardCount: 2}}}}
   buffering: {{sizeMiB: 1, intervalSeconds: 1}}
@@ -21,7 +21,7 @@ fn spec(more: &str, destination: &str) -> String {
 
 /// Checks the objects that remain after the next start of Leat, which merges the last small ones:
 /// at most 5 for each of the 16 carriers.
-fn check_merged(site: &Site, reader: &str, bucket: &str) {
+pub(crate) fn check_merged(site: &Site, reader: &str, bucket: &str) {
     let leat = Leat::start(&site.start(&[])).unwrap();
     let flights = crate::flights();
     let args = [flights.to_str().unwrap(), "-", reader, bucket, "flights/", "80"];

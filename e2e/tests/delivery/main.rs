@@ -4,17 +4,17 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use e2e::destinations::{ACCESS_KEY, AZURE_KEY, SECRET_KEY, Server};
-use e2e::{Leat, Start};
+use e2e::{Leat, Start, flights};
 
 mod analytics;
 mod buckets;
 mod catalogs;
 mod collector;
 mod compaction;
+mod directory;
 mod faults;
 mod iceberg;
 mod kills;
@@ -25,14 +25,6 @@ mod search;
 mod snowflake;
 mod stream;
 mod video;
-
-/// The flights of nycflights13, which `e2e/test.sh` downloads.
-fn flights() -> PathBuf {
-    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/data");
-    let entries = std::fs::read_dir(&data).expect("run e2e/test.sh, which downloads the flights");
-    let mut files = entries.map(|entry| entry.unwrap().path());
-    files.find(|file| file.to_string_lossy().contains("nycflights13")).unwrap()
-}
 
 /// The number of flights in the data set.
 const ALL_FLIGHTS: u32 = 336_776;

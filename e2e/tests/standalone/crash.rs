@@ -16,6 +16,8 @@ use e2e::{Leat, Start};
 use rand::RngExt;
 
 use crate::clients::rust_sdk;
+use crate::commands::{resource, run};
+use crate::directory::wait_for_lines;
 
 const STREAM: &str = "crash";
 const KILLS: u32 = 50;
@@ -65,6 +67,35 @@ async fn acknowledging_before_fdatasync_is_detected() {
     let error = power_cut_test(|path| Start::on(path).with_environment(&fault));
     let error = error.await.unwrap_err().to_string();
     assert!(error.contains("acknowledged"), "{error}");
+}
+
+#[test]
+fn a_power_cut_neither_loses_nor_repeats_records_in_a_directory() {
+    let mountpoint = tempfile::tempdir().unwrap();
+    let disk = PowerCutFs::mount(mountpoint.path(), 12).unwrap();
+    let start = Start::on(&mountpoint.path().join("data"));
+    let spec = r#"{source: {stream: {name: a, startingPosition: TRIM_HORIZON}}, buffering: {intervalSeconds: 0},
+        processing: {appendDelimiter: "\n"}, destination: {directory: {path: lake, prefix: records/}}}"#;
+    let mut leat = Leat::start(&start).unwrap();
+    run(
+        &leat,
+        "apply -f -",
+        &(resource("Stream", "a", "{}") + &resource("DeliveryStream", "d", spec)),
+    )
+    .unwrap();
+    let lines: Vec<String> = (1_000..1_200).map(|number| number.to_string()).collect();
+    let mut random = e2e::seeded_rng(6);
+    for part in lines.chunks(20) {
+        run(&leat, "put a", &part.join("\n")).unwrap();
+        std::thread::sleep(Duration::from_millis(random.random_range(0..200)));
+        leat.kill();
+        disk.cut();
+        leat = Leat::start(&start).unwrap();
+    }
+    assert_eq!(
+        wait_for_lines(&mountpoint.path().join("data/files/lake/records"), lines.len()),
+        lines
+    );
 }
 
 async fn power_cut_test(start: impl Fn(&Path) -> Start) -> anyhow::Result<()> {

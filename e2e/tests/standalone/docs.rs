@@ -27,9 +27,10 @@ fn run_blocks(blocks: &[Block<'_>]) {
         cargo() {{ [ \"$1\" = install ]; }}
         leat() {{
             case \"$*\" in
-                sql*) command leat \"$@\"; return ;;
-                *--listen*) ;;
-                *) set -- \"$@\" --listen {first} ;;
+                standalone*--listen*) ;;
+                standalone*) set -- \"$@\" --listen {first} ;;
+                demo) command leat demo --listen {first} --seconds 1; return ;;
+                *) AWS_ENDPOINT_URL=http://{first} command leat \"$@\"; return ;;
             esac
             exec leat \"$@\"
         }}\n"
@@ -92,7 +93,7 @@ fn a_backup_is_restored_with_the_commands_for_operations() {
     blocks.push(Block { language: "sh", text: "kill %1; wait" });
     blocks.extend(backup.blocks());
     // Reads the record again.
-    blocks.extend(readme.blocks().skip(1));
+    blocks.extend(readme.blocks().skip(readme.blocks().count() - 2));
     run_blocks(&blocks);
 }
 
@@ -106,6 +107,8 @@ fn the_commands_for_sql_applications_work_as_pasted() {
 #[test]
 fn the_commands_for_new_users_work_as_pasted() {
     run_as_pasted("docs/getting-started.md");
+    run_as_pasted("docs/commands.md");
+    run_as_pasted("docs/delivery/directory.md");
 }
 
 #[test]

@@ -63,7 +63,7 @@ impl Reference {
             if let Some(key) = &object.FileKey {
                 location.prefix = Some(key.clone());
             }
-            source.config_map = None;
+            (source.config_map, source.directory) = (None, None);
         }
         if let Some(schema) = &self.ReferenceSchema {
             schema.apply(&mut source.schema, details);

@@ -10,8 +10,8 @@ use processing::Processor;
 use processing::lambda::{Envelope, Sender};
 use resource_catalog::DeliveryStream;
 use resource_rules::delivery::{
-    Bucket, DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings,
-    SourceSettings, StartingPoint, TransformSettings,
+    DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings, SourceSettings,
+    StartingPoint, TransformSettings,
 };
 use resources::delivery_stream::ObjectCompression;
 
@@ -146,7 +146,7 @@ impl Assembly<'_> {
         let processor = self.processor()?;
         let transformer = self.transformer()?;
         let backup = self.settings.backup.as_ref().map(|backup| {
-            let store = self.environment.stores.open(&Bucket::S3(backup.bucket.clone()));
+            let store = self.environment.stores.open(&backup.bucket);
             self.object_output(&backup.layout, store, None)
         });
         let backup = backup.transpose()?;

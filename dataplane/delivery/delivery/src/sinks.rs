@@ -66,7 +66,7 @@ pub(crate) fn open(
         DestinationSettings::Kafka => {
             return Err(SetupError::Unsupported {
                 field: "spec.destination.kafka",
-                instead: "use s3, gcs, azureBlob, redshift, elasticsearch, opensearch, \
+                instead: "use s3, gcs, azureBlob, directory, redshift, elasticsearch, opensearch, \
                     httpEndpoint, splunk, snowflake, iceberg or stream",
             });
         }

@@ -73,7 +73,7 @@ impl DestinationKind {
             "httpEndpoint" => Some(DestinationKind::HttpEndpoint),
             "snowflake" => Some(DestinationKind::Snowflake),
             "iceberg" => Some(DestinationKind::Iceberg),
-            // gcs, azureBlob, stream, kafka.
+            // gcs, azureBlob, directory, stream, kafka.
             _ => None,
         }
     }
@@ -302,7 +302,8 @@ fn check_batch(draft: &Draft<'_>) -> Result<(), ApiError> {
     }
 }
 
-/// Describes the destination, as a member of `Destinations`. One that the AWS API does not have is described by its id.
+/// Describes the destination, as a member of `Destinations`. One that the AWS API does not have has only its id, and
+/// its name in a member that AWS's clients ignore.
 pub(crate) fn describe(stream: &DeliveryStream, identity: &Identity) -> Value {
     let mut description = Map::from_iter([("DestinationId".to_owned(), ID.into())]);
     if let Some(kind) = DestinationKind::of(&stream.spec) {
@@ -313,6 +314,9 @@ pub(crate) fn describe(stream: &DeliveryStream, identity: &Identity) -> Value {
             description.insert("S3DestinationDescription".to_owned(), json!(plain));
         }
         description.insert(kind.described_member(), members);
+    } else {
+        description
+            .insert("DestinationType".to_owned(), json!(stream.spec.destination.names().first()));
     }
     description.into()
 }

@@ -1,9 +1,11 @@
-//! Buckets of S3, Google Cloud Storage and Azure Blob Storage.
+//! Buckets of S3, Google Cloud Storage and Azure Blob Storage, and directories.
 
 mod azure;
+mod directory;
 mod gcs;
 mod s3;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,11 +30,12 @@ pub trait Stores: Send + Sync {
     fn open(&self, bucket: &Bucket) -> Arc<dyn Store>;
 }
 
-/// Buckets that are accessed over the network.
+/// Buckets that are accessed over the network, and directories.
 pub struct ObjectStores {
     secrets: Arc<dyn Secrets>,
     /// For buckets in S3 whose own region is unknown.
     region: String,
+    files_dir: Option<PathBuf>,
 }
 
 impl ObjectStores {
@@ -41,26 +44,33 @@ impl ObjectStores {
     #[must_use]
     pub fn new(secrets: Arc<dyn Secrets>, region: &str) -> ObjectStores {
         let region = aws::environment_region().unwrap_or_else(|| region.to_owned());
-        ObjectStores { secrets, region }
+        ObjectStores { secrets, region, files_dir: None }
+    }
+
+    /// Sets where the relative paths of directories begin. Without it, no directory can be opened.
+    #[must_use]
+    pub fn with_files_dir(self, files_dir: Option<PathBuf>) -> ObjectStores {
+        ObjectStores { files_dir, ..self }
     }
 }
 
 impl Stores for ObjectStores {
     fn open(&self, bucket: &Bucket) -> Arc<dyn Store> {
         let (bucket, region) = (bucket.clone(), self.region.clone());
-        let secrets = Arc::clone(&self.secrets);
+        let (secrets, files_dir) = (Arc::clone(&self.secrets), self.files_dir.clone());
         let (found_region, client) = (OnceCell::new(), Mutex::default());
-        Arc::new(RemoteBucket { bucket, region, found_region, secrets, client })
+        Arc::new(LazyBucket { bucket, region, found_region, secrets, files_dir, client })
     }
 }
 
 /// A bucket that the first upload opens.
-struct RemoteBucket {
+struct LazyBucket {
     bucket: Bucket,
     region: String,
     /// The region that S3 reported.
     found_region: OnceCell<String>,
     secrets: Arc<dyn Secrets>,
+    files_dir: Option<PathBuf>,
     /// The client, with the secrets that were current when it was created. `None` before the first upload, and
     /// after the store refused the secrets.
     client: Mutex<Option<Client>>,
@@ -74,7 +84,7 @@ struct Client {
     is_preliminary: bool,
 }
 
-impl Store for RemoteBucket {
+impl Store for LazyBucket {
     fn put<'a>(&'a self, key: &'a str, bytes: Bytes, metadata: ObjectMetadata<'a>) -> Putting<'a> {
         Box::pin(async move {
             let mut options = put_options(metadata.mark);
@@ -102,7 +112,7 @@ impl Store for RemoteBucket {
     }
 }
 
-impl RemoteBucket {
+impl LazyBucket {
     async fn client(&self) -> Result<Client, StoreError> {
         let mut client = self.client.lock().await;
         if let Some(client) = &*client {
@@ -130,6 +140,10 @@ impl RemoteBucket {
             }
             Bucket::Gcs(gcs) => gcs::open(gcs, secrets, retry)?,
             Bucket::AzureBlob(azure) => azure::open(azure, secrets, retry)?,
+            Bucket::Directory(path) => {
+                let files_dir = self.files_dir.as_ref().ok_or(StoreError::NoDirectories)?;
+                Arc::new(directory::Directory::new(files_dir.join(path)))
+            }
         };
         Ok(Client { store, is_preliminary })
     }

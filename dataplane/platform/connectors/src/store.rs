@@ -23,6 +23,8 @@ pub enum StoreError {
         /// The expected content.
         what: &'static str,
     },
+    #[error("directory is for leat standalone; on Kubernetes, use a bucket")]
+    NoDirectories,
     /// The store cannot be reached, or refuses.
     #[error("bucket {bucket}")]
     Store {

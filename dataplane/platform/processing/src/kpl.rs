@@ -30,14 +30,14 @@ const LENGTH_DELIMITED: u64 = 2;
 const FIXED32: u64 = 5;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct UserRecord {
-    pub(super) partition_key: Bytes,
-    pub(super) data: Bytes,
+pub struct UserRecord {
+    pub partition_key: Bytes,
+    pub data: Bytes,
 }
 
 /// Returns the user records of `blob`, which share its memory. Returns `None` when `blob` is not an aggregated
 /// record.
-pub(super) fn deaggregate(blob: &Bytes) -> Option<Vec<UserRecord>> {
+pub fn deaggregate(blob: &Bytes) -> Option<Vec<UserRecord>> {
     let rest = blob.strip_prefix(&MAGIC)?;
     let (message, checksum) = rest.split_last_chunk::<CHECKSUM_BYTES>()?;
     if Md5::digest(message).as_slice() != checksum {

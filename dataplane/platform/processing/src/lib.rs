@@ -31,7 +31,7 @@ mod run;
 pub use failure::{Failed, FailureCode, Failures};
 pub use jq::StartError;
 pub use keys::PartitionKeys;
-pub use kpl::MAGIC as KPL_MAGIC;
+pub use kpl::{MAGIC as KPL_MAGIC, UserRecord, deaggregate};
 pub use pieces::PIECES_MAX;
 pub use routing::Router;
 

@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
 use crate::credentials::{Credential, CredentialStore, User};
+use crate::ini::{IniLine, ini_lines};
 
 #[cfg(test)]
 mod tests;
@@ -131,34 +132,19 @@ fn parse_profiles<'a>(
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Profile<'a>>, CredentialsFileError> {
     let mut profiles: Vec<Profile<'a>> = Vec::new();
-    // Editors on Windows begin a file with a byte order mark.
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let lines = text.lines().flat_map(|line| line.split('\r'));
-    for (line, content) in (1..).zip(lines.map(str::trim)) {
-        if content.is_empty() || is_comment(content) {
-            continue;
+    for (line, content) in ini_lines(text) {
+        let syntax = CredentialsFileError::Syntax { line };
+        match content {
+            IniLine::Section(name) => profiles.push(Profile { line, name, ..Profile::default() }),
+            IniLine::Setting { name, value, .. } => {
+                let profile = profiles.last_mut().ok_or(syntax)?;
+                warnings.extend(profile.set(line, &name.to_lowercase(), value)?);
+            }
+            IniLine::Fence => return Err(CredentialsFileError::Fence { line }),
+            IniLine::Invalid => return Err(syntax),
         }
-        if content.starts_with("```") {
-            return Err(CredentialsFileError::Fence { line });
-        }
-        let syntax = || CredentialsFileError::Syntax { line };
-        if let Some(header) = content.strip_prefix('[') {
-            let (name, _) = header
-                .rsplit_once(']')
-                .filter(|(_, rest)| rest.is_empty() || is_comment(rest.trim_start()))
-                .ok_or_else(syntax)?;
-            profiles.push(Profile { line, name: name.trim(), ..Profile::default() });
-            continue;
-        }
-        let (name, value) = content.split_once(['=', ':']).ok_or_else(syntax)?;
-        let profile = profiles.last_mut().ok_or_else(syntax)?;
-        warnings.extend(profile.set(line, &name.trim().to_lowercase(), value.trim())?);
     }
     Ok(profiles)
-}
-
-fn is_comment(text: &str) -> bool {
-    text.starts_with(['#', ';'])
 }
 
 fn inherit_defaults(profiles: &mut [Profile<'_>]) {

@@ -40,3 +40,6 @@ pub use sequence_number::{
 };
 pub use shard_map::{Reshard, Shard, ShardMap, ShardMapError, ShardState};
 pub use time::{Clock, SystemClock, UnixMillis};
+
+/// A header in all responses of Leat. Clients can then rely on what Leat guarantees beyond AWS.
+pub const SERVED_BY_LEAT: (&str, &str) = ("x-served-by", "leat");

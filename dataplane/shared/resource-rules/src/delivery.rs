@@ -84,7 +84,7 @@ pub struct BatchSettings {
 /// The bucket for refused records.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BackupSettings {
-    pub bucket: S3Bucket,
+    pub bucket: Bucket,
     pub layout: ObjectLayout,
     /// True to write copies of all records there too, as received.
     pub copies_all: bool,
@@ -184,14 +184,15 @@ pub fn retry_duration(spec: &DeliveryStreamSpec) -> Duration {
 }
 
 fn backup(backup: Option<&Backup>) -> Option<BackupSettings> {
-    let Backup { mode, s3 } = backup?;
+    let backup @ Backup { mode, s3, directory } = backup?;
     let copies_all = match mode.unwrap_or_default() {
         BackupMode::Disabled => return None,
         BackupMode::FailedOnly => false,
         BackupMode::AllRecords => true,
     };
-    let s3 = s3.as_ref()?;
-    Some(BackupSettings { bucket: s3.into(), layout: s3.objects().into(), copies_all })
+    let directory = directory.as_ref().map(|it| Bucket::Directory(it.path.clone()));
+    let bucket = s3.as_ref().map(|s3| Bucket::S3(s3.into())).or(directory)?;
+    Some(BackupSettings { bucket, layout: backup.objects()?.1.into(), copies_all })
 }
 
 impl CompactionSettings {

@@ -137,6 +137,36 @@ impl Manifest {
         Some(document.line_of(field))
     }
 
+    /// The fields that name a directory of the server, with their paths.
+    #[must_use]
+    pub fn directories(&self) -> Vec<(String, &str)> {
+        let mut found = Vec::new();
+        match self {
+            Manifest::DeliveryStream(stream) => {
+                let backup = stream.spec.backup.as_ref().and_then(|it| it.directory.as_ref());
+                let destination = stream.spec.destination.directory.as_ref();
+                found.extend(destination.map(|it| ("destination".to_owned(), &it.path)));
+                found.extend(backup.map(|it| ("backup".to_owned(), &it.path)));
+            }
+            Manifest::AnalyticsApp(app) => {
+                let sources = app.spec.sql.iter().flat_map(|it| &it.reference_data_sources);
+                found.extend(sources.flatten().enumerate().filter_map(|(at, source)| {
+                    let field = format!("sql.referenceDataSources[{at}]");
+                    Some((field, &source.directory.as_ref()?.path))
+                }));
+            }
+            Manifest::VideoStream(stream) => {
+                let images = stream.spec.image_generation.iter().flat_map(|it| &it.directory);
+                found.extend(images.map(|it| ("imageGeneration".to_owned(), &it.path)));
+            }
+            _ => {}
+        }
+        found
+            .into_iter()
+            .map(|(field, path)| (format!("spec.{field}.directory.path"), &**path))
+            .collect()
+    }
+
     /// The kind in lower case, as `kubectl` writes it before a name.
     #[must_use]
     pub fn kind(&self) -> String {

@@ -328,6 +328,24 @@ pub struct S3Location {
     pub credentials: Option<AwsCredentials>,
 }
 
+/// A directory and the start of paths in it. Only for leat standalone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "!has(self.path)",
+    "message": "directory is for leat standalone: on Kubernetes, use a bucket"
+}]))]
+pub struct DirectoryLocation {
+    /// The directory. A relative path begins at --files-dir.
+    #[schemars(length(min = 1, max = 1024))]
+    pub path: String,
+
+    /// The start of the paths of files. Empty when not set.
+    #[schemars(length(max = 1024))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<String>,
+}
+
 /// The observed state of an application.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

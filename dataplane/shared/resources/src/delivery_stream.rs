@@ -80,23 +80,27 @@ use crate::schemas;
     {
         "rule": "!has(self.dynamicPartitioning) || !has(self.dynamicPartitioning.enabled) || \
             !self.dynamicPartitioning.enabled || has(self.destination.s3) || \
-            has(self.destination.gcs) || has(self.destination.azureBlob)",
+            has(self.destination.gcs) || has(self.destination.azureBlob) || \
+            has(self.destination.directory)",
         "message": "dynamicPartitioning needs destination s3, gcs or azureBlob: remove it"
     },
     {
         "rule": "!has(self.formatConversion) || has(self.destination.s3) || \
-            has(self.destination.gcs) || has(self.destination.azureBlob)",
+            has(self.destination.gcs) || has(self.destination.azureBlob) || \
+            has(self.destination.directory)",
         "message": "formatConversion needs destination s3, gcs or azureBlob: remove it"
     },
     {
         "rule": "!has(self.compaction) || has(self.destination.s3) || \
             has(self.destination.gcs) || has(self.destination.azureBlob) || \
+            has(self.destination.directory) || \
             has(self.destination.iceberg)",
         "message": "compaction needs destination s3, gcs, azureBlob or iceberg: remove it"
     },
     {
         "rule": "(has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || \
             has(self.destination.gcs) || has(self.destination.azureBlob) || \
+            has(self.destination.directory) || \
             has(self.destination.stream) || has(self.destination.kafka)",
         "message": "this destination can reject records permanently: set backup.s3 to keep them"
     }
@@ -132,15 +136,15 @@ pub struct DeliveryStreamSpec {
     pub retry_duration_seconds: Option<u32>,
 
     /// The bucket for records that could not be delivered, or for copies of all records. Required
-    /// for destinations other than s3, gcs, azureBlob, stream and kafka.
+    /// for destinations other than s3, gcs, azureBlob, directory, stream and kafka.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backup: Option<Backup>,
 
-    /// Sorts records into objects by keys in their content. Only for s3, gcs and azureBlob.
+    /// Sorts records into objects by keys in their content. Only for s3, gcs, azureBlob and directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dynamic_partitioning: Option<DynamicPartitioning>,
 
-    /// Converts JSON records to Parquet or ORC. Only for s3, gcs and azureBlob.
+    /// Converts JSON records to Parquet or ORC. Only for s3, gcs, azureBlob and directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub format_conversion: Option<FormatConversion>,
 
@@ -296,6 +300,19 @@ pub struct Backup {
     /// prefix.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub s3: Option<S3Destination>,
+
+    /// A directory instead of the bucket. Only for leat standalone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub directory: Option<DirectoryDestination>,
+}
+
+impl Backup {
+    /// The name and the object settings of the bucket or the directory.
+    #[must_use]
+    pub fn objects(&self) -> Option<(&'static str, Objects<'_>)> {
+        let s3 = self.s3.as_ref().map(|it| ("s3", it.objects()));
+        s3.or(self.directory.as_ref().map(|it| ("directory", it.objects())))
+    }
 }
 
 /// The records that the backup bucket receives. Disabled: none. FailedOnly: records that could not

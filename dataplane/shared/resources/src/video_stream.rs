@@ -14,7 +14,7 @@ pub use detectors::*;
 pub use notifications::*;
 
 use crate::Encryption;
-use crate::analytics_app::S3Location;
+use crate::analytics_app::{DirectoryLocation, S3Location};
 use crate::pods::{ClientTls, PodSettings, UserCredentials, VolumeSettings};
 use crate::schemas;
 
@@ -257,14 +257,22 @@ pub enum RtspTransport {
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "!has(self.jpegQuality) || !has(self.format) || self.format == 'JPEG'",
     "message": "jpegQuality is for format JPEG: remove it"
+}, {
+    "rule": "has(self.s3) || has(self.directory)",
+    "message": "set s3, the bucket for the pictures"
 }]))]
 pub struct ImageGeneration {
     /// True to write pictures. true when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
 
-    /// The bucket for the pictures.
-    pub s3: S3Location,
+    /// The bucket for the pictures. Set this or directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub s3: Option<S3Location>,
+
+    /// A directory instead of the bucket. Only for leat standalone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub directory: Option<DirectoryLocation>,
 
     /// The format of the pictures. JPEG when not set.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -42,7 +42,16 @@ impl fmt::Display for LogFormat {
 /// Starts logging at the levels that the environment variable `RUST_LOG` sets, by default `info`. Only
 /// the first call has an effect.
 pub fn start_logging(format: LogFormat) {
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new("info"));
+    start(format, "info");
+}
+
+/// As [`start_logging`], but by default with the level `warn`. For commands that print results.
+pub fn start_logging_of_warnings() {
+    start(LogFormat::Text, "warn");
+}
+
+fn start(format: LogFormat, level: &str) {
+    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(level));
     let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     // An error means that logging has started already.
     let _ = match format {

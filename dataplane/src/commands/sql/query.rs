@@ -8,14 +8,15 @@ use analytics::{
     discover_for_query, plan_query,
 };
 use anyhow::{Context, bail};
-use base64_simd::STANDARD;
-use kinesis_client::{Client, ClientArgs, DEFAULT_ENDPOINT};
+use bytes::Bytes;
+use kinesis_client::{Client, Service, Start, StreamReader};
 use model::{Clock, SystemClock};
 use serde_json::{Value, json};
 use telemetry::LogFormat;
+use tokio::time::Instant;
 
-use super::print;
 use crate::args::QueryArgs;
+use crate::commands::output::print;
 
 /// The pause between two reads of a shard, within AWS's limit of five a second.
 const POLL_PAUSE: Duration = Duration::from_millis(250);
@@ -28,16 +29,16 @@ const SAMPLES: usize = 100;
 struct Source {
     stream: String,
     schema: InputSchema,
-    /// The iterators of the shards that have not ended.
-    iterators: Vec<(String, String)>,
+    reader: StreamReader,
     /// Records that later ones of other shards can still precede, by their time.
-    waiting: Vec<(i64, String, Vec<u8>)>,
+    waiting: Vec<(i64, String, Bytes)>,
 }
 
 /// Runs until Ctrl-C.
 pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
     telemetry::start_logging(LogFormat::Text);
-    let client = Client::new(&with_endpoint(&args.client), true)?;
+    let client = Client::new(&args.client, Service::STREAMS)?;
+    let start = if args.from_oldest { Start::Oldest } else { Start::Now };
     let explained = args.query.trim_start().split_once(char::is_whitespace);
     let explained = explained.filter(|(word, _)| word.eq_ignore_ascii_case("EXPLAIN"));
     let query = explained.map_or(&*args.query, |(_, query)| query);
@@ -45,13 +46,13 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
     let mut relations = Vec::new();
     for stream in streams_of(&client, query).await? {
         // Before the columns are found, so that the first records of an empty stream are shown too.
-        let iterators = iterators(&client, &stream, args.from_oldest).await?;
+        let reader = StreamReader::start(&client, &stream, start).await?;
         let (schema, relation) = schema(&client, &stream, query).await?;
         relations.push(relation);
-        sources.push(Source { stream, schema, iterators, waiting: Vec::new() });
+        sources.push(Source { stream, schema, reader, waiting: Vec::new() });
     }
     if sources.is_empty() {
-        bail!("the query names no existing stream; `aws kinesis list-streams` shows them");
+        bail!("the query names no existing stream; `leat get streams` shows them");
     }
     let now = i64::try_from(SystemClock.now().0)?;
     let planned = plan_query(query, relations, now);
@@ -69,20 +70,9 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
         return Ok(());
     }
     tokio::select! {
-        ended = read(&client, &planned, sources) => ended,
+        ended = read(&planned, sources) => ended,
         stopped = tokio::signal::ctrl_c() => Ok(stopped?),
     }
-}
-
-/// The options with the endpoint of the variables that AWS's clients read, unless the command line has one.
-fn with_endpoint(args: &ClientArgs) -> ClientArgs {
-    let mut args = args.clone();
-    let variables = ["AWS_ENDPOINT_URL_KINESIS", "AWS_ENDPOINT_URL"];
-    let url = variables.iter().find_map(|name| std::env::var(name).ok());
-    if let Some(url) = url.filter(|_| args.endpoint == DEFAULT_ENDPOINT) {
-        args.endpoint = url;
-    }
-    args
 }
 
 /// The existing streams whose names occur in the query.
@@ -93,7 +83,7 @@ async fn streams_of(client: &Client, query: &str) -> anyhow::Result<Vec<String>>
     let mut found = Vec::new();
     let mut after = json!({});
     loop {
-        let page = client.call("ListStreams", &after).await?;
+        let page: Value = client.call("ListStreams", &after).await?;
         let names = page["StreamNames"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let names: Vec<&str> = names.collect();
         // `clicks.page` is a column of `clicks`.
@@ -146,18 +136,15 @@ async fn schema(
 
 /// Records of the last minute, or else of the last hour, the last day or any time.
 async fn newest_records(client: &Client, stream: &str) -> anyhow::Result<Vec<String>> {
-    let now = SystemClock.now().0 / 1000;
-    for seconds in [60, 3600, 86_400, now] {
+    let ago = |seconds| Start::At(SystemClock.now().saturating_sub(Duration::from_secs(seconds)));
+    for start in [ago(60), ago(3600), ago(86_400), Start::Oldest] {
+        let mut reader = StreamReader::start(client, stream, start).await?;
         let mut samples = Vec::new();
-        for (shard, _) in iterators(client, stream, true).await? {
-            let request = json!({"StreamName": stream, "ShardId": shard, "ShardIteratorType": "AT_TIMESTAMP",
-                "Timestamp": now - seconds});
-            let found = client.call("GetShardIterator", &request).await?;
-            let request = json!({"ShardIterator": found["ShardIterator"]});
-            let reply = client.call("GetRecords", &request).await?;
-            let records = reply["Records"].as_array().into_iter().flatten();
-            let newest = records.rev().take(SAMPLES);
-            samples.extend(newest.filter_map(|record| String::from_utf8(data(record)?).ok()));
+        while samples.is_empty() && !reader.has_caught_up() {
+            for of_shard in reader.read().await?.chunk_by(|one, next| one.shard == next.shard) {
+                let newest = of_shard.iter().rev().take(SAMPLES);
+                samples.extend(newest.filter_map(|it| String::from_utf8(it.data.to_vec()).ok()));
+            }
         }
         if !samples.is_empty() {
             return Ok(samples);
@@ -166,35 +153,8 @@ async fn newest_records(client: &Client, stream: &str) -> anyhow::Result<Vec<Str
     Ok(Vec::new())
 }
 
-/// The iterators of all shards, by their ids.
-async fn iterators(
-    client: &Client,
-    stream: &str,
-    from_oldest: bool,
-) -> anyhow::Result<Vec<(String, String)>> {
-    let kind = if from_oldest { "TRIM_HORIZON" } else { "LATEST" };
-    let shards = client.call("ListShards", &json!({ "StreamName": stream })).await?;
-    let mut iterators = Vec::new();
-    for shard in shards["Shards"].as_array().into_iter().flatten() {
-        let id = shard["ShardId"].as_str().unwrap_or_default();
-        let request = json!({"StreamName": stream, "ShardId": id, "ShardIteratorType": kind});
-        let reply = client.call("GetShardIterator", &request).await?;
-        let iterator = reply["ShardIterator"].as_str().unwrap_or_default();
-        iterators.push((id.to_owned(), iterator.to_owned()));
-    }
-    Ok(iterators)
-}
-
-fn data(record: &Value) -> Option<Vec<u8>> {
-    STANDARD.decode_to_vec(record["Data"].as_str()?).ok()
-}
-
 /// Reads all streams, and prints the rows of the query.
-async fn read(
-    client: &Client,
-    planned: &Application,
-    mut sources: Vec<Source>,
-) -> anyhow::Result<()> {
+async fn read(planned: &Application, mut sources: Vec<Source>) -> anyhow::Result<()> {
     let mut engine = Engine::new(planned, &[], analytics::StateStorage::in_memory())
         .map_err(anyhow::Error::msg)?;
     let result = planned.streams().find(|stream| stream.name == RESULT);
@@ -203,10 +163,10 @@ async fn read(
     loop {
         let bound = i64::try_from(SystemClock.now().0)? - DELAY_MS;
         for (at, source) in sources.iter_mut().enumerate() {
-            source.read(client).await?;
-            let ready: Vec<(i64, String, Vec<u8>)> =
+            source.read().await?;
+            let ready: Vec<(i64, String, Bytes)> =
                 source.waiting.extract_if(.., |(time, ..)| *time < bound).collect();
-            let mut by_time: BTreeMap<i64, Vec<(String, Vec<u8>)>> = BTreeMap::new();
+            let mut by_time: BTreeMap<i64, Vec<(String, Bytes)>> = BTreeMap::new();
             for (time, shard, data) in ready {
                 by_time.entry(time.max(reached)).or_default().push((shard, data));
             }
@@ -239,30 +199,12 @@ async fn read(
 }
 
 impl Source {
-    async fn read(&mut self, client: &Client) -> anyhow::Result<()> {
-        for (shard, iterator) in std::mem::take(&mut self.iterators) {
-            let reply = client.call("GetRecords", &json!({ "ShardIterator": iterator })).await?;
-            for record in reply["Records"].as_array().into_iter().flatten() {
-                let seconds = record["ApproximateArrivalTimestamp"].as_f64().unwrap_or_default();
-                #[expect(clippy::cast_possible_truncation, reason = "milliseconds fit")]
-                let time = (seconds * 1_000.0).round() as i64;
-                self.waiting.extend(data(record).map(|data| (time, shard.clone(), data)));
-            }
-            match reply["NextShardIterator"].as_str() {
-                Some(next) => self.iterators.push((shard, next.to_owned())),
-                // The shard was split or merged.
-                None => {
-                    let children = reply["ChildShards"].as_array().into_iter().flatten();
-                    for child in children {
-                        let id = child["ShardId"].as_str().unwrap_or_default();
-                        let request = json!({"StreamName": self.stream, "ShardId": id, "ShardIteratorType": "TRIM_HORIZON"});
-                        let reply = client.call("GetShardIterator", &request).await?;
-                        let iterator = reply["ShardIterator"].as_str().unwrap_or_default();
-                        if !self.iterators.iter().any(|(known, _)| known == id) {
-                            self.iterators.push((id.to_owned(), iterator.to_owned()));
-                        }
-                    }
-                }
+    /// Reads each shard once.
+    async fn read(&mut self) -> anyhow::Result<()> {
+        let started = Instant::now();
+        while self.reader.is_due(started) {
+            for record in self.reader.read().await? {
+                self.waiting.push((i64::try_from(record.arrival.0)?, record.shard, record.data));
             }
         }
         Ok(())

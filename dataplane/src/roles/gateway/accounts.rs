@@ -114,6 +114,7 @@ impl Namespaces {
             }),
             applications: self.applications(namespace, samples),
             video: self.video_parts(namespace),
+            apply_files: None,
         };
         Services::new(shared, &account)
     }

@@ -172,8 +172,7 @@ impl ReferenceTables for NamespaceTables {
     fn read<'a>(&'a self, source: &'a ReferenceDataSource) -> TableData<'a> {
         Box::pin(async move {
             let Some(of) = &source.config_map else {
-                let location = source.s3.as_ref().ok_or("it has no location")?;
-                let read = object(&*self.stores, location).await;
+                let read = object(&*self.stores, source).await;
                 return read.map_err(|error| format!("{error:#}"));
             };
             let read = tokio::time::timeout(READ_MAX, self.config_maps.get_opt(&of.name)).await;

@@ -1,6 +1,5 @@
 //! The analytics applications of a single process. They run while the catalog has them.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,16 +13,14 @@ use storage::crashsafe;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
+use super::config_objects::{ConfigObjects, ConfigStore};
 use crate::services::tables::object;
 
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The entries of ConfigMaps, by the names of ConfigMap and entry.
-pub(super) type ConfigMaps = BTreeMap<(String, String), Vec<u8>>;
-
-/// The reference tables of this process: entries of the ConfigMaps in manifest files, and objects in buckets.
+/// The reference tables of this process: entries of the ConfigMaps, and objects in buckets and directories.
 pub(super) struct LocalTables {
-    pub(super) config_maps: ConfigMaps,
+    pub(super) config: Arc<ConfigStore>,
     pub(super) stores: Arc<dyn Stores>,
 }
 
@@ -31,29 +28,31 @@ impl ReferenceTables for LocalTables {
     fn read<'a>(&'a self, source: &'a ReferenceDataSource) -> TableData<'a> {
         Box::pin(async move {
             if let Some(of) = &source.config_map {
-                let entry = self.config_maps.get(&(of.name.clone(), of.key.clone()));
+                let objects = self.config.current();
                 let missing = || {
                     format!(
                         "the manifest files have no ConfigMap {} with the entry {}; name the file that has it with -f",
                         of.name, of.key
                     )
                 };
-                return entry.map(|data| data.clone().into()).ok_or_else(missing);
+                return objects
+                    .config_map_entry(of)
+                    .map(|data| data.to_vec().into())
+                    .ok_or_else(missing);
             }
-            let location = source.s3.as_ref().ok_or("it has no location")?;
-            object(&*self.stores, location).await.map_err(|error| format!("{error:#}"))
+            object(&*self.stores, source).await.map_err(|error| format!("{error:#}"))
         })
     }
 }
 
 /// An error for each entry of a ConfigMap that an application needs and the files do not have.
-pub(super) fn missing_entries(apps: &[AnalyticsApp], config_maps: &ConfigMaps) -> Vec<String> {
+pub(super) fn missing_entries(apps: &[AnalyticsApp], objects: &ConfigObjects) -> Vec<String> {
     let mut errors = Vec::new();
     for app in apps {
         let sources = app.spec.sql.iter().flat_map(|sql| &sql.reference_data_sources).flatten();
         for (at, source) in sources.enumerate() {
             let of = source.config_map.as_ref();
-            let of = of.filter(|of| !config_maps.contains_key(&(of.name.clone(), of.key.clone())));
+            let of = of.filter(|of| objects.config_map_entry(of).is_none());
             errors.extend(of.map(|of| {
                 let name = app.metadata.name.as_deref().unwrap_or_default();
                 let field = format!("spec.sql.referenceDataSources[{at}].configMap");

@@ -24,7 +24,8 @@ enum Reaction {
 }
 
 /// The directories besides those of [`Catalogs`].
-const DIRECTORIES: &[&str] = &["analytics", "catalog", "delivery-sources", "video-media"];
+const DIRECTORIES: &[&str] =
+    &["analytics", "catalog", super::config_objects::DIRECTORY, "delivery-sources", "video-media"];
 
 /// The reactions to a missing file and to a changed one. An older file can have a shorter retention. Leat deletes the records
 /// of delivery streams and video streams that have no file.

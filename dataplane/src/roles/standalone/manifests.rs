@@ -1,22 +1,22 @@
 //! Applies the resources in manifest files to the catalog. All files are validated first.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::bail;
 use catalog::{
     Catalog, ChangeError, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric, Stream,
 };
 use encryption::{MasterKeys, UnwrapError};
-use k8s_openapi::api::core::v1::ConfigMap;
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
 
-use super::secrets::LocalSecrets;
+use super::config_objects::ConfigObjects;
 use crate::kinds::{Manifests, new_entry};
+use crate::services::manifests::ManifestFile;
 
 /// The timeout for applied streams to become ACTIVE.
 const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -26,23 +26,27 @@ const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
 pub(super) struct DesiredResources {
     pub(super) streams: Vec<ValidStream>,
     pub(super) others: Manifests,
-    pub(super) config_maps: BTreeMap<(String, String), Vec<u8>>,
-    pub(super) secrets: LocalSecrets,
+    pub(super) config: ConfigObjects,
+    /// The number of resources of all kinds.
+    pub(super) count: usize,
+    /// The resource and the field that name each directory, and its path.
+    pub(super) directories: Vec<(String, String)>,
     /// Log lines about fields that have no effect here.
     pub(super) notes: Vec<String>,
     /// Log lines about resources that the files have more than once.
     pub(super) warnings: Vec<String>,
 }
 
-/// Reads and validates all files. The error lists every fault.
-pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
+/// Validates all files. They can refer to the `existing` objects. The error lists every fault.
+pub(super) fn parse(
+    files: &[ManifestFile],
+    existing: &ConfigObjects,
+) -> anyhow::Result<DesiredResources> {
     let mut wanted = DesiredResources::default();
     let mut errors = Vec::new();
     let mut earlier_files = BTreeMap::new();
-    for file in files {
-        let path = file.display();
-        let content = std::fs::read(file).with_context(|| format!("read {path}"))?;
-        let yaml = match Manifest::decode(&content) {
+    for ManifestFile { name: path, content } in files {
+        let yaml = match Manifest::decode(&content.0) {
             Ok(yaml) => yaml,
             Err(error) => {
                 errors.push(format!("{path}: {error}"));
@@ -56,13 +60,12 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
         for (number, manifest) in manifests.into_iter().enumerate() {
             let resource = format!("{}/{}", manifest.kind(), manifest.name());
             if let Some(earlier) =
-                earlier_files.insert((manifest.kind(), stored_name(&manifest).to_owned()), file)
+                earlier_files.insert((manifest.kind(), stored_name(&manifest).to_owned()), path)
             {
                 let line = Manifest::line_of(&yaml, number, "metadata.name").unwrap_or(1);
                 wanted.warnings.push(format!(
-                    "{path}: line {line}: {resource}: an earlier resource in {} has the same name, and this one \
-                     overrides it; rename or remove one of the two",
-                    earlier.display()
+                    "{path}: line {line}: {resource}: an earlier resource in {earlier} has the same name, and this one \
+                     overrides it; rename or remove one of the two"
                 ));
             }
             for error in wanted.take(manifest).err().unwrap_or_default() {
@@ -73,7 +76,7 @@ pub(super) fn read(files: &[PathBuf]) -> anyhow::Result<DesiredResources> {
     }
     errors.extend(super::applications::missing_entries(
         &wanted.others.applications,
-        &wanted.config_maps,
+        &existing.clone().with(&wanted.config),
     ));
     if errors.is_empty() {
         return Ok(wanted);
@@ -99,8 +102,8 @@ impl DesiredResources {
         }
         match &manifest {
             Manifest::Stream(stream) => self.streams.push(resource_rules::validate(stream)?),
-            Manifest::Secret(secret) => self.secrets.add((**secret).clone()),
-            Manifest::ConfigMap(config_map) => self.add_config_map((**config_map).clone()),
+            Manifest::Secret(secret) => self.config.add_secret((**secret).clone()),
+            Manifest::ConfigMap(config_map) => self.config.add_config_map((**config_map).clone()),
             Manifest::AnalyticsApp(app) => {
                 let mut earlier = self.others.applications.iter();
                 if earlier.any(|other| other.application_name() == app.application_name()) {
@@ -121,19 +124,29 @@ impl DesiredResources {
             }
             _ => {}
         }
+        if let Some((field, _)) =
+            manifest.directories().into_iter().find(|(_, path)| path.starts_with('~'))
+        {
+            let what = "Leat does not replace ~; write the whole path".to_owned();
+            return Err(vec![SpecError { field: field.into(), what }]);
+        }
         let resource = format!("{}/{}", manifest.kind(), stored_name(&manifest));
         self.notes.extend(report_pod_fields(&resource, &json!(manifest)["spec"]));
+        let directories = manifest.directories().into_iter();
+        self.directories.extend(
+            directories.map(|(field, path)| (format!("{resource}: {field}"), path.to_owned())),
+        );
+        self.count += 1;
         self.others.add(manifest);
         Ok(())
     }
 
-    fn add_config_map(&mut self, config_map: ConfigMap) {
-        let name = config_map.metadata.name.unwrap_or_default();
-        let texts = config_map.data.unwrap_or_default().into_iter();
-        let texts = texts.map(|(key, text)| (key, text.into_bytes()));
-        let data = config_map.binary_data.unwrap_or_default().into_iter();
-        let entries = texts.chain(data.map(|(key, data)| (key, data.0)));
-        self.config_maps.extend(entries.map(|(key, data)| ((name.clone(), key), data)));
+    /// Lines that tell people where the files of the resources are.
+    pub(super) fn directory_notes(&self, files_dir: &Path) -> Vec<String> {
+        let note = |(field, path): &(String, String)| {
+            format!("{field} is {}", files_dir.join(path).display())
+        };
+        self.directories.iter().map(note).collect()
     }
 }
 
@@ -176,11 +189,11 @@ pub(super) fn check_master_keys(streams: &[ValidStream], keys: &MasterKeys) -> a
 /// Creates missing streams and updates changed ones. Returns a log line for each.
 pub(super) async fn apply(
     catalog: &dyn Catalog,
-    streams: Vec<ValidStream>,
+    streams: &[ValidStream],
     keys: &MasterKeys,
 ) -> anyhow::Result<Vec<String>> {
     let mut lines = Vec::new();
-    for wanted in &streams {
+    for wanted in streams {
         let done = loop {
             match apply_one(catalog, wanted, keys).await {
                 Err(ApplyError::Change(ChangeError::Conflict(_))) => {}

@@ -43,12 +43,12 @@ pub(crate) struct Args {
     /// Print the result as JSON.
     #[arg(long)]
     pub(crate) json: bool,
-    #[command(flatten)]
-    pub(crate) client: ClientArgs,
     /// Leave the body out of the signature, which saves a third of this program's processor time. Only servers that do
     /// not verify signatures accept it, such as Leat without --credentials-file.
     #[arg(long)]
     pub(crate) unsigned_body: bool,
+    #[command(flatten)]
+    pub(crate) client: ClientArgs,
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use anyhow::bail;
 use base64_simd::STANDARD;
 use hdrhistogram::Histogram;
 use indicatif::{ProgressBar, ProgressStyle};
+use kinesis_client::{CallError, Client, Service, Start, StreamReader};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -15,14 +16,11 @@ use tokio::task::JoinSet;
 use crate::args::Args;
 use crate::check;
 use crate::record::fill_record;
-use kinesis_client::{CallResult, Client};
 
 /// The pause before records that failed are sent again.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// The benchmark fails after more consecutive calls than this in which no record succeeds.
 const FAILED_ATTEMPTS_MAX: u32 = 100;
-/// How long --create waits until the stream is ACTIVE.
-const CREATE_WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// The measurements, as `--json` prints them.
 #[derive(Debug, Serialize)]
@@ -51,13 +49,13 @@ struct Percentiles {
 
 /// Runs the benchmark and prints the measurements. Fails if `--check` finds missing or duplicate records.
 pub(crate) async fn run(args: Args) -> anyhow::Result<()> {
-    let client = Client::new(&args.client, !args.unsigned_body)?;
+    let client = connect(&args)?;
     if args.create {
-        create(&client, &args).await?;
+        client.create_stream(&args.stream, args.shards).await?;
     }
     let measured = measure(&client, &args).await;
     if args.create && !args.keep {
-        client.call("DeleteStream", &json!({"StreamName": args.stream})).await?;
+        client.call::<Value>("DeleteStream", &json!({"StreamName": args.stream})).await?;
     }
     let outcome = measured?;
     print(&outcome, args.json)?;
@@ -69,26 +67,13 @@ pub(crate) async fn run(args: Args) -> anyhow::Result<()> {
     }
 }
 
-async fn create(client: &Client, args: &Args) -> anyhow::Result<()> {
-    let request = json!({"StreamName": args.stream, "ShardCount": args.shards});
-    client.call("CreateStream", &request).await?;
-    let deadline = Instant::now() + CREATE_WAIT_MAX;
-    let request = json!({"StreamName": args.stream});
-    loop {
-        let reply = client.call("DescribeStreamSummary", &request).await?;
-        if reply["StreamDescriptionSummary"]["StreamStatus"] == "ACTIVE" {
-            return Ok(());
-        }
-        if deadline < Instant::now() {
-            bail!("stream {} is not ACTIVE after {CREATE_WAIT_MAX:?}", args.stream);
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+fn connect(args: &Args) -> anyhow::Result<Client> {
+    Ok(Client::new(&args.client, Service::STREAMS)?.signing_body(!args.unsigned_body))
 }
 
 async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
-    let starts = match args.check {
-        true => Some(check::tips(client, &args.stream).await?),
+    let reader = match args.check {
+        true => Some(StreamReader::start(client, &args.stream, Start::Now).await?),
         false => None,
     };
     let progress = progress(args.records, "writing");
@@ -97,7 +82,7 @@ async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
     let mut connections = JoinSet::new();
     for _ in 0..args.connections {
         let connection = Connection {
-            client: Client::new(&args.client, !args.unsigned_body)?,
+            client: connect(args)?,
             stream: args.stream.clone(),
             next: Arc::clone(&next),
             records: args.records,
@@ -117,11 +102,11 @@ async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
     }
     let seconds = started.elapsed().as_secs_f64();
     progress.finish_and_clear();
-    let check = match starts {
+    let check = match reader {
         None => None,
-        Some(starts) => {
+        Some(reader) => {
             let progress = self::progress(args.records, "reading back");
-            let result = check::read_back(client, args, starts, &progress).await?;
+            let result = check::read_back(reader, args.records, &progress).await?;
             progress.finish_and_clear();
             Some(result)
         }
@@ -263,17 +248,17 @@ impl Connection {
         loop {
             let body = self.body(&numbers);
             let started = Instant::now();
-            let result = self.client.send("PutRecords", body.into()).await?;
+            let result = self.client.send("PutRecords", &[], body.into()).await;
             let micros = u64::try_from((delay + started.elapsed()).as_micros())?;
             delay = Duration::ZERO;
             totals.latencies.record(micros.max(1))?;
             let before = numbers.len();
             let why = match result {
                 // The client often shares its processors with the server, so it decodes no more than it needs.
-                CallResult::Reply(reply) if reply.starts_with(b"{\"FailedRecordCount\":0,") => {
+                Ok(reply) if reply.starts_with(b"{\"FailedRecordCount\":0,") => {
                     return Ok(());
                 }
-                CallResult::Reply(reply) => {
+                Ok(reply) => {
                     let reply: PutReply = serde_json::from_slice(&reply)?;
                     if reply.failed_record_count == 0 {
                         return Ok(());
@@ -283,7 +268,11 @@ impl Connection {
                     numbers.retain(failed);
                     format!("{} records failed", numbers.len())
                 }
-                CallResult::Error { code, message } => format!("{code}: {message}"),
+                Err(error) if error.is("InvalidSignatureException") => {
+                    bail!("{error} A server that verifies signatures refuses --unsigned-body.")
+                }
+                Err(error @ CallError::Refused { .. }) => error.to_string(),
+                Err(error) => return Err(error.into()),
             };
             failed_attempts = if numbers.len() < before { 0 } else { failed_attempts + 1 };
             if FAILED_ATTEMPTS_MAX < failed_attempts {

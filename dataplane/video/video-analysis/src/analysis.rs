@@ -99,7 +99,7 @@ impl Analysis {
                 Shared { environment, name, arn: &arn, spec, alerts: &alerts, status: &status };
             let work = if part == TAGGED {
                 let images = tagged::image_generation(spec);
-                let bucket = images.map(|it| images::open(environment, it));
+                let bucket = images.and_then(|it| images::open(environment, it));
                 Work::Tagged(Arc::new(Mutex::new(tagged(context, stream, &arn))), bucket)
             } else if let Some(warm) = spec.warm_storage.as_ref().filter(|_| part == WARM_STORAGE) {
                 let storage = WarmStorage::new(context, stream, &warm.s3);

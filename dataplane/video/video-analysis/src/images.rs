@@ -7,7 +7,7 @@ use connectors::{Environment, Store};
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, PutOptions};
 use pictures::{DecodeError, Footage, ImageFormat, ImageSettings, VideoFragment};
-use resource_rules::delivery::{Bucket, S3Bucket};
+use resource_rules::delivery::Bucket;
 use resources::video_stream::{ImageFormat as FormatName, ImageGeneration, ImageSelectorType};
 use video_store::StoredFragment;
 
@@ -33,8 +33,12 @@ pub(crate) struct Images {
 }
 
 /// Opens the bucket for images.
-pub(crate) fn open(environment: &Environment, images: &ImageGeneration) -> Arc<dyn Store> {
-    environment.stores.open(&Bucket::S3(S3Bucket::from(&images.s3)))
+pub(crate) fn open(environment: &Environment, images: &ImageGeneration) -> Option<Arc<dyn Store>> {
+    Some(environment.stores.open(&location(images)?.0))
+}
+
+fn location(images: &ImageGeneration) -> Option<(Bucket, &str)> {
+    Bucket::of_location(images.s3.as_ref(), images.directory.as_ref())
 }
 
 /// An image that must be written.
@@ -50,7 +54,7 @@ impl Images {
         let interval = images.sampling_interval_milliseconds.unwrap_or(INTERVAL_MS);
         let pixels = |pixels: Option<u32>| pixels.map(|pixels| pixels as usize);
         Images {
-            prefix: images.s3.prefix.clone().unwrap_or_default(),
+            prefix: location(images).map(|(_, prefix)| prefix.to_owned()).unwrap_or_default(),
             owner: format!("{account}_{stream}"),
             settings: ImageSettings {
                 format: match images.format {

@@ -13,10 +13,11 @@ use resource_rules::delivery::DestinationSettings;
 
 /// Destinations by their names in the resource and in CloudWatch. Names that CloudWatch does not have follow its
 /// style.
-const DESTINATIONS: [(&str, &str); 11] = [
+const DESTINATIONS: [(&str, &str); 12] = [
     ("s3", "S3"),
     ("gcs", "GoogleCloudStorage"),
     ("azureBlob", "AzureBlobStorage"),
+    ("directory", "Directory"),
     ("redshift", "Redshift"),
     ("elasticsearch", "Elasticsearch"),
     ("opensearch", "AmazonOpenSearchService"),

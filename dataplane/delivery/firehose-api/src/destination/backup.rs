@@ -61,7 +61,8 @@ pub(crate) fn apply_bucket(
     let mut bucket = backup_bucket(draft);
     s3.apply(member, &mut bucket, draft)?;
     draft.set_aws_only(&format!("{member}.BufferingHints"), s3.BufferingHints.as_ref());
-    draft.spec().backup.get_or_insert_default().s3 = Some(bucket);
+    let backup = draft.spec().backup.get_or_insert_default();
+    (backup.s3, backup.directory) = (Some(bucket), None);
     Ok(())
 }
 

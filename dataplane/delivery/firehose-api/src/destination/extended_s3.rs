@@ -79,7 +79,7 @@ impl Destination for ExtendedS3 {
 /// Refuses a backup of all records without a bucket. The backup is disabled by default, as on AWS.
 fn check_backup(draft: &mut Draft<'_>) -> Result<(), ApiError> {
     let Some(backup) = &mut draft.spec().backup else { return Ok(()) };
-    if backup::is_all(Some(backup)) && backup.s3.is_none() {
+    if backup::is_all(Some(backup)) && backup.objects().is_none() {
         return Err(invalid_argument(
             "S3BackupConfiguration is required when S3BackupMode is Enabled.",
         ));

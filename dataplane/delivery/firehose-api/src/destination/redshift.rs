@@ -93,7 +93,9 @@ impl Redshift {
         BUCKETS.apply(self.S3BackupMode.as_ref(), BackupMode::FailedOnly, draft)?;
         let backup = draft.spec().backup.get_or_insert_default();
         let is_given = self.S3BackupConfiguration.is_some();
-        let uses_load_bucket = !is_given && backup.s3.as_ref().is_none_or(|it| it == before);
+        let uses_load_bucket = !is_given
+            && backup.directory.is_none()
+            && backup.s3.as_ref().is_none_or(|it| it == before);
         match (backup::is_all(Some(backup)), uses_load_bucket) {
             (true, true) if !was_all => Err(invalid_argument(
                 "S3BackupConfiguration is required when S3BackupMode is Enabled.",

@@ -60,17 +60,18 @@ async fn check(spec: Value, path: &str, want: Value) {
 }
 
 #[tokio::test]
-async fn destinations_that_aws_does_not_have_are_described_by_id() {
-    let id = || json!({"DestinationId": "destinationId-000000000001"});
+async fn destinations_that_aws_does_not_have_are_described_by_id_and_type() {
+    let id = |kind| json!({"DestinationId": "destinationId-000000000001", "DestinationType": kind});
     let azure = json!({"account": "abc", "container": "def"});
     let kafka = json!({"bootstrapServers": ["k:9092"], "topic": "t"});
     for (kind, destination) in [
         ("gcs", json!({"bucket": "lake"})),
         ("azureBlob", azure),
+        ("directory", json!({"path": "lake"})),
         ("kafka", kafka),
         ("stream", json!({"name": "other"})),
     ] {
-        check(json!({"destination": {kind: destination}}), "", id()).await;
+        check(json!({"destination": {kind: destination}}), "", id(kind)).await;
     }
 }
 

@@ -1,6 +1,6 @@
 //! Buckets, and the names and compression of the objects in them.
 
-use resources::analytics_app::S3Location;
+use resources::analytics_app::{DirectoryLocation, S3Location};
 use resources::delivery_stream::{
     AzureBlobDestination, GcsDestination, ObjectCompression, Objects, S3Destination,
 };
@@ -12,6 +12,8 @@ pub enum Bucket {
     S3(S3Bucket),
     Gcs(GcsBucket),
     AzureBlob(AzureBlobContainer),
+    /// The path as the resource has it.
+    Directory(String),
 }
 
 /// A bucket in Amazon S3 or in another server with the S3 API.
@@ -88,7 +90,19 @@ impl Bucket {
             Bucket::S3(bucket) => &bucket.name,
             Bucket::Gcs(bucket) => &bucket.name,
             Bucket::AzureBlob(container) => &container.name,
+            Bucket::Directory(path) => path,
         }
+    }
+
+    /// The bucket and the key prefix of a resource that has the choice between the two locations.
+    #[must_use]
+    pub fn of_location<'a>(
+        s3: Option<&'a S3Location>,
+        directory: Option<&'a DirectoryLocation>,
+    ) -> Option<(Bucket, &'a str)> {
+        let s3 = s3.map(|it| (Bucket::S3(it.into()), &it.prefix));
+        let directory = directory.map(|it| (Bucket::Directory(it.path.clone()), &it.prefix));
+        s3.or(directory).map(|(bucket, prefix)| (bucket, prefix.as_deref().unwrap_or_default()))
     }
 }
 

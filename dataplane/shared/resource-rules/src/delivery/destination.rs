@@ -236,6 +236,7 @@ impl DestinationSettings {
             s3,
             gcs,
             azure_blob,
+            directory,
             redshift,
             elasticsearch,
             opensearch,
@@ -259,6 +260,8 @@ impl DestinationSettings {
             object_store(Bucket::Gcs(it.into()), it.objects())
         } else if let Some(it) = azure_blob {
             object_store(Bucket::AzureBlob(it.into()), it.objects())
+        } else if let Some(it) = directory {
+            object_store(Bucket::Directory(it.path.clone()), it.objects())
         } else if let Some(it) = redshift {
             Some(DestinationSettings::Redshift(Box::new(RedshiftSettings::of(it)?)))
         } else if let Some(it) = elasticsearch {
@@ -289,6 +292,7 @@ impl DestinationSettings {
                 Bucket::S3(_) => "s3",
                 Bucket::Gcs(_) => "gcs",
                 Bucket::AzureBlob(_) => "azureBlob",
+                Bucket::Directory(_) => "directory",
             },
             DestinationSettings::Redshift(_) => "redshift",
             DestinationSettings::Search(it) => match it.engine {

@@ -7,9 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use resources::DeliveryStream;
-use resources::delivery_stream::{
-    DeliveryStreamSpec, Destination, IcebergDestination, ObjectCompression,
-};
+use resources::delivery_stream::{Backup, DeliveryStreamSpec, IcebergDestination};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
@@ -48,22 +46,14 @@ impl SettingsHashes {
 fn object_names(spec: &DeliveryStreamSpec) -> u128 {
     let size_mib = spec.buffering.as_ref().and_then(|buffering| buffering.size_mib);
     let redshift = spec.destination.redshift.as_ref().map(|redshift| redshift.s3.compression);
-    let backup = spec.backup.as_ref().and_then(|backup| backup.s3.as_ref());
+    let backup = spec.backup.as_ref().and_then(Backup::objects);
     let compressions = [
-        destination_compression(&spec.destination),
+        spec.destination.objects().and_then(|(_, objects)| objects.compression),
         redshift.flatten(),
-        backup.and_then(|s3| s3.compression),
+        backup.and_then(|(_, objects)| objects.compression),
     ];
     let DeliveryStreamSpec { processing, dynamic_partitioning, format_conversion, .. } = spec;
     hash(&(size_mib, processing, dynamic_partitioning, format_conversion, compressions))
-}
-
-fn destination_compression(destination: &Destination) -> Option<ObjectCompression> {
-    let Destination { s3, gcs, azure_blob, .. } = destination;
-    let s3 = s3.as_ref().map(|s3| s3.compression);
-    let gcs = gcs.as_ref().map(|gcs| gcs.compression);
-    let azure_blob = azure_blob.as_ref().map(|azure_blob| azure_blob.compression);
-    s3.or(gcs).or(azure_blob).flatten()
 }
 
 /// See [`SettingsHashes::iceberg_snapshots`]. `processing` is the hash of the processing settings, which can change the

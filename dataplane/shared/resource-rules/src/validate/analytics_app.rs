@@ -116,10 +116,17 @@ fn check_sql(sql: &SqlApp, refusals: &mut Refusals) {
     let sources = sql.reference_data_sources.as_deref().unwrap_or_default();
     for (at, source) in sources.iter().enumerate() {
         let path = format!("spec.sql.referenceDataSources[{at}]");
-        let parts = [("s3", source.s3.is_some()), ("configMap", source.config_map.is_some())];
+        let parts = [
+            ("s3", source.s3.is_some()),
+            ("directory", source.directory.is_some()),
+            ("configMap", source.config_map.is_some()),
+        ];
         refusals.exactly_one(&path, &parts);
         let has_key = source.s3.as_ref().is_none_or(|s3| s3.prefix.is_some());
         refusals.refuse_if(!has_key, &format!("{path}.s3.prefix"), "is required; set the key");
+        let has_file = source.directory.as_ref().is_none_or(|it| it.prefix.is_some());
+        let what = "is required; set the name of the file";
+        refusals.refuse_if(!has_file, &format!("{path}.directory.prefix"), what);
         check_schema(&format!("{path}.schema"), &source.schema, refusals);
         let is_avro = source.schema.format.avro.is_some();
         refusals.refuse_if(

@@ -173,8 +173,8 @@ fn is_base64(text: &str) -> bool {
 
 /// Refuses settings that need a destination with objects.
 fn check_objects_only(spec: &DeliveryStreamSpec, is_partitioned: bool, refusals: &mut Refusals) {
-    let writes_objects = destination::objects(&spec.destination).is_some();
-    let needs = "needs destination s3, gcs or azureBlob; remove it";
+    let writes_objects = spec.destination.objects().is_some();
+    let needs = "needs destination s3, gcs, azureBlob or directory; remove it";
     refusals.refuse_if(is_partitioned && !writes_objects, "spec.dynamicPartitioning", needs);
     refusals.refuse_if(
         spec.format_conversion.is_some() && !writes_objects,
@@ -184,15 +184,14 @@ fn check_objects_only(spec: &DeliveryStreamSpec, is_partitioned: bool, refusals:
     refusals.refuse_if(
         spec.compaction.is_some() && !writes_objects && spec.destination.iceberg.is_none(),
         "spec.compaction",
-        "needs destination s3, gcs, azureBlob or iceberg; remove it",
+        "needs destination s3, gcs, azureBlob, directory or iceberg; remove it",
     );
 }
 
 /// Refuses compaction of objects that cannot be merged.
 fn check_compaction(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
     let is_wanted = spec.compaction.as_ref().is_some_and(|it| it.enabled != Some(false));
-    let Some((name, objects)) = destination::objects(&spec.destination).filter(|_| is_wanted)
-    else {
+    let Some((name, objects)) = spec.destination.objects().filter(|_| is_wanted) else {
         return;
     };
     let output = spec.format_conversion.as_ref().and_then(|it| it.output.as_ref());
@@ -250,7 +249,7 @@ fn check_conversion(
     let columns = schema.columns.as_deref().unwrap_or_default();
     let field = |at| format!("{PATH}.schema.columns[{at}].name");
     refusals.unique(field, columns.iter().map(|column| column.name.as_str()));
-    if let Some((name, objects)) = destination::objects(&spec.destination) {
+    if let Some((name, objects)) = spec.destination.objects() {
         let is_plain = matches!(objects.compression, None | Some(ObjectCompression::Uncompressed));
         refusals.refuse_if(
             !is_plain,
@@ -264,11 +263,15 @@ fn check_backup(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
     const S3: &str = "spec.backup.s3";
     let names = spec.destination.names();
     // These destinations accept every record, or store the records that they refuse themselves.
-    let needs_no_backup =
-        |name: &&str| matches!(*name, "s3" | "gcs" | "azureBlob" | "stream" | "kafka");
-    let bucket = spec.backup.as_ref().and_then(|backup| backup.s3.as_ref());
-    if let Some(bucket) = bucket {
-        destination::check_bucket(S3, bucket, refusals);
+    let needs_no_backup = |name: &&str| {
+        matches!(*name, "s3" | "gcs" | "azureBlob" | "directory" | "stream" | "kafka")
+    };
+    if let Some(backup) = &spec.backup
+        && let Some((name, objects)) = backup.objects()
+    {
+        let parts = [("s3", backup.s3.is_some()), ("directory", backup.directory.is_some())];
+        refusals.exactly_one("spec.backup", &parts);
+        destination::check_bucket(&format!("spec.backup.{name}"), objects, refusals);
     } else if let Some(name) = names.iter().find(|name| !needs_no_backup(name)) {
         let what = format!("{name} can reject records permanently; set a bucket for them");
         refusals.refuse(S3, what);

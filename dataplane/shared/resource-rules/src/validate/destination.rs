@@ -2,20 +2,12 @@
 
 use resources::delivery_stream::{
     Buffering, DataLoadingOption, Destination, IcebergCatalog, IcebergDestination,
-    KafkaDestination, ObjectCompression, Objects, RedshiftDestination, S3Destination,
-    SaslMechanism, SearchDestination, SnowflakeDestination,
+    KafkaDestination, ObjectCompression, Objects, RedshiftDestination, SaslMechanism,
+    SearchDestination, SnowflakeDestination,
 };
 
 use super::Refusals;
 use super::prefix::{self, Keys};
-
-/// The name and the object settings of the destination, if it is an object store.
-pub(super) fn objects(destination: &Destination) -> Option<(&'static str, Objects<'_>)> {
-    let s3 = destination.s3.as_ref().map(|it| ("s3", it.objects()));
-    let gcs = destination.gcs.as_ref().map(|it| ("gcs", it.objects()));
-    let azure = destination.azure_blob.as_ref().map(|it| ("azureBlob", it.objects()));
-    s3.or(gcs).or(azure)
-}
 
 /// Adds an error for each problem in the destination.
 pub(super) fn check(destination: &Destination, keys: Keys, refusals: &mut Refusals) {
@@ -28,7 +20,7 @@ pub(super) fn check(destination: &Destination, keys: Keys, refusals: &mut Refusa
             refusals.refuse(PATH, what);
         }
     }
-    if let Some((name, objects)) = objects(destination) {
+    if let Some((name, objects)) = destination.objects() {
         prefix::check(&format!("{PATH}.{name}"), objects, keys, refusals);
     }
     if let Some(azure) = &destination.azure_blob {
@@ -79,9 +71,9 @@ pub(super) fn check_buffering(
 }
 
 /// Checks a bucket for backups, whose records are not partitioned.
-pub(super) fn check_bucket(path: &str, s3: &S3Destination, refusals: &mut Refusals) {
+pub(super) fn check_bucket(path: &str, objects: Objects<'_>, refusals: &mut Refusals) {
     let keys = Keys { is_partitioned: false, has_query: false, has_function: false };
-    prefix::check(path, s3.objects(), keys, refusals);
+    prefix::check(path, objects, keys, refusals);
 }
 
 /// Refuses a catalog unless exactly one kind is set.

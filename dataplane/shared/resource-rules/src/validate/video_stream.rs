@@ -239,6 +239,8 @@ fn twice_area(zone: &Zone) -> i64 {
 }
 
 fn check_images(images: &ImageGeneration, refusals: &mut Refusals) {
+    let parts = [("s3", images.s3.is_some()), ("directory", images.directory.is_some())];
+    refusals.exactly_one("spec.imageGeneration", &parts);
     refusals.refuse_if(
         images.jpeg_quality.is_some() && images.format == Some(ImageFormat::Png),
         "spec.imageGeneration.jpegQuality",

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::S3Location;
+use super::{DirectoryLocation, S3Location};
 use crate::delivery_stream::{LambdaTransform, Transform};
 use crate::pods::StreamRef;
 
@@ -235,11 +235,11 @@ pub enum OutputFormat {
     Csv,
 }
 
-/// A table with reference data, for joins. Set exactly one of s3 and configMap.
+/// A table with reference data, for joins. Set exactly one of s3, directory and configMap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.s3), has(self.configMap)].exists_one(set, set)",
+    "rule": "[has(self.s3), has(self.directory), has(self.configMap)].exists_one(set, set)",
     "message": "set exactly one of s3 and configMap"
 }]))]
 pub struct ReferenceDataSource {
@@ -250,6 +250,10 @@ pub struct ReferenceDataSource {
     /// An object of up to 1 GiB in a bucket. The prefix is the whole key of the object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub s3: Option<S3Location>,
+
+    /// A file of up to 1 GiB. The prefix is its whole path in the directory. Only for leat standalone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub directory: Option<DirectoryLocation>,
 
     /// An entry of a ConfigMap in the same namespace.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AzureBlobDestination, GcsDestination, HttpDestination, IcebergDestination, KafkaDestination,
-    RedshiftDestination, S3Destination, SearchDestination, SnowflakeDestination, SplunkDestination,
-    StreamDestination,
+    AzureBlobDestination, DirectoryDestination, GcsDestination, HttpDestination,
+    IcebergDestination, KafkaDestination, Objects, RedshiftDestination, S3Destination,
+    SearchDestination, SnowflakeDestination, SplunkDestination, StreamDestination,
 };
 
 /// The destination. Set exactly one.
@@ -16,7 +16,7 @@ use super::{
     "rule": "[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.redshift), \
         has(self.elasticsearch), has(self.opensearch), has(self.snowflake), \
         has(self.httpEndpoint), has(self.splunk), has(self.iceberg), \
-        has(self.stream), has(self.kafka)].exists_one(set, set)",
+        has(self.stream), has(self.kafka), has(self.directory)].exists_one(set, set)",
     "message": "set exactly one destination: s3, gcs, azureBlob, redshift, elasticsearch, \
         opensearch, snowflake, httpEndpoint, splunk, iceberg, stream or kafka"
 }]))]
@@ -32,6 +32,10 @@ pub struct Destination {
     /// Objects in Azure Blob Storage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub azure_blob: Option<AzureBlobDestination>,
+
+    /// Files in a directory. Only for leat standalone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub directory: Option<DirectoryDestination>,
 
     /// Rows in an Amazon Redshift table, loaded from objects in S3.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -71,6 +75,15 @@ pub struct Destination {
 }
 
 impl Destination {
+    /// The name and the object settings of the destination, if it stores objects.
+    #[must_use]
+    pub fn objects(&self) -> Option<(&'static str, Objects<'_>)> {
+        let s3 = self.s3.as_ref().map(|it| ("s3", it.objects()));
+        let gcs = self.gcs.as_ref().map(|it| ("gcs", it.objects()));
+        let azure = self.azure_blob.as_ref().map(|it| ("azureBlob", it.objects()));
+        s3.or(gcs).or(azure).or(self.directory.as_ref().map(|it| ("directory", it.objects())))
+    }
+
     /// The names of all destinations that are set, as users write them.
     #[must_use]
     pub fn names(&self) -> Vec<&'static str> {
@@ -78,6 +91,7 @@ impl Destination {
             ("s3", self.s3.is_some()),
             ("gcs", self.gcs.is_some()),
             ("azureBlob", self.azure_blob.is_some()),
+            ("directory", self.directory.is_some()),
             ("redshift", self.redshift.is_some()),
             ("elasticsearch", self.elasticsearch.is_some()),
             ("opensearch", self.opensearch.is_some()),

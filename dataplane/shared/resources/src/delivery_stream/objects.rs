@@ -176,6 +176,47 @@ pub struct AzureBlobDestination {
     pub compression: Option<ObjectCompression>,
 }
 
+/// Files in a directory. Only for leat standalone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "!has(self.path)",
+    "message": "directory is for leat standalone: on Kubernetes, use a bucket"
+}]))]
+pub struct DirectoryDestination {
+    /// The directory. A relative path begins at --files-dir.
+    #[schemars(length(min = 1, max = 1024))]
+    pub path: String,
+
+    /// The start of object keys. Can contain !{timestamp:...}, !{firehose:random-string} and
+    /// partition keys. Without a timestamp expression, yyyy/MM/dd/HH/ follows, unless there are only
+    /// partition keys. Empty when not set.
+    #[schemars(length(max = 1024))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<String>,
+
+    /// The start of the keys of refused records. Can contain !{firehose:error-output-type}, and
+    /// must contain it if there are other expressions. Required if prefix contains expressions.
+    #[schemars(length(max = 1024))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error_output_prefix: Option<String>,
+
+    /// The time zone of timestamps in keys, as in Europe/Berlin. UTC when not set.
+    #[schemars(length(min = 1, max = 50))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub custom_time_zone: Option<String>,
+
+    /// The end of object keys, as in .json.gz. The extension of the compression or format when not
+    /// set.
+    #[schemars(length(max = 128), extend("pattern" = r"^\.[0-9a-z!\-_.*'()]+$"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file_extension: Option<String>,
+
+    /// The compression of objects. UNCOMPRESSED when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub compression: Option<ObjectCompression>,
+}
+
 /// The compression of objects. UNCOMPRESSED when not set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ObjectCompression {
@@ -214,44 +255,22 @@ pub struct Objects<'a> {
     pub compression: Option<ObjectCompression>,
 }
 
-impl S3Destination {
-    /// The settings for object names and compression.
-    #[must_use]
-    pub fn objects(&self) -> Objects<'_> {
-        Objects {
-            prefix: self.prefix.as_deref(),
-            error_output_prefix: self.error_output_prefix.as_deref(),
-            custom_time_zone: self.custom_time_zone.as_deref(),
-            file_extension: self.file_extension.as_deref(),
-            compression: self.compression,
+macro_rules! has_objects {
+    ($($destination:ident),*) => {$(
+        impl $destination {
+            /// The settings for object names and compression.
+            #[must_use]
+            pub fn objects(&self) -> Objects<'_> {
+                Objects {
+                    prefix: self.prefix.as_deref(),
+                    error_output_prefix: self.error_output_prefix.as_deref(),
+                    custom_time_zone: self.custom_time_zone.as_deref(),
+                    file_extension: self.file_extension.as_deref(),
+                    compression: self.compression,
+                }
+            }
         }
-    }
+    )*};
 }
 
-impl GcsDestination {
-    /// The settings for object names and compression.
-    #[must_use]
-    pub fn objects(&self) -> Objects<'_> {
-        Objects {
-            prefix: self.prefix.as_deref(),
-            error_output_prefix: self.error_output_prefix.as_deref(),
-            custom_time_zone: self.custom_time_zone.as_deref(),
-            file_extension: self.file_extension.as_deref(),
-            compression: self.compression,
-        }
-    }
-}
-
-impl AzureBlobDestination {
-    /// The settings for object names and compression.
-    #[must_use]
-    pub fn objects(&self) -> Objects<'_> {
-        Objects {
-            prefix: self.prefix.as_deref(),
-            error_output_prefix: self.error_output_prefix.as_deref(),
-            custom_time_zone: self.custom_time_zone.as_deref(),
-            file_extension: self.file_extension.as_deref(),
-            compression: self.compression,
-        }
-    }
-}
+has_objects!(S3Destination, GcsDestination, AzureBlobDestination, DirectoryDestination);

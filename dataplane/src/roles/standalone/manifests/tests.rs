@@ -23,6 +23,10 @@ const FIELDS: [(&str, &str); 15] = [
 const POLICY: &str = r#"resourcePolicy: '{"Version": "2012-10-17", "Statement": [{"Effect": "Deny",
     "Principal": "*", "Action": "kinesis:PutRecord", "Resource": "*"}]}'"#;
 
+fn read(files: &[std::path::PathBuf]) -> anyhow::Result<DesiredResources> {
+    parse(&ManifestFile::read_all(files)?, &ConfigObjects::default())
+}
+
 fn wanted(spec: &str) -> DesiredResources {
     let yaml = format!(
         "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: clicks}}\nspec: {}\n",

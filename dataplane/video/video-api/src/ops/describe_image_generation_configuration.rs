@@ -25,13 +25,19 @@ pub(crate) async fn run(
     (): (),
 ) -> Result<Body<Value>, ApiError> {
     let Some(images) = &stream.spec.image_generation else { return Ok(Body(json!({}))) };
-    let prefix = images.s3.prefix.as_ref().map(|prefix| format!("/{prefix}")).unwrap_or_default();
+    let s3 = images.s3.as_ref().map(|it| (format!("s3://{}", it.bucket), &it.prefix));
+    let directory = images.directory.as_ref().map(|it| (format!("file:{}", it.path), &it.prefix));
+    let uri = s3.or(directory).map(|(uri, prefix)| match prefix {
+        Some(prefix) => format!("{uri}/{prefix}"),
+        None => uri,
+    });
+    let region = images.s3.as_ref().and_then(|s3| s3.region.as_ref());
     let mut configuration = json!({
         "Status": if images.enabled == Some(false) { "DISABLED" } else { "ENABLED" },
         "ImageSelectorType": images.image_selector_type.unwrap_or(ImageSelectorType::ProducerTimestamp),
         "DestinationConfig": {
-            "Uri": format!("s3://{}{prefix}", images.s3.bucket),
-            "DestinationRegion": images.s3.region.as_ref().unwrap_or(&service.identity().region),
+            "Uri": uri,
+            "DestinationRegion": region.unwrap_or(&service.identity().region),
         },
         "SamplingInterval": images.sampling_interval_milliseconds.map_or(INTERVAL_MS_DEFAULT, u64::from),
         "Format": images.format.unwrap_or(ImageFormat::Jpeg),

@@ -69,8 +69,9 @@ pub(crate) async fn run(
         }
         let before = std::mem::replace(&mut stream.spec.image_generation, wanted.clone());
         // The API has no members for these.
-        if let Some((now, before)) = stream.spec.image_generation.as_mut().zip(before) {
-            (now.s3.endpoint, now.s3.credentials) = (before.s3.endpoint, before.s3.credentials);
+        let now = stream.spec.image_generation.as_mut().and_then(|now| now.s3.as_mut());
+        if let Some((now, before)) = now.zip(before.and_then(|before| before.s3)) {
+            (now.endpoint, now.credentials) = (before.endpoint, before.credentials);
         }
         Ok(true)
     };
@@ -90,7 +91,13 @@ impl Configuration {
         let is_jpeg = self.Format.as_deref() == Some("JPEG");
         Ok(ImageGeneration {
             enabled: Some(self.Status.as_deref() == Some("ENABLED")),
-            s3: S3Location { bucket: bucket.to_owned(), prefix, region, ..S3Location::default() },
+            s3: Some(S3Location {
+                bucket: bucket.to_owned(),
+                prefix,
+                region,
+                ..S3Location::default()
+            }),
+            directory: None,
             format: Some(if is_jpeg { ImageFormat::Jpeg } else { ImageFormat::Png }),
             jpeg_quality: jpeg_quality(self.FormatConfig.as_ref().filter(|_| is_jpeg))?
                 .map(u32::from),

@@ -121,7 +121,7 @@ fn an_output_and_reference_data_have_one_location() {
             ", referenceDataSources: [{{tableName: T, {SCHEMA}}}, \
              {{tableName: T, s3: {{bucket: lake}}, {SCHEMA}}}]"
         ),
-        "spec.sql.referenceDataSources[0]: nothing is set; set one of s3 or configMap | \
+        "spec.sql.referenceDataSources[0]: nothing is set; set one of s3, directory or configMap | \
          spec.sql.referenceDataSources[1].s3.prefix: is required; set the key | \
          spec.sql.referenceDataSources[1].tableName: \"T\" is also \
          spec.sql.referenceDataSources[0].tableName; use another value",

@@ -191,8 +191,8 @@ fn dynamic_partitioning_requires_partition_keys() {
     );
     check(
         "destination: {stream: {name: b}}, dynamicPartitioning: {enabled: true}, compaction: {}",
-        "spec.dynamicPartitioning: needs destination s3, gcs or azureBlob; remove it | \
-         spec.compaction: needs destination s3, gcs, azureBlob or iceberg; remove it",
+        "spec.dynamicPartitioning: needs destination s3, gcs, azureBlob or directory; remove it | \
+         spec.compaction: needs destination s3, gcs, azureBlob, directory or iceberg; remove it",
     );
 }
 
@@ -227,7 +227,7 @@ fn conversion_has_one_schema_and_one_output() {
     );
     check(
         &format!("destination: {{stream: {{name: b}}}}, formatConversion: {{{columns}}}"),
-        "spec.formatConversion: needs destination s3, gcs or azureBlob; remove it",
+        "spec.formatConversion: needs destination s3, gcs, azureBlob or directory; remove it",
     );
 }
 

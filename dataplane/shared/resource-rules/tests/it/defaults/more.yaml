@@ -72,3 +72,10 @@ metadata: {name: refused}
 spec:
   destination: {elasticsearch: {endpoint: "https://s", indexName: i, credentials: {aws: {region: r}}}}
   backup: {s3: {bucket: refused}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: DeliveryStream
+metadata: {name: to-directory}
+spec:
+  destination: {directory: {path: lake}}
+  backup: {directory: {path: refused}}

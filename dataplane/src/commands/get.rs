@@ -1,0 +1,229 @@
+//! `leat get`: prints tables of resources. It uses the AWS API, so it works with every role and with AWS.
+
+use std::time::Duration;
+
+use anyhow::{Context, bail};
+use futures_util::{StreamExt, stream};
+use kinesis_client::{CallError, Client, ClientArgs, Service};
+use model::{Clock, SystemClock};
+use serde_json::{Value, json};
+
+use super::output::{note, print, printable};
+
+/// The resources that are described at a time.
+const CALLS_MAX: usize = 4;
+/// A camera without a fragment in this time counts as silent.
+const MEDIA_AGE_MAX: Duration = Duration::from_secs(60);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct GetArgs {
+    /// The kind of resources. Default: all kinds.
+    #[arg(ignore_case = true)]
+    kind: Option<ResourceKind>,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum ResourceKind {
+    #[value(alias = "stream")]
+    Streams,
+    #[value(aliases = ["delivery", "deliverystream", "deliverystreams"])]
+    Deliveries,
+    #[value(aliases = ["application", "apps", "analyticsapp", "analyticsapps"])]
+    Applications,
+    #[value(aliases = ["camera", "videostream", "videostreams"])]
+    Cameras,
+}
+
+/// How the AWS API lists a kind.
+struct Listing {
+    noun: &'static str,
+    service: Service,
+    operation: &'static str,
+    /// The member of a page with its items.
+    items: &'static str,
+    /// The member of the request that continues after a name. `None` for pages with `NextToken`.
+    after: Option<&'static str>,
+    columns: &'static [&'static str],
+}
+
+type Row = Vec<String>;
+
+pub(crate) async fn run(args: &GetArgs) -> anyhow::Result<()> {
+    let all: &[ResourceKind] = clap::ValueEnum::value_variants();
+    let (mut tables, mut errors) = (Vec::new(), Vec::new());
+    for kind in if args.kind.is_some() { args.kind.as_slice() } else { all } {
+        let Listing { noun, service, columns, .. } = kind.listing();
+        match kind.rows(&Client::new(&args.client, service)?).await {
+            Ok(rows) if rows.is_empty() => {}
+            Ok(rows) => tables.push(table(columns, &rows)),
+            // A user can lack the permission for one kind.
+            Err(error @ CallError::Refused { .. }) => errors.push(format!("list {noun}: {error}")),
+            Err(error) => return Err(error).context(format!("list {noun}")),
+        }
+    }
+    if !tables.is_empty() {
+        print(&tables.join("\n\n"));
+    } else if errors.is_empty() {
+        note(&format!("no {}", args.kind.map_or("resources", |kind| kind.listing().noun)));
+    }
+    if !errors.is_empty() {
+        bail!(errors.join("\n"));
+    }
+    Ok(())
+}
+
+impl ResourceKind {
+    fn listing(self) -> Listing {
+        match self {
+            ResourceKind::Streams => Listing {
+                noun: "streams",
+                service: Service::STREAMS,
+                operation: "ListStreams",
+                items: "StreamNames",
+                after: Some("ExclusiveStartStreamName"),
+                columns: &["STREAM", "STATE", "SHARDS", "MODE", "RETENTION"],
+            },
+            ResourceKind::Deliveries => Listing {
+                noun: "deliveries",
+                service: Service::DELIVERY,
+                operation: "ListDeliveryStreams",
+                items: "DeliveryStreamNames",
+                after: Some("ExclusiveStartDeliveryStreamName"),
+                columns: &["DELIVERY", "STATE", "SOURCE", "DESTINATION", "ERROR"],
+            },
+            ResourceKind::Applications => Listing {
+                noun: "applications",
+                service: Service::ANALYTICS,
+                operation: "ListApplications",
+                items: "ApplicationSummaries",
+                after: None,
+                columns: &["APPLICATION", "STATE", "RUNTIME", "ERROR"],
+            },
+            ResourceKind::Cameras => Listing {
+                noun: "cameras",
+                service: Service::VIDEO,
+                operation: "ListStreams",
+                items: "StreamInfoList",
+                after: None,
+                columns: &["CAMERA", "STATE", "RETENTION", "LAST MEDIA"],
+            },
+        }
+    }
+
+    async fn rows(self, client: &Client) -> Result<Vec<Row>, CallError> {
+        let items = self.listing().items(client).await?;
+        let describe = async |item| match self {
+            ResourceKind::Streams => describe_stream(client, item).await,
+            ResourceKind::Deliveries => describe_delivery(client, item).await,
+            ResourceKind::Applications => describe_application(client, item).await,
+            ResourceKind::Cameras => Ok(describe_camera(client, item).await),
+        };
+        let rows: Vec<_> = stream::iter(&items).map(describe).buffered(CALLS_MAX).collect().await;
+        let is_deleted = |error: &CallError| error.is("ResourceNotFoundException");
+        rows.into_iter().filter(|row| !row.as_ref().is_err_and(is_deleted)).collect()
+    }
+}
+
+impl Listing {
+    async fn items(&self, client: &Client) -> Result<Vec<Value>, CallError> {
+        let (mut items, mut request) = (Vec::new(), json!({}));
+        loop {
+            let page: Value = client.call(self.operation, &request).await?;
+            items.extend(page[self.items].as_array().into_iter().flatten().cloned());
+            let has_more = page["HasMoreStreams"] == true || page["HasMoreDeliveryStreams"] == true;
+            request = match (self.after, page["NextToken"].as_str()) {
+                (Some(after), _) if has_more => json!({after: items.last()}),
+                (None, Some(token)) => json!({"NextToken": token}),
+                _ => return Ok(items),
+            };
+        }
+    }
+}
+
+async fn describe_stream(client: &Client, name: &Value) -> Result<Row, CallError> {
+    let reply: Value = client.call("DescribeStreamSummary", &json!({"StreamName": name})).await?;
+    let stream = &reply["StreamDescriptionSummary"];
+    Ok(vec![
+        cell(name),
+        cell(&stream["StreamStatus"]),
+        cell(&stream["OpenShardCount"]),
+        cell(&stream["StreamModeDetails"]["StreamMode"]),
+        cell(&stream["RetentionPeriodHours"]) + "h",
+    ])
+}
+
+async fn describe_delivery(client: &Client, name: &Value) -> Result<Row, CallError> {
+    let request = json!({"DeliveryStreamName": name});
+    let reply: Value = client.call("DescribeDeliveryStream", &request).await?;
+    let delivery = &reply["DeliveryStreamDescription"];
+    let source = delivery["Source"]["KinesisStreamSourceDescription"]["KinesisStreamARN"].as_str();
+    let source = source.and_then(|arn| arn.rsplit(':').next());
+    let destination = &delivery["Destinations"][0];
+    let members = destination.as_object().into_iter().flat_map(|members| members.keys());
+    let of_aws = members.filter_map(|name| name.strip_suffix("DestinationDescription")).next_back();
+    Ok(vec![
+        cell(name),
+        cell(&delivery["DeliveryStreamStatus"]),
+        source.map_or_else(|| cell(&delivery["DeliveryStreamType"]), str::to_owned),
+        of_aws.map_or_else(|| cell(&destination["DestinationType"]), str::to_owned),
+        cell(&delivery["FailureDescription"]["Details"]),
+    ])
+}
+
+async fn describe_application(client: &Client, summary: &Value) -> Result<Row, CallError> {
+    let request = json!({"ApplicationName": summary["ApplicationName"]});
+    let reply: Value = client.call("DescribeApplication", &request).await?;
+    let application = &reply["ApplicationDetail"];
+    Ok(vec![
+        cell(&application["ApplicationName"]),
+        cell(&application["ApplicationStatus"]),
+        cell(&application["RuntimeEnvironment"]),
+        cell(&application["FailureDescription"]),
+    ])
+}
+
+async fn describe_camera(client: &Client, camera: &Value) -> Row {
+    let now = SystemClock.now().0 as f64 / 1_000.0;
+    let seconds = MEDIA_AGE_MAX.as_secs_f64();
+    let range = json!({"StartTimestamp": now - seconds, "EndTimestamp": now + seconds});
+    let selector = json!({"FragmentSelectorType": "SERVER_TIMESTAMP", "TimestampRange": range});
+    let request = json!({"StreamName": camera["StreamName"], "FragmentSelector": selector});
+    // AWS lists fragments at another endpoint, and a stream without retention lists none.
+    let listed = client.send("ListFragments", &[], request.to_string().into()).await.ok();
+    let listed = listed.and_then(|body| serde_json::from_slice::<Value>(&body).ok());
+    let last_media = listed.filter(|_| camera["DataRetentionInHours"] != 0).map(|listed| {
+        let fragments = listed["Fragments"].as_array().into_iter().flatten();
+        match fragments.filter_map(|it| it["ServerTimestamp"].as_f64()).reduce(f64::max) {
+            Some(last) => format!("{:.0}s ago", (now - last).max(0.0)),
+            None => format!("none for {seconds}s"),
+        }
+    });
+    vec![
+        cell(&camera["StreamName"]),
+        cell(&camera["Status"]),
+        cell(&camera["DataRetentionInHours"]) + "h",
+        cell(&last_media.into()),
+    ]
+}
+
+fn cell(value: &Value) -> String {
+    match value {
+        Value::Null => "-".to_owned(),
+        Value::String(text) => printable(text.as_bytes()),
+        other => other.to_string(),
+    }
+}
+
+fn table(columns: &[&str], rows: &[Row]) -> String {
+    let header: Row = columns.iter().map(|name| (*name).to_owned()).collect();
+    let rows = || std::iter::once(&header).chain(rows);
+    let width = |column: usize| rows().map(|row| row[column].chars().count()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..columns.len()).map(width).collect();
+    let line = |row: &Row| {
+        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
+        cells.collect::<Vec<_>>().join("   ").trim_end().to_owned()
+    };
+    rows().map(line).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,175 @@
+//! Joins lines to the rows of a CSV file, and finds their keys.
+
+use anyhow::{Context, bail, ensure};
+use csv_core::{ReadFieldResult, Reader, ReaderBuilder, Terminator};
+
+use super::lines::LINE_BYTES_MAX;
+
+/// In the order of preference.
+const DELIMITERS: [u8; 4] = *b",;\t|";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct CsvOptions {
+    /// If `None`: the most frequent one in the first row.
+    pub(super) delimiter: Option<u8>,
+    pub(super) has_header: bool,
+    /// The name or the number of a column.
+    pub(super) key: Option<String>,
+}
+
+pub(super) struct Csv {
+    options: CsvOptions,
+    parser: Option<Reader>,
+    /// The lines of the current row.
+    text: Vec<u8>,
+    /// The last value is the one that is being read.
+    values: Vec<Vec<u8>>,
+    first_row: Option<Vec<Vec<u8>>>,
+    key_column: Option<usize>,
+    has_repeated_header: bool,
+}
+
+pub(super) struct CsvRow {
+    /// Has commas between its values.
+    pub(super) data: Vec<u8>,
+    pub(super) key: Option<String>,
+}
+
+impl Csv {
+    pub(super) fn new(options: CsvOptions) -> Csv {
+        Csv {
+            options,
+            parser: None,
+            text: Vec::new(),
+            values: Vec::new(),
+            first_row: None,
+            key_column: None,
+            has_repeated_header: false,
+        }
+    }
+
+    /// True if the last line ended within a quoted value.
+    pub(super) fn is_within_row(&self) -> bool {
+        !self.values.is_empty()
+    }
+
+    /// Returns the row that ends with this line, unless it is empty or a header.
+    pub(super) fn push(
+        &mut self,
+        line: &str,
+        notes: &mut Vec<String>,
+    ) -> anyhow::Result<Option<CsvRow>> {
+        // Excel accepts and writes this line before the header.
+        if let (None, Some(&[delimiter])) = (&self.parser, line.as_bytes().strip_prefix(b"sep=")) {
+            self.options.delimiter.get_or_insert(delimiter);
+            return Ok(None);
+        }
+        if !self.parse(line)? {
+            return Ok(None);
+        }
+        let (text, values) = (std::mem::take(&mut self.text), std::mem::take(&mut self.values));
+        if values.iter().all(Vec::is_empty) {
+            return Ok(None);
+        }
+        match &self.first_row {
+            None => {
+                self.begin(&values, notes)?;
+                if self.options.has_header {
+                    return Ok(None);
+                }
+            }
+            Some(header) if self.options.has_header && *header == values => {
+                if !std::mem::replace(&mut self.has_repeated_header, true) {
+                    notes.push("skipping repetitions of the header".to_owned());
+                }
+                return Ok(None);
+            }
+            Some(first) => ensure!(
+                values.len() == first.len(),
+                "the number of columns is {}, but {} in the first row; remove any title above the header, set \
+                 --delimiter, or write the lines as they are with --format lines",
+                values.len(),
+                first.len()
+            ),
+        }
+        let key = self.key_column.map(|at| String::from_utf8_lossy(&values[at]).into_owned());
+        let data = if self.options.delimiter == Some(b',') { text } else { with_commas(&values) };
+        Ok(Some(CsvRow { data, key }))
+    }
+
+    /// Adds a line to the current row. Returns true if the row is complete.
+    fn parse(&mut self, line: &str) -> anyhow::Result<bool> {
+        let delimiter = *self.options.delimiter.get_or_insert_with(|| find_delimiter(line));
+        let parser = self.parser.get_or_insert_with(|| {
+            ReaderBuilder::new().delimiter(delimiter).terminator(Terminator::Any(b'\n')).build()
+        });
+        let start = self.text.len();
+        ensure!(start + line.len() <= LINE_BYTES_MAX, "a quote is not closed within 10 MiB");
+        self.text.extend(line.bytes().chain([b'\n']));
+        if self.values.is_empty() {
+            self.values.push(Vec::new());
+        }
+        let (mut rest, mut buffer) = (&self.text[start..], [0; 256]);
+        while !rest.is_empty() {
+            let (result, read, written) = parser.read_field(rest, &mut buffer);
+            rest = &rest[read..];
+            self.values.last_mut().context("a row has a value")?.extend(&buffer[..written]);
+            match result {
+                ReadFieldResult::Field { record_end: true } => {
+                    self.text.pop();
+                    return Ok(true);
+                }
+                ReadFieldResult::Field { record_end: false } => self.values.push(Vec::new()),
+                _ => {}
+            }
+        }
+        Ok(false)
+    }
+
+    fn begin(&mut self, first_row: &[Vec<u8>], notes: &mut Vec<String>) -> anyhow::Result<()> {
+        let names: Vec<_> = first_row.iter().map(|name| String::from_utf8_lossy(name)).collect();
+        if let Some(key) = &self.options.key {
+            self.key_column = Some(find_column(key, &names, self.options.has_header)?);
+        }
+        if self.options.has_header {
+            notes.push("skipping the header; --no-header makes it a record".to_owned());
+        }
+        if let Some(delimiter) = self.options.delimiter.filter(|it| *it != b',') {
+            let delimiter = char::from(delimiter);
+            notes.push(format!(
+                "the file has {delimiter:?} between its columns; records get commas"
+            ));
+        }
+        self.first_row = Some(first_row.to_vec());
+        Ok(())
+    }
+}
+
+fn find_delimiter(first_line: &str) -> u8 {
+    let unquoted = || first_line.split('"').step_by(2).flat_map(str::bytes);
+    let count = |delimiter: &u8| unquoted().filter(|byte| byte == delimiter).count();
+    DELIMITERS.into_iter().rev().max_by_key(count).unwrap_or(b',')
+}
+
+fn find_column(key: &str, names: &[impl AsRef<str>], has_header: bool) -> anyhow::Result<usize> {
+    let names: Vec<&str> = names.iter().map(|name| name.as_ref().trim()).collect();
+    let exact = names.iter().position(|name| *name == key);
+    let named = exact.or_else(|| names.iter().position(|name| name.eq_ignore_ascii_case(key)));
+    let numbered = key.parse::<usize>().ok().filter(|number| (1..=names.len()).contains(number));
+    match named.filter(|_| has_header).or(numbered.map(|number| number - 1)) {
+        Some(column) => Ok(column),
+        None if has_header => bail!(
+            "the header has no column {key:?}, but {:.300}; correct --key, or remove any title above the header",
+            format!("{names:?}")
+        ),
+        None => bail!("with --no-header, --key is the number of a column, 1 to {}", names.len()),
+    }
+}
+
+fn with_commas(values: &[Vec<u8>]) -> Vec<u8> {
+    let quoted = |value: &Vec<u8>| match value.iter().any(|byte| b",\"\r\n".contains(byte)) {
+        true => format!("\"{}\"", String::from_utf8_lossy(value).replace('"', "\"\"")).into_bytes(),
+        false => value.clone(),
+    };
+    values.iter().map(quoted).collect::<Vec<_>>().join(&b',')
+}

@@ -1,0 +1,165 @@
+//! Makes records of the lines of a file.
+
+use std::io::Read;
+use std::path::Path;
+
+use anyhow::{Context, anyhow, bail, ensure};
+use kinesis_client::NewRecord;
+use model::limits::{PARTITION_KEY_CHARS_MAX, PUT_RECORDS_MAX};
+
+use super::csv::{Csv, CsvOptions};
+use super::json;
+use super::lines::Lines;
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(super) struct InputArgs {
+    /// The JSON member (user, user.id) or the CSV column (its name, or its number from 1) with the partition key.
+    /// Records with the same key stay in order. Without a key, records are spread over the shards.
+    #[arg(short, long, value_name = "NAME")]
+    key: Option<String>,
+    /// The partition key of all records; with --key, of those that have none.
+    #[arg(long, value_name = "TEXT")]
+    partition_key: Option<String>,
+    /// Default: by the extension of the file; else json or csv if an option needs it; else lines.
+    #[arg(long, ignore_case = true)]
+    format: Option<Format>,
+    /// The character between the columns of CSV. Default: the most frequent of , ; | and tab in the first row.
+    #[arg(long, value_name = "CHARACTER", value_parser = parse_delimiter)]
+    delimiter: Option<u8>,
+    /// The first row of CSV is a record.
+    #[arg(long)]
+    no_header: bool,
+    /// Leave out the records before this line, to continue after an error.
+    #[arg(long, value_name = "NUMBER")]
+    from_line: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum Format {
+    /// Each line is a record, as it is.
+    Lines,
+    /// Each line is a JSON value.
+    Json,
+    /// Each row below the header is a record, with commas between its values.
+    Csv,
+}
+
+pub(super) struct Input<R> {
+    lines: Lines<R>,
+    args: InputArgs,
+    csv: Csv,
+    /// The line in which the current record begins.
+    record_line: u64,
+    notes: Vec<String>,
+}
+
+impl<R: Read> Input<R> {
+    pub(super) fn new(source: R, mut args: InputArgs, file: Option<&Path>) -> Input<R> {
+        let extension = file.and_then(|file| Some(file.extension()?.to_str()?.to_lowercase()));
+        args.format = args.format.or(match extension.as_deref() {
+            _ if args.delimiter.is_some() || args.no_header => Some(Format::Csv),
+            Some("csv" | "tsv") => Some(Format::Csv),
+            Some("json" | "jsonl" | "ndjson") => Some(Format::Json),
+            _ => args.key.is_none().then_some(Format::Lines),
+        });
+        let (delimiter, has_header, key) = (args.delimiter, !args.no_header, args.key.clone());
+        let csv = Csv::new(CsvOptions { delimiter, has_header, key });
+        Input { lines: Lines::new(source), args, csv, record_line: 0, notes: Vec::new() }
+    }
+
+    /// Remarks for the user about how the file is read.
+    pub(super) fn take_notes(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.notes)
+    }
+
+    /// Waits for one line, and then reads on as far as it can without waiting. Returns false at the end of the file.
+    /// After an error, `records` has those before it.
+    pub(super) fn read_chunk(&mut self, records: &mut Vec<NewRecord>) -> anyhow::Result<bool> {
+        self.check_options()?;
+        loop {
+            if !self.csv.is_within_row() {
+                self.record_line = self.lines.number + 1;
+            }
+            let line = self.record_line;
+            let has_more = self.read_line(records).with_context(|| format!("line {line}"))?;
+            if !has_more || PUT_RECORDS_MAX <= records.len() || !self.lines.has_buffered_line() {
+                return Ok(has_more);
+            }
+        }
+    }
+
+    fn check_options(&self) -> anyhow::Result<()> {
+        let InputArgs { key, format, delimiter, no_header, .. } = &self.args;
+        ensure!(
+            key.is_none() || *format != Some(Format::Lines),
+            "--key needs --format json or csv"
+        );
+        ensure!(
+            *format == Some(Format::Csv) || (delimiter.is_none() && !no_header),
+            "--delimiter and --no-header are for --format csv"
+        );
+        Ok(())
+    }
+
+    fn read_line(&mut self, records: &mut Vec<NewRecord>) -> anyhow::Result<bool> {
+        let Some(line) = self.lines.read()? else {
+            ensure!(!self.csv.is_within_row(), "a quote is not closed");
+            return Ok(false);
+        };
+        let Some(first) = line.trim_ascii_start().first() else {
+            if self.csv.is_within_row() {
+                self.csv.push(as_text(&line)?, &mut self.notes)?;
+            }
+            return Ok(true);
+        };
+        let by_content = if b"{[".contains(first) { Format::Json } else { Format::Csv };
+        let format = *self.args.format.get_or_insert(by_content);
+        let is_skipped = self.record_line < self.args.from_line.unwrap_or(0);
+        let (key, data) = match format {
+            Format::Csv => match self.csv.push(as_text(&line)?, &mut self.notes)? {
+                Some(row) if !is_skipped => (row.key, row.data),
+                _ => return Ok(true),
+            },
+            _ if is_skipped => return Ok(true),
+            Format::Lines => (None, line),
+            Format::Json => {
+                let text = as_text(&line)?;
+                json::check(text)?;
+                let key = self.args.key.as_ref().map(|path| json::key(text, path));
+                (key.transpose()?.flatten(), line)
+            }
+        };
+        records.push(NewRecord { key: self.partition_key(key)?, data, number: self.record_line });
+        Ok(true)
+    }
+
+    fn partition_key(&self, found: Option<String>) -> anyhow::Result<String> {
+        let given = found.filter(|key| !key.is_empty()).or_else(|| self.args.partition_key.clone());
+        let key = match (given, &self.args.key) {
+            (Some(key), _) => key,
+            (None, None) => self.record_line.to_string(),
+            (None, Some(name)) => bail!(
+                "{name} is missing or empty; correct --key, or set a key for such records with --partition-key"
+            ),
+        };
+        let length = key.chars().count();
+        ensure!(
+            (1..=PARTITION_KEY_CHARS_MAX).contains(&length),
+            "the partition key has {length} characters; 1 to {PARTITION_KEY_CHARS_MAX} are allowed"
+        );
+        Ok(key)
+    }
+}
+
+fn as_text(line: &[u8]) -> anyhow::Result<&str> {
+    str::from_utf8(line)
+        .map_err(|_| anyhow!("the text is not encoded in UTF-8; save the file as UTF-8"))
+}
+
+fn parse_delimiter(text: &str) -> Result<u8, &'static str> {
+    match text.as_bytes() {
+        b"tab" | b"\\t" => Ok(b'\t'),
+        [delimiter] if !b"\"\r\n".contains(delimiter) => Ok(*delimiter),
+        _ => Err("expected one ASCII character, or tab"),
+    }
+}

@@ -1,0 +1,110 @@
+use std::path::Path;
+
+use clap::Parser;
+
+use super::input::{Input, InputArgs};
+
+#[derive(Parser)]
+struct Options {
+    #[command(flatten)]
+    input: InputArgs,
+}
+
+/// Each record as `KEY=DATA`, and then the error. `options` begins with the name of the file.
+fn read(options: &str, content: impl AsRef<[u8]>) -> Vec<String> {
+    let file = options.split(' ').next().map(Path::new);
+    let args = Options::parse_from(options.split(' ')).input;
+    let (mut input, mut lines) = (Input::new(content.as_ref(), args, file), Vec::new());
+    loop {
+        let mut records = Vec::new();
+        let has_more = input.read_chunk(&mut records);
+        let shown = records.iter().map(|it| format!("{}={}", it.key, it.data.escape_ascii()));
+        lines.extend(shown.map(|line| line.replace("\\\"", "\"")));
+        if !matches!(has_more, Ok(true)) {
+            lines.extend(has_more.err().map(|error| format!("{error:#}")));
+            return lines;
+        }
+    }
+}
+
+#[track_caller]
+fn check_error(options: &str, content: impl AsRef<[u8]>, records_before: usize, want: &str) {
+    let lines = read(options, content);
+    assert!(
+        lines.len() == records_before + 1 && lines[records_before].starts_with(want),
+        "{lines:?}"
+    );
+}
+
+#[test]
+fn csv_as_people_save_it_gives_the_same_records() {
+    let plain = "id,city,note\n1,Oslo,\"a,b\"\n2,Rome,\"say \"\"hi\"\"\n\nbye\"\n";
+    let semicolons = "id;city;note\n1;Oslo;a,b\n2;Rome;\"say \"\"hi\"\"\n\nbye\"\n";
+    for file in [
+        plain.to_owned(),
+        plain.trim_end().to_owned(),
+        format!("\u{feff}{}", plain.replace('\n', "\r\n")),
+        plain.replace('\n', "\r"),
+        format!("\n \n{plain}\n,,\n"),
+        plain.replace("\n2,", "\n\u{feff}id,city,note\n2,"),
+        plain.replace("id,city", "\"ID\", City "),
+        semicolons.to_owned(),
+        format!("sep=;\n;;\n{semicolons}"),
+        semicolons.replace(';', "\t"),
+    ] {
+        let want = [r#"Oslo=1,Oslo,"a,b""#, r#"Rome=2,Rome,"say ""hi""\n\nbye""#];
+        assert_eq!(read("- --key city", &file), want, "{file:?}");
+    }
+}
+
+#[test]
+fn options_choose_the_format_the_key_and_the_first_line() {
+    assert_eq!(read("-", b"a,b\r\n\n\xff \"x\n"), ["1=a,b", r#"3=\xff "x"#]);
+    assert_eq!(read("a.CSV", "a,b\n1,2\n"), ["2=1,2"]);
+    assert_eq!(read("a.csv --format lines --partition-key k", "a;b\n"), ["k=a;b"]);
+    assert_eq!(read("- --no-header --key 2", "1,a\n1,a\n"), ["a=1,a", "a=1,a"]);
+    assert_eq!(read("- --delimiter : --key b", "a:b\n1,5:x\n"), [r#"x="1,5",x"#]);
+    assert_eq!(read("- --key a --from-line 3", "a\n1\n2\n"), ["2=2"]);
+    assert_eq!(read("- --key a --partition-key none", "a,b\n,1\n"), ["none=,1"]);
+    assert!(read("a.csv", "").is_empty());
+}
+
+#[test]
+fn a_json_key_keeps_its_digits_and_can_be_nested() {
+    for (key, line, want) in [
+        ("id", r#"{"idea": 1, "id": 18446744073709551617}"#, "18446744073709551617"),
+        ("id", r#" {"id": "a\u0042"}"#, "aB"),
+        ("user.id", r#"{"id": 1, "user": {"id": 1.50}}"#, "1.50"),
+        ("user.id", r#"{"user.id": true, "user": {"id": 2}}"#, "true"),
+    ] {
+        let records = read(&format!("- --key {key}"), line);
+        assert_eq!(records[0].split_once('=').unwrap().0, want, "{records:?}");
+    }
+}
+
+#[test]
+fn errors_name_the_line_and_the_cause() {
+    check_error("- --key a", "{\"a\": 1}\n\n{\"a\": null}\n", 1, "line 3: a is missing or empty");
+    check_error("- --key a", "{\"a\": {}}", 0, "line 1: a is an object");
+    check_error("a.json", "[\n  {\"a\": 1}\n]", 0, "line 1: invalid JSON at byte 2");
+    check_error("a.json", "{} {}", 0, "line 1: invalid JSON at byte 4");
+    check_error("- --key a", "Sales 2026\na,b\n", 0, "line 1: the header has no column \"a\"");
+    check_error("a.csv", "a,b\n1,2\n3\n", 1, "line 3: the number of columns is 1, but 2");
+    check_error("a.csv", "a,b\n1,\"2\n3,4\n", 0, "line 2: a quote is not closed");
+    check_error("a.csv", b"a\nZ\xfcrich\n", 0, "line 2: the text is not encoded in UTF-8");
+    check_error("-", b"\xff\xfea\0\n\0", 0, "line 1: the file is encoded in UTF-16");
+    check_error("-", b"\x1f\x8b\x08\0", 0, "line 1: the file is compressed");
+    check_error(
+        "- --key a",
+        format!("a\n{}", "k".repeat(257)),
+        0,
+        "line 2: the partition key has 257",
+    );
+    check_error(
+        "-",
+        format!("a\n{}", "x".repeat(11 << 20)),
+        1,
+        "line 2: the line has more than 10 MiB",
+    );
+    check_error("- --format lines --key a", "a", 0, "--key needs --format");
+}

@@ -1,0 +1,149 @@
+//! Applies the files of `leat apply` while the server runs.
+
+use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use analytics_runner::RunningApplications;
+use anyhow::ensure;
+use catalog::LocalCatalog;
+use encryption::MasterKeys;
+use resource_catalog::LocalResource;
+use resources::analytics_app::ApplicationStatus;
+use tokio::sync::Mutex;
+use tokio::task::block_in_place;
+use tokio::time::Instant;
+use video_store::VideoStore;
+
+use super::config_objects::ConfigStore;
+use super::deliveries::wait_until_serving;
+use super::manifests::{self, DesiredResources};
+use crate::kinds::{Catalogs, Manifests};
+use crate::services::manifests::{Applied, ApplyFiles, ManifestFile};
+
+/// The time for applications and video streams to start.
+const START_MAX: Duration = Duration::from_secs(10);
+const START_POLL_PAUSE: Duration = Duration::from_millis(10);
+
+pub(super) struct Applier {
+    pub(super) streams: Arc<LocalCatalog>,
+    /// The streams that store the records of DirectPut producers.
+    pub(super) sources: Arc<LocalCatalog>,
+    pub(super) catalogs: Catalogs,
+    pub(super) config: Arc<ConfigStore>,
+    pub(super) keys: Arc<MasterKeys>,
+    pub(super) applications: RunningApplications,
+    pub(super) videos: VideoStore,
+    pub(super) files_dir: PathBuf,
+}
+
+impl Applier {
+    /// Requests take turns, and each runs to its end even if its client disconnects.
+    pub(super) fn into_function(self) -> ApplyFiles {
+        let applier = Arc::new(Mutex::new(self));
+        Arc::new(move |files| {
+            let turn = Arc::clone(&applier).lock_owned();
+            Box::pin(async move {
+                let applier = turn.await;
+                tokio::spawn(async move { applier.apply(&files).await }).await?
+            })
+        })
+    }
+
+    async fn apply(&self, files: &[ManifestFile]) -> anyhow::Result<Applied> {
+        let wanted = block_in_place(|| self.check(files))?;
+        let mut changes = block_in_place(|| self.config.apply(&wanted.config))?;
+        let applied = async {
+            changes.extend(manifests::apply(&*self.streams, &wanted.streams, &self.keys).await?);
+            self.catalogs.apply(&wanted.others, &mut changes).await
+        };
+        let applied = applied.await;
+        changes.iter().for_each(|change| tracing::info!("{change}"));
+        if let Err(error) = applied {
+            changes.insert(0, format!("{error:#}\nthe resources before it were applied:"));
+            anyhow::bail!(changes.join("\n  "));
+        }
+        changes.extend(wanted.directory_notes(&self.files_dir));
+        let mut warnings = [wanted.warnings, wanted.notes].concat();
+        let deliveries = &*self.catalogs.delivery_streams;
+        if !wanted.others.delivery_streams.is_empty()
+            && !wait_until_serving(deliveries, &self.sources, &self.keys).await
+        {
+            warnings.push("some delivery streams do not accept records yet".to_owned());
+        }
+        warnings.extend(self.wait_until_started(&wanted.others).await);
+        Ok(Applied { changes, warnings })
+    }
+
+    fn check(&self, files: &[ManifestFile]) -> anyhow::Result<DesiredResources> {
+        let wanted = manifests::parse(files, &self.config.current())?;
+        ensure!(wanted.count != 0, "nothing was applied: the files have no resources");
+        manifests::check_master_keys(&wanted.streams, &self.keys)?;
+        manifests::check_deliveries(&wanted.others.delivery_streams)?;
+        // A client must not read or write all files of the server's user.
+        for (field, path) in &wanted.directories {
+            ensure!(
+                is_within(&self.files_dir, Path::new(path)),
+                "nothing was applied:\n  {field}: {path} is outside of {}; use a relative path, or start Leat with \
+                 --files-dir or -f",
+                self.files_dir.display()
+            );
+        }
+        Ok(wanted)
+    }
+
+    /// A new application reads only the records that arrive after its start, and the next command may write some.
+    /// Returns a warning for each resource that has not started in time.
+    async fn wait_until_started(&self, wanted: &Manifests) -> Vec<String> {
+        let deadline = Instant::now() + START_MAX;
+        loop {
+            let applications = wanted.applications.iter().filter_map(|resource| {
+                let application =
+                    self.catalogs.applications.get(&resource.local_name().parse().ok()?)?;
+                let status = self.applications.status(&application);
+                let why = self.applications.error(&application).map(|why| format!(": {why}"));
+                matches!(status, ApplicationStatus::Starting | ApplicationStatus::Updating).then(
+                    || {
+                        format!(
+                            "analyticsapp/{} is {status}{}",
+                            application.name,
+                            why.unwrap_or_default()
+                        )
+                    },
+                )
+            });
+            let videos = wanted.video_streams.iter().filter_map(|resource| {
+                let stream =
+                    self.catalogs.video_streams.get(&resource.local_name().parse().ok()?)?;
+                self.videos.fragments(&stream).err()?;
+                Some(format!("videostream/{} is not ACTIVE yet", stream.name))
+            });
+            let starting: Vec<String> = applications.chain(videos).collect();
+            if starting.is_empty() || deadline < Instant::now() {
+                return starting;
+            }
+            tokio::time::sleep(START_POLL_PAUSE).await;
+        }
+    }
+}
+
+fn is_within(files_dir: &Path, path: &Path) -> bool {
+    files_dir.join(path).starts_with(files_dir)
+        && !path.components().any(|part| part == Component::ParentDir)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_cannot_leave_the_directory_for_files() {
+        let check = |path| is_within(Path::new("/data/files"), Path::new(path));
+        assert!(["lake", "./a/b", ".", "/data/files/lake"].into_iter().all(check));
+        assert!(
+            !["..", "a/../../b", "/data", "/data/files2", "/data/files/../x"]
+                .into_iter()
+                .any(check)
+        );
+    }
+}

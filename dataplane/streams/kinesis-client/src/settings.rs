@@ -1,0 +1,209 @@
+//! Finds the endpoint, the region and the access key as the aws CLI does: in options, variables and profiles.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+
+use crate::profile::Profile;
+
+/// Where `leat standalone` listens by default.
+pub const LOCAL_ENDPOINT: &str = "http://127.0.0.1:4567";
+pub(crate) const DEFAULT_REGION: &str = "us-east-1";
+
+/// The options that every command with a client has.
+#[derive(Clone, Debug, Default, clap::Args)]
+#[command(next_help_heading = "Connection")]
+pub struct ClientArgs {
+    /// The endpoint to call. Default: AWS_ENDPOINT_URL_KINESIS, AWS_ENDPOINT_URL, that of the profile, or
+    /// http://127.0.0.1:4567.
+    #[arg(long, alias = "endpoint-url", value_name = "URL")]
+    pub endpoint: Option<String>,
+    /// The profile in ~/.aws/config and ~/.aws/credentials. Default: AWS_PROFILE, or "default".
+    #[arg(long, value_name = "NAME")]
+    pub profile: Option<String>,
+    /// The AWS region to sign requests for. Default: AWS_REGION, that of the profile, or us-east-1.
+    #[arg(long)]
+    pub region: Option<String>,
+    /// The access key id to sign requests with. Default: AWS_ACCESS_KEY_ID, or that of the profile.
+    #[arg(long, value_name = "ID")]
+    pub access_key_id: Option<String>,
+    /// The secret of the access key. Default: AWS_SECRET_ACCESS_KEY, or that of the profile.
+    #[arg(long, value_name = "SECRET")]
+    pub secret_access_key: Option<String>,
+}
+
+/// A service of the Kinesis family.
+#[derive(Clone, Copy, Debug)]
+pub struct Service {
+    /// The name in variables and profiles.
+    id: &'static str,
+    pub(crate) signing_name: &'static str,
+    /// The prefix of `X-Amz-Target`. `None` if each operation has its own path.
+    pub(crate) target: Option<&'static str>,
+}
+
+impl Service {
+    pub const STREAMS: Service = Service::json("kinesis", "kinesis", "Kinesis_20131202");
+    pub const DELIVERY: Service = Service::json("firehose", "firehose", "Firehose_20150804");
+    pub const ANALYTICS: Service =
+        Service::json("kinesis_analytics_v2", "kinesisanalytics", "KinesisAnalytics_20180523");
+    pub const VIDEO: Service =
+        Service { id: "kinesis_video", signing_name: "kinesisvideo", target: None };
+    /// The operations that only Leat has.
+    pub const LEAT: Service = Service::json("leat", "leat", "Leat_v1");
+
+    const fn json(id: &'static str, signing_name: &'static str, target: &'static str) -> Service {
+        Service { id, signing_name, target: Some(target) }
+    }
+}
+
+pub(crate) struct Settings {
+    pub(crate) endpoint: String,
+    pub(crate) region: String,
+    /// `None` if the user has none. A local Leat accepts any key.
+    pub(crate) access_key: Option<AccessKey>,
+    /// The certificates to trust instead of those of the system.
+    pub(crate) ca_bundle: Option<PathBuf>,
+}
+
+pub(crate) struct AccessKey {
+    pub(crate) id: String,
+    pub(crate) secret: String,
+    pub(crate) session_token: Option<String>,
+}
+
+impl Settings {
+    /// `environment` returns the value of a variable.
+    pub(crate) fn find(
+        args: &ClientArgs,
+        service: Service,
+        environment: &dyn Fn(&str) -> Option<String>,
+    ) -> anyhow::Result<Settings> {
+        let variable = |name: &str| environment(name).filter(|value| !value.is_empty());
+        let profile = find_profile(args, &variable)?;
+        let endpoint_of = |service: Service| {
+            variable(&format!("AWS_ENDPOINT_URL_{}", service.id.to_uppercase()))
+                .or_else(|| variable("AWS_ENDPOINT_URL"))
+                .or_else(|| profile.endpoint_of(service.id))
+                .or_else(|| profile.get("endpoint_url"))
+        };
+        // Leat has all services at one endpoint, and users often set only that of streams.
+        let endpoint = args.endpoint.clone().or_else(|| endpoint_of(service));
+        let endpoint = endpoint.or_else(|| endpoint_of(Service::STREAMS));
+        let region = args.region.clone().or_else(|| variable("AWS_REGION"));
+        let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
+        Ok(Settings {
+            endpoint: endpoint.unwrap_or_else(|| LOCAL_ENDPOINT.to_owned()),
+            region: region
+                .or_else(|| profile.get("region"))
+                .unwrap_or_else(|| DEFAULT_REGION.into()),
+            access_key: find_access_key(args, &profile, &variable),
+            ca_bundle: variable("AWS_CA_BUNDLE")
+                .or_else(|| profile.get("ca_bundle"))
+                .map(Into::into),
+        })
+    }
+}
+
+fn find_profile(
+    args: &ClientArgs,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> anyhow::Result<Profile> {
+    let folder = Path::new(&variable("HOME").unwrap_or_default()).join(".aws");
+    let file = |name, default| variable(name).map_or_else(|| folder.join(default), PathBuf::from);
+    let config = file("AWS_CONFIG_FILE", "config");
+    let credentials = file("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+    let named = args.profile.clone().or_else(|| variable("AWS_PROFILE"));
+    let found = Profile::read(named.as_deref().unwrap_or("default"), &config, &credentials);
+    match (found.context("read the AWS profile")?, named) {
+        (None, Some(name)) => {
+            bail!(
+                "neither {} nor {} has the profile {name}",
+                config.display(),
+                credentials.display()
+            )
+        }
+        (found, _) => Ok(found.unwrap_or_default()),
+    }
+}
+
+fn find_access_key(
+    args: &ClientArgs,
+    profile: &Profile,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> Option<AccessKey> {
+    // The option --profile overrides the variables, unlike AWS_PROFILE.
+    let variable = |name| variable(name).filter(|_| args.profile.is_none());
+    let (id, secret, session_token) = match (&args.access_key_id, variable("AWS_ACCESS_KEY_ID")) {
+        (Some(id), _) => (id.clone(), variable("AWS_SECRET_ACCESS_KEY"), None),
+        (None, Some(id)) => (id, variable("AWS_SECRET_ACCESS_KEY"), variable("AWS_SESSION_TOKEN")),
+        (None, None) => (
+            profile.get("aws_access_key_id")?,
+            profile.get("aws_secret_access_key"),
+            profile.get("aws_security_token").or_else(|| profile.get("aws_session_token")),
+        ),
+    };
+    let secret = args.secret_access_key.clone().or(secret).unwrap_or_else(|| "any".to_owned());
+    Some(AccessKey { id, secret, session_token })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CONFIG: &str = "[default]\r\nregion = eu-west-1\r\ns3 =\r\n  endpoint_url = http://s3\r\n\
+        [profile test]\nservices = local\nendpoint_url = http://all\n\
+        [profile sso]\nsso_session = company\n\
+        [services local]\nfirehose =\n  endpoint_url = http://firehose\n";
+    const CREDENTIALS: &str = "[default]\naws_access_key_id = D\naws_secret_access_key = d\n\
+        [test]\naws_access_key_id = T\naws_secret_access_key = t\naws_session_token = token\n";
+
+    /// Endpoint, region and access key in one line.
+    fn find(profile: Option<&str>, service: Service, variables: &[(&str, &str)]) -> String {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::create_dir(home.path().join(".aws")).unwrap();
+        std::fs::write(home.path().join(".aws/config"), CONFIG).unwrap();
+        std::fs::write(home.path().join(".aws/credentials"), CREDENTIALS).unwrap();
+        let variables = [variables, &[("HOME", home.path().to_str().unwrap())]].concat();
+        let environment =
+            |name: &str| variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
+        let args = ClientArgs { profile: profile.map(Into::into), ..ClientArgs::default() };
+        match Settings::find(&args, service, &environment) {
+            Ok(Settings { endpoint, region, access_key: Some(key), .. }) => {
+                let token = key.session_token.unwrap_or_default();
+                format!("{endpoint} {region} {}:{}:{token}", key.id, key.secret)
+            }
+            Ok(Settings { endpoint, region, .. }) => format!("{endpoint} {region}"),
+            Err(error) => format!("{error:#}"),
+        }
+    }
+
+    #[test]
+    fn the_default_is_the_local_leat() {
+        let streams = Service::STREAMS;
+        assert_eq!(find(None, streams, &[("HOME", "/none")]), "http://127.0.0.1:4567 us-east-1");
+        assert_eq!(find(None, streams, &[]), "http://127.0.0.1:4567 eu-west-1 D:d:");
+        assert_eq!(find(Some("sso"), streams, &[]), "http://127.0.0.1:4567 us-east-1");
+    }
+
+    #[test]
+    fn a_profile_has_endpoints_for_all_services_and_for_single_ones() {
+        let test = [("AWS_PROFILE", "test"), ("AWS_ENDPOINT_URL", "")];
+        assert_eq!(find(None, Service::STREAMS, &test), "http://all us-east-1 T:t:token");
+        assert_eq!(find(None, Service::DELIVERY, &test), "http://firehose us-east-1 T:t:token");
+        assert!(find(Some("other"), Service::STREAMS, &[]).ends_with("has the profile other"));
+    }
+
+    #[test]
+    fn variables_override_the_profile_but_not_the_key_of_the_option() {
+        let variables = [
+            ("AWS_ENDPOINT_URL_KINESIS", "http://streams"),
+            ("AWS_DEFAULT_REGION", "ap-east-1"),
+            ("AWS_ACCESS_KEY_ID", "V"),
+            ("AWS_SECRET_ACCESS_KEY", "v"),
+        ];
+        assert_eq!(find(None, Service::VIDEO, &variables), "http://streams ap-east-1 V:v:");
+        let with_option = find(Some("test"), Service::STREAMS, &variables);
+        assert_eq!(with_option, "http://streams ap-east-1 T:t:token");
+    }
+}
