@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 use kinesis_client::{CallError, Client, ClientArgs, Service};
 use serde_json::json;
 
@@ -22,11 +22,10 @@ pub(crate) async fn run(args: &ApplyArgs) -> anyhow::Result<()> {
     let request = json!(ApplyRequest { files: ManifestFile::read_all(&args.files)? });
     let client = Client::new(&args.client, Service::LEAT)?;
     let Applied { changes, warnings } = match client.call("ApplyManifests", &request).await {
-        Err(error) if error.is("UnknownOperationException") => {
-            bail!("the endpoint does not accept manifests: it is not Leat, or an earlier version")
+        Err(CallError::Refused { code, message, .. }) if code == "InvalidArgumentException" => {
+            bail!(message)
         }
-        Err(CallError::Refused { message, .. }) => bail!(message),
-        applied => applied?,
+        applied => applied.context("send the files to leat standalone")?,
     };
     warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
     changes.iter().for_each(|change| print(change));

@@ -44,7 +44,7 @@ pub(crate) async fn run(args: DemoArgs, stopped: &mut Option<StoppedServer>) -> 
             tokio::time::timeout(time, run_shop(address, &args.data_dir)).await.unwrap_or(Ok(()));
     };
     let served = Box::pin(standalone::serve(server, &manifest, shop)).await;
-    *stopped = Some(served.context("the shop cannot start (--listen sets another port)")?);
+    *stopped = Some(served.context("the shop cannot start")?);
     print(&format!("\nThe shop is closed. Its data stays in {}.", args.data_dir.display()));
     result
 }

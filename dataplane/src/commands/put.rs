@@ -78,12 +78,17 @@ pub(crate) async fn run(args: PutArgs) -> anyhow::Result<()> {
         let records = counted(writer.repeated(), "record");
         note(&format!("warning: a response was lost, so the stream may have {records} twice"));
     }
-    match writer.first_unwritten() {
-        Some(line) => result.context(format!(
-            "line {line} was not acknowledged; to continue there, add --from-line {line}"
-        )),
-        None => result,
-    }
+    result.map_err(|error| match writer.first_unwritten() {
+        Some(line) if let Some(last) = writer.last_sent_ahead() => anyhow!(
+            "line {line}: {error:#}\nTo continue there, add --from-line {line}. The stream may then have lines {line} to \
+             {last} twice."
+        ),
+        Some(line) if 0 < writer.written() => {
+            anyhow!("line {line}: {error:#}\nTo continue there, add --from-line {line}.")
+        }
+        Some(line) => error.context(format!("line {line}")),
+        None => error,
+    })
 }
 
 /// The bar is visible only on a terminal, and not while the user types.

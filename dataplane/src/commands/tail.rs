@@ -61,7 +61,7 @@ pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
 async fn follow(args: &TailArgs) -> anyhow::Result<()> {
     let start = args.from.unwrap_or(if args.no_follow { Start::Oldest } else { Start::Now });
     let client = Client::new(&args.client, Service::STREAMS)?;
-    let mut reader = StreamReader::start(&client, &args.stream, start).await?;
+    let mut reader = StreamReader::start(&client, &args.stream, start).await?.retrying_forever();
     let is_terminal = std::io::stdout().is_terminal();
     if is_terminal && args.from.is_none() && !args.no_follow {
         note("waiting for new records; --from oldest shows the earlier ones, too");

@@ -111,11 +111,10 @@ pub(crate) async fn serve(
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     let wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
-    let files_dir =
-        std::path::absolute(args.files_dir.clone().unwrap_or_else(|| args.data_dir.join("files")))?;
     wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
     let lock = host::lock(&args.data_dir)?;
+    let files_dir = applier::files_dir(&args)?;
     inventory::check(&args.data_dir)?;
 
     let mut registry = Registry::default();
@@ -288,7 +287,9 @@ pub(crate) async fn serve(
         context,
         delivery_errors,
     });
-    let mut applied = manifests::apply(&*catalog, &wanted.streams, &keys).await?;
+    let (mut applied, mut warnings) = (Vec::new(), Vec::new());
+    manifests::apply(&*catalog, &wanted.streams, &keys, &mut applied, &mut warnings).await?;
+    warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     // Deliveries can write to the streams, which now have the encryption of the manifests.
     let delivering = delivering.start();
     account.catalogs.apply(&wanted.others, &mut applied).await?;

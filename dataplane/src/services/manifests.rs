@@ -57,7 +57,7 @@ pub(crate) struct ManifestService {
 }
 
 impl ManifestFile {
-    /// The path `-` stands for standard input.
+    /// The path `-` means standard input.
     pub(crate) fn read_all(paths: &[PathBuf]) -> anyhow::Result<Vec<ManifestFile>> {
         let read = |path: &PathBuf| {
             ManifestFile::read(path).with_context(|| format!("read {}", path.display()))

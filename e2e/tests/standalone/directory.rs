@@ -60,11 +60,15 @@ fn partition_keys_stay_in_the_directory_and_a_backup_gets_copies() {
 #[test]
 fn a_reference_table_is_a_file() {
     let directory = tempfile::tempdir().unwrap();
-    let files = directory.path().to_str().unwrap();
-    fs::write(directory.path().join("prices.csv"), "tea,4\n").unwrap();
-    let leat =
-        Leat::start(&Start::on(&directory.path().join("data")).with(&["--files-dir", files]))
-            .unwrap();
+    let start = |files: &Path| {
+        let start = Start::on(&directory.path().join("data"));
+        Leat::start(&start.with(&["--files-dir", files.to_str().unwrap()]))
+    };
+    let error = start(directory.path()).err().unwrap().to_string();
+    assert!(error.contains("data, which clients could then read"), "{error}");
+    let files = tempfile::tempdir().unwrap();
+    fs::write(files.path().join("prices.csv"), "tea,4\n").unwrap();
+    let leat = start(files.path()).unwrap();
     run(&leat, "apply -f -", &pricing("directory: {path: ., prefix: prices.csv}")).unwrap();
     run(&leat, "put orders", "tea").unwrap();
     assert_eq!(run(&leat, "tail priced --from oldest -n 1", "").unwrap(), "{\"PRICE\":4}\n");

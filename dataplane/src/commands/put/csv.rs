@@ -53,10 +53,11 @@ impl Csv {
         !self.values.is_empty()
     }
 
-    /// Returns the row that ends with this line, unless it is empty or a header.
+    /// Returns the row that ends with this line, unless it is empty, a header, or skipped. Skipped rows can be invalid.
     pub(super) fn push(
         &mut self,
         line: &str,
+        is_skipped: bool,
         notes: &mut Vec<String>,
     ) -> anyhow::Result<Option<CsvRow>> {
         // Excel accepts and writes this line before the header.
@@ -74,10 +75,11 @@ impl Csv {
         match &self.first_row {
             None => {
                 self.begin(&values, notes)?;
-                if self.options.has_header {
+                if self.options.has_header || is_skipped {
                     return Ok(None);
                 }
             }
+            Some(_) if is_skipped => return Ok(None),
             Some(header) if self.options.has_header && *header == values => {
                 if !std::mem::replace(&mut self.has_repeated_header, true) {
                     notes.push("skipping repetitions of the header".to_owned());
@@ -92,7 +94,7 @@ impl Csv {
                 first.len()
             ),
         }
-        let key = self.key_column.map(|at| String::from_utf8_lossy(&values[at]).into_owned());
+        let key = self.key_column.map(|at| String::from_utf8_lossy(&values[at]).trim().to_owned());
         let data = if self.options.delimiter == Some(b',') { text } else { with_commas(&values) };
         Ok(Some(CsvRow { data, key }))
     }

@@ -62,7 +62,8 @@ impl<R: Read> Input<R> {
             Some("json" | "jsonl" | "ndjson") => Some(Format::Json),
             _ => args.key.is_none().then_some(Format::Lines),
         });
-        let (delimiter, has_header, key) = (args.delimiter, !args.no_header, args.key.clone());
+        let delimiter = args.delimiter.or((extension.as_deref() == Some("tsv")).then_some(b'\t'));
+        let (has_header, key) = (!args.no_header, args.key.clone());
         let csv = Csv::new(CsvOptions { delimiter, has_header, key });
         Input { lines: Lines::new(source), args, csv, record_line: 0, notes: Vec::new() }
     }
@@ -106,20 +107,28 @@ impl<R: Read> Input<R> {
             ensure!(!self.csv.is_within_row(), "a quote is not closed");
             return Ok(false);
         };
-        let Some(first) = line.trim_ascii_start().first() else {
-            if self.csv.is_within_row() {
-                self.csv.push(as_text(&line)?, &mut self.notes)?;
-            }
+        let first = line.trim_ascii_start().first();
+        let is_empty =
+            line.is_empty() || (first.is_none() && self.args.format != Some(Format::Lines));
+        if is_empty && !self.csv.is_within_row() {
             return Ok(true);
-        };
-        let by_content = if b"{[".contains(first) { Format::Json } else { Format::Csv };
+        }
+        let by_content =
+            if matches!(first, Some(b'{' | b'[')) { Format::Json } else { Format::Csv };
         let format = *self.args.format.get_or_insert(by_content);
         let is_skipped = self.record_line < self.args.from_line.unwrap_or(0);
         let (key, data) = match format {
-            Format::Csv => match self.csv.push(as_text(&line)?, &mut self.notes)? {
-                Some(row) if !is_skipped => (row.key, row.data),
-                _ => return Ok(true),
-            },
+            Format::Csv => {
+                let text = if is_skipped {
+                    String::from_utf8_lossy(&line)
+                } else {
+                    as_text(&line)?.into()
+                };
+                let Some(row) = self.csv.push(&text, is_skipped, &mut self.notes)? else {
+                    return Ok(true);
+                };
+                (row.key, row.data)
+            }
             _ if is_skipped => return Ok(true),
             Format::Lines => (None, line),
             Format::Json => {

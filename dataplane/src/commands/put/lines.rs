@@ -12,8 +12,8 @@ const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 pub(super) struct Lines<R> {
     source: BufReader<R>,
-    /// The first line decides: CR if it ends with CR alone, else LF.
-    terminator: Option<u8>,
+    /// True if the first line ends with CR alone. In other files, a CR within a line is data.
+    has_cr_endings: bool,
     /// The number of the last line that was read, from 1.
     pub(super) number: u64,
 }
@@ -22,14 +22,17 @@ impl<R: Read> Lines<R> {
     pub(super) fn new(source: R) -> Lines<R> {
         Lines {
             source: BufReader::with_capacity(BUFFER_BYTES, source),
-            terminator: None,
+            has_cr_endings: false,
             number: 0,
         }
     }
 
     /// True if the next line can be read without waiting.
     pub(super) fn has_buffered_line(&self) -> bool {
-        self.terminator.is_some_and(|terminator| self.source.buffer().contains(&terminator))
+        let buffer = self.source.buffer();
+        // After a CR, the reader looks at the next byte.
+        let has_cr = || buffer.split_last().is_some_and(|(_, before)| before.contains(&b'\r'));
+        (self.has_cr_endings && has_cr()) || buffer.contains(&b'\n')
     }
 
     /// Returns the next line without its end.
@@ -38,12 +41,14 @@ impl<R: Read> Lines<R> {
         let mut line = Vec::new();
         // The limit leaves room for the mark and the end of a line of the maximum size.
         let mut source = (&mut self.source).take(LINE_BYTES_MAX as u64 + 8);
-        match self.terminator {
-            Some(terminator) => drop(source.read_until(terminator, &mut line)?),
-            None => {
-                self.terminator = Some(read_first_line(&mut source, &mut line)?);
-                check_is_text(&line)?;
-            }
+        if self.number == 1 {
+            read_to_any_ending(&mut source, &mut line)?;
+            check_is_text(&line)?;
+            self.has_cr_endings = line.last() == Some(&b'\r');
+        } else if self.has_cr_endings {
+            read_to_any_ending(&mut source, &mut line)?;
+        } else {
+            source.read_until(b'\n', &mut line)?;
         }
         if line.is_empty() {
             return Ok(None);
@@ -59,19 +64,16 @@ impl<R: Read> Lines<R> {
     }
 }
 
-/// Returns the byte that ends the lines of this file.
-fn read_first_line(source: &mut impl BufRead, line: &mut Vec<u8>) -> std::io::Result<u8> {
-    while let Some(&byte) = source.fill_buf()?.first() {
-        if line.last() == Some(&b'\r') && byte != b'\n' {
-            return Ok(b'\r');
-        }
+/// Reads a line that ends with LF, CRLF or CR.
+fn read_to_any_ending(source: &mut impl BufRead, line: &mut Vec<u8>) -> std::io::Result<()> {
+    while line.last() != Some(&b'\n')
+        && let Some(&byte) = source.fill_buf()?.first()
+        && (line.last() != Some(&b'\r') || byte == b'\n')
+    {
         source.consume(1);
         line.push(byte);
-        if byte == b'\n' {
-            break;
-        }
     }
-    Ok(b'\n')
+    Ok(())
 }
 
 fn check_is_text(first_line: &[u8]) -> anyhow::Result<()> {

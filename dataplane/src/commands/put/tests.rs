@@ -66,6 +66,11 @@ fn options_choose_the_format_the_key_and_the_first_line() {
     assert_eq!(read("- --delimiter : --key b", "a:b\n1,5:x\n"), [r#"x="1,5",x"#]);
     assert_eq!(read("- --key a --from-line 3", "a\n1\n2\n"), ["2=2"]);
     assert_eq!(read("- --key a --partition-key none", "a,b\n,1\n"), ["none=,1"]);
+    assert_eq!(read("- --key b", "a, b\n1, x\n"), ["x=1, x"]);
+    assert_eq!(read("- --key a --from-line 4", b"a\n1,too many\n\xff\n2\n"), ["2=2"]);
+    assert_eq!(read("a.tsv --no-header --key 1", "a, b\t1\n"), [r#"a, b="a, b",1"#]);
+    assert_eq!(read("-", "a\rb\nc\r\n \r"), ["1=a", "2=b", "3=c", "4= "]);
+    assert_eq!(read("-", "a\nb\rc\n"), ["1=a", r"2=b\rc"]);
     assert!(read("a.csv", "").is_empty());
 }
 

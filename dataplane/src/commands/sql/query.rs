@@ -13,7 +13,6 @@ use kinesis_client::{Client, Service, Start, StreamReader};
 use model::{Clock, SystemClock};
 use serde_json::{Value, json};
 use telemetry::LogFormat;
-use tokio::time::Instant;
 
 use crate::args::QueryArgs;
 use crate::commands::output::print;
@@ -140,11 +139,11 @@ async fn newest_records(client: &Client, stream: &str) -> anyhow::Result<Vec<Str
     for start in [ago(60), ago(3600), ago(86_400), Start::Oldest] {
         let mut reader = StreamReader::start(client, stream, start).await?;
         let mut samples = Vec::new();
-        while samples.is_empty() && !reader.has_caught_up() {
-            for of_shard in reader.read().await?.chunk_by(|one, next| one.shard == next.shard) {
-                let newest = of_shard.iter().rev().take(SAMPLES);
-                samples.extend(newest.filter_map(|it| String::from_utf8(it.data.to_vec()).ok()));
-            }
+        for of_shard in
+            reader.read_each_shard().await?.chunk_by(|one, next| one.shard == next.shard)
+        {
+            let newest = of_shard.iter().rev().take(SAMPLES);
+            samples.extend(newest.filter_map(|it| String::from_utf8(it.data.to_vec()).ok()));
         }
         if !samples.is_empty() {
             return Ok(samples);
@@ -163,7 +162,9 @@ async fn read(planned: &Application, mut sources: Vec<Source>) -> anyhow::Result
     loop {
         let bound = i64::try_from(SystemClock.now().0)? - DELAY_MS;
         for (at, source) in sources.iter_mut().enumerate() {
-            source.read().await?;
+            for record in source.reader.read_each_shard().await? {
+                source.waiting.push((record.arrival.0.try_into()?, record.shard, record.data));
+            }
             let ready: Vec<(i64, String, Bytes)> =
                 source.waiting.extract_if(.., |(time, ..)| *time < bound).collect();
             let mut by_time: BTreeMap<i64, Vec<(String, Bytes)>> = BTreeMap::new();
@@ -195,18 +196,5 @@ async fn read(planned: &Application, mut sources: Vec<Source>) -> anyhow::Result
         progress.errors.iter().for_each(|error| tracing::warn!("a row failed: {}", error.message));
         reached = bound;
         tokio::time::sleep(POLL_PAUSE).await;
-    }
-}
-
-impl Source {
-    /// Reads each shard once.
-    async fn read(&mut self) -> anyhow::Result<()> {
-        let started = Instant::now();
-        while self.reader.is_due(started) {
-            for record in self.reader.read().await? {
-                self.waiting.push((i64::try_from(record.arrival.0)?, record.shard, record.data));
-            }
-        }
-        Ok(())
     }
 }

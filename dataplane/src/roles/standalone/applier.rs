@@ -18,6 +18,7 @@ use video_store::VideoStore;
 use super::config_objects::ConfigStore;
 use super::deliveries::wait_until_serving;
 use super::manifests::{self, DesiredResources};
+use crate::args::StandaloneArgs;
 use crate::kinds::{Catalogs, Manifests};
 use crate::services::manifests::{Applied, ApplyFiles, ManifestFile};
 
@@ -38,7 +39,7 @@ pub(super) struct Applier {
 }
 
 impl Applier {
-    /// Requests take turns, and each runs to its end even if its client disconnects.
+    /// Requests run one at a time, and each runs to its end even if its client disconnects.
     pub(super) fn into_function(self) -> ApplyFiles {
         let applier = Arc::new(Mutex::new(self));
         Arc::new(move |files| {
@@ -53,8 +54,16 @@ impl Applier {
     async fn apply(&self, files: &[ManifestFile]) -> anyhow::Result<Applied> {
         let wanted = block_in_place(|| self.check(files))?;
         let mut changes = block_in_place(|| self.config.apply(&wanted.config))?;
+        let mut warnings = [&*wanted.warnings, &wanted.notes].concat();
         let applied = async {
-            changes.extend(manifests::apply(&*self.streams, &wanted.streams, &self.keys).await?);
+            manifests::apply(
+                &*self.streams,
+                &wanted.streams,
+                &self.keys,
+                &mut changes,
+                &mut warnings,
+            )
+            .await?;
             self.catalogs.apply(&wanted.others, &mut changes).await
         };
         let applied = applied.await;
@@ -64,7 +73,6 @@ impl Applier {
             anyhow::bail!(changes.join("\n  "));
         }
         changes.extend(wanted.directory_notes(&self.files_dir));
-        let mut warnings = [wanted.warnings, wanted.notes].concat();
         let deliveries = &*self.catalogs.delivery_streams;
         if !wanted.others.delivery_streams.is_empty()
             && !wait_until_serving(deliveries, &self.sources, &self.keys).await
@@ -125,6 +133,24 @@ impl Applier {
             tokio::time::sleep(START_POLL_PAUSE).await;
         }
     }
+}
+
+/// The absolute path of --files-dir. Clients can read and write all files in it, so it must have none of the server.
+pub(super) fn files_dir(args: &StandaloneArgs) -> anyhow::Result<PathBuf> {
+    let files_dir = args.files_dir.clone().unwrap_or_else(|| args.data_dir.join("files"));
+    let own = [&args.credentials_file, &args.encryption_key_file, &args.tls_key];
+    // A directory that does not exist yet has no files.
+    if let Ok(real) = files_dir.canonicalize() {
+        for path in own.into_iter().flatten().chain([&args.data_dir]) {
+            ensure!(
+                !path.canonicalize().is_ok_and(|path| path.starts_with(&real)),
+                "--files-dir {} contains {}, which clients could then read; choose a directory of its own",
+                files_dir.display(),
+                path.display()
+            );
+        }
+    }
+    Ok(std::path::absolute(files_dir)?)
 }
 
 fn is_within(files_dir: &Path, path: &Path) -> bool {

@@ -186,13 +186,15 @@ pub(super) fn check_master_keys(streams: &[ValidStream], keys: &MasterKeys) -> a
     bail!("nothing was applied:\n  {}", missing.join("\n  "))
 }
 
-/// Creates missing streams and updates changed ones. Returns a log line for each.
+/// Creates missing streams and updates changed ones. Adds a line for people about each, and a warning if some do
+/// not become ACTIVE.
 pub(super) async fn apply(
     catalog: &dyn Catalog,
     streams: &[ValidStream],
     keys: &MasterKeys,
-) -> anyhow::Result<Vec<String>> {
-    let mut lines = Vec::new();
+    lines: &mut Vec<String>,
+    warnings: &mut Vec<String>,
+) -> anyhow::Result<()> {
     for wanted in streams {
         let done = loop {
             match apply_one(catalog, wanted, keys).await {
@@ -210,9 +212,9 @@ pub(super) async fn apply(
         while !streams.iter().all(is_active) && changes.changed().await.is_ok() {}
     };
     if tokio::time::timeout(SETTLE_WAIT_MAX, settled).await.is_err() {
-        lines.push("some streams are not ACTIVE yet".to_owned());
+        warnings.push("some streams are not ACTIVE yet".to_owned());
     }
-    Ok(lines)
+    Ok(())
 }
 
 #[derive(Debug, thiserror::Error)]

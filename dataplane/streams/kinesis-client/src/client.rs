@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::error::CallError;
-use crate::retry::Retries;
+use crate::retry::{RETRY_MAX, Retries};
 use crate::settings::{ClientArgs, DEFAULT_REGION, LOCAL_ENDPOINT, Service, Settings};
 use crate::tls;
 
@@ -31,7 +31,6 @@ const RESPONSE_MAX: Duration = Duration::from_secs(90);
 const RESPONSE_BYTES_MAX: usize = 64 << 20;
 /// The time for retries until the first response. It lets a server start, and reports a wrong address soon.
 const FIRST_CONTACT_MAX: Duration = Duration::from_secs(3);
-const RETRY_MAX: Duration = Duration::from_secs(30);
 const CREATE_MAX: Duration = Duration::from_secs(120);
 
 /// Calls the operations of one service. Clones share their connections.
@@ -123,7 +122,12 @@ impl Client {
             match self.call_once(operation, request.to_string().into()).await {
                 Ok(response) => return Ok(response),
                 Err(error) => {
-                    tokio::time::sleep(retries.pause(error, self.retry_time(RETRY_MAX))?).await
+                    tokio::time::sleep(retries.pause(
+                        operation,
+                        error,
+                        self.retry_time(RETRY_MAX),
+                    )?)
+                    .await
                 }
             }
         }

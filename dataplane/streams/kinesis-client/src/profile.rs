@@ -1,7 +1,7 @@
 //! Reads a profile from AWS's configuration file and credentials file.
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
+use std::io::ErrorKind::{NotADirectory, NotFound, PermissionDenied};
 use std::path::Path;
 
 use anyhow::{Context, bail};
@@ -49,10 +49,12 @@ impl Profile {
     }
 }
 
-/// A missing file has no sections.
+/// A file has no sections if it is missing or belongs to another user, as in many containers.
 fn read_sections(file: &Path) -> anyhow::Result<BTreeMap<String, Section>> {
     let content = match std::fs::read(file) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+        Err(error) if matches!(error.kind(), NotFound | NotADirectory | PermissionDenied) => {
+            Vec::new()
+        }
         content => content.with_context(|| format!("read {}", file.display()))?,
     };
     let text = String::from_utf8_lossy(&content);

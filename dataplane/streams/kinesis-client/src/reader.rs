@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use crate::client::Client;
 use crate::error::CallError;
-use crate::retry::Retries;
+use crate::retry::{RETRY_MAX, Retries};
 
 /// The pause between two reads at the end of a shard, within AWS's limit of five a second.
 const POLL_PAUSE: Duration = Duration::from_millis(250);
@@ -54,6 +54,8 @@ pub struct StreamReader {
     /// Set when a shard has ended, with the ids of its children.
     pending_listing: Option<Vec<String>>,
     listing_retries: Retries,
+    retry_time: Duration,
+    first_read: Option<UnixMillis>,
 }
 
 /// The position in one shard.
@@ -66,6 +68,8 @@ struct Cursor {
     iterator: Option<String>,
     due: Instant,
     has_caught_up: bool,
+    /// True after a read in the current call of [`StreamReader::read_each_shard`].
+    was_read: bool,
     retries: Retries,
 }
 
@@ -121,6 +125,8 @@ impl StreamReader {
             start_of_children: if start == Start::Now { Start::Oldest } else { start },
             pending_listing: None,
             listing_retries: Retries::default(),
+            retry_time: RETRY_MAX,
+            first_read: None,
         };
         reader.list_shards(start == Start::Now).await?;
         if start == Start::Now {
@@ -132,22 +138,38 @@ impl StreamReader {
         Ok(reader)
     }
 
-    /// True once each shard has been read up to its newest record.
-    pub fn has_caught_up(&mut self) -> bool {
-        self.pending_listing.is_none()
-            && readable(&mut self.cursors).iter().all(|cursor| cursor.has_caught_up)
+    /// Retries temporary errors without limit, instead of for half a minute.
+    #[must_use]
+    pub fn retrying_forever(self) -> StreamReader {
+        StreamReader { retry_time: Duration::MAX, ..self }
     }
 
-    /// True if [`StreamReader::read`] has a shard to read whose pause ended before `time`.
-    pub fn is_due(&mut self, time: Instant) -> bool {
-        readable(&mut self.cursors).iter().any(|cursor| cursor.due < time)
+    /// True once the reader has returned all records that were written before its first read.
+    #[must_use]
+    pub fn has_caught_up(&self) -> bool {
+        self.pending_listing.is_none() && self.cursors.iter().all(|cursor| cursor.has_caught_up)
     }
 
-    /// Waits until shards are due, and reads some of them once. The result can be empty. Temporary errors are retried
-    /// without limit, and do not stop the other shards.
+    /// Reads until each shard whose parents have ended was read at least once.
     ///
     /// # Errors
-    /// A permanent error, such as the deletion of the stream.
+    /// As [`StreamReader::read`].
+    pub async fn read_each_shard(&mut self) -> Result<Vec<Record>, CallError> {
+        self.cursors.iter_mut().for_each(|cursor| cursor.was_read = false);
+        let mut records = Vec::new();
+        while self.pending_listing.is_some()
+            || readable(&mut self.cursors).iter().any(|it| !it.was_read)
+        {
+            records.extend(self.read().await?);
+        }
+        Ok(records)
+    }
+
+    /// Waits until shards are due, and reads some of them once. The result can be empty. A temporary error of one shard
+    /// does not stop the others.
+    ///
+    /// # Errors
+    /// The error is permanent, as after the deletion of the stream, or the time for retries is over.
     pub async fn read(&mut self) -> Result<Vec<Record>, CallError> {
         let mut cursors = readable(&mut self.cursors);
         cursors.sort_by_key(|cursor| cursor.due);
@@ -155,8 +177,11 @@ impl StreamReader {
         tokio::time::sleep_until(first.unwrap_or_else(|| Instant::now() + POLL_PAUSE)).await;
         let now = Instant::now();
         let due = cursors.into_iter().take(READS_MAX).take_while(|cursor| cursor.due <= now);
-        let (client, stream) = (&self.client, &self.stream);
-        let reads = due.map(async |cursor| (cursor.read(client, stream).await, cursor.id.clone()));
+        let first_read = *self.first_read.get_or_insert_with(|| SystemClock.now());
+        let (client, stream, retry_time) = (&self.client, &self.stream, self.retry_time);
+        let reads = due.map(async |cursor| {
+            (cursor.read(client, stream, first_read, retry_time).await, cursor.id.clone())
+        });
         let mut records = Vec::new();
         for (reply, shard) in join_all(reads).await {
             let Some(reply) = reply? else { continue };
@@ -177,7 +202,7 @@ impl StreamReader {
             }
             // A permanent error waits until the caller has the records.
             if let (Err(error), true) = (listed, records.is_empty()) {
-                self.listing_retries.pause(error, Duration::MAX)?;
+                self.listing_retries.pause("ListShards", error, retry_time)?;
             }
         }
         Ok(records)
@@ -220,6 +245,7 @@ impl Cursor {
             iterator: None,
             due: Instant::now(),
             has_caught_up: false,
+            was_read: false,
             retries: Retries::default(),
         }
     }
@@ -260,6 +286,8 @@ impl Cursor {
         &mut self,
         client: &Client,
         stream: &str,
+        first_read: UnixMillis,
+        retry_time: Duration,
     ) -> Result<Option<RecordsReply>, CallError> {
         let reply = match self.get_records(client, stream).await {
             Ok(reply) => reply,
@@ -268,7 +296,8 @@ impl Cursor {
                 return Ok(None);
             }
             Err(error) => {
-                self.due = Instant::now() + self.retries.pause(error, Duration::MAX)?;
+                let call = format!("GetRecords from {} of {stream}", self.id);
+                self.due = Instant::now() + self.retries.pause(&call, error, retry_time)?;
                 return Ok(None);
             }
         };
@@ -277,8 +306,11 @@ impl Cursor {
         if let Some(record) = reply.records.last() {
             self.last = Some(record.sequence_number.clone());
         }
-        let is_at_end = reply.millis_behind_latest == 0;
+        // A lag of 0 alone is not enough: AWS rounds it, and may report the end of a shard only in the next response.
+        let is_at_end = reply.millis_behind_latest == 0
+            && reply.records.last().is_none_or(|record| first_read < record.arrival);
         self.has_caught_up |= is_at_end;
+        self.was_read = true;
         let pause = if is_at_end || reply.records.is_empty() { POLL_PAUSE } else { Duration::ZERO };
         self.due = Instant::now() + pause;
         Ok(Some(reply))

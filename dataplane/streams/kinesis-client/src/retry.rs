@@ -8,6 +8,8 @@ use crate::error::CallError;
 
 pub(crate) const PAUSE_FIRST: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// The usual time for the retries of a call.
+pub(crate) const RETRY_MAX: Duration = Duration::from_secs(30);
 /// Failures that last longer are reported.
 const QUIET_MAX: Duration = Duration::from_secs(4);
 
@@ -22,6 +24,7 @@ impl Retries {
     /// Returns the pause before the next attempt; or the error, if it is permanent or has lasted for `time_max`.
     pub(crate) fn pause(
         &mut self,
+        call: &str,
         error: CallError,
         time_max: Duration,
     ) -> Result<Duration, CallError> {
@@ -30,7 +33,7 @@ impl Retries {
             return Err(error);
         }
         if QUIET_MAX < failing_for && !self.is_reported {
-            tracing::warn!("call failed, retrying: {error}");
+            tracing::warn!("{call} failed, retrying: {error}");
             self.is_reported = true;
         }
         // A pause as long as all earlier ones doubles the time.

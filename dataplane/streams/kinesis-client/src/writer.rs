@@ -54,6 +54,8 @@ pub struct StreamWriter {
     retry_time: Duration,
     written: u64,
     repeated: u64,
+    /// The highest number of a record that is or may be stored.
+    last_sent: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -82,6 +84,7 @@ impl StreamWriter {
             retry_time,
             written: 0,
             repeated: 0,
+            last_sent: None,
         }
     }
 
@@ -100,6 +103,12 @@ impl StreamWriter {
     #[must_use]
     pub fn first_unwritten(&self) -> Option<u64> {
         self.queue.first().map(|queued| queued.record.number)
+    }
+
+    /// The number of the last record that is or may be stored, unless it is before the first unwritten one.
+    #[must_use]
+    pub fn last_sent_ahead(&self) -> Option<u64> {
+        self.last_sent.filter(|last| self.first_unwritten().is_some_and(|first| first <= *last))
     }
 
     /// The count of acknowledged records.
@@ -131,6 +140,10 @@ impl StreamWriter {
     /// The error is permanent, or the time for retries is over.
     pub async fn send_batch(&mut self) -> Result<(), CallError> {
         let batch = select_batch(&self.queue, self.client.is_leat());
+        let last = batch.last().map(|at| self.queue[*at].record.number);
+        let sent_before = self.last_sent;
+        // Before the call, because the caller can drop this future.
+        self.last_sent = sent_before.max(last);
         let reply = self.client.call_once("PutRecords", self.encode(&batch).into()).await;
         let written_before = self.written;
         let error = match reply {
@@ -140,10 +153,12 @@ impl StreamWriter {
             Ok(_) => {
                 Some(CallError::Invalid("PutRecords returned too few or too many results".into()))
             }
+            Err(error) if error.is_outcome_unknown() => {
+                batch.iter().for_each(|at| self.queue[*at].may_be_stored = true);
+                Some(error)
+            }
             Err(error) => {
-                batch
-                    .iter()
-                    .for_each(|at| self.queue[*at].may_be_stored |= error.is_outcome_unknown());
+                self.last_sent = sent_before;
                 Some(error)
             }
         };
@@ -154,7 +169,10 @@ impl StreamWriter {
         let pause = match error {
             None => return Ok(()),
             Some(_) if has_progressed => PAUSE_FIRST,
-            Some(error) => self.retries.pause(error, self.client.retry_time(self.retry_time))?,
+            Some(error) => {
+                let call = format!("PutRecords to {}", self.stream);
+                self.retries.pause(&call, error, self.client.retry_time(self.retry_time))?
+            }
         };
         tokio::time::sleep(pause).await;
         Ok(())

@@ -269,7 +269,7 @@ impl Connection {
                     format!("{} records failed", numbers.len())
                 }
                 Err(error) if error.is("InvalidSignatureException") => {
-                    bail!("{error} A server that verifies signatures refuses --unsigned-body.")
+                    bail!("{error} Check the secret, and leave out --unsigned-body.")
                 }
                 Err(error @ CallError::Refused { .. }) => error.to_string(),
                 Err(error) => return Err(error.into()),

@@ -109,7 +109,7 @@ fn an_error_names_its_line_and_the_records_before_it_are_written() {
     );
     let lines = format!("before\n{}\nafter\n", "x".repeat(2 << 20));
     let too_large = run(&leat, "put a --create", &lines).unwrap_err();
-    assert!(too_large.contains("line 2 was not acknowledged"), "{too_large}");
+    assert!(too_large.contains("add --from-line 2"), "{too_large}");
     run(&leat, "put a --from-line 3", &lines).unwrap();
     assert_eq!(run(&leat, "tail a --no-follow", "").unwrap(), "{\"id\": 1}\nbefore\nafter\n");
 }
