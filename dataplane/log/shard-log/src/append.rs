@@ -13,12 +13,12 @@ use crate::Options;
 use crate::batch::Batch;
 use crate::error::LogAppendError;
 use crate::format::{
-    BATCH_BYTES_MAX, BatchHeader, BatchKind, HARD_STATE_BYTES_MAX, IMAGE_BYTES_MAX, LogId, Payload,
-    encode_in_place,
+    BATCH_BYTES_MAX, BatchHeader, BatchKind, IMAGE_BYTES_MAX, LogId, Payload, encode_in_place,
 };
 use crate::prepare::{PendingRemoval, Preparer, is_small};
 use crate::segment::{End, Segment};
 use crate::state::{Shared, State};
+use crate::terms::HARD_STATE_BYTES_MAX;
 use crate::witness::Witness;
 
 /// The zeros that are written at once when small batches follow large ones.
@@ -40,6 +40,8 @@ pub struct Writer<S: Storage> {
     pub(crate) image: Vec<u8>,
     /// The image index in the active segment's head. Segments up to this index can be trimmed.
     pub(crate) head_image_index: u64,
+    /// Trimming keeps the entries after this index.
+    pub(crate) trim_limit: u64,
     /// True when the last batch is a durable mark that was synced.
     pub(crate) marked: bool,
     /// The bytes after the last batch in which batches of an incomplete write may begin. They are cleared before the
@@ -151,7 +153,7 @@ impl<S: Storage> Writer<S> {
     /// As [`append`](Self::append).
     ///
     /// # Panics
-    /// The hard state is longer than [`HARD_STATE_BYTES_MAX`].
+    /// The hard state is longer than 2,047 bytes.
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
@@ -237,6 +239,11 @@ impl<S: Storage> Writer<S> {
         self.image_index = index;
     }
 
+    /// Keeps trimming from removing entries after `index`. Without a limit, it can remove all that the image includes.
+    pub fn set_trim_limit(&mut self, index: u64) {
+        self.trim_limit = index;
+    }
+
     pub fn set_tail_bytes_max(&mut self, bytes_max: usize) {
         self.options.tail_bytes_max = bytes_max;
         self.state().tail.set_bytes_max(bytes_max);
@@ -256,6 +263,15 @@ impl<S: Storage> Writer<S> {
     #[must_use]
     pub fn durable_index(&self) -> u64 {
         self.state().durable.index
+    }
+
+    #[must_use]
+    pub fn written_index(&self) -> u64 {
+        self.state().written().index
+    }
+
+    pub(crate) fn is_replica(&self) -> bool {
+        !self.hard_state.is_empty()
     }
 
     /// Writes a durable mark and closes the files.
@@ -282,22 +298,39 @@ impl<S: Storage> Writer<S> {
     /// Writes the witness if the log has changed. A failure does not stop the log, because an older witness only
     /// detects less, and trimming must work on a full disk.
     pub(crate) async fn update_witness(&mut self) {
-        let witness = {
-            let state = self.state();
-            let first = state.segments.front().expect("a log has at least one segment");
-            Witness::new(self.shared.log_id, first, state.active(), &state.durable)
-        };
-        if self.witness == Some(witness) {
-            return;
-        }
-        match witness.write(&self.shared.storage, &self.shared.directory).await {
-            Ok(()) => self.witness = Some(witness),
-            Err(error) => tracing::warn!(
+        if let Err(error) = self.write_witness(self.current_witness()).await {
+            tracing::warn!(
                 directory = %self.shared.directory.display(),
                 %error,
                 "updating the witness of a shard's log failed, retrying with the next segment or durable mark"
-            ),
+            );
         }
+    }
+
+    /// Writes a witness that allows the log to begin at `start`, before a replica removes its earlier records. Recovery
+    /// would refuse the replica if they were gone without it. On a full disk, the witness is removed instead.
+    pub(crate) async fn announce_start(&mut self, segment: u64, start: Offset) -> io::Result<()> {
+        match self.write_witness(self.current_witness().starting_at(segment, start)).await {
+            Err(error) if is_full(&error) => {
+                Witness::remove(&self.shared.storage, &self.shared.directory).await
+            }
+            written => written,
+        }
+    }
+
+    fn current_witness(&self) -> Witness {
+        let state = self.state();
+        Witness::new(self.shared.log_id, state.oldest(), state.active(), &state.durable)
+    }
+
+    async fn write_witness(&mut self, witness: Witness) -> io::Result<()> {
+        if self.witness != Some(witness) {
+            // After a failure, the file has the old content or the new one.
+            self.witness = None;
+            witness.write(&self.shared.storage, &self.shared.directory).await?;
+            self.witness = Some(witness);
+        }
+        Ok(())
     }
 
     pub(crate) fn state(&self) -> RefMut<'_, State<S::File>> {
@@ -334,7 +367,8 @@ impl<S: Storage> Writer<S> {
         Ok(header)
     }
 
-    /// Removes as many batches from the front as fit into one segment, at least one, and writes them durably.
+    /// Removes as many batches of one term from the front as fit into one segment, at least one, and writes them
+    /// durably.
     async fn write_durable(
         &mut self,
         batches: &mut Vec<(NewBatch, Payload)>,
@@ -344,8 +378,8 @@ impl<S: Storage> Writer<S> {
         self.make_room(batches[0].1.buffer.len()).await?;
         let free_bytes = self.state().active().free_bytes();
         let (mut count, mut bytes, mut last_start) = (0, 0, 0);
-        for (_, payload) in batches.iter().take(BUFFERS_MAX) {
-            if free_bytes < (bytes + payload.buffer.len()) as u64 {
+        for (new, payload) in batches.iter().take(BUFFERS_MAX) {
+            if free_bytes < (bytes + payload.buffer.len()) as u64 || new.term != batches[0].0.term {
                 break;
             }
             (count, bytes, last_start) = (count + 1, bytes + payload.buffer.len(), bytes);
@@ -366,11 +400,15 @@ impl<S: Storage> Writer<S> {
         Ok(headers)
     }
 
-    /// Starts a new segment if the active one has no room for a batch of this size.
+    /// Starts a new segment if the active one has no room for a batch of this size, or for a further term.
     async fn make_room(&mut self, bytes: usize) -> Result<(), LogAppendError> {
         self.check_fence()?;
         assert!(bytes <= BATCH_BYTES_MAX, "the group commit keeps batches under the limit");
-        if self.state().active().free_bytes() < bytes as u64 {
+        let is_full = {
+            let state = self.state();
+            state.active().free_bytes() < bytes as u64 || state.active().terms.is_full()
+        };
+        if is_full {
             self.roll(bytes).await?;
         }
         Ok(())

@@ -37,6 +37,9 @@ pub enum OpenError {
         witnessed_end: Offset,
         witness: PathBuf,
     },
+    /// A replica without its oldest records would hide them from readers when it becomes the leader.
+    #[error("{}: the oldest segment of a replica is missing; restore this file", path.display())]
+    StartLost { path: PathBuf },
     /// An I/O error. Recovery may be incomplete, and continues when the log is opened again.
     #[error("{action} in {}", directory.display())]
     Io { action: &'static str, directory: PathBuf, source: io::Error },

@@ -35,6 +35,7 @@
 
 use std::iter;
 
+use bytes::Bytes;
 use model::{Offset, UnixMillis};
 use storage::{AlignedBuffer, BLOCK_BYTES};
 
@@ -43,8 +44,8 @@ use crate::index::IndexEntry;
 pub const HEADER_BYTES: usize = 80;
 /// The longest batch, including its header: enough for an AWS request of 10 MiB with all metadata.
 pub const BATCH_BYTES_MAX: usize = 16 << 20;
-/// The longest hard state in a segment head.
-pub const HARD_STATE_BYTES_MAX: usize = 4 << 10;
+/// The longest field for the hard state in a segment head.
+pub(crate) const HARD_STATE_FIELD_BYTES_MAX: usize = 4 << 10;
 /// The longest state-machine image in a segment head.
 pub const IMAGE_BYTES_MAX: usize = 256 << 10;
 /// The bytes before a record's partition key and data.
@@ -175,6 +176,11 @@ impl Payload {
         let length = parts.iter().map(|part| part.len()).sum();
         Payload { buffer: AlignedBuffer::concat(&parts), length }
     }
+
+    #[must_use]
+    pub fn into_bytes(self) -> Bytes {
+        Bytes::from_owner(self.buffer).slice(HEADER_BYTES..self.length)
+    }
 }
 
 /// Encodes a batch with the payload `parts`, including the padding. Returns it with its header, which has the
@@ -263,11 +269,11 @@ pub(crate) fn is_unknown_batch(bytes: &[u8], log_id: LogId, segment: u64) -> boo
 /// final state of the previous segment, so that opening a log does not have to scan sealed segments.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SegmentHead {
-    /// The previous segment; `None` in the first segment of a log.
+    /// The previous segment; `None` in the first segment of a log, and after a reset.
     pub previous: Option<PreviousSegment>,
-    /// The latest hard state; empty when there is none.
+    /// The latest hard state and the terms of the previous segment, as `terms.rs` specifies.
     pub hard_state: Vec<u8>,
-    /// The index of the last entry whose commands `image` includes.
+    /// The index of the last entry whose commands `image` includes. After a reset, the log may not have it yet.
     pub image_index: u64,
     /// The image of the state machine; empty when there is none.
     pub image: Vec<u8>,
@@ -318,7 +324,7 @@ impl SegmentHead {
             1 => Some(fields.previous_segment()?),
             _ => return None,
         };
-        let hard_state = fields.bytes_up_to(HARD_STATE_BYTES_MAX)?.to_vec();
+        let hard_state = fields.bytes_up_to(HARD_STATE_FIELD_BYTES_MAX)?.to_vec();
         let image_index = fields.u64()?;
         let image = fields.bytes_up_to(IMAGE_BYTES_MAX)?.to_vec();
         fields.bytes.is_empty().then_some(SegmentHead { previous, hard_state, image_index, image })

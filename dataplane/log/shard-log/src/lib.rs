@@ -14,6 +14,8 @@
 //!   remove, and when it must refuse the log. A *witness* file reveals the loss of the oldest or newest records.
 //! - One [`Writer`] and any number of [`Reader`]s share the log on one thread. A reader at the end of the log
 //!   gets the written bytes from memory.
+//! - A log with a hard state is a *replica*. Its entries are also read by index, its end can be truncated, and it can
+//!   be reset to continue at the *base* of another replica: the position before that log's first entry.
 //! - After a failed write or sync the writer is *fenced*: the end of the log is unknown until the log has
 //!   been dropped and opened again. A write that fails because the disk is full does not fence it.
 //!
@@ -27,6 +29,7 @@ mod cursor;
 mod error;
 pub mod format;
 mod index;
+mod position;
 mod prepare;
 mod read;
 mod record_buffer;
@@ -36,6 +39,7 @@ mod scan;
 mod segment;
 mod state;
 mod tail;
+mod terms;
 mod trim;
 mod witness;
 
@@ -43,9 +47,10 @@ pub use append::{AppendedEntry, Entry, EntryKind, Writer};
 pub use batch::{Batch, Record, Records};
 pub use error::{Corruption, LogAppendError, OpenError, ReadError, TrimError};
 pub use format::{LogId, Payload};
+pub use position::Position;
 pub use read::{ReadRequest, Reader};
 pub use record_buffer::RecordBuffer;
-pub use recover::{Command, Cut, OpenMode, Opened, Recovered, open};
+pub use recover::{Command, Cut, FirstHead, OpenMode, Opened, Recovered, open, open_with};
 pub use scan::{READ_AHEAD_BYTES_MAX, ReadAhead};
 pub use trim::TruncateError;
 pub use witness::LostRecords;

@@ -10,6 +10,7 @@ use storage::Storage;
 use crate::batch::Batch;
 use crate::cursor::Cursor;
 use crate::error::ReadError;
+use crate::position::Position;
 use crate::scan::{CHUNK_BYTES_MAX, ReadAhead, SegmentScan};
 use crate::state::Shared;
 
@@ -56,6 +57,22 @@ impl<S: Storage> Reader<S> {
     #[must_use]
     pub fn start_offset(&self) -> Offset {
         self.shared.state.borrow().start_offset()
+    }
+
+    /// The position before the oldest entry.
+    #[must_use]
+    pub fn base(&self) -> Position {
+        self.shared.state.borrow().oldest().start.position()
+    }
+
+    /// Returns the term of an entry of the log, or of its base.
+    #[must_use]
+    pub fn term(&self, index: u64) -> Option<u64> {
+        let state = self.shared.state.borrow();
+        match state.segment_of_entry(index) {
+            Some(segment) => Some(segment.terms.of(index, segment.start.term)),
+            None => (state.oldest().start.index == index).then(|| state.oldest().start.term),
+        }
     }
 
     /// The offset of the next record.
@@ -151,6 +168,42 @@ impl<S: Storage> Reader<S> {
             }
         }
         Ok(partial.batches)
+    }
+
+    /// Returns entries from `index` on, commands included. It stops at the end of a segment, and after the entry with
+    /// which they take at least `bytes_max`. The result is empty if the log does not have the entry.
+    ///
+    /// # Errors
+    /// See [`ReadError`].
+    ///
+    /// # Cancel safety
+    /// Dropping the future changes nothing.
+    pub async fn entries(&self, index: u64, bytes_max: usize) -> Result<Vec<Batch>, ReadError> {
+        let (mut entries, mut bytes) = (Vec::new(), 0);
+        let mut fill = |batch: &Batch| {
+            bytes += batch.header().padded_bytes();
+            entries.push(batch.clone());
+            bytes_max <= bytes
+        };
+        let point = {
+            let state = self.shared.state.borrow();
+            if let Some(mut tail) = state.tail.starting_at_entry(index) {
+                tail.any(fill);
+                return Ok(entries);
+            }
+            let Some(segment) = state.segment_of_entry(index) else { return Ok(entries) };
+            let position = segment.index.before_index(index).map_or(0, |entry| entry.position);
+            ResumePoint { offset: segment.start.offset, segment: segment.number, position }
+        };
+        let Some(mut scan) = self.scan_segment(point, bytes_max).await? else {
+            return Ok(entries);
+        };
+        while let Some((batch, _)) = scan.next().await? {
+            if batch.header().kind.is_entry() && index <= batch.header().index && fill(&batch) {
+                break;
+            }
+        }
+        Ok(entries)
     }
 
     /// Returns the offset of the first record with a timestamp of `timestamp` or later. If there is none,

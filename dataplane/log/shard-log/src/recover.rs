@@ -7,7 +7,8 @@
 //! damage. The active segment is scanned up to the first position `p` that has no valid next batch. All data
 //! from `p` on is removed as a torn tail, unless a later batch proves that the log was durable beyond `p`. In
 //! this case acknowledged data is missing, and the log is refused. The same applies if the log ends before its
-//! witness, or if a header has an unknown format. Recovery changes no file of a log that it refuses.
+//! witness, if a header has an unknown format, or if a replica lacks its oldest segment.
+//! Recovery changes no file of a log that it refuses.
 //!
 //! The writer clears the first block of the torn tail before it writes. Otherwise a later write to the same position
 //! that is torn too, and has similar content (such as a client's retry), could complete the old batch. Recovery
@@ -22,7 +23,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use bytes::Bytes;
+use planted::{Bug, is_planted};
 use storage::{BLOCK_BYTES, Extents, LogFile, Storage};
 
 use crate::Options;
@@ -35,15 +36,19 @@ use crate::format::{
     encode_batch, is_unknown_batch, is_unknown_head,
 };
 use crate::index::SparseIndex;
+use crate::position::Position;
 use crate::prepare::{NewSegment, PendingRemoval, Preparer};
 use crate::read::Reader;
 use crate::segment::{self, End, Segment};
 use crate::state::{Shared, State};
 use crate::tail::Tail;
-use crate::witness::{LostRecords, Witness};
+use crate::terms::Terms;
+use crate::witness::Witness;
 use classify::{Classification, FoundSegment, Head, classify};
+pub use recovered::{Command, Cut, Recovered};
 
 mod classify;
+mod recovered;
 
 /// The size of one disk read.
 const SCAN_CHUNK_BYTES: usize = 1 << 20;
@@ -67,35 +72,11 @@ pub struct Opened<S: Storage> {
     pub recovered: Recovered,
 }
 
-/// The state after recovery. The state machine's state is its image with the commands applied to it.
-#[derive(Debug, Default)]
-pub struct Recovered {
-    /// The latest hard state; empty when there is none.
+/// The content of a new log's first head. Both parts are empty for a log that is not replicated.
+#[derive(Clone, Debug, Default)]
+pub struct FirstHead {
     pub hard_state: Vec<u8>,
-    /// The state machine's image; empty when there is none.
     pub image: Vec<u8>,
-    /// The commands after the image, the oldest first.
-    pub commands: Vec<Command>,
-    pub last_term: u64,
-    pub last_index: u64,
-    /// The torn tail that was removed, if there was one.
-    pub cut: Option<Cut>,
-    /// Reported once, because the witness then describes the remaining log.
-    pub lost: Option<LostRecords>,
-}
-
-/// A command of the state machine.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Command {
-    pub index: u64,
-    pub payload: Bytes,
-}
-
-/// A torn tail: writes that had begun, but were never acknowledged.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cut {
-    pub segment: u64,
-    pub position: u64,
 }
 
 /// Opens the log in `directory`, or creates it.
@@ -111,6 +92,20 @@ pub async fn open<S: Storage>(
     mode: OpenMode,
     options: Options,
 ) -> Result<Opened<S>, OpenError> {
+    open_with(storage, directory, mode, options, FirstHead::default()).await
+}
+
+/// The same as [`open`], but a new log has a hard state and an image from the moment that it exists.
+///
+/// # Errors
+/// See [`OpenError`].
+pub async fn open_with<S: Storage>(
+    storage: S,
+    directory: &Path,
+    mode: OpenMode,
+    options: Options,
+    first_head: FirstHead,
+) -> Result<Opened<S>, OpenError> {
     let recovery = Recovery { storage, directory: directory.to_owned(), options };
     if let OpenMode::Create(_) = mode {
         recovery
@@ -123,6 +118,7 @@ pub async fn open<S: Storage>(
     let classification = classify(&found).map_err(|damage| damage.at(directory))?;
     let witness = Witness::read(&recovery.storage, directory).await;
     let witness = witness.map_err(recovery.io("reading the witness failed"))?;
+    let witness = witness.filter(|_| !is_planted(Bug::IgnoreWitness));
     if !classification.chain.is_empty() {
         return recovery.open_chain(found, classification, witness).await;
     }
@@ -135,7 +131,7 @@ pub async fn open<S: Storage>(
     if !classification.removed.is_empty() {
         recovery.remove_leftovers(&classification.removed).await?;
     }
-    recovery.create(log_id).await
+    recovery.create(log_id, first_head).await
 }
 
 struct Recovery<S> {
@@ -232,9 +228,11 @@ impl<S: Storage> Recovery<S> {
         synced.map_err(self.io("syncing the directory failed"))
     }
 
-    async fn create(self, log_id: LogId) -> Result<Opened<S>, OpenError> {
+    async fn create(self, log_id: LogId, content: FirstHead) -> Result<Opened<S>, OpenError> {
         const FIRST: u64 = 1;
-        let head = SegmentHead::default();
+        let FirstHead { hard_state, image } = content;
+        let field = Terms::default().encode_with(&hard_state);
+        let head = SegmentHead { hard_state: field, image, ..SegmentHead::default() };
         let (header, buffer) = encode_batch(&first_head(log_id, FIRST), &[&head.encode()]);
         let mut preparer = Preparer::new(self.storage.clone(), self.directory.clone());
         let size_bytes = self.options.segment_bytes_min;
@@ -244,7 +242,8 @@ impl<S: Storage> Recovery<S> {
         let (written, _) = prepared.file.write_durable_at(vec![buffer], 0).await;
         written.map_err(self.io("writing the first segment failed"))?;
         let segment = Segment::new(prepared.file, prepared.size_bytes, &header);
-        let mut opened = self.assemble(log_id, VecDeque::from([segment]), head, Scan::default());
+        let recovered = Recovered { hard_state, image: head.image, ..Recovered::default() };
+        let mut opened = self.assemble(log_id, VecDeque::from([segment]), recovered, false);
         opened.writer.update_witness().await;
         Ok(opened)
     }
@@ -256,21 +255,18 @@ impl<S: Storage> Recovery<S> {
         witness: Option<Witness>,
     ) -> Result<Opened<S>, OpenError> {
         let members = found.into_iter().filter(|segment| chain.contains(&segment.number));
-        let (mut segments, head) = link(members);
-        let active = segments.back().expect("the chain is not empty");
-        let log_id = head.0;
-        let mut scan = self.scan(log_id, active).await?;
-        if head.1.image_index < active.start.index {
-            scan.commands_before = self.commands_of(&segments, head.1.image_index).await?;
-        }
+        let (mut segments, log_id, mut recovered) = link(members);
+        self.replay_sealed(&segments, &mut recovered).await?;
         let active = segments.back_mut().expect("the chain is not empty");
-        for header in &scan.headers {
-            active.push(header);
-        }
+        let is_marked = self.scan(log_id, active, &mut recovered).await?;
         let active = segments.back().expect("the chain is not empty");
-        let recovered = Witness::new(log_id, &segments[0], active, &active.end);
+        let found = Witness::new(log_id, &segments[0], active, &active.end);
         if let Some(witness) = &witness {
-            witness.check_end(Some(&recovered), &self.directory)?;
+            witness.check_end(Some(&found), &self.directory)?;
+            recovered.lost = witness.lost_before(&found, &self.directory);
+        }
+        if let Some(lost) = recovered.lost.take_if(|_| !recovered.hard_state.is_empty()) {
+            return Err(OpenError::StartLost { path: lost.path });
         }
         if !active.size_bytes.is_multiple_of(BLOCK_BYTES as u64) {
             return Err(self.corrupt(active.number, active.size_bytes, "the file was shortened"));
@@ -278,30 +274,37 @@ impl<S: Storage> Recovery<S> {
         let file = active.file.as_ref().expect("just opened");
         file.sync().await.map_err(self.io("sync failed"))?;
         self.remove_leftovers(&removed).await?;
-        let lost = witness.and_then(|witness| witness.lost_before(&recovered, &self.directory));
-        let mut opened = self.assemble(log_id, segments, head.1, scan);
-        opened.recovered.lost = lost;
+        let mut opened = self.assemble(log_id, segments, recovered, is_marked);
         opened.writer.witness = witness;
         // An earlier end can wait for the next durable mark, which saves a write for each shard at the start.
-        if witness.is_none_or(|witness| !witness.has_same_segments(&recovered)) {
+        if witness.is_none_or(|witness| !witness.has_same_segments(&found)) {
             opened.writer.update_witness().await;
         }
         Ok(opened)
     }
 
-    /// Reads the active segment to its end. Returns an error if acknowledged data follows.
-    async fn scan(&self, log_id: LogId, active: &Segment<S::File>) -> Result<Scan, OpenError> {
+    /// Reads the active segment to its end, and returns true if its last batch is a durable mark. Returns an error if
+    /// acknowledged data follows.
+    async fn scan(
+        &self,
+        log_id: LogId,
+        active: &mut Segment<S::File>,
+        recovered: &mut Recovered,
+    ) -> Result<bool, OpenError> {
         let file = Rc::clone(active.file.as_ref().expect("just opened"));
         let mut cursor =
             Cursor::new(file, active.end_position, active.size_bytes, SCAN_CHUNK_BYTES);
-        let mut scan = Scan::default();
-        let mut end = active.end;
+        let mut is_marked = false;
         let stop = loop {
             match cursor.peek().await {
-                Ok(batch) if continues(batch.header(), log_id, active.number, &end) => {
-                    end = End::after(batch.header());
+                Ok(batch) if continues(batch.header(), log_id, active.number, &active.end) => {
                     cursor.skip(batch.header().padded_bytes());
-                    scan.push(batch);
+                    active.push(batch.header());
+                    recovered.replay(&batch);
+                    is_marked = batch.header().kind == BatchKind::DurableMark;
+                    if batch.header().kind == BatchKind::HardState {
+                        recovered.hard_state = batch.payload().to_vec();
+                    }
                 }
                 Ok(_) => break DecodeError::NotABatch,
                 Err(CursorError::Bad(error)) => break error,
@@ -310,7 +313,7 @@ impl<S: Storage> Recovery<S> {
                 }
             }
             if active.size_bytes <= cursor.position() {
-                return Ok(scan);
+                return Ok(is_marked);
             }
         };
         let position = cursor.position();
@@ -319,7 +322,7 @@ impl<S: Storage> Recovery<S> {
             return Err(self.corrupt(active.number, position, UNKNOWN_FORMAT));
         }
         if stop != DecodeError::NotABatch {
-            scan.cut = Some(Cut { segment: active.number, position });
+            recovered.cut = Some(Cut { segment: active.number, position });
         }
         let durable_at = |header: &BatchHeader| {
             header.log_id == log_id
@@ -327,7 +330,7 @@ impl<S: Storage> Recovery<S> {
                 && position < header.durable_end
         };
         let Some(evidence) = self.find(&mut cursor, active.size_bytes, durable_at).await? else {
-            return Ok(scan);
+            return Ok(is_marked);
         };
         let what =
             format!("{stop}; the batch at byte {evidence} proves that the data here was durable");
@@ -354,13 +357,13 @@ impl<S: Storage> Recovery<S> {
         Ok(None)
     }
 
-    /// Returns the commands after `index` in sealed segments: those that are not part of the head's image.
-    async fn commands_of(
+    /// Replays the entries of sealed segments that are not part of the head's image.
+    async fn replay_sealed(
         &self,
         segments: &VecDeque<Segment<S::File>>,
-        index: u64,
-    ) -> Result<Vec<Command>, OpenError> {
-        let mut commands = Vec::new();
+        recovered: &mut Recovered,
+    ) -> Result<(), OpenError> {
+        let index = recovered.image_index;
         let sealed = segments.iter().take(segments.len() - 1);
         for segment in sealed.filter(|segment| index < segment.end.index) {
             let path = segment::path(&self.directory, segment.number);
@@ -373,8 +376,7 @@ impl<S: Storage> Recovery<S> {
                 let position = cursor.position();
                 match cursor.next().await {
                     Ok(None) => break,
-                    Ok(Some(batch)) if batch.header().index <= index => {}
-                    Ok(Some(batch)) => commands.extend(Command::of(&batch)),
+                    Ok(Some(batch)) => recovered.replay(&batch),
                     Err(CursorError::Io(error)) => {
                         return Err(self.io("reading a segment failed")(error));
                     }
@@ -384,30 +386,19 @@ impl<S: Storage> Recovery<S> {
                 }
             }
         }
-        Ok(commands)
+        Ok(())
     }
 
     fn assemble(
         self,
         log_id: LogId,
         segments: VecDeque<Segment<S::File>>,
-        head: SegmentHead,
-        scan: Scan,
+        recovered: Recovered,
+        is_marked: bool,
     ) -> Opened<S> {
         let active = segments.back().expect("a log has at least one segment");
         let (end, end_position) = (active.end, active.end_position);
-        let hard_state = scan.hard_state.unwrap_or(head.hard_state);
-        let mut commands = scan.commands_before;
-        commands.extend(scan.commands);
-        let recovered = Recovered {
-            hard_state: hard_state.clone(),
-            image: head.image.clone(),
-            commands,
-            last_term: end.term,
-            last_index: end.index,
-            cut: scan.cut,
-            lost: None,
-        };
+        let recovered = Recovered { last_term: end.term, last_index: end.index, ..recovered };
         let tail = Tail::new(self.options.tail_bytes_max);
         let state = RefCell::new(State { segments, tail, durable: end });
         let preparer = Preparer::new(self.storage.clone(), self.directory.clone());
@@ -419,11 +410,12 @@ impl<S: Storage> Recovery<S> {
             preparer,
             pending_removal: PendingRemoval::default(),
             durable_position: end_position,
-            hard_state,
-            image_index: head.image_index,
-            image: head.image,
-            head_image_index: head.image_index,
-            marked: scan.marked,
+            hard_state: recovered.hard_state.clone(),
+            image_index: recovered.image_index,
+            image: recovered.image.clone(),
+            head_image_index: recovered.image_index,
+            trim_limit: u64::MAX,
+            marked: is_marked,
             unclean_bytes: if recovered.cut.is_some() { BLOCK_BYTES as u64 } else { 0 },
             // The extents are unknown after a start. At worst, small writes are slow until the next segment.
             written_until: u64::MAX,
@@ -434,47 +426,13 @@ impl<S: Storage> Recovery<S> {
     }
 }
 
-/// The batches of the active segment after its head.
-#[derive(Default)]
-struct Scan {
-    headers: Vec<BatchHeader>,
-    hard_state: Option<Vec<u8>>,
-    commands_before: Vec<Command>,
-    commands: Vec<Command>,
-    /// True when the last batch is a durable mark.
-    marked: bool,
-    cut: Option<Cut>,
-}
-
-impl Scan {
-    fn push(&mut self, batch: Batch) {
-        let kind = batch.header().kind;
-        self.marked = kind == BatchKind::DurableMark;
-        if kind == BatchKind::HardState {
-            self.hard_state = Some(batch.payload().to_vec());
-        }
-        self.commands.extend(Command::of(&batch));
-        self.headers.push(*batch.header());
-    }
-}
-
-impl Command {
-    fn of(batch: &Batch) -> Option<Command> {
-        let header = batch.header();
-        (header.kind == BatchKind::Command).then(|| Command {
-            index: header.index,
-            // Copy the payload, because a reference would keep the whole chunk in memory.
-            payload: Bytes::copy_from_slice(batch.payload()),
-        })
-    }
-}
-
 fn decode_head(number: u64, batch: &Batch) -> Option<Head> {
     let header = *batch.header();
     if header.kind != BatchKind::Head || header.segment != number {
         return None;
     }
-    Some(Head { header, payload: SegmentHead::decode(batch.payload())? })
+    let payload = SegmentHead::decode(batch.payload())?;
+    Terms::decode(&payload.hard_state).is_some().then_some(Head { header, payload })
 }
 
 fn first_head(log_id: LogId, segment: u64) -> BatchHeader {
@@ -506,22 +464,31 @@ fn continues(header: &BatchHeader, log_id: LogId, segment: u64, end: &End) -> bo
 }
 
 /// Builds the segments from the heads. The end of each sealed segment comes from the next head. Also returns the
-/// log's id, and the head of the active segment.
+/// log's id, and the state in the head of the active segment.
 fn link<F: LogFile>(
     members: impl Iterator<Item = FoundSegment<F>>,
-) -> (VecDeque<Segment<F>>, (LogId, SegmentHead)) {
+) -> (VecDeque<Segment<F>>, LogId, Recovered) {
     let mut segments: VecDeque<Segment<F>> = VecDeque::new();
-    let mut last = (LogId(0), SegmentHead::default());
+    let (mut log_id, mut recovered) = (LogId(0), Recovered::default());
     for member in members {
         let Head { header, payload } = member.head.expect("every member of the chain has a head");
+        let (terms, hard_state) = Terms::decode(&payload.hard_state).expect("the head is valid");
         let size_bytes = member.file.size_bytes();
         if let (Some(sealed), Some(previous)) = (segments.back_mut(), &payload.previous) {
             seal(sealed, previous, &header);
+            sealed.terms = terms;
         }
         segments.push_back(Segment::new(member.file, size_bytes, &header));
-        last = (header.log_id, payload);
+        log_id = header.log_id;
+        recovered = Recovered {
+            hard_state: hard_state.to_vec(),
+            image: payload.image,
+            image_index: payload.image_index,
+            applied: Position::after(&header),
+            ..Recovered::default()
+        };
     }
-    (segments, last)
+    (segments, log_id, recovered)
 }
 
 fn seal<F>(sealed: &mut Segment<F>, previous: &PreviousSegment, next: &BatchHeader) {

@@ -10,6 +10,7 @@ use crate::format::{
 };
 use crate::prepare::{NewSegment, is_small};
 use crate::segment::{End, Segment};
+use crate::terms::Terms;
 
 const START_SEGMENT: &str = "start the next segment";
 
@@ -26,29 +27,40 @@ impl<S: Storage> Writer<S> {
                 end_position: active.end_position,
                 index: active.index.entries().to_vec(),
             };
-            (previous, active.end)
+            ((previous, active.terms.clone()), active.end)
         };
-        self.start_segment(previous, end, bytes).await?;
+        self.start_segment(Some(previous), end, self.next_segment(), bytes).await?;
         self.update_witness().await;
         Ok(())
     }
 
-    /// Starts the segment after `previous`, and makes its head durable.
-    pub(crate) async fn start_segment(
+    /// Starts a segment that does not continue the active one. It is small, because the disk may be nearly full.
+    pub(crate) async fn continue_at(
         &mut self,
-        previous: PreviousSegment,
+        previous: Option<(PreviousSegment, Terms)>,
         end: End,
+    ) -> Result<(), LogAppendError> {
+        let next = NewSegment { size_bytes: self.options.segment_bytes_min, ..self.next_segment() };
+        self.start_segment(previous, end, next, 0).await
+    }
+
+    /// Starts the segment after `previous`, and makes its head durable.
+    async fn start_segment(
+        &mut self,
+        previous: Option<(PreviousSegment, Terms)>,
+        end: End,
+        next: NewSegment,
         bytes: usize,
     ) -> Result<(), LogAppendError> {
+        let (previous, terms) = previous.unzip();
         let head = SegmentHead {
-            previous: Some(previous),
-            hard_state: self.hard_state.clone(),
+            previous,
+            hard_state: terms.unwrap_or_default().encode_with(&self.hard_state),
             image_index: self.image_index,
             image: self.image.clone(),
         };
         let payload = head.encode();
         let head_bytes = padded(HEADER_BYTES + payload.len());
-        let next = self.next_segment();
         let number = next.number;
         let prepared = self
             .preparer
@@ -170,6 +182,7 @@ mod tests {
                 end: End { index: entries, ..End::default() },
                 end_position,
                 index: SparseIndex::default(),
+                terms: Terms::default(),
             };
             assert_eq!(next_extents(&segment), want, "{entries} in {end_position}");
         }

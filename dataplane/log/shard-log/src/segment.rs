@@ -7,6 +7,8 @@ use model::{Offset, UnixMillis};
 
 use crate::format::BatchHeader;
 use crate::index::{IndexEntry, SparseIndex};
+use crate::position::Position;
+use crate::terms::Terms;
 
 const FILE_SUFFIX: &str = ".segment";
 
@@ -46,6 +48,17 @@ impl End {
             checksum: header.checksum,
         }
     }
+
+    /// The end of a log that has no batch before `base`.
+    pub(crate) fn at(base: Position) -> End {
+        let Position { index, term, offset, timestamp } = base;
+        End { offset, index, term, timestamp, checksum: 0 }
+    }
+
+    pub(crate) fn position(&self) -> Position {
+        let End { offset, index, term, timestamp, .. } = *self;
+        Position { index, term, offset, timestamp }
+    }
 }
 
 /// A segment. The last segment of a log is active and grows at `end_position`; the others are sealed.
@@ -60,6 +73,7 @@ pub(crate) struct Segment<F> {
     pub(crate) end: End,
     pub(crate) end_position: u64,
     pub(crate) index: SparseIndex,
+    pub(crate) terms: Terms,
 }
 
 impl<F> Segment<F> {
@@ -73,6 +87,7 @@ impl<F> Segment<F> {
             end: End::after(head),
             end_position: head.padded_bytes() as u64,
             index: SparseIndex::default(),
+            terms: Terms::default(),
         }
     }
 
@@ -84,6 +99,9 @@ impl<F> Segment<F> {
             index: header.index,
             timestamp: header.timestamp,
         });
+        if header.term != self.end.term {
+            self.terms.begin(header.index, header.term);
+        }
         self.end_position += header.padded_bytes() as u64;
         self.end = End::after(header);
     }

@@ -41,8 +41,12 @@ impl<F> State<F> {
         self.segments.back_mut().expect("a log has at least one segment")
     }
 
+    pub(crate) fn oldest(&self) -> &Segment<F> {
+        self.segments.front().expect("a log has at least one segment")
+    }
+
     pub(crate) fn start_offset(&self) -> Offset {
-        self.segments.front().expect("a log has at least one segment").start.offset
+        self.oldest().start.offset
     }
 
     pub(crate) fn written(&self) -> End {
@@ -62,6 +66,12 @@ impl<F> State<F> {
     pub(crate) fn segment_of(&self, offset: Offset) -> &Segment<F> {
         let before_end = self.segments.partition_point(|segment| segment.end.offset <= offset);
         self.segments.get(before_end).unwrap_or_else(|| self.active())
+    }
+
+    /// Returns the segment that contains the entry `index`.
+    pub(crate) fn segment_of_entry(&self, index: u64) -> Option<&Segment<F>> {
+        let at = self.segments.partition_point(|segment| segment.end.index < index);
+        self.segments.get(at).filter(|segment| segment.start.index < index)
     }
 
     /// Returns the first segment with a batch of `timestamp` or later, if there is one.

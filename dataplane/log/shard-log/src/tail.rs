@@ -52,6 +52,12 @@ impl Tail {
         Some(self.batches.range(start..))
     }
 
+    /// Returns the entries from `index` on. `None` when the tail begins later.
+    pub(crate) fn starting_at_entry(&self, index: u64) -> Option<impl Iterator<Item = &Batch>> {
+        let skipped = index.checked_sub(self.batches.front()?.header().index)?;
+        Some(self.batches.iter().skip(usize::try_from(skipped).ok()?))
+    }
+
     fn evict(&mut self) {
         while self.bytes_max < self.bytes {
             let oldest = self.batches.pop_front().expect("bytes are those of the batches");

@@ -1,20 +1,21 @@
-//! Makes the log shorter. Retention trims its start, and replication truncates its end.
+//! Makes the log shorter. Retention trims its start, and replication truncates its end or resets it.
 //!
 //! Trimming removes whole segments, the oldest first. Each removal is durable before the next one begins, so
 //! that the log has no gap after any crash. Truncating does not overwrite data: the head of a new segment refers
 //! to an earlier end of the log, and takes effect when it is durable. The truncated segments are removed
-//! afterwards, or by recovery.
+//! afterwards, or by recovery. A reset is the same with a head that refers to no segment.
 
-use std::io;
 use std::rc::Rc;
+use std::{io, mem};
 
 use model::{Offset, UnixMillis};
 use storage::Storage;
 
-use crate::append::Writer;
+use crate::append::{Writer, fenced};
 use crate::cursor::{Cursor, CursorError};
 use crate::error::{Corruption, LogAppendError, ReadError, TrimError};
 use crate::format::PreviousSegment;
+use crate::position::Position;
 use crate::segment::{self, End};
 use crate::state::Shared;
 
@@ -28,9 +29,7 @@ impl<S: Storage> Writer<S> {
     /// # Cancel safety
     /// After the future is dropped, the log may be shorter, as after a crash. It remains valid.
     pub async fn trim_before(&mut self, horizon: UnixMillis) -> Result<Offset, TrimError> {
-        let expired = |writer: &Self| {
-            writer.state().segments.front().is_some_and(|oldest| oldest.end.timestamp < horizon)
-        };
+        let expired = |writer: &Self| writer.state().oldest().end.timestamp < horizon;
         while expired(self) && self.remove_oldest().await? {}
         Ok(self.state().start_offset())
     }
@@ -50,8 +49,8 @@ impl<S: Storage> Writer<S> {
     ) -> Result<Offset, TrimError> {
         let is_surplus = |writer: &Self| {
             let state = writer.state();
-            let oldest = state.segments.front().expect("a log has at least one segment");
-            bytes_max < state.size_bytes() && hold.is_none_or(|hold| oldest.end.offset <= hold)
+            bytes_max < state.size_bytes()
+                && hold.is_none_or(|hold| state.oldest().end.offset <= hold)
         };
         while is_surplus(self) && self.remove_oldest().await? {}
         Ok(self.state().start_offset())
@@ -63,14 +62,17 @@ impl<S: Storage> Writer<S> {
     /// As [`append`](Self::append). Reading the remaining entries may fail too.
     ///
     /// # Panics
-    /// `index` is before the start of the log, or before the index of the image. The image contains committed
-    /// entries, which must not be removed.
+    /// `index` is before the start of the log. Or it is before the index of the image, which contains committed entries,
+    /// and the log is not a replica: a replica can have an image before it has durably stored these entries.
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
     pub async fn truncate_suffix(&mut self, index: u64) -> Result<(), TruncateError> {
         self.check_fence()?;
-        assert!(self.image_index <= index, "what is in the image was committed");
+        assert!(
+            self.image_index <= index || self.is_replica(),
+            "what is in the image was committed"
+        );
         if self.state().written().index <= index {
             return Ok(());
         }
@@ -82,26 +84,66 @@ impl<S: Storage> Writer<S> {
             let kept = state.by_number(number).expect("only the writer removes segments");
             let mut sparse = kept.index.clone();
             sparse.truncate(end_position);
-            PreviousSegment { number, end_position, index: sparse.entries().to_vec() }
+            let mut terms = kept.terms.clone();
+            terms.truncate(index);
+            (PreviousSegment { number, end_position, index: sparse.entries().to_vec() }, terms)
         };
-        self.start_segment(previous, end, 0).await?;
-        let removed = self.remove_suffix(number, end_position, end).await;
-        self.update_witness().await;
-        removed.map_err(TruncateError::Remove)
+        self.continue_at(Some(previous), end).await?;
+        {
+            let mut state = self.state();
+            let kept = state.by_number(number).expect("only the writer removes segments");
+            kept.end_position = end_position;
+            kept.end = end;
+            kept.index.truncate(end_position);
+            kept.terms.truncate(index);
+            state.tail.truncate(index);
+        }
+        self.remove_after(number, end).await
+    }
+
+    /// Removes all entries, durably, and continues after `base`. The image is as of `image_index`, which is not before
+    /// the base. Opening the log ignores the commands up to this index.
+    ///
+    /// # Errors
+    /// As [`truncate_suffix`](Self::truncate_suffix).
+    ///
+    /// # Cancel safety
+    /// Dropping the future fences the log.
+    pub async fn reset(
+        &mut self,
+        base: Position,
+        image_index: u64,
+        image: Vec<u8>,
+    ) -> Result<(), TruncateError> {
+        self.check_fence()?;
+        let next = self.state().active().number + 1;
+        self.announce_start(next, base.offset).await.map_err(fenced("write the witness"))?;
+        let before = (self.image_index, mem::take(&mut self.image));
+        self.set_image(image_index, image);
+        if let Err(error) = self.continue_at(None, End::at(base)).await {
+            (self.image_index, self.image) = before;
+            return Err(error.into());
+        }
+        self.state().tail.truncate(0);
+        self.remove_after(0, End::at(base)).await
     }
 
     /// Removes the oldest segment, unless it is the only one or has commands that are not in the active head's
     /// image. If the next segment needs a file and no reader uses this one, the file is recycled.
     async fn remove_oldest(&mut self) -> Result<bool, TrimError> {
         self.finish_removal().await?;
-        let removed = {
-            let mut state = self.state();
-            let oldest = state.segments.front().expect("a log has at least one segment");
-            if state.segments.len() == 1 || self.head_image_index < oldest.end.index {
-                return Ok(false);
+        let (next, start) = {
+            let state = self.state();
+            let limit = self.head_image_index.min(self.trim_limit);
+            match state.segments.get(1) {
+                Some(next) if next.start.index <= limit => (next.number, next.start.offset),
+                _ => return Ok(false),
             }
-            state.segments.pop_front().expect("just seen")
         };
+        if self.is_replica() {
+            self.announce_start(next, start).await.map_err(failed("writing the witness failed"))?;
+        }
+        let removed = self.state().segments.pop_front().expect("just seen");
         self.pending_removal.set(Some(removed.number));
         // Recovery reports segments that disappear while the witness still names them.
         self.update_witness().await;
@@ -172,29 +214,18 @@ impl<S: Storage> Writer<S> {
         }
     }
 
-    /// Removes all data after `end` from memory and from the directory, after a head with this end was written.
-    async fn remove_suffix(
-        &mut self,
-        number: u64,
-        end_position: u64,
-        end: End,
-    ) -> Result<(), TrimError> {
+    /// Removes the segments between segment `number` and the active one, whose head has just been written with `end`.
+    async fn remove_after(&mut self, number: u64, end: End) -> Result<(), TruncateError> {
         let cut_off: Vec<u64> = {
             let mut state = self.state();
-            let kept = state.by_number(number).expect("only the writer removes segments");
-            kept.end_position = end_position;
-            kept.end = end;
-            kept.index.truncate(end_position);
-            let active = state.segments.pop_back().expect("the head was just written");
-            let first_cut = state.segments.partition_point(|segment| segment.number <= number);
-            let cut_off = state.segments.split_off(first_cut);
-            state.segments.push_back(active);
-            state.tail.truncate(end.index);
             state.durable = end;
-            cut_off.iter().map(|segment| segment.number).collect()
+            let first = state.segments.partition_point(|segment| segment.number <= number);
+            let active = state.segments.len() - 1;
+            state.segments.drain(first..active).map(|segment| segment.number).collect()
         };
+        self.update_witness().await;
         for number in cut_off {
-            self.remove_file(number).await?;
+            self.remove_file(number).await.map_err(TruncateError::Remove)?;
         }
         Ok(())
     }

@@ -75,6 +75,10 @@ impl Witness {
         }
     }
 
+    pub(crate) fn starting_at(self, first_segment: u64, first_offset: Offset) -> Witness {
+        Witness { first_segment, first_offset, ..self }
+    }
+
     /// Reads the witness of a log. Returns `None` if the file is missing or invalid.
     pub(crate) async fn read(
         storage: &impl Storage,
@@ -101,6 +105,13 @@ impl Witness {
         let file = storage.create(&path, BLOCK_BYTES as u64, Extents::Written).await?;
         file.write_durable_at(vec![self.encode()], 0).await.0?;
         storage.sync_dir(directory).await
+    }
+
+    pub(crate) async fn remove(storage: &impl Storage, directory: &Path) -> io::Result<()> {
+        match storage.remove(&path(directory)).await {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => storage.sync_dir(directory).await,
+        }
     }
 
     /// Returns an error if the log that recovery has `found` ends earlier than this witness allows.

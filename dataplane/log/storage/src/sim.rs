@@ -2,15 +2,22 @@
 //!
 //! A file has durable bytes, and writes that no successful sync has covered yet. At a crash, each 512-byte
 //! sector of these writes may reach the disk or be lost. The same applies to each change of names that no
-//! directory sync has covered. The simulation uses no clock, and no random numbers except those from the seed.
+//! directory sync has covered. The simulation uses no random numbers except those from the seed, and tokio's clock
+//! only for latency.
 
 use std::cell::{RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use crate::{AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds};
+pub use random::Random;
+
+mod random;
 
 /// The size that a disk writes atomically.
 const SECTOR_BYTES: usize = 512;
@@ -53,8 +60,11 @@ pub struct Faults {
     /// Syncs succeed without an effect, as with a faulty disk or a program that does not sync. With this fault,
     /// tests must fail.
     pub syncs_do_nothing: bool,
+    /// Each operation takes a random time up to this.
+    pub latency_max: Duration,
 }
 
+#[derive(Clone)]
 struct Disk {
     random: Random,
     faults: Faults,
@@ -63,10 +73,11 @@ struct Disk {
     space_bytes: u64,
     operations: u64,
     crash_at: Option<u64>,
+    stalled_until: Option<Instant>,
     life: u64,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Inode {
     durable: Vec<u8>,
     /// The durable bytes with all writes applied. Readers get these bytes.
@@ -76,7 +87,7 @@ struct Inode {
     names: u32,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Directory {
     durable: BTreeMap<String, usize>,
     visible: BTreeMap<String, usize>,
@@ -96,13 +107,14 @@ impl Sim {
     #[must_use]
     pub fn new(seed: u64) -> Sim {
         let disk = Disk {
-            random: Random { state: seed },
+            random: Random::new(seed),
             faults: Faults::default(),
             inodes: Vec::new(),
             directories: BTreeMap::new(),
             space_bytes: u64::MAX,
             operations: 0,
             crash_at: None,
+            stalled_until: None,
             life: 0,
         };
         Sim { disk: Rc::new(RefCell::new(disk)) }
@@ -117,6 +129,26 @@ impl Sim {
     /// Replaces the faults for later operations.
     pub fn set_faults(&self, faults: Faults) {
         self.disk.borrow_mut().faults = faults;
+    }
+
+    /// Returns another disk with the same content, like a snapshot of a volume. Changes that are not durable are
+    /// decided as after a power failure.
+    #[must_use]
+    pub fn snapshot(&self) -> Sim {
+        let mut disk = self.disk.borrow().clone();
+        disk.restart();
+        Sim { disk: Rc::new(RefCell::new(disk)) }
+    }
+
+    /// Delays all operations that begin from now on, until `duration` has passed.
+    pub fn stall(&self, duration: Duration) {
+        self.disk.borrow_mut().stalled_until = Some(Instant::now() + duration);
+    }
+
+    /// The total size of all files.
+    #[must_use]
+    pub fn used_bytes(&self) -> u64 {
+        self.disk.borrow().used_bytes()
     }
 
     /// Limits the total size of all files.
@@ -390,7 +422,11 @@ impl SimStorage {
 
 /// Starts an operation: lets other tasks run, counts the operation, and fails if the power has failed.
 async fn operation(disk: &Rc<RefCell<Disk>>, life: u64) -> io::Result<RefMut<'_, Disk>> {
-    tokio::task::yield_now().await;
+    let delay = disk.borrow_mut().delay();
+    match delay.is_zero() {
+        true => tokio::task::yield_now().await,
+        false => tokio::time::sleep(delay).await,
+    }
     let mut disk = disk.borrow_mut();
     if disk.life != life {
         return Err(io::Error::other("simulated: handle from before the crash"));
@@ -409,9 +445,18 @@ impl Disk {
         self.inodes.len() - 1
     }
 
+    fn used_bytes(&self) -> u64 {
+        self.inodes.iter().filter(|inode| 0 < inode.names).map(Inode::bytes).sum()
+    }
+
     fn has_space(&self, bytes: u64) -> bool {
-        let used: u64 = self.inodes.iter().filter(|i| 0 < i.names).map(Inode::bytes).sum();
-        used.saturating_add(bytes) <= self.space_bytes
+        self.space_bytes == u64::MAX || self.used_bytes().saturating_add(bytes) <= self.space_bytes
+    }
+
+    /// The time that an operation takes if it begins now.
+    fn delay(&mut self) -> Duration {
+        let stall = self.stalled_until.map(|until| until.saturating_duration_since(Instant::now()));
+        stall.unwrap_or_default() + self.random.duration(self.faults.latency_max)
     }
 
     fn fail_name_change(&mut self) -> io::Result<()> {
@@ -508,30 +553,5 @@ impl NameChange {
                 names.insert(target, inode);
             }
         }
-    }
-}
-
-/// SplitMix64, because it is small, and returns the same numbers on every platform and in every version.
-struct Random {
-    state: u64,
-}
-
-impl Random {
-    fn next(&mut self) -> u64 {
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.state;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
-    /// Returns a number in `[0, bound)`. The bias of the remainder is irrelevant here.
-    fn below(&mut self, bound: u64) -> u64 {
-        self.next() % bound
-    }
-
-    fn per_mille(&mut self, per_mille: u32) -> bool {
-        // Always consume a random number, so that changing one fault does not affect the others.
-        self.below(1_000) < u64::from(per_mille)
     }
 }

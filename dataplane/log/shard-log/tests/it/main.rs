@@ -8,4 +8,5 @@ mod full_disk;
 mod lost_files;
 mod model_test;
 mod read_ahead;
+mod replica;
 mod run;

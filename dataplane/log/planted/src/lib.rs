@@ -1,0 +1,69 @@
+//! Bugs that the simulator plants, to prove that it finds them. Most of them have occurred in other replicated logs.
+//!
+//! A bug exists only on the thread of a simulation, and only in builds with debug assertions. In a release build,
+//! [`is_planted`] is the constant `false`.
+
+use std::cell::Cell;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bug {
+    /// A replica acknowledges entries that are not durable.
+    AcknowledgeBeforeSync,
+    /// Recovery does not notice that the end of a log is missing.
+    IgnoreWitness,
+    /// A pod with an empty volume gets the member id that it had before.
+    ReuseMemberId,
+    /// A replica does not notice that it has lost acknowledged entries.
+    IgnoreLostEntries,
+    /// A replica starts by removing the entries that it does not know to be committed.
+    TruncateAtStart,
+    /// A replica starts by applying all commands of its log.
+    ApplyUncommitted,
+    /// An image is stored with the index of the last written entry, which it may not include.
+    ImageAtWrittenIndex,
+    /// A new leader answers before it has applied an entry of its own term.
+    AnswerTooEarly,
+    /// All confirmations of a leadership have the same context.
+    ReuseReadContext,
+    /// A leader that steps down reports its proposals as not stored.
+    RefuseWhenDeposed,
+    /// A gateway repeats a write whose outcome is unknown.
+    ResendUnknown,
+    /// A new leader does not know who holds the leases.
+    ForgetLeases,
+    /// A leader whose disk hangs stays the leader.
+    LeadWithHungDisk,
+    /// A leader that no majority answers stays the leader.
+    LeadWithoutMajority,
+    /// A closed shard accepts records.
+    AppendAfterClose,
+    /// A replica does not compare its clock with those of the others.
+    TrustOwnClock,
+    /// A replica uses the settings of its pod's catalog, even if the log has newer ones.
+    IgnoreReplicatedSettings,
+    /// A follower that is far behind continues at the end of the leader's log, instead of its start.
+    ResetToLatestEntry,
+}
+
+thread_local! {
+    static IS_SIMULATION: Cell<bool> = const { Cell::new(false) };
+    static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
+}
+
+/// Marks this thread as that of a simulation, and replaces its bug.
+pub fn begin_simulation(bug: Option<Bug>) {
+    IS_SIMULATION.set(true);
+    PLANTED.set(bug);
+}
+
+#[must_use]
+#[inline]
+pub fn is_simulation() -> bool {
+    cfg!(debug_assertions) && IS_SIMULATION.get()
+}
+
+#[must_use]
+#[inline]
+pub fn is_planted(bug: Bug) -> bool {
+    cfg!(debug_assertions) && PLANTED.get() == Some(bug)
+}
