@@ -2,7 +2,7 @@
 # The suite `fuzz` of e2e/test.sh.
 set -euo pipefail
 cd "$(dirname "$0")"
-unset RUSTC_WORKSPACE_WRAPPER
+unset RUSTC_WORKSPACE_WRAPPER RUSTFLAGS
 
 if [ -n "${LEAT_TEST_LONG:-}" ]; then
     ./run.sh 20

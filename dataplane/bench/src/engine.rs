@@ -58,6 +58,7 @@ impl Fixture {
             throughput: Throughput::Unlimited,
             retention: Retention { age, bytes_max },
             keyring: Arc::default(),
+            version: 0,
         };
         let opened = (0..count).map(|number| {
             let mode = OpenMode::Create(LogId(number as u64));

@@ -8,7 +8,8 @@ pub(crate) async fn or_abort<T>(task: impl Future<Output = T>) -> T {
     struct Guard;
     impl Drop for Guard {
         fn drop(&mut self) {
-            if thread::panicking() {
+            // The simulator reports the panic with its seed.
+            if thread::panicking() && !planted::is_simulation() {
                 std::process::abort();
             }
         }

@@ -5,8 +5,11 @@
 //!
 //! When the log fails, the actor refuses writes with the reason, and reopens the log with back-off. After an
 //! error, it never writes before the log has been reopened.
+//!
+//! While the open log is a replica, `group.rs` serves the mailbox instead.
 
 use std::collections::VecDeque;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -14,19 +17,22 @@ use std::time::Duration;
 
 use encryption::Sealer;
 use model::Offset;
-use shard_log::{LostRecords, OpenMode, Opened, Reader, Writer};
+use shard_log::{FirstHead, LostRecords, OpenMode, Opened, Reader, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use crate::error::{AppendError, OpenError, Unavailable, chain};
 use crate::handle::{ShardOptions, Write};
-use crate::leases::Leases;
-use crate::machine::{RETENTION_HOLD, StateMachine};
+use crate::leases::{Claim, Lease, Leases};
+use crate::machine::{RETENTION_HOLD, Settings, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
 use crate::reads::SharedShard;
+use crate::replication::Replication;
 use crate::throttle::Throttle;
 
+#[cfg(feature = "replication")]
+mod group;
 mod round;
 
 const MESSAGES_MAX: usize = 4_096;
@@ -46,6 +52,8 @@ pub(crate) struct LogLocation<S> {
     pub(crate) directory: PathBuf,
     /// `Create` until the log has been open once.
     pub(crate) mode: OpenMode,
+    pub(crate) creates_replica: bool,
+    pub(crate) replication: Option<Arc<Replication>>,
     pub(crate) log_options: shard_log::Options,
 }
 
@@ -53,9 +61,17 @@ pub(crate) struct Actor<S: Storage> {
     location: LogLocation<S>,
     state: Rc<SharedShard<S>>,
     mailbox: mpsc::Receiver<Write>,
-    /// `None` while the log is not open.
+    /// The options from the catalog. Those in `state` also have the newer settings of a replica's log.
+    configured: ShardOptions,
+    /// `None` while the log is not open, and while a replica has it.
     writer: Option<Writer<S>>,
+    /// A replica whose log has just been opened.
+    group: Option<Box<group::Group<S>>>,
+    /// True once the log has been open, if it is not a replica.
+    is_unreplicated: bool,
     machine: StateMachine,
+    /// The last entry that a replica's progress includes.
+    published_index: u64,
     leases: Leases,
     /// Encrypts records, if the stream is encrypted. `Err` contains the number of the data key if this key is
     /// missing.
@@ -94,12 +110,17 @@ impl<S: Storage> Actor<S> {
         mailbox: mpsc::Receiver<Write>,
     ) -> Actor<S> {
         let now = Instant::now();
+        let configured = state.options.borrow().clone();
         let mut actor = Actor {
             location,
             state,
             mailbox,
+            configured,
             writer: None,
+            group: None,
+            is_unreplicated: false,
             machine: StateMachine::default(),
+            published_index: 0,
             leases: Leases::new(now),
             sealer: Ok(None),
             failure: None,
@@ -118,6 +139,15 @@ impl<S: Storage> Actor<S> {
         let mut queue = VecDeque::new();
         let mut received = Vec::new();
         let stopped = loop {
+            if let Some(group) = self.group.take() {
+                match Box::pin(self.replicate(group, &mut queue)).await {
+                    ControlFlow::Break(reply) => break reply,
+                    ControlFlow::Continue(()) => continue,
+                }
+            }
+            if let Some(reply) = self.serve(&mut queue).await {
+                break Some(reply);
+            }
             let wake = self.next_wake();
             let state = Rc::clone(&self.state);
             tokio::select! {
@@ -126,9 +156,6 @@ impl<S: Storage> Actor<S> {
                         break None;
                     }
                     queue.extend(received.drain(..));
-                    if let Some(reply) = self.serve(&mut queue).await {
-                        break Some(reply);
-                    }
                 }
                 () = tokio::time::sleep_until(wake) => self.maintain().await,
                 () = state.read_failure.reported.notified() => self.on_read_failure().await,
@@ -152,8 +179,11 @@ impl<S: Storage> Actor<S> {
                     }
                     Write::Stop { reply } => return Some(reply),
                     Write::Claim { lease, vacant_for, reply } => {
-                        let claim = self.leases.claim(&lease, vacant_for, Instant::now());
-                        let _ = reply.send(Ok(claim));
+                        let _ = reply.send(self.claim(&lease, vacant_for));
+                    }
+                    Write::SetMembers { reply, .. } => {
+                        let single = || Unavailable::Failed("the shard is not replicated".into());
+                        let _ = reply.send(Err(self.unavailable().unwrap_or_else(single).into()));
                     }
                     Write::Release { lease } => self.leases.release(&lease, Instant::now()),
                     Write::Checkpoint { name, reply } => {
@@ -166,6 +196,14 @@ impl<S: Storage> Actor<S> {
         None
     }
 
+    fn claim(&mut self, lease: &Lease, vacant_for: Duration) -> Result<Claim, AppendError> {
+        // The leases of a replicated shard are its leader's.
+        match self.unavailable().filter(|_| !self.is_unreplicated) {
+            Some(unavailable) => Err(unavailable.into()),
+            None => Ok(self.leases.claim(lease, vacant_for, Instant::now())),
+        }
+    }
+
     fn checkpoint(&self, name: &str) -> Result<Option<Offset>, AppendError> {
         // The checkpoints are unknown while the log is not open.
         match &self.failure {
@@ -175,6 +213,20 @@ impl<S: Storage> Actor<S> {
     }
 
     fn configure(&mut self, options: ShardOptions) {
+        if let Some(settings) = self.machine.settings().filter(|it| options.version < it.version)
+            && (Settings { version: settings.version, ..options.settings() }) != settings
+        {
+            tracing::warn!(
+                directory = %self.location.directory.display(),
+                "a replica ignores the settings of its pod's catalog, because its log has a newer version of them"
+            );
+        }
+        self.configured = options;
+        self.apply_options();
+    }
+
+    fn apply_options(&mut self) {
+        let options = self.configured.with_newer(self.machine.settings());
         let before = self.state.options.replace(options.clone());
         if before.throughput != options.throughput {
             let throttle = Throttle::new(options.throughput, self.state.clock.now());
@@ -210,10 +262,42 @@ impl<S: Storage> Actor<S> {
         durable_index: Option<u64>,
         unreadable: Option<Offset>,
     ) -> Result<(), ReopenError> {
-        let LogLocation { storage, directory, mode, log_options } = &self.location;
-        let opened =
-            shard_log::open(storage.clone(), directory, *mode, log_options.clone()).await?;
-        let Opened { mut writer, reader, mut recovered } = opened;
+        let mut opened = self.recover().await?;
+        if let Some(index) = durable_index.filter(|index| *index < opened.recovered.last_index) {
+            // A reset may have taken effect although it failed.
+            opened.writer.truncate_suffix(index.max(opened.reader.base().index)).await?;
+            opened.writer.abandon().await;
+            opened = self.recover().await?;
+        }
+        let Opened { mut writer, reader, recovered } = opened;
+        if let Some(offset) = unreadable {
+            read_one(&reader, offset).await?;
+        }
+        if recovered.hard_state.is_empty() {
+            self.machine = StateMachine::recover(&recovered).map_err(ReopenError::StateMachine)?;
+            writer.set_image(writer.durable_index(), self.machine.image());
+            self.state.reader.replace(Some(reader));
+            (self.writer, self.is_unreplicated) = (Some(writer), true);
+        } else {
+            self.open_replica(Opened { writer, reader, recovered }).await?;
+        }
+        self.location.mode = OpenMode::Existing;
+        // Batches are counted from zero after each opening, so a new batch key is needed.
+        self.apply_options();
+        self.publish(self.group.is_some().then_some(Unavailable::NotLeader));
+        Ok(())
+    }
+
+    /// Opens the files of the log, and reports what has been lost.
+    async fn recover(&self) -> Result<Opened<S>, ReopenError> {
+        let LogLocation { storage, directory, mode, log_options, .. } = &self.location;
+        let first_head = match self.location.creates_replica {
+            true => self.first_head_of_replica()?,
+            false => FirstHead::default(),
+        };
+        let (storage, options) = (storage.clone(), log_options.clone());
+        let opened = shard_log::open_with(storage, directory, *mode, options, first_head).await?;
+        let recovered = &opened.recovered;
         if let Some(cut) = &recovered.cut {
             self.state.metrics.tail_cuts.inc();
             tracing::info!(
@@ -234,23 +318,7 @@ impl<S: Storage> Actor<S> {
                 offsets.end.0 - 1
             );
         }
-        if let Some(durable_index) = durable_index {
-            writer.truncate_suffix(durable_index).await?;
-            recovered.commands.retain(|command| command.index <= durable_index);
-        }
-        if let Some(offset) = unreadable {
-            read_one(&reader, offset).await?;
-        }
-        self.machine = StateMachine::recover(&recovered).map_err(ReopenError::StateMachine)?;
-        writer.set_image(writer.durable_index(), self.machine.image());
-        // Batches are counted from zero after each opening, so a new batch key is needed.
-        self.sealer = Sealer::new(&self.state.options.borrow().keyring);
-        self.state.reader.replace(Some(reader));
-        self.writer = Some(writer);
-        self.location.mode = OpenMode::Existing;
-        self.next_trim = Instant::now();
-        self.publish(None);
-        Ok(())
+        Ok(opened)
     }
 
     /// Stops using the log after a write, a sync or a read has failed.
@@ -297,7 +365,7 @@ impl<S: Storage> Actor<S> {
         match self.open_log(durable_index, unreadable).await {
             Ok(()) => {
                 self.failure = None;
-                self.publish(None);
+                self.publish(self.group.is_some().then_some(Unavailable::NotLeader));
                 self.state.metrics.reopened.inc();
                 tracing::info!(
                     directory = %self.location.directory.display(),
@@ -432,11 +500,11 @@ impl<S: Storage> Actor<S> {
         (Instant::now() < full.next_attempt).then_some(Unavailable::DiskFull)
     }
 
-    /// Publishes the progress to all handles.
+    /// Publishes the progress to all handles. A replica publishes its records and its state machine by itself.
     fn publish(&self, unavailable: Option<Unavailable>) {
         let reader = self.state.reader.borrow();
         self.state.progress.send_modify(|progress| {
-            if let (Some(reader), None) = (&*reader, &self.failure) {
+            if let (Some(reader), Some(_), None) = (&*reader, &self.writer, &self.failure) {
                 progress.commit_end = reader.durable_end();
                 progress.tip_timestamp = reader.last_timestamp();
                 progress.machine.clone_from(&self.machine);
@@ -457,6 +525,35 @@ enum ReopenError {
     Read(#[from] shard_log::ReadError),
     #[error("the shard's state was written by another version")]
     StateMachine(#[source] serde_json::Error),
+    #[error("the log is a replica, and this process does not replicate")]
+    NoReplication,
+    #[error("{0}")]
+    Replica(String),
+}
+
+#[cfg(not(feature = "replication"))]
+mod group {
+    use super::*;
+
+    pub(super) struct Group<S>(std::convert::Infallible, S);
+
+    impl<S: Storage> Actor<S> {
+        pub(super) fn first_head_of_replica(&self) -> Result<FirstHead, ReopenError> {
+            Err(ReopenError::NoReplication)
+        }
+
+        pub(super) async fn open_replica(&mut self, _: Opened<S>) -> Result<(), ReopenError> {
+            Err(ReopenError::NoReplication)
+        }
+
+        pub(super) async fn replicate(
+            &mut self,
+            group: Box<Group<S>>,
+            _: &mut VecDeque<Write>,
+        ) -> ControlFlow<Option<oneshot::Sender<()>>> {
+            match group.0 {}
+        }
+    }
 }
 
 async fn read_one<S: Storage>(

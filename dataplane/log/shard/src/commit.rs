@@ -1,14 +1,13 @@
 //! Commits entries. A committed entry is permanent, and may be acknowledged.
 //!
-//! Each shard has one replica, so an entry is committed when it is durable: when its O_DSYNC write has returned.
-//! Replication would change this file: the leader would then also wait until a majority of followers has the entries.
+//! In a shard with one replica, an entry is committed when it is durable: when its O_DSYNC write has returned.
 
 use shard_log::{AppendedEntry, Entry, LogAppendError, Writer};
 use storage::Storage;
 
 use crate::fault::acknowledges_before_sync;
 
-/// The term of all entries. A shard has only one replica, so its leader never changes.
+/// The term of all entries of a shard with one replica, whose leader never changes.
 pub(crate) const TERM: u64 = 1;
 
 /// Commits entries in order. On return, `committed` contains the position of each committed entry.

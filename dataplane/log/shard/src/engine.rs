@@ -9,7 +9,7 @@ use std::{io, thread};
 
 use futures_util::future::join_all;
 use model::Clock;
-use shard_log::OpenMode;
+use shard_log::{LogId, OpenMode};
 use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
@@ -20,7 +20,8 @@ use crate::error::Unavailable;
 use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
 use crate::read_ahead::ReadAheadSlot;
-use crate::reads::{self, ReadFailure, SharedShard};
+use crate::reads::{self, Confirmations, ReadFailure, SharedShard};
+use crate::replication::Replication;
 use crate::throttle::Throttle;
 
 /// The maximum number of messages that wait for one shard. Further senders wait.
@@ -63,15 +64,17 @@ struct LogThread {
     jobs: mpsc::Sender<Job>,
 }
 
-pub(crate) enum Job {
+enum Job {
     Open(OpenJob),
     Delete { directory: PathBuf, reply: oneshot::Sender<io::Result<()>> },
     CloseAll { reply: oneshot::Sender<()> },
 }
 
-pub(crate) struct OpenJob {
+struct OpenJob {
     directory: PathBuf,
     mode: OpenMode,
+    /// True when a new log is a replica.
+    creates_replica: bool,
     options: ShardOptions,
     reply: oneshot::Sender<ShardHandle>,
 }
@@ -92,22 +95,29 @@ impl Engine {
             );
         }
         let count = options.threads.max(1);
-        let read_bytes = options.read_bytes_max.max(READ_BYTES_MIN);
-        let read_memory = Arc::new(Semaphore::new(read_bytes / 1024));
+        let context = Context::new(options, clock, metrics, count);
         let threads = (0..count).map(|number| {
             let (jobs, incoming) = mpsc::channel(JOBS_MAX);
-            let context = Context {
-                clock: Arc::clone(clock),
-                metrics: metrics.clone(),
-                log: options.log.clone(),
-                tail_bytes_max: options.tail_bytes_max / count,
-                read_memory: Arc::clone(&read_memory),
-            };
-            start_thread(number, options.backend, context, incoming)?;
+            start_thread(number, options.backend, context.clone(), incoming)?;
             Ok(LogThread { jobs })
         });
         let threads = threads.collect::<io::Result<_>>()?;
         Ok(Engine { threads, placed: Arc::default() })
+    }
+
+    /// Runs all shards on `storage`, in the current `LocalSet`, as a simulation needs it. The backend and the number of
+    /// threads are ignored.
+    pub fn start_on_this_thread(
+        storage: impl Storage,
+        options: &EngineOptions,
+        clock: &Arc<dyn Clock>,
+        metrics: &Metrics,
+        replication: Option<Arc<Replication>>,
+    ) -> Engine {
+        let (jobs, incoming) = mpsc::channel(JOBS_MAX);
+        let context = Context { replication, ..Context::new(options, clock, metrics, 1) };
+        tokio::task::spawn_local(or_abort(serve(storage, context, incoming)));
+        Engine { threads: [LogThread { jobs }].into(), placed: Arc::default() }
     }
 
     /// Opens the shard in `directory` on one of the threads. Returns a handle even if the log cannot be opened.
@@ -124,8 +134,33 @@ impl Engine {
         mode: OpenMode,
         options: ShardOptions,
     ) -> Result<ShardHandle, Unavailable> {
+        self.open_log(directory, mode, false, options).await
+    }
+
+    /// Like [`open`](Self::open), but a new log is a replica. It chooses its member id, and waits for
+    /// [`ShardHandle::set_members`].
+    ///
+    /// # Errors
+    /// As [`open`](Self::open).
+    pub async fn join(
+        &self,
+        directory: PathBuf,
+        log: LogId,
+        options: ShardOptions,
+    ) -> Result<ShardHandle, Unavailable> {
+        self.open_log(directory, OpenMode::Create(log), true, options).await
+    }
+
+    async fn open_log(
+        &self,
+        directory: PathBuf,
+        mode: OpenMode,
+        creates_replica: bool,
+        options: ShardOptions,
+    ) -> Result<ShardHandle, Unavailable> {
         let thread = self.place(&directory);
-        self.ask(thread, |reply| Job::Open(OpenJob { directory, mode, options, reply })).await
+        let job = |reply| Job::Open(OpenJob { directory, mode, creates_replica, options, reply });
+        self.ask(thread, job).await
     }
 
     /// Stops the shard in `directory` if it runs, and deletes its log if there is one.
@@ -181,12 +216,33 @@ impl Engine {
     }
 }
 
-pub(crate) struct Context {
-    pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) metrics: Metrics,
-    pub(crate) log: shard_log::Options,
-    pub(crate) tail_bytes_max: usize,
-    pub(crate) read_memory: Arc<Semaphore>,
+#[derive(Clone)]
+struct Context {
+    clock: Arc<dyn Clock>,
+    metrics: Metrics,
+    log: shard_log::Options,
+    tail_bytes_max: usize,
+    read_memory: Arc<Semaphore>,
+    replication: Option<Arc<Replication>>,
+}
+
+impl Context {
+    fn new(
+        options: &EngineOptions,
+        clock: &Arc<dyn Clock>,
+        metrics: &Metrics,
+        threads: usize,
+    ) -> Context {
+        let read_bytes = options.read_bytes_max.max(READ_BYTES_MIN);
+        Context {
+            clock: Arc::clone(clock),
+            metrics: metrics.clone(),
+            log: options.log.clone(),
+            tail_bytes_max: options.tail_bytes_max / threads,
+            read_memory: Arc::new(Semaphore::new(read_bytes / 1024)),
+            replication: None,
+        }
+    }
 }
 
 fn start_thread(
@@ -230,8 +286,8 @@ fn pin(number: usize) {
 }
 
 /// Opens, closes and deletes the shards of one thread until the engine is dropped.
-pub(crate) async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receiver<Job>) {
-    let mut thread = Thread { storage, context, shards: HashMap::new(), tail_share: 0 };
+async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receiver<Job>) {
+    let mut thread = Thread { storage, context, shards: BTreeMap::new(), tail_share: 0 };
     let mut next = None;
     while let Some(job) = if next.is_some() { next.take() } else { jobs.recv().await } {
         // Sending a reply fails when the caller no longer waits for it.
@@ -263,7 +319,7 @@ pub(crate) async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mp
 struct Thread<S> {
     storage: S,
     context: Context,
-    shards: HashMap<PathBuf, RunningShard>,
+    shards: BTreeMap<PathBuf, RunningShard>,
     /// The memory budget for the tail of each shard.
     tail_share: usize,
 }
@@ -293,7 +349,7 @@ impl<S: Storage> Thread<S> {
         let (writes, mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
         let (reads, reads_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
         let (progress, watched) = watch::channel(Progress::default());
-        let Context { clock, metrics, log, read_memory, .. } = &self.context;
+        let Context { clock, metrics, log, read_memory, replication, .. } = &self.context;
         let state = Rc::new(SharedShard {
             reader: RefCell::default(),
             throttle: RefCell::new(Throttle::new(options.throughput, clock.now())),
@@ -302,6 +358,7 @@ impl<S: Storage> Thread<S> {
             progress,
             read_ahead: ReadAheadSlot::new(),
             read_failure: ReadFailure::default(),
+            confirmations: Confirmations::default(),
             clock: Arc::clone(clock),
             metrics: metrics.clone(),
         });
@@ -309,6 +366,8 @@ impl<S: Storage> Thread<S> {
             storage: self.storage.clone(),
             directory,
             mode,
+            creates_replica: job.creates_replica,
+            replication: replication.clone(),
             log_options: shard_log::Options { tail_bytes_max: self.tail_share, ..log.clone() },
         };
         let actor = Actor::open(location, Rc::clone(&state), mailbox).await;
@@ -329,8 +388,8 @@ impl<S: Storage> Thread<S> {
 
     async fn close_all(&mut self) {
         // The shards are stopped in parallel, because each writes and syncs a durable mark.
-        let stopping: Vec<_> = self.shards.drain().map(|(_, running)| running).collect();
-        let stopping = stopping.into_iter().map(|running| tokio::task::spawn_local(running.stop()));
+        let stopping = std::mem::take(&mut self.shards).into_values();
+        let stopping = stopping.map(|running| tokio::task::spawn_local(running.stop()));
         for stopped in stopping.collect::<Vec<_>>() {
             let _ = stopped.await;
             self.context.metrics.shards.dec();

@@ -15,6 +15,9 @@ pub enum Unavailable {
     /// The request was not sent to the shard's node, or a read got no reply.
     #[error("{0}")]
     Unreachable(Arc<str>),
+    /// This replica does not lead the shard, or no leader was found in time.
+    #[error("the shard has no leader that can be reached")]
+    NotLeader,
     /// The process is shutting down, or the shard was deleted.
     #[error("the shard is stopped")]
     Stopped,

@@ -7,12 +7,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use encryption::Keyring;
 use model::{Offset, UnixMillis};
-use shard_log::{Batch, Record, RecordBuffer};
+use planted::{Bug, is_planted};
+use shard_log::{Batch, LogId, Record, RecordBuffer};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
+use wire::Leader;
 
 use crate::error::{AppendError, CloseError, ReadError, Unavailable};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, StateMachine};
+use crate::machine::{Command, Member, Settings, StateMachine};
 
 /// The settings of a shard. They can change while the shard runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +23,35 @@ pub struct ShardOptions {
     pub retention: Retention,
     /// The keys that encrypt new records, and the keys of earlier records.
     pub keyring: Arc<Keyring>,
+    /// The version of the catalog's entry with these settings. A replica uses those of its log if they are newer.
+    pub version: u64,
+}
+
+impl ShardOptions {
+    pub(crate) fn settings(&self) -> Settings {
+        Settings {
+            version: self.version,
+            retention_seconds: self.retention.age.as_secs(),
+            retention_bytes: self.retention.bytes_max,
+            data_key: self.keyring.current,
+        }
+    }
+
+    /// Returns these options with the settings of a replica's log, if those are newer.
+    pub(crate) fn with_newer(&self, settings: Option<Settings>) -> ShardOptions {
+        let settings = settings.filter(|_| !is_planted(Bug::IgnoreReplicatedSettings));
+        let Some(settings) = settings.filter(|settings| self.version < settings.version) else {
+            return self.clone();
+        };
+        let Settings { version, retention_seconds, retention_bytes: bytes_max, data_key } =
+            settings;
+        ShardOptions {
+            throughput: self.throughput,
+            retention: Retention { age: Duration::from_secs(retention_seconds), bytes_max },
+            keyring: Arc::new(Keyring { keys: self.keyring.keys.clone(), current: data_key }),
+            version,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +83,17 @@ pub struct Progress {
     pub unavailable: Option<Unavailable>,
     /// The number of the data key that new records need, if it is not available.
     pub missing_key: Option<u32>,
+    /// See [`ShardHandle::replica`].
+    pub replica: Option<ReplicaId>,
+    /// The leader of a replicated shard, if one is known.
+    pub leader: Option<Leader>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReplicaId {
+    /// The same on all replicas of a shard.
+    pub log: LogId,
+    pub member: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -185,6 +227,10 @@ pub(crate) enum Write {
         name: String,
         reply: oneshot::Sender<Result<Option<Offset>, AppendError>>,
     },
+    SetMembers {
+        members: Vec<Member>,
+        reply: oneshot::Sender<Result<(), AppendError>>,
+    },
     Configure(ShardOptions),
     TailBytesMax(usize),
     Stop {
@@ -208,6 +254,18 @@ pub(crate) struct Committed {
 }
 
 impl ShardHandle {
+    /// Returns a handle that refuses all requests with `Stopped`.
+    #[must_use]
+    pub fn stopped() -> ShardHandle {
+        let progress = Progress { unavailable: Some(Unavailable::Stopped), ..Progress::default() };
+        ShardHandle {
+            writes: mpsc::channel(1).0,
+            reads: mpsc::channel(1).0,
+            progress: watch::channel(progress).1,
+            progress_requested: None,
+        }
+    }
+
     /// Appends records atomically. All of them are durable when this returns `Ok`.
     ///
     /// # Errors
@@ -297,6 +355,15 @@ impl ShardHandle {
         self.command(Command::Forget { consumer: consumer.to_owned() }, None).await.map(drop)
     }
 
+    /// Tells a new replica the members of its group, durably. All members must get the same list. The call can be
+    /// repeated.
+    ///
+    /// # Errors
+    /// `Unavailable`, also if this replica is not in the list, or has another one.
+    pub async fn set_members(&self, members: Vec<Member>) -> Result<(), AppendError> {
+        self.ask_write(|reply| Write::SetMembers { members, reply }).await
+    }
+
     /// Changes the settings. They apply to all later messages.
     ///
     /// # Errors
@@ -340,6 +407,12 @@ impl ShardHandle {
     #[must_use]
     pub fn progress(&self) -> Progress {
         self.follow().borrow().clone()
+    }
+
+    /// `None` unless the shard is a replica in this process, whose log has been open.
+    #[must_use]
+    pub fn replica(&self) -> Option<ReplicaId> {
+        self.progress.borrow().replica
     }
 
     /// Subscribes to the progress.

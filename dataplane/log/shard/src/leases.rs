@@ -1,10 +1,11 @@
 //! Leases ensure that only one process at a time reads a shard for a consumer.
 //!
-//! Leases exist only in memory. A lease expires unless it is renewed, and it ends with the shard's process. Only
+//! A lease expires unless it is renewed. With one replica, leases exist only in memory, and end with the shard's
+//! process. A replicated shard commits each change of the holder, so that a new leader knows it. Only
 //! the holder of the lease can store the consumer's checkpoints. The holder's id is a fencing token, like the
 //! sequencers of Chubby: a process whose lease has expired cannot overwrite the checkpoints of its successor.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -39,9 +40,9 @@ pub enum Claim {
 }
 
 pub(crate) struct Leases {
-    /// The start time of the shard's process.
+    /// The time at which the shard's process started, or the leader was elected.
     since: Instant,
-    taken: HashMap<String, Taken>,
+    taken: BTreeMap<String, Taken>,
 }
 
 struct Taken {
@@ -53,32 +54,43 @@ struct Taken {
 
 impl Leases {
     pub(crate) fn new(now: Instant) -> Leases {
-        Leases { since: now, taken: HashMap::new() }
+        Leases { since: now, taken: BTreeMap::new() }
     }
 
     /// Claims or renews a lease. The lease of another process is granted only after it has been vacant for
     /// `vacant_for`.
     pub(crate) fn claim(&mut self, lease: &Lease, vacant_for: Duration, now: Instant) -> Claim {
-        let until = now + LEASE;
+        if self.request(lease, vacant_for, now) { self.grant(lease, now) } else { Claim::Held }
+    }
+
+    /// Returns true if the lease can be granted. Otherwise its holder learns of the request.
+    pub(crate) fn request(&mut self, lease: &Lease, vacant_for: Duration, now: Instant) -> bool {
         if CONSUMERS_MAX <= self.taken.len() {
             self.taken.retain(|_, taken| now < taken.until);
         }
         let Some(taken) = self.taken.get_mut(&lease.consumer) else {
-            if now < self.since + vacant_for || CONSUMERS_MAX <= self.taken.len() {
-                return Claim::Held;
-            }
-            let taken = Taken { holder: lease.holder, until, is_wanted: false };
-            self.taken.insert(lease.consumer.clone(), taken);
-            return Claim::Granted { is_wanted: false };
+            return self.since + vacant_for <= now && self.taken.len() < CONSUMERS_MAX;
         };
-        if taken.holder != lease.holder && now < taken.until + vacant_for {
-            // A claim that accepts a waiting time does not request the lease from its holder.
-            taken.is_wanted |= vacant_for.is_zero();
-            return Claim::Held;
-        }
-        let is_wanted = taken.holder == lease.holder && taken.is_wanted;
-        *taken = Taken { holder: lease.holder, until, is_wanted: false };
+        let is_held = taken.holder != lease.holder && now < taken.until + vacant_for;
+        // A claim that accepts a waiting time does not request the lease from its holder.
+        taken.is_wanted |= is_held && vacant_for.is_zero();
+        !is_held
+    }
+
+    pub(crate) fn grant(&mut self, lease: &Lease, now: Instant) -> Claim {
+        let taken = Taken { holder: lease.holder, until: now + LEASE, is_wanted: false };
+        let before = self.taken.insert(lease.consumer.clone(), taken);
+        let is_wanted = before.is_some_and(|it| it.holder == lease.holder && it.is_wanted);
         Claim::Granted { is_wanted }
+    }
+
+    /// Returns a consumer whose lease has expired.
+    pub(crate) fn expired(&self, now: Instant) -> Option<&String> {
+        self.taken.iter().find(|(_, taken)| taken.until <= now).map(|(consumer, _)| consumer)
+    }
+
+    pub(crate) fn forget(&mut self, consumer: &str) {
+        self.taken.remove(consumer);
     }
 
     /// Releases a lease if the caller holds it.

@@ -13,14 +13,17 @@
 //!   share only the thread.
 //! - The replicated state of a shard is a small state machine ([`StateMachine`]): the end of the log, the closing
 //!   time, and the checkpoints of consumers.
-//! - `commit.rs` defines when an entry is permanent and may be acknowledged: once it is durable. Replication
-//!   would be implemented there.
+//! - An entry is permanent, and may be acknowledged, once it is *committed*. With one replica, that is when it is
+//!   durable (`commit.rs`). With several, it is when a majority has it (`actor/group.rs`). The log decides which
+//!   path the actor takes. Admission, the state machine and replies are common to both.
 //! - A disk error affects only one shard. This shard refuses writes with the reason, continues to serve the
 //!   records that can be read, and reopens its log with back-off. A failed sync is never retried.
 //!
 //! A handle can also refer to a shard in another process ([`peers`]). It is used in the same way.
 //!
 //! This crate is independent of HTTP and the AWS APIs, and does not know which shards a stream consists of.
+
+#![cfg_attr(not(feature = "replication"), allow(dead_code))]
 
 mod abort;
 mod actor;
@@ -36,16 +39,18 @@ mod metrics;
 pub mod peers;
 mod read_ahead;
 mod reads;
+mod replication;
 mod throttle;
 
 pub use by_shard::{ByShard, ShardKey, Shards};
 pub use engine::{Engine, EngineOptions, StartError};
 pub use error::{AppendError, CloseError, OpenError, ReadError, Unavailable};
 pub use handle::{
-    Appended, OwnedRecord, Progress, ReadReply, ReadRequest, Retention, ShardHandle, ShardOptions,
-    Throughput,
+    Appended, OwnedRecord, Progress, ReadReply, ReadRequest, ReplicaId, Retention, ShardHandle,
+    ShardOptions, Throughput,
 };
 pub use leases::{Claim, Lease};
-pub use machine::{CONSUMERS_MAX, RETENTION_HOLD, StateMachine};
+pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, Member, RETENTION_HOLD, StateMachine};
 pub use metrics::Metrics;
-pub use wire::LEASE;
+pub use replication::{Replication, Transport};
+pub use wire::{LEASE, Leader};

@@ -1,9 +1,11 @@
-//! The state machine of a shard: its closing time, and the checkpoints of its consumers.
+//! The state machine of a shard: its closing time, and the checkpoints of its consumers. A replicated shard also has
+//! its members, its settings and the holders of its leases here. Versions without replication refuse such a log.
 //!
 //! Commands are entries of the shard's log. The head of each new segment has an image (a snapshot) of the
 //! state, so that older commands can be trimmed.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use model::{Offset, UnixMillis};
 use serde::{Deserialize, Serialize};
@@ -11,6 +13,8 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of checkpoints of one shard. It bounds the size of the image. A delivery stream has three
 /// checkpoints.
 pub const CONSUMERS_MAX: usize = 1_024;
+/// The maximum number of leases of a replicated shard. Together with all checkpoints, they fit into the image.
+pub const HOLDERS_MAX: usize = 512;
 /// The checkpoint from which on records are not deleted because of the size of the log, only because of their age. Users
 /// cannot give this name to a consumer.
 pub const RETENTION_HOLD: &str = "@hold";
@@ -24,6 +28,38 @@ pub struct StateMachine {
     closed_at: Option<u64>,
     /// The checkpoints by name. Most of them are the offset that the consumer reads next.
     checkpoints: BTreeMap<String, u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) group: Option<Arc<GroupState>>,
+}
+
+/// The state that only a replicated shard has. It changes rarely, so copies of the state machine share it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GroupState {
+    /// Empty until the group is founded.
+    pub(crate) members: Vec<Member>,
+    pub(crate) settings: Option<Settings>,
+    /// The last holder of each consumer's lease.
+    pub(crate) holders: BTreeMap<String, u64>,
+}
+
+/// A replica of a shard.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Member {
+    /// The id that the replica chose when it created its log.
+    pub id: u64,
+    pub pod: String,
+}
+
+/// The settings on which replicas must agree, even if the catalog of a pod is out of date.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Settings {
+    pub(crate) version: u64,
+    pub(crate) retention_seconds: u64,
+    pub(crate) retention_bytes: Option<u64>,
+    pub(crate) data_key: Option<u32>,
 }
 
 /// A change of the state, in the format of the log.
@@ -42,6 +78,12 @@ pub(crate) enum Command {
     Forget {
         consumer: String,
     },
+    /// Changes the holder of a lease. Renewals are not stored.
+    Lease {
+        consumer: String,
+        holder: Option<u64>,
+    },
+    Settings(Settings),
 }
 
 /// True when `name` is the checkpoint `CONSUMER` or `CONSUMER/...`.
@@ -58,7 +100,30 @@ impl StateMachine {
 
     /// Returns the state of a shard in another process. The checkpoints of such a shard are not known here.
     pub(crate) fn closed(at: Option<UnixMillis>) -> StateMachine {
-        StateMachine { closed_at: at.map(|at| at.0), checkpoints: BTreeMap::new() }
+        StateMachine { closed_at: at.map(|at| at.0), ..StateMachine::default() }
+    }
+
+    /// Returns the first state of a replicated shard.
+    pub(crate) fn of_group(members: Vec<Member>) -> StateMachine {
+        let group = Some(Arc::new(GroupState { members, ..GroupState::default() }));
+        StateMachine { group, ..StateMachine::default() }
+    }
+
+    pub(crate) fn members(&self) -> &[Member] {
+        self.group.as_ref().map_or(&[], |group| &group.members)
+    }
+
+    pub(crate) fn settings(&self) -> Option<Settings> {
+        self.group.as_ref()?.settings
+    }
+
+    pub(crate) fn holder(&self, consumer: &str) -> Option<u64> {
+        self.group.as_ref()?.holders.get(consumer).copied()
+    }
+
+    /// The consumers that have had a lease, each with its last holder.
+    pub(crate) fn holders(&self) -> impl Iterator<Item = (&String, &u64)> {
+        self.group.iter().flat_map(|group| &group.holders)
     }
 
     /// Returns the offset that `consumer` reads next.
@@ -82,7 +147,25 @@ impl StateMachine {
             Command::Forget { consumer } => {
                 self.checkpoints.retain(|name, _| !belongs_to(name, &consumer));
             }
+            Command::Lease { consumer, holder } => {
+                let holders = &mut self.group_mut().holders;
+                match holder {
+                    Some(holder) => holders.insert(consumer, holder),
+                    None => holders.remove(&consumer),
+                };
+            }
+            Command::Settings(settings) => self.group_mut().settings = Some(settings),
         }
+    }
+
+    fn group_mut(&mut self) -> &mut GroupState {
+        Arc::make_mut(self.group.get_or_insert_default())
+    }
+
+    /// # Errors
+    /// Another version of this program has written the image.
+    pub(crate) fn from_image(image: &[u8]) -> Result<StateMachine, serde_json::Error> {
+        if image.is_empty() { Ok(StateMachine::default()) } else { serde_json::from_slice(image) }
     }
 
     /// Rebuilds the state from its image and the commands after it.
@@ -92,12 +175,9 @@ impl StateMachine {
     pub(crate) fn recover(
         recovered: &shard_log::Recovered,
     ) -> Result<StateMachine, serde_json::Error> {
-        let mut machine = match recovered.image.as_slice() {
-            [] => StateMachine::default(),
-            image => serde_json::from_slice(image)?,
-        };
+        let mut machine = StateMachine::from_image(&recovered.image)?;
         for command in &recovered.commands {
-            machine.apply(serde_json::from_slice(&command.payload)?);
+            machine.apply(Command::decode(&command.payload)?);
         }
         Ok(machine)
     }
@@ -108,6 +188,10 @@ impl StateMachine {
 }
 
 impl Command {
+    pub(crate) fn decode(payload: &[u8]) -> Result<Command, serde_json::Error> {
+        serde_json::from_slice(payload)
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         serde_json::to_vec(self).expect("an enum of strings and numbers has a JSON form")
     }
@@ -162,14 +246,25 @@ mod tests {
 
     #[test]
     fn checkpoints_are_bounded_and_the_image_fits_a_segment_head() {
-        let mut machine = StateMachine::default();
+        let member = Member { id: u64::MAX, pod: "p".repeat(253) };
+        let mut machine = StateMachine::of_group(vec![member; 10]);
         for number in 0..CONSUMERS_MAX {
             let consumer = format!("{number:0>width$}", width = CONSUMER_NAME_BYTES_MAX);
             assert!(machine.admits(&consumer));
             machine.apply(checkpoint(&consumer, u64::MAX));
+            if number < HOLDERS_MAX {
+                machine.apply(Command::Lease { consumer, holder: Some(u64::MAX) });
+            }
         }
         assert!(!machine.admits("one more"));
         assert!(machine.image().len() <= shard_log::format::IMAGE_BYTES_MAX);
+    }
+
+    #[test]
+    fn the_image_of_a_shard_with_one_replica_keeps_its_format() {
+        let mut machine = StateMachine::default();
+        machine.apply(checkpoint("delivery", 5));
+        assert_eq!(machine.image(), br#"{"closed_at":null,"checkpoints":{"delivery":5}}"#);
     }
 
     #[test]

@@ -10,7 +10,10 @@
 
 mod convert;
 mod proxy;
+mod replicas;
+mod router;
 mod server;
 
-pub use proxy::remote;
+pub use proxy::{remote, replicated};
+pub use router::{PodAddress, Router};
 pub use server::{Host, ServeOptions, serve};

@@ -1,6 +1,8 @@
 //! Reads of a shard: they return committed records that have not expired.
 //!
-//! Reads run beside the actor, on the same thread, and never wait for its commits.
+//! Reads run beside the actor, on the same thread, and never wait for its commits. In a replicated shard, only the leader
+//! serves reads. Committed records never change, but all other answers can be out of date if a new leader has been elected
+//! meanwhile. So the leader confirms them with a majority.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -10,7 +12,7 @@ use encryption::Opener;
 use model::{Clock, Offset, UnixMillis};
 use shard_log::{Batch, LogId, Reader};
 use storage::Storage;
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, watch};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
 use crate::error::{ReadError, Unavailable};
 use crate::handle::{Progress, Read, ReadReply, ReadRequest, ShardOptions};
@@ -23,7 +25,7 @@ const READS_IN_FLIGHT_MAX: usize = 64;
 
 /// The state that the actor and the reads of a shard share. Both run on one thread.
 pub(crate) struct SharedShard<S: Storage> {
-    /// `None` while the log is not open.
+    /// `None` while the log is not open, and while a replica does not lead.
     pub(crate) reader: RefCell<Option<Reader<S>>>,
     pub(crate) throttle: RefCell<Throttle>,
     pub(crate) options: RefCell<ShardOptions>,
@@ -31,6 +33,7 @@ pub(crate) struct SharedShard<S: Storage> {
     pub(crate) progress: watch::Sender<Progress>,
     pub(crate) read_ahead: ReadAheadSlot<S>,
     pub(crate) read_failure: ReadFailure,
+    pub(crate) confirmations: Confirmations,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) metrics: Metrics,
 }
@@ -41,6 +44,14 @@ pub(crate) struct ReadFailure {
     pub(crate) reported: Notify,
     pub(crate) at: Cell<Option<Offset>>,
     pub(crate) reason: RefCell<Option<Arc<str>>>,
+}
+
+/// The reads that wait until the actor has confirmed its leadership.
+#[derive(Default)]
+pub(crate) struct Confirmations {
+    pub(crate) are_needed: Cell<bool>,
+    pub(crate) requested: Notify,
+    pub(crate) waiting: RefCell<Vec<oneshot::Sender<()>>>,
 }
 
 /// Serves reads until the last handle is dropped.
@@ -74,7 +85,7 @@ async fn serve<S: Storage>(
             let _ = reply.send(state.offset_at(timestamp).await);
         }
         Read::Start { reply } => {
-            let _ = reply.send(state.offset_at(state.horizon()).await);
+            let _ = reply.send(state.offset_at(UnixMillis(0)).await);
         }
     }
 }
@@ -93,6 +104,9 @@ impl<S: Storage> SharedShard<S> {
         if request.charged {
             let admitted = self.throttle.borrow_mut().read(self.clock.now());
             admitted.map_err(ReadError::Throttled)?;
+        }
+        if self.progress.borrow().commit_end <= request.from {
+            self.confirm_leadership().await?;
         }
         let reader = self.reader()?;
         self.metrics.reads.inc();
@@ -123,6 +137,10 @@ impl<S: Storage> SharedShard<S> {
             }
         };
         drop(ahead_memory);
+        // The records may have expired only by this pod's clock or settings.
+        if request.from < log_request.from {
+            self.confirm_leadership().await?;
+        }
         if let Some(ahead) = ahead {
             self.read_ahead.keep(ahead, memory);
         }
@@ -165,7 +183,19 @@ impl<S: Storage> SharedShard<S> {
         }
     }
 
+    async fn confirm_leadership(&self) -> Result<(), ReadError> {
+        if !self.confirmations.are_needed.get() {
+            return Ok(());
+        }
+        self.reader()?;
+        let (sender, confirmed) = oneshot::channel();
+        self.confirmations.waiting.borrow_mut().push(sender);
+        self.confirmations.requested.notify_one();
+        confirmed.await.map_err(|_| Unavailable::NotLeader.into())
+    }
+
     async fn offset_at(&self, timestamp: UnixMillis) -> Result<Offset, ReadError> {
+        self.confirm_leadership().await?;
         let reader = self.reader()?;
         let offset = self.log_offset_at(&reader, timestamp.max(self.horizon())).await?;
         Ok(offset.min(self.progress.borrow().commit_end))

@@ -4,8 +4,10 @@
 //! is never sent again. A call that was not sent waits for the next connection. A read does not wait if the last
 //! attempt to connect failed: it reserves memory for its reply, which other reads need.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
+use std::future::pending;
 use std::io;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -22,6 +24,8 @@ const CALLS_MAX: usize = 256;
 /// The time limit of a call, from its start to the reply. TCP's timeouts are not enough, because the kernel of a frozen
 /// process still acknowledges data and keepalive probes.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// The time for the reply to a call that was sent before the node was replaced.
+const REPLACED_WAIT_MAX: Duration = Duration::from_millis(500);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 const SILENCE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The first pause between attempts to connect. Each further pause is twice as long, up to [`RETRY_PAUSE_MAX`].
@@ -116,6 +120,20 @@ impl Peer {
     /// # Errors
     /// See [`PeerError`].
     pub async fn call_until(&self, call: Call, deadline: Instant) -> Result<Reply, PeerError> {
+        self.call_until_replaced(call, deadline, pending()).await
+    }
+
+    /// Like [`call_until`](Self::call_until), but the call also ends when `replaced` completes, because another node has
+    /// taken over: at once if the call was not sent, otherwise half a second later.
+    ///
+    /// # Errors
+    /// See [`PeerError`].
+    pub async fn call_until_replaced(
+        &self,
+        call: Call,
+        deadline: Instant,
+        replaced: impl Future<Output = ()>,
+    ) -> Result<Reply, PeerError> {
         let (reply_to, reply) = oneshot::channel();
         let fails_at_once = matches!(call, Call::Read(_)) && self.is_down.load(Ordering::Relaxed);
         let queued = QueuedCall::new(call, ReplyTo::Once(reply_to), deadline);
@@ -125,9 +143,22 @@ impl Peer {
             return Err(self.unreachable());
         }
         let is_taken = Arc::clone(&queued.is_taken);
-        self.enqueue(queued).await?;
-        match tokio::time::timeout_at(deadline, reply).await {
-            Ok(Ok(result)) => result,
+        let mut exchange = pin!(async {
+            self.calls.send(queued).await.ok()?;
+            reply.await.ok()
+        });
+        let answer = async {
+            tokio::select! {
+                biased;
+                answer = &mut exchange => answer,
+                () = replaced => match is_taken.swap(true, Ordering::Relaxed) {
+                    true => tokio::time::timeout(REPLACED_WAIT_MAX, exchange).await.ok()?,
+                    false => Some(Err(self.unreachable())),
+                },
+            }
+        };
+        match tokio::time::timeout_at(deadline, answer).await {
+            Ok(Some(result)) => result,
             _ if is_taken.swap(true, Ordering::Relaxed) => {
                 Err(PeerError::TimedOut(Arc::clone(&self.name)))
             }
@@ -148,14 +179,9 @@ impl Peer {
     pub async fn follow(&self, shard: ShardRef) -> Result<watch::Receiver<Progress>, PeerError> {
         let (sender, progress) = watch::channel(Progress::default());
         let deadline = Instant::now() + CALL_TIMEOUT;
-        self.enqueue(QueuedCall::new(Call::Follow(shard), ReplyTo::Follow(sender), deadline))
-            .await?;
-        Ok(progress)
-    }
-
-    async fn enqueue(&self, queued: QueuedCall) -> Result<(), PeerError> {
-        match tokio::time::timeout_at(queued.deadline, self.calls.send(queued)).await {
-            Ok(Ok(())) => Ok(()),
+        let queued = QueuedCall::new(Call::Follow(shard), ReplyTo::Follow(sender), deadline);
+        match tokio::time::timeout_at(deadline, self.calls.send(queued)).await {
+            Ok(Ok(())) => Ok(progress),
             _ => Err(self.unreachable()),
         }
     }
@@ -284,7 +310,7 @@ async fn shake_hands(mut connection: Box<dyn Connection>) -> io::Result<OpenConn
 /// The calls that wait for replies. They fail with `Lost` when the connection ends.
 struct PendingCalls {
     name: Arc<str>,
-    calls: Mutex<HashMap<u64, ReplyTo>>,
+    calls: Mutex<BTreeMap<u64, ReplyTo>>,
     /// True when a reply has arrived since the last check for silence.
     has_replied: AtomicBool,
 }
@@ -294,7 +320,7 @@ impl PendingCalls {
         PendingCalls { name, calls: Mutex::default(), has_replied: AtomicBool::new(false) }
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<u64, ReplyTo>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, ReplyTo>> {
         self.calls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -326,7 +352,7 @@ impl PendingCalls {
 
 impl Drop for PendingCalls {
     fn drop(&mut self) {
-        for (_, reply_to) in self.lock().drain() {
+        for reply_to in std::mem::take(&mut *self.lock()).into_values() {
             if let ReplyTo::Once(sender) = reply_to {
                 let _ = sender.send(Err(PeerError::Lost(Arc::clone(&self.name))));
             }

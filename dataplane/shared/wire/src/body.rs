@@ -20,6 +20,15 @@ pub struct Progress {
     pub closed_at: Option<UnixMillis>,
     /// Why the shard refuses writes, if it does.
     pub unavailable: Option<Refusal>,
+    /// Only replicas of a replicated shard report a leader.
+    pub leader: Option<Leader>,
+}
+
+/// The leader of a replicated shard. Among several reports, the one with the highest term counts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leader {
+    pub term: u64,
+    pub pod: String,
 }
 
 /// A batch of records, decrypted.
@@ -50,9 +59,14 @@ pub enum Refusal {
     TooManyConsumers,
     /// Another process holds the consumer's lease.
     NotHeld,
+    /// This replica of the shard does not lead it. The call had no effect.
+    NotLeader,
 }
 
 const REFUSAL_TEXT_BYTES_MAX: usize = 4096;
+const POD_BYTES_MAX: usize = 253;
+/// Precedes the leader in a progress. No refusal has this number.
+const LEADER: u8 = 128;
 
 pub(crate) fn put_shard(body: &mut BytesMut, shard: ShardRef) {
     body.put_u64_le(shard.stream);
@@ -84,6 +98,7 @@ pub(crate) fn put_refusal(body: &mut BytesMut, refusal: &Refusal) {
         }
         Refusal::TooManyConsumers => body.put_u8(7),
         Refusal::NotHeld => body.put_u8(8),
+        Refusal::NotLeader => body.put_u8(9),
     }
 }
 
@@ -97,6 +112,7 @@ pub(crate) fn get_refusal(body: &mut Bytes) -> Option<Refusal> {
         6 => Refusal::NoKey(get_u32(body)?),
         7 => Refusal::TooManyConsumers,
         8 => Refusal::NotHeld,
+        9 => Refusal::NotLeader,
         _ => return None,
     })
 }
@@ -106,6 +122,11 @@ pub(crate) fn put_progress(body: &mut BytesMut, progress: &Progress) {
     body.put_u64_le(progress.tip_timestamp.0);
     // 0 encodes `None`: no shard was closed in 1970.
     body.put_u64_le(progress.closed_at.map_or(0, |at| at.0));
+    if let Some(Leader { term, pod }) = &progress.leader {
+        body.put_u8(LEADER);
+        body.put_u64_le(*term);
+        put_bytes(body, pod.as_bytes());
+    }
     match &progress.unavailable {
         None => body.put_u8(0),
         Some(refusal) => put_refusal(body, refusal),
@@ -115,6 +136,11 @@ pub(crate) fn put_progress(body: &mut BytesMut, progress: &Progress) {
 pub(crate) fn get_progress(body: &mut Bytes) -> Option<Progress> {
     let (commit_end, tip_timestamp) = (get_offset(body)?, UnixMillis(get_u64(body)?));
     let closed_at = Some(get_u64(body)?).filter(|at| *at != 0).map(UnixMillis);
+    let mut leader = None;
+    if body.first() == Some(&LEADER) {
+        body.advance(1);
+        leader = Some(Leader { term: get_u64(body)?, pod: get_text(body, POD_BYTES_MAX)? });
+    }
     let unavailable = match body.first()? {
         0 => {
             body.advance(1);
@@ -122,7 +148,7 @@ pub(crate) fn get_progress(body: &mut Bytes) -> Option<Progress> {
         }
         _ => Some(get_refusal(body)?),
     };
-    Some(Progress { commit_end, tip_timestamp, closed_at, unavailable })
+    Some(Progress { commit_end, tip_timestamp, closed_at, unavailable, leader })
 }
 
 /// Length-prefixed bytes.

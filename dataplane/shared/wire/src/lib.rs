@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-pub use body::{Progress, ReceivedBatch, Refusal, ShardRef};
+pub use body::{Leader, Progress, ReceivedBatch, Refusal, ShardRef};
 pub use call::{Call, Read, SAMPLES_MAX};
 pub use reply::{Records, Reply};
 

@@ -86,13 +86,17 @@ fn refusal() -> impl Strategy<Value = Refusal> {
         any::<u32>().prop_map(Refusal::NoKey),
         Just(Refusal::TooManyConsumers),
         Just(Refusal::NotHeld),
+        Just(Refusal::NotLeader),
     ]
 }
 
 fn progress() -> impl Strategy<Value = Progress> {
     let closed = proptest::option::of(1u64..);
-    (offset(), any::<u64>(), closed, proptest::option::of(refusal())).prop_map(
-        |(commit_end, tip, closed, unavailable)| Progress {
+    let leader = (any::<u64>(), "[a-z0-9-]{1,63}").prop_map(|(term, pod)| Leader { term, pod });
+    let leader = proptest::option::of(leader);
+    (offset(), any::<u64>(), closed, proptest::option::of(refusal()), leader).prop_map(
+        |(commit_end, tip, closed, unavailable, leader)| Progress {
+            leader,
             commit_end,
             tip_timestamp: UnixMillis(tip),
             closed_at: closed.map(UnixMillis),

@@ -1,16 +1,18 @@
 //! Runs the shards of the streams in a catalog.
 //!
 //! [`ShardManager`] opens, configures and removes the shards of a process. [`Reconciler`] and [`start_scaling`] decide on
-//! them in `leat standalone`. On Kubernetes, the operator decides.
+//! them in `leat standalone`. On Kubernetes, the operator decides, and [`Node`] follows it.
 
 mod engine;
 mod manager;
+mod node;
 mod on_demand;
 mod reconciler;
 mod retention_clock;
 
 pub use engine::{EngineSettings, start_engine};
 pub use manager::ShardManager;
+pub use node::{Node, NodeOptions, Placements};
 pub use on_demand::{ScalingIntervals, start_scaling};
 pub use reconciler::Reconciler;
 pub use retention_clock::RetentionClock;

@@ -14,16 +14,18 @@ use catalog::{DataKey, RecordLimits, Settings, Stream};
 use encryption::{Keyring, MasterKeys};
 use futures_util::future::join_all;
 use model::{Shard, ShardId, StreamUid};
-use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
-use shard_log::OpenMode;
+use shard::{
+    Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput, Unavailable,
+};
+use shard_log::{LogId, OpenMode};
 
 pub struct ShardManager {
     engine: Engine,
     shards: Shards,
     directory: PathBuf,
     keys: Arc<MasterKeys>,
-    /// The settings that the running shards of a stream have been given.
-    configured: Mutex<HashMap<StreamUid, Settings>>,
+    /// The settings that the running shards of a stream have been given, and their version.
+    configured: Mutex<HashMap<StreamUid, (Settings, u64)>>,
 }
 
 impl ShardManager {
@@ -50,20 +52,35 @@ impl ShardManager {
     ) -> (ShardId, ShardHandle) {
         let key = ShardKey { stream: stream.uid, shard: shard.id };
         let handle = self.engine.open(self.directory_of(key), mode, self.shard_options(stream));
-        let handle = handle.await.expect("the engine outlives its manager");
-        self.shards.insert(key, handle.clone());
-        (shard.id, handle)
+        (shard.id, self.insert(key, handle.await))
     }
 
-    /// Sends changed settings to the running shards of a stream.
+    /// Opens a replica of a shard. If it has no log, it gets one with this id.
+    pub async fn join(&self, stream: &Stream, shard: ShardId, log: LogId) -> ShardHandle {
+        let key = ShardKey { stream: stream.uid, shard };
+        let handle = self.engine.join(self.directory_of(key), log, self.shard_options(stream));
+        self.insert(key, handle.await)
+    }
+
+    fn insert(&self, key: ShardKey, opened: Result<ShardHandle, Unavailable>) -> ShardHandle {
+        let handle = opened.unwrap_or_else(|_| ShardHandle::stopped());
+        self.shards.insert(key, handle.clone());
+        handle
+    }
+
+    /// Sends changed settings to the running shards of a stream. Replicas also get each new version: their log can have
+    /// settings that this pod has never seen, and that have been changed back since.
     pub async fn configure(&self, stream: &Stream) {
-        if self.lock().get(&stream.uid) == Some(&stream.settings) {
+        let before = self.lock().get(&stream.uid).cloned();
+        let is_changed = before.as_ref().is_none_or(|(settings, _)| *settings != stream.settings);
+        if !is_changed && before.is_some_and(|(_, version)| version == stream.version) {
             return;
         }
-        let options = self.shard_options(stream);
+        let mut options = None;
         for shard in stream.shards.shards() {
-            let key = ShardKey { stream: stream.uid, shard: shard.id };
-            if let Some(handle) = self.shards.get(key) {
+            let handle = self.shards.get(ShardKey { stream: stream.uid, shard: shard.id });
+            if let Some(handle) = handle.filter(|handle| is_changed || handle.replica().is_some()) {
+                let options = options.get_or_insert_with(|| self.shard_options(stream));
                 // A stopped shard gets its settings when it starts.
                 let _ = handle.configure(options.clone()).await;
             }
@@ -73,7 +90,7 @@ impl ShardManager {
 
     /// Records that the shards of this stream have its current settings.
     pub fn mark_configured(&self, stream: &Stream) {
-        self.lock().insert(stream.uid, stream.settings.clone());
+        self.lock().insert(stream.uid, (stream.settings.clone(), stream.version));
     }
 
     /// Stops shards and removes their records. Missing shards are ignored.
@@ -103,7 +120,7 @@ impl ShardManager {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<StreamUid, Settings>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<StreamUid, (Settings, u64)>> {
         self.configured.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -127,6 +144,7 @@ impl ShardManager {
                 bytes_max: settings.retention_bytes_per_shard,
             },
             keyring: Arc::new(keyring(stream, &self.keys)),
+            version: stream.version,
         }
     }
 }

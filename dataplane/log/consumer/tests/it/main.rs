@@ -41,6 +41,7 @@ impl OneShard {
             throughput: Throughput::Unlimited,
             retention: Retention { age: Duration::from_secs(3600), bytes_max: None },
             keyring: Arc::default(),
+            version: 0,
         };
         self.engine.open(self.directory.path().join("shard"), mode, options).await.unwrap()
     }

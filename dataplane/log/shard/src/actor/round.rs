@@ -6,7 +6,8 @@ use std::mem;
 
 use encryption::Sealer;
 use model::{Offset, UnixMillis};
-use shard_log::{Entry, EntryKind, LogId, Payload, RecordBuffer};
+use planted::{Bug, is_planted};
+use shard_log::{AppendedEntry, Entry, EntryKind, LogId, Payload, RecordBuffer, Writer};
 use storage::Storage;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -15,8 +16,8 @@ use super::Actor;
 use crate::commit::{TERM, commit};
 use crate::error::{AppendError, Unavailable};
 use crate::handle::{Appended, Committed, Write};
-use crate::leases::Lease;
-use crate::machine::Command;
+use crate::leases::{Claim, Lease};
+use crate::machine::{Command, StateMachine};
 use crate::reads::seal_context;
 
 /// Appends are merged into one entry up to this size. Larger entries would not increase the throughput of the
@@ -27,9 +28,10 @@ const ROUND_BYTES_MAX: usize = 4 << 20;
 
 type AppendReply = oneshot::Sender<Result<Appended, AppendError>>;
 type CommandReply = oneshot::Sender<Result<Committed, AppendError>>;
+pub(super) type ClaimReply = oneshot::Sender<Result<Claim, AppendError>>;
 
 /// An entry to be committed, with the callers that wait for it.
-enum PendingEntry {
+pub(super) enum PendingEntry {
     /// `replies` has the number of records of each append.
     Records {
         buffers: Vec<RecordBuffer>,
@@ -39,6 +41,12 @@ enum PendingEntry {
     Command {
         command: Command,
         reply: CommandReply,
+    },
+    /// A change of a lease's holder in a replicated shard, with the answer to the claim that caused it.
+    Claim {
+        command: Command,
+        claim: Claim,
+        reply: ClaimReply,
     },
 }
 
@@ -50,14 +58,11 @@ impl<S: Storage> Actor<S> {
             return;
         }
         let started = Instant::now();
-        let Some(writer) = &mut self.writer else {
+        let Some(log) = self.writer.as_ref().map(Writer::log_id) else {
             return entries.into_iter().for_each(|entry| entry.fail(Unavailable::Stopped.into()));
         };
-        let log = writer.log_id();
-        let mut sealer = self.sealer.as_mut().ok().and_then(Option::as_mut);
-        let now = self.state.clock.now();
-        let encode = |entry: &mut PendingEntry| entry.encode(sealer.as_deref_mut(), log, now);
-        let encoded = entries.iter_mut().map(encode).collect();
+        let encoded = self.encode(&mut entries, log);
+        let writer = self.writer.as_mut().expect("just seen");
         let mut committed = Vec::with_capacity(entries.len());
         let result = commit(writer, encoded, &mut committed).await;
         if !committed.is_empty() {
@@ -77,12 +82,18 @@ impl<S: Storage> Actor<S> {
         entries.for_each(|entry| entry.fail(error.clone()));
     }
 
+    pub(super) fn encode(&mut self, entries: &mut [PendingEntry], log: LogId) -> Vec<Entry> {
+        let mut sealer = self.sealer.as_mut().ok().and_then(Option::as_mut);
+        let now = self.state.clock.now();
+        entries.iter_mut().map(|entry| entry.encode(sealer.as_deref_mut(), log, now)).collect()
+    }
+
     /// Refuses the writes that cannot be committed now, and merges the others into entries in the order of the
     /// queue.
-    fn admit(&mut self, queue: &mut VecDeque<Write>) -> Vec<PendingEntry> {
+    pub(super) fn admit(&mut self, queue: &mut VecDeque<Write>) -> Vec<PendingEntry> {
         let unavailable = self.unavailable();
         let now = self.state.clock.now();
-        let closed = self.machine.closed_at().is_some();
+        let closed = self.machine.closed_at().is_some() && !is_planted(Bug::AppendAfterClose);
         let mut entries = Vec::new();
         let mut bytes = 0;
         while bytes < ROUND_BYTES_MAX {
@@ -132,7 +143,7 @@ impl<S: Storage> Actor<S> {
             Command::Forget { consumer } if self.leases.is_taken(consumer, Instant::now()) => {
                 return Err(AppendError::NotHeld);
             }
-            Command::Close { .. } | Command::Forget { .. } => return Ok(()),
+            _ => return Ok(()),
         };
         if !lease.is_some_and(|lease| lease.covers(name) && self.leases.is_last_holder(lease)) {
             return Err(AppendError::NotHeld);
@@ -147,18 +158,14 @@ impl<S: Storage> Actor<S> {
     }
 
     /// Applies committed entries to the state machine, publishes the progress and replies.
-    fn acknowledge(
-        &mut self,
-        proposed: Vec<(PendingEntry, shard_log::AppendedEntry)>,
-        started: Instant,
-    ) {
+    fn acknowledge(&mut self, proposed: Vec<(PendingEntry, AppendedEntry)>, started: Instant) {
         self.last_append = Instant::now();
         self.count(&proposed, started);
         for (entry, appended) in &proposed {
             let Some(writer) = &mut self.writer else { break };
             match entry {
                 PendingEntry::Records { .. } => writer.confirm_image(appended.index),
-                PendingEntry::Command { command, .. } => {
+                PendingEntry::Command { command, .. } | PendingEntry::Claim { command, .. } => {
                     self.machine.apply(command.clone());
                     writer.set_image(appended.index, self.machine.image());
                 }
@@ -166,23 +173,11 @@ impl<S: Storage> Actor<S> {
         }
         self.publish(self.disk_full.as_ref().map(|_| Unavailable::DiskFull));
         for (entry, appended) in proposed {
-            match entry {
-                PendingEntry::Records { replies, .. } => {
-                    let mut first = appended.offsets.start;
-                    for (record_count, reply) in replies {
-                        let _ = reply.send(Ok(Appended { first, timestamp: appended.timestamp }));
-                        first = first.advance(u64::from(record_count));
-                    }
-                }
-                PendingEntry::Command { reply, .. } => {
-                    let end: Offset = appended.offsets.start;
-                    let _ = reply.send(Ok(Committed { end, machine: self.machine.clone() }));
-                }
-            }
+            entry.succeed(&appended, &self.machine);
         }
     }
 
-    fn count(&self, proposed: &[(PendingEntry, shard_log::AppendedEntry)], started: Instant) {
+    pub(super) fn count(&self, proposed: &[(PendingEntry, AppendedEntry)], started: Instant) {
         let metrics = &self.state.metrics;
         let bytes: usize = proposed.iter().map(|(entry, _)| entry.bytes()).sum();
         let records: u64 =
@@ -199,7 +194,7 @@ impl PendingEntry {
     fn bytes(&self) -> usize {
         match self {
             PendingEntry::Records { bytes, .. } => *bytes,
-            PendingEntry::Command { .. } => 0,
+            PendingEntry::Command { .. } | PendingEntry::Claim { .. } => 0,
         }
     }
 
@@ -209,14 +204,32 @@ impl PendingEntry {
             PendingEntry::Records { buffers, .. } => {
                 encode_records(mem::take(buffers), sealer, log)
             }
-            PendingEntry::Command { command, .. } => {
+            PendingEntry::Command { command, .. } | PendingEntry::Claim { command, .. } => {
                 (EntryKind::Command, Payload::concat(&[&command.encode()]))
             }
         };
         Entry { kind, term: TERM, timestamp, payload }
     }
 
-    fn fail(self, error: AppendError) {
+    /// Replies that the entry is committed. `machine` includes it.
+    pub(super) fn succeed(self, appended: &AppendedEntry, machine: &StateMachine) {
+        match self {
+            PendingEntry::Records { replies, .. } => {
+                let mut first = appended.offsets.start;
+                for (record_count, reply) in replies {
+                    let _ = reply.send(Ok(Appended { first, timestamp: appended.timestamp }));
+                    first = first.advance(u64::from(record_count));
+                }
+            }
+            PendingEntry::Command { reply, .. } => {
+                let end: Offset = appended.offsets.start;
+                let _ = reply.send(Ok(Committed { end, machine: machine.clone() }));
+            }
+            PendingEntry::Claim { claim, reply, .. } => drop(reply.send(Ok(claim))),
+        }
+    }
+
+    pub(super) fn fail(self, error: AppendError) {
         match self {
             PendingEntry::Records { replies, .. } => {
                 for (_, reply) in replies {
@@ -224,6 +237,7 @@ impl PendingEntry {
                 }
             }
             PendingEntry::Command { reply, .. } => drop(reply.send(Err(error))),
+            PendingEntry::Claim { reply, .. } => drop(reply.send(Err(error))),
         }
     }
 }

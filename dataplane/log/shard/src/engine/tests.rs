@@ -37,7 +37,7 @@ struct Fixture {
     sim: Sim,
     clock: Arc<TestClock>,
     registry: Registry,
-    jobs: mpsc::Sender<Job>,
+    engine: Engine,
 }
 
 fn options() -> ShardOptions {
@@ -45,6 +45,7 @@ fn options() -> ShardOptions {
         throughput: Throughput::Unlimited,
         retention: Retention { age: HOUR, bytes_max: None },
         keyring: Arc::default(),
+        version: 0,
     }
 }
 
@@ -53,8 +54,8 @@ impl Fixture {
         let sim = Sim::new(3);
         let clock = Arc::new(TestClock::default());
         let mut registry = Registry::default();
-        let jobs = start(&sim, &clock, &mut registry);
-        Fixture { sim, clock, registry, jobs }
+        let engine = start(&sim, &clock, &mut registry);
+        Fixture { sim, clock, registry, engine }
     }
 
     async fn open(&self, name: &str) -> ShardHandle {
@@ -62,18 +63,15 @@ impl Fixture {
     }
 
     async fn open_with(&self, name: &str, options: ShardOptions) -> ShardHandle {
-        let (reply, opened) = oneshot::channel();
-        let mode = OpenMode::Create(LogId(9));
         let directory = PathBuf::from("/shards").join(name);
-        self.jobs.send(Job::Open(OpenJob { directory, mode, options, reply })).await.unwrap();
-        opened.await.unwrap()
+        self.engine.open(directory, OpenMode::Create(LogId(9)), options).await.unwrap()
     }
 
     /// Simulates a power failure and a restart.
     fn restart(&mut self) {
         self.sim.restart();
         self.registry = Registry::default();
-        self.jobs = start(&self.sim, &self.clock, &mut self.registry);
+        self.engine = start(&self.sim, &self.clock, &mut self.registry);
     }
 
     fn metric(&self, line: &str) -> bool {
@@ -83,21 +81,20 @@ impl Fixture {
     }
 }
 
-fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> mpsc::Sender<Job> {
-    let (jobs, incoming) = mpsc::channel(8);
-    let context = Context {
-        clock: Arc::clone(clock) as Arc<dyn Clock>,
-        metrics: Metrics::register(registry),
+fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
+    let options = EngineOptions {
+        backend: Backend::Blocking,
+        threads: 1,
+        tail_bytes_max: 64 << 10,
+        read_bytes_max: 64 << 20,
         log: shard_log::Options {
             segment_bytes_min: 64 << 10,
             segment_bytes_max: 64 << 10,
             tail_bytes_max: 0,
         },
-        tail_bytes_max: 64 << 10,
-        read_memory: Arc::new(Semaphore::new(64 << 10)),
     };
-    tokio::task::spawn_local(serve(sim.storage(), context, incoming));
-    jobs
+    let (clock, metrics) = (Arc::clone(clock) as Arc<dyn Clock>, Metrics::register(registry));
+    Engine::start_on_this_thread(sim.storage(), &options, &clock, &metrics, None)
 }
 
 /// Runs a test like a log thread, but in simulated time, which advances when all tasks wait.
@@ -425,10 +422,7 @@ fn a_deleted_shard_leaves_no_files() {
         let fixture = Fixture::new();
         let handle = fixture.open("a").await;
         handle.append(records(&["a"])).await.unwrap();
-        let (reply, deleted) = oneshot::channel();
-        let directory = PathBuf::from("/shards/a");
-        fixture.jobs.send(Job::Delete { directory, reply }).await.unwrap();
-        deleted.await.unwrap().unwrap();
+        fixture.engine.delete("/shards/a".into()).await.unwrap();
         let stopped = handle.append(records(&["b"])).await;
         assert_eq!(stopped, Err(AppendError::Unavailable(Unavailable::Stopped)));
         let listed = fixture.sim.storage().list(Path::new("/shards/a")).await;
@@ -498,10 +492,9 @@ fn a_deletion_between_two_opens_keeps_its_turn() {
     test(async {
         let fixture = Fixture::new();
         fixture.open("a").await.append(records(&["x"])).await.unwrap();
-        let (reply, _) = oneshot::channel();
-        let delete = fixture.jobs.send(Job::Delete { directory: "/shards/a".into(), reply });
-        let (_, sent, new) = tokio::join!(fixture.open("b"), delete, fixture.open("a"));
-        sent.unwrap();
+        let delete = fixture.engine.delete("/shards/a".into());
+        let (_, deleted, new) = tokio::join!(fixture.open("b"), delete, fixture.open("a"));
+        deleted.unwrap();
         assert_eq!(new.append(records(&["y"])).await.unwrap().first, Offset(0));
     });
 }

@@ -12,7 +12,7 @@ use crate::machine::StateMachine;
 
 /// Begins the text of `Refusal::Failed` for a write that was not stored. Version 1 of the protocol has one code for
 /// both outcomes, and earlier nodes send no prefix, so a failure without it counts as unknown.
-const NOT_STORED: &str = "not stored: ";
+pub(super) const NOT_STORED: &str = "not stored: ";
 
 pub(super) fn refusal_of_append(error: AppendError) -> Refusal {
     match error {
@@ -43,6 +43,7 @@ pub(super) fn refusal(why: Unavailable) -> Refusal {
         Unavailable::Failed(why) | Unavailable::Unreachable(why) => {
             Refusal::Failed(why.to_string())
         }
+        Unavailable::NotLeader => Refusal::NotLeader,
         Unavailable::Stopped => Refusal::NotHere,
     }
 }
@@ -95,6 +96,7 @@ impl From<PeerError> for Unavailable {
 pub(super) fn unavailable(refusal: Refusal) -> Unavailable {
     match refusal {
         Refusal::DiskFull => Unavailable::DiskFull,
+        Refusal::NotLeader => Unavailable::NotLeader,
         Refusal::Failed(why) => Unavailable::Failed(why.into()),
         Refusal::NotHere => {
             Unavailable::Failed("the shard has not been opened on its node yet".into())
@@ -123,6 +125,7 @@ pub(super) fn progress_to_wire(progress: &Progress) -> wire::Progress {
             .clone()
             .map(refusal)
             .or(progress.missing_key.map(Refusal::NoKey)),
+        leader: progress.leader.clone(),
     }
 }
 
@@ -134,6 +137,8 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
         machine: StateMachine::closed(progress.closed_at),
         unavailable: progress.unavailable.map(unavailable),
         missing_key: None,
+        replica: None,
+        leader: progress.leader,
     }
 }
 

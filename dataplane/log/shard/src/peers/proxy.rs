@@ -8,7 +8,8 @@ use tokio::time::{Duration, Instant};
 use wire::{Call, Refusal, Reply, ShardRef};
 
 use super::convert;
-use crate::error::{AppendError, ReadError};
+use super::replicas::Replicas;
+use crate::error::{AppendError, ReadError, Unavailable};
 use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
 use crate::leases::{Claim, Lease};
 use crate::machine::{Command, StateMachine};
@@ -35,21 +36,82 @@ const FOLLOW_PAUSE: Duration = Duration::from_millis(200);
 /// When called outside of a tokio runtime.
 #[must_use]
 pub fn remote(peer: Peer, shard: ShardRef) -> ShardHandle {
+    let (sender, progress) = watch::channel(Progress::default());
+    let progress_requested = Arc::new(Notify::new());
+    let handle = start(Target::Pod(peer.clone()), shard, progress);
+    let requested = Arc::clone(&progress_requested);
+    // Each change of the progress costs a message, and a producer does not need the progress.
+    tokio::spawn(async move {
+        tokio::select! {
+            () = requested.notified() => {}
+            () = sender.closed() => return,
+        }
+        let replace = |report, progress: &mut Progress| {
+            *progress = report;
+            true
+        };
+        follow(peer, shard, sender, replace).await;
+    });
+    ShardHandle { progress_requested: Some(progress_requested), ..handle }
+}
+
+/// A handle like that of [`remote`] for a shard with a replica on each of these pods. Requests wait for a leader.
+///
+/// # Panics
+/// When called outside of a tokio runtime.
+#[must_use]
+pub fn replicated(pods: Vec<(String, Peer)>, shard: ShardRef) -> ShardHandle {
+    let (sender, progress) = watch::channel(Progress::default());
+    let replicas = Replicas::new(pods);
+    for (at, (_, peer)) in replicas.pods.iter().enumerate() {
+        let replicas = replicas.clone();
+        let merge = move |report, progress: &mut Progress| replicas.merge(at, report, progress);
+        tokio::spawn(follow(peer.clone(), shard, sender.clone(), merge));
+    }
+    start(Target::Replicas(replicas), shard, progress)
+}
+
+fn start(target: Target, shard: ShardRef, progress: watch::Receiver<Progress>) -> ShardHandle {
     let (writes, write_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (reads, read_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
-    let (sender, progress) = watch::channel(Progress::default());
-    let proxy = Proxy { peer, shard, call_slots: Arc::new(Semaphore::new(CALLS_MAX)) };
-    let progress_requested = Arc::new(Notify::new());
-    tokio::spawn(proxy.clone().run(write_mailbox, read_mailbox));
-    tokio::spawn(proxy.follow(Arc::clone(&progress_requested), sender));
-    ShardHandle { writes, reads, progress, progress_requested: Some(progress_requested) }
+    let proxy = Proxy { target, shard, call_slots: Arc::new(Semaphore::new(CALLS_MAX)) };
+    tokio::spawn(proxy.run(write_mailbox, read_mailbox));
+    ShardHandle { writes, reads, progress, progress_requested: None }
+}
+
+/// Receives the progress of a shard from one pod while there is a handle. `update` returns true if it has changed.
+async fn follow(
+    peer: Peer,
+    shard: ShardRef,
+    progress: watch::Sender<Progress>,
+    update: impl Fn(Progress, &mut Progress) -> bool,
+) {
+    while !progress.is_closed() {
+        if let Ok(mut reports) = peer.follow(shard).await {
+            loop {
+                tokio::select! {
+                    changed = reports.changed() => if changed.is_err() { break },
+                    () = progress.closed() => return,
+                }
+                let report = convert::progress_from_wire(reports.borrow_and_update().clone());
+                progress.send_if_modified(|progress| update(report, progress));
+            }
+        }
+        tokio::time::sleep(FOLLOW_PAUSE).await;
+    }
 }
 
 #[derive(Clone)]
 struct Proxy {
-    peer: Peer,
+    target: Target,
     shard: ShardRef,
     call_slots: Arc<Semaphore>,
+}
+
+#[derive(Clone)]
+enum Target {
+    Pod(Peer),
+    Replicas(Replicas),
 }
 
 impl Proxy {
@@ -78,28 +140,6 @@ impl Proxy {
         }
     }
 
-    /// Receives the shard's progress while there is a handle. This begins when the progress is read for the
-    /// first time: each change costs a message, and a producer does not need the progress.
-    async fn follow(self, progress_requested: Arc<Notify>, progress: watch::Sender<Progress>) {
-        tokio::select! {
-            () = progress_requested.notified() => {}
-            () = progress.closed() => return,
-        }
-        while !progress.is_closed() {
-            if let Ok(mut updates) = self.peer.follow(self.shard).await {
-                loop {
-                    tokio::select! {
-                        changed = updates.changed() => if changed.is_err() { break },
-                        () = progress.closed() => return,
-                    }
-                    let now = convert::progress_from_wire(updates.borrow_and_update().clone());
-                    progress.send_replace(now);
-                }
-            }
-            tokio::time::sleep(FOLLOW_PAUSE).await;
-        }
-    }
-
     /// Sends a call, and repeats it while the node has not opened the shard yet. Reads are not repeated, for the
     /// reason given at [`Peer::call`].
     async fn call(&self, call: Call) -> Result<Reply, PeerError> {
@@ -107,9 +147,13 @@ impl Proxy {
         let deadline = Instant::now() + CALL_TIMEOUT;
         let last_attempt = deadline - REPLY_TIME_MIN;
         let slot = tokio::time::timeout_at(last_attempt, self.call_slots.acquire()).await;
-        let _slot = slot.map_err(|_| self.peer.unreachable())?;
+        let peer = match &self.target {
+            Target::Pod(peer) if slot.is_ok() => peer,
+            Target::Pod(peer) => return Err(peer.unreachable()),
+            Target::Replicas(replicas) => return replicas.call(call, last_attempt, deadline).await,
+        };
         loop {
-            match self.peer.call_until(call.clone(), deadline).await {
+            match peer.call_until(call.clone(), deadline).await {
                 Ok(Reply::Refused(Refusal::NotHere))
                     if !is_read && Instant::now() < last_attempt =>
                 {
@@ -158,6 +202,10 @@ impl Proxy {
                     other => Err(convert::append_error(other)),
                 });
             }
+            Write::SetMembers { reply, .. } => {
+                let _ = reply
+                    .send(Err(Unavailable::Failed("the replica is in another pod".into()).into()));
+            }
             // The node reads these settings from the catalog.
             Write::Configure(_) | Write::TailBytesMax(_) => {}
             Write::Stop { reply } => drop(reply.send(())),
@@ -178,6 +226,9 @@ impl Proxy {
                 Call::SetCheckpoint { shard, consumer, holder, name, next }
             }
             Command::Forget { consumer } => Call::ForgetConsumer { shard, consumer },
+            Command::Lease { .. } | Command::Settings(_) => {
+                unreachable!("only leaders create them")
+            }
         };
         match self.call(call).await {
             Ok(Reply::Closed { end, at }) => {

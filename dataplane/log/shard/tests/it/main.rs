@@ -119,6 +119,7 @@ impl Node {
             throughput: Throughput::Unlimited,
             retention: Retention { age: Duration::from_secs(3600), bytes_max: None },
             keyring: Arc::default(),
+            version: 0,
         };
         let mode = OpenMode::Create(LogId(1));
         let local = engine.open(directory.path().join("shard"), mode, shard).await.unwrap();

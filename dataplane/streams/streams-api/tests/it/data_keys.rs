@@ -18,6 +18,7 @@ impl Running {
             throughput: Throughput::Unlimited,
             retention: Retention { age: Duration::from_secs(24 * 3600), bytes_max: None },
             keyring: Arc::new(keyring),
+            version: 0,
         };
         self.shard.configure(options).await.unwrap();
     }

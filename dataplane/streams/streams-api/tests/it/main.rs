@@ -152,6 +152,7 @@ impl Fixture {
             throughput: Throughput::Unlimited,
             retention: Retention { age: Duration::from_secs(24 * 3600), bytes_max: None },
             keyring: Arc::default(),
+            version: 0,
         };
         let directory = self.directory.path().join(shard.to_string());
         let mode = OpenMode::Create(LogId(1));

@@ -15,7 +15,12 @@ async fn a_shard_admits_the_first_records_of_a_request_that_fit_its_limits() {
     let fixture = &running.fixture;
     fixture.change("s", |stream| stream.settings.limits = RecordLimits::Aws).await;
     let retention = Retention { age: Duration::from_secs(24 * 3600), bytes_max: None };
-    let options = ShardOptions { throughput: Throughput::Aws, retention, keyring: Arc::default() };
+    let options = ShardOptions {
+        throughput: Throughput::Aws,
+        retention,
+        keyring: Arc::default(),
+        version: 0,
+    };
     running.shard.configure(options).await.unwrap();
     let admitted = async |count: usize, bytes: usize| {
         let record = json!({"PartitionKey": "k", "Data": "AAAA".repeat(bytes / 3)});

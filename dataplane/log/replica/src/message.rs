@@ -1,0 +1,252 @@
+//! The messages between replicas. All integers are little-endian.
+//!
+//! ```text
+//!  bytes  field
+//!  4      checksum    CRC32C of all that follows
+//!  1      kind
+//!  1      reject      1 in a negative reply
+//!  80     term, log id, sender, receiver, the sender's clock, log term, index, commit, commit term, reject hint
+//!  1 + n  context
+//!  rest   Append: entries after `index`, each with term (8), header (13), length (4) and payload. Reset: see `reset.rs`
+//! ```
+//!
+//! The library's own encoding is not used: its parser has no limit on nesting, and the library panics on values that
+//! [`decode`] refuses.
+
+use bytes::{Buf, BufMut, Bytes, BytesMut};
+use model::UnixMillis;
+use raft::eraftpb::{ConfState, Entry, Message, MessageType};
+use shard_log::LogId;
+use shard_log::format::{BATCH_BYTES_MAX, HEADER_BYTES};
+
+use crate::entry::EntryHeader;
+use crate::reset::Reset;
+
+const FIXED_BYTES: usize = 87;
+const ENTRY_BYTES: usize = 8 + EntryHeader::BYTES + 4;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum MessageKind {
+    /// Only tells the sender's time, while no other messages do.
+    Clock,
+    PreVote,
+    PreVoteReply,
+    Vote,
+    VoteReply,
+    Append,
+    AppendReply,
+    Heartbeat,
+    HeartbeatReply,
+    Reset,
+    /// A leader that steps down asks the receiver to begin an election at once.
+    TimeoutNow,
+}
+
+/// The type of a message that the library does not get.
+pub(crate) const CLOCK: MessageType = MessageType::MsgBeat;
+
+/// The position in this list is the number of a kind.
+const KINDS: [(MessageKind, MessageType); 11] = [
+    (MessageKind::Clock, CLOCK),
+    (MessageKind::PreVote, MessageType::MsgRequestPreVote),
+    (MessageKind::PreVoteReply, MessageType::MsgRequestPreVoteResponse),
+    (MessageKind::Vote, MessageType::MsgRequestVote),
+    (MessageKind::VoteReply, MessageType::MsgRequestVoteResponse),
+    (MessageKind::Append, MessageType::MsgAppend),
+    (MessageKind::AppendReply, MessageType::MsgAppendResponse),
+    (MessageKind::Heartbeat, MessageType::MsgHeartbeat),
+    (MessageKind::HeartbeatReply, MessageType::MsgHeartbeatResponse),
+    (MessageKind::Reset, MessageType::MsgSnapshot),
+    (MessageKind::TimeoutNow, MessageType::MsgTimeoutNow),
+];
+
+impl MessageKind {
+    /// True for the messages that only the leader of their term sends.
+    #[must_use]
+    pub fn is_from_leader(self) -> bool {
+        matches!(self, MessageKind::Append | MessageKind::Heartbeat | MessageKind::Reset)
+    }
+}
+
+/// The first fields of a message, for a transport that treats kinds differently.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct MessageSummary {
+    pub kind: MessageKind,
+    pub term: u64,
+}
+
+impl MessageSummary {
+    /// Does not verify the checksum.
+    #[must_use]
+    pub fn of(bytes: &[u8]) -> Option<MessageSummary> {
+        let (kind, _) = *KINDS.get(usize::from(*bytes.get(4)?))?;
+        Some(MessageSummary { kind, term: bytes.get(6..)?.try_get_u64_le().ok()? })
+    }
+}
+
+#[derive(Debug, PartialEq)]
+pub(crate) struct Received {
+    pub(crate) kind: MessageKind,
+    pub(crate) log: LogId,
+    pub(crate) clock: UnixMillis,
+    pub(crate) message: Message,
+}
+
+pub(crate) fn encode(message: &Message, log: LogId, clock: UnixMillis) -> Bytes {
+    let kind = KINDS.iter().position(|(_, known)| *known == message.msg_type);
+    let reset = &message.get_snapshot().data;
+    let entries: usize = message.entries.iter().map(|entry| ENTRY_BYTES + entry.data.len()).sum();
+    let mut bytes =
+        BytesMut::with_capacity(FIXED_BYTES + message.context.len() + entries + reset.len());
+    bytes.put_u32_le(0);
+    bytes.put_u8(kind.expect("followers forward neither proposals nor reads") as u8);
+    bytes.put_u8(u8::from(message.reject));
+    let Message { term, from, to, log_term, index, commit, commit_term, reject_hint, .. } =
+        *message;
+    for number in
+        [term, log.0, from, to, clock.0, log_term, index, commit, commit_term, reject_hint]
+    {
+        bytes.put_u64_le(number);
+    }
+    bytes.put_u8(u8::try_from(message.context.len()).expect("a number or a word"));
+    bytes.put_slice(&message.context);
+    for entry in &message.entries {
+        bytes.put_u64_le(entry.term);
+        EntryHeader::of(entry).encode(&mut bytes);
+        bytes.put_u32_le(u32::try_from(entry.data.len()).expect("an entry fits into a batch"));
+        bytes.put_slice(&entry.data);
+    }
+    bytes.put_slice(reset);
+    let checksum = crc_fast::crc32_iscsi(&bytes[4..]);
+    bytes[..4].copy_from_slice(&checksum.to_le_bytes());
+    bytes.freeze()
+}
+
+/// Returns `None` for a damaged or impossible message. `members` become part of a snapshot.
+pub(crate) fn decode(mut bytes: Bytes, members: &ConfState) -> Option<Received> {
+    if bytes.len() < FIXED_BYTES || bytes.get_u32_le() != crc_fast::crc32_iscsi(&bytes) {
+        return None;
+    }
+    let (kind, msg_type) = *KINDS.get(usize::from(bytes.get_u8()))?;
+    let reject = bytes.get_u8() != 0;
+    let [term, log, from, to, clock, log_term, index, commit, commit_term, reject_hint] =
+        std::array::from_fn(|_| bytes.get_u64_le());
+    let context_bytes = usize::from(bytes.get_u8());
+    let mut message = Message {
+        msg_type,
+        reject,
+        term,
+        from,
+        to,
+        log_term,
+        index,
+        commit,
+        commit_term,
+        reject_hint,
+        context: split(&mut bytes, context_bytes)?,
+        ..Message::default()
+    };
+    match kind {
+        MessageKind::Append => message.entries = decode_entries(bytes, &message)?.into(),
+        MessageKind::Reset => {
+            message.set_snapshot(Reset::decode(bytes)?.to_snapshot(members.clone()));
+        }
+        _ if bytes.is_empty() => {}
+        _ => return None,
+    }
+    // The library takes a message without a term for one of its own.
+    let is_valid = term != 0 || kind == MessageKind::Clock;
+    is_valid.then_some(Received { kind, log: LogId(log), clock: UnixMillis(clock), message })
+}
+
+fn decode_entries(mut bytes: Bytes, message: &Message) -> Option<Vec<Entry>> {
+    let mut entries = Vec::new();
+    let (mut index, mut term_min) = (message.index, message.log_term.max(1));
+    while !bytes.is_empty() {
+        let term = bytes.try_get_u64_le().ok()?;
+        let header = EntryHeader::decode(&mut bytes)?;
+        let length = bytes.try_get_u32_le().ok()? as usize;
+        if !(term_min..=message.term).contains(&term) || BATCH_BYTES_MAX - HEADER_BYTES < length {
+            return None;
+        }
+        (index, term_min) = (index.checked_add(1)?, term);
+        entries.push(header.with_data(index, term, split(&mut bytes, length)?));
+    }
+    Some(entries)
+}
+
+fn split(bytes: &mut Bytes, length: usize) -> Option<Bytes> {
+    (length <= bytes.len()).then(|| bytes.split_to(length))
+}
+
+#[cfg(test)]
+mod tests {
+    use model::Offset;
+    use shard_log::{EntryKind, Position};
+
+    use super::*;
+    use crate::reset::Image;
+
+    fn append(terms: &[u64]) -> Message {
+        let header = EntryHeader { kind: EntryKind::Records(2), timestamp: UnixMillis(9) };
+        let entry = |(index, term): (u64, &u64)| header.with_data(index, *term, "records".into());
+        Message {
+            msg_type: MessageType::MsgAppend,
+            term: 5,
+            from: 1,
+            to: 2,
+            log_term: 3,
+            index: 7,
+            commit: 6,
+            entries: (8..).zip(terms).map(entry).collect(),
+            ..Message::default()
+        }
+    }
+
+    fn round_trip(message: &Message) -> Option<Message> {
+        let received = decode(encode(message, LogId(4), UnixMillis(8)), &ConfState::default())?;
+        assert_eq!((received.log, received.clock), (LogId(4), UnixMillis(8)));
+        Some(received.message)
+    }
+
+    #[test]
+    fn messages_arrive_unchanged() {
+        let base = Position { index: 3, term: 2, offset: Offset(40), timestamp: UnixMillis(1) };
+        let reset = Reset { base, image: Image { index: 9, bytes: "image".into() } };
+        let mut snapshot = Message { msg_type: MessageType::MsgSnapshot, ..append(&[]) };
+        snapshot.set_snapshot(reset.to_snapshot(ConfState::default()));
+        let vote = Message {
+            msg_type: MessageType::MsgRequestVoteResponse,
+            reject: true,
+            reject_hint: 11,
+            commit_term: 12,
+            context: raft::CAMPAIGN_TRANSFER.into(),
+            ..append(&[])
+        };
+        for message in [append(&[3, 5, 5]), snapshot, vote] {
+            assert_eq!(round_trip(&message), Some(message));
+        }
+    }
+
+    #[test]
+    fn damaged_and_shortened_messages_are_refused() {
+        let bytes = encode(&append(&[3, 5]), LogId(4), UnixMillis(8));
+        for at in 0..bytes.len() {
+            let mut damaged = bytes.to_vec();
+            damaged[at] ^= 1;
+            assert_eq!(decode(damaged.into(), &ConfState::default()), None, "byte {at}");
+            assert_eq!(decode(bytes.slice(..at), &ConfState::default()), None, "{at} bytes");
+        }
+    }
+
+    #[test]
+    fn impossible_messages_are_refused() {
+        let without_term = Message { term: 0, ..append(&[]) };
+        let beyond_last_index = Message { index: u64::MAX, ..append(&[3]) };
+        for message in
+            [append(&[2]), append(&[6]), append(&[5, 4]), without_term, beyond_last_index]
+        {
+            assert_eq!(round_trip(&message), None, "{message:?}");
+        }
+    }
+}

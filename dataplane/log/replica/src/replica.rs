@@ -1,0 +1,581 @@
+//! Drives the library: passes it messages, ticks and proposals, and carries out what it decides.
+
+use std::collections::BTreeSet;
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::StreamExt;
+use futures_util::future::LocalBoxFuture;
+use futures_util::stream::FuturesUnordered;
+use model::{Clock, UnixMillis};
+use planted::{Bug, is_planted};
+use raft::eraftpb::{ConfState, Entry, Message, MessageType};
+use raft::{INVALID_ID, RawNode, SnapshotStatus, StateRole};
+use shard_log::{
+    AppendedEntry, Batch, EntryKind, LogId, Opened, Position, ReadError, TruncateError, Writer,
+};
+use storage::Storage;
+use tokio::time::{Instant, Interval, MissedTickBehavior};
+
+use crate::MemberId;
+use crate::clocks::Clocks;
+use crate::disk::{Disk, LogChanges, Trim};
+use crate::entry::{self, EntryHeader};
+use crate::hard_state::HardState;
+use crate::message::{self, MessageKind, Received};
+use crate::reset::Reset;
+use crate::store::Store;
+
+/// The interval of heartbeats.
+const TICK: Duration = Duration::from_millis(100);
+/// A follower begins an election after one to two times this number of ticks without a leader.
+const ELECTION_TICKS: usize = 7;
+/// The interval of [`MessageKind::Clock`].
+const CLOCK_TICKS: u64 = 10;
+/// The size of the entries in one message, except for a single larger entry.
+const MESSAGE_BYTES_MAX: usize = 1 << 20;
+/// The number of messages with entries that a follower has not acknowledged.
+const UNACKNOWLEDGED_MAX: usize = 16;
+/// For this time after a failed read, a replica lets others be elected first.
+const DAMAGE_MEMORY: Duration = Duration::from_secs(600);
+
+pub struct ReplicaOptions {
+    /// All members of the group. A replica that does not know them yet neither votes nor answers.
+    pub members: Vec<MemberId>,
+    pub clock: Arc<dyn Clock>,
+    /// For the times of elections.
+    pub random: fn() -> u64,
+}
+
+/// What the caller has to do, in the order of the events.
+#[derive(Debug)]
+pub enum ReplicaEvent {
+    Send {
+        to: MemberId,
+        message: Bytes,
+    },
+    /// The next entry is committed, and durable here. The caller applies its command, if there is one that the state
+    /// machine does not include yet, and then calls [`Replica::set_applied`].
+    Committed {
+        entry: AppendedEntry,
+        term: u64,
+        command: Option<Bytes>,
+    },
+    /// The caller replaces its state machine. Entries have been skipped, so the outcome of proposals is unknown.
+    Reset {
+        image: Bytes,
+    },
+}
+
+/// Why a replica cannot go on.
+#[derive(Debug, thiserror::Error)]
+pub enum ReplicaError {
+    /// Opening the log again can help.
+    #[error(transparent)]
+    Log(#[from] TruncateError),
+    #[error(
+        "this replica lacks entries that it has acknowledged, as after the restore of an old volume, and must be replaced"
+    )]
+    LostEntries,
+    #[error("the replica's state was written by another version")]
+    UnknownHardState,
+}
+
+/// The entries from an index on, which were read for the leader of a term.
+struct Fetched {
+    index: u64,
+    term: u64,
+    batches: Result<Vec<Batch>, ReadError>,
+}
+
+/// The order of the fields is that of their importance.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Successor {
+    is_active: bool,
+    last_index: u64,
+    member: MemberId,
+}
+
+/// After any call that changes it, the caller has to call [`advance`](Self::advance).
+pub struct Replica<S: Storage> {
+    node: RawNode<Store<S>>,
+    log: LogId,
+    disk: Disk<S>,
+    clocks: Clocks,
+    random: fn() -> u64,
+    ticks: Interval,
+    tick_count: u64,
+    election_ticks: usize,
+    fetches: FuturesUnordered<LocalBoxFuture<'static, Fetched>>,
+    /// The first indexes of `fetches`.
+    fetching: BTreeSet<u64>,
+    /// The context of the last confirmation of the leadership, and the commit index once a majority has answered.
+    confirmation: (u64, Option<u64>),
+    /// The time of the last failed read of the log.
+    damage_seen: Option<Instant>,
+    events: Vec<ReplicaEvent>,
+    failure: Option<ReplicaError>,
+}
+
+impl<S: Storage> Replica<S> {
+    /// Starts as a follower, which has applied the entries up to its image.
+    ///
+    /// # Errors
+    /// `LostEntries` and `UnknownHardState`.
+    pub fn start(opened: Opened<S>, options: ReplicaOptions) -> Result<Replica<S>, ReplicaError> {
+        let Opened { writer, reader, recovered } = opened;
+        let hard_state =
+            HardState::decode(&recovered.hard_state).ok_or(ReplicaError::UnknownHardState)?;
+        if hard_state.is_lost {
+            return Err(ReplicaError::LostEntries);
+        }
+        let config = raft::Config {
+            id: hard_state.member,
+            applied: recovered.applied.index,
+            heartbeat_tick: 1,
+            election_tick: ELECTION_TICKS,
+            max_election_tick: 4 * ELECTION_TICKS,
+            pre_vote: true,
+            check_quorum: !is_planted(Bug::LeadWithoutMajority),
+            max_size_per_msg: MESSAGE_BYTES_MAX as u64,
+            max_inflight_msgs: UNACKNOWLEDGED_MAX,
+            // The next heartbeat or entry carries the commit index.
+            skip_bcast_commit: true,
+            ..raft::Config::default()
+        };
+        let members = ConfState { voters: options.members, ..ConfState::default() };
+        let store = Store::new(reader, recovered, hard_state, members);
+        let logger = slog::Logger::root(slog::Discard, slog::o!());
+        // Replicas that tick at the same time would more often begin their elections at the same time.
+        let first_tick = TICK.mul_f64(((options.random)() % 100) as f64 / 100.0);
+        let mut ticks = tokio::time::interval_at(Instant::now() + first_tick, TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        Ok(Replica {
+            node: RawNode::new(&config, store, &logger).expect("the configuration is valid"),
+            log: writer.log_id(),
+            disk: Disk::new(writer),
+            clocks: Clocks::new(options.clock),
+            random: options.random,
+            ticks,
+            tick_count: 0,
+            election_ticks: ELECTION_TICKS,
+            fetches: FuturesUnordered::new(),
+            fetching: BTreeSet::new(),
+            confirmation: (0, None),
+            damage_seen: None,
+            events: Vec::new(),
+            failure: None,
+        })
+    }
+
+    #[must_use]
+    pub fn member(&self) -> MemberId {
+        self.node.raft.id
+    }
+
+    /// The term and its leader, as far as this replica knows.
+    #[must_use]
+    pub fn leader(&self) -> Option<(u64, MemberId)> {
+        let raft = &self.node.raft;
+        (raft.leader_id != INVALID_ID).then_some((raft.term, raft.leader_id))
+    }
+
+    /// Returns the term while this replica leads, and has applied all entries of earlier leaders.
+    #[must_use]
+    pub fn serving_term(&self) -> Option<u64> {
+        let term = self.node.raft.term;
+        let is_current = self.store().applied.term == term || is_planted(Bug::AnswerTooEarly);
+        (self.is_leader() && is_current).then_some(term)
+    }
+
+    /// The position of the state machine. `None` after a reset, until the log has all entries that the image includes.
+    #[must_use]
+    pub fn applied(&self) -> Option<Position> {
+        let Store { applied, image, .. } = self.store();
+        (image.index <= applied.index).then_some(*applied)
+    }
+
+    /// The commands that may still be committed, or that are not known to be committed.
+    pub fn unapplied_commands(&self) -> impl Iterator<Item = &Bytes> {
+        self.store().unapplied().filter_map(|entry| self.command_of(entry))
+    }
+
+    #[must_use]
+    pub fn is_disk_full(&self) -> bool {
+        self.disk.is_full()
+    }
+
+    /// Proposes entries, and returns the index of the first. Their terms are ignored.
+    ///
+    /// # Panics
+    /// There is no [`serving_term`](Self::serving_term).
+    pub fn propose(&mut self, entries: Vec<shard_log::Entry>) -> u64 {
+        assert!(self.is_leader(), "only the leader proposes");
+        let first = self.node.raft.raft_log.last_index() + 1;
+        let entries =
+            entries.into_iter().map(|shard_log::Entry { kind, timestamp, payload, .. }| {
+                EntryHeader { kind, timestamp }.with_data(0, 0, payload.into_bytes())
+            });
+        let mut message = self.message(MessageType::MsgPropose, INVALID_ID);
+        message.entries = entries.collect();
+        self.node.step(message).expect("a leader accepts proposals");
+        first
+    }
+
+    /// Asks the followers whether this replica still leads. Answers to earlier calls no longer count. The library's
+    /// leases are no alternative, because they count ticks, which stop in a paused process.
+    pub fn confirm_leadership(&mut self) {
+        let context = self.confirmation.0 + u64::from(!is_planted(Bug::ReuseReadContext));
+        self.confirmation = (context, None);
+        if is_planted(Bug::AnswerTooEarly) && !self.node.raft.commit_to_current_term() {
+            self.confirmation.1 = Some(0);
+        }
+        self.node.read_index(context.to_le_bytes().to_vec());
+    }
+
+    /// True when all entries are applied that any leader had committed before the last call of
+    /// [`confirm_leadership`](Self::confirm_leadership).
+    #[must_use]
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmation.1.is_some_and(|index| index <= self.store().applied.index)
+    }
+
+    /// Declares that the state machine includes the entry `index`, with a new image if it has changed.
+    pub fn set_applied(&mut self, index: u64, image: Option<Vec<u8>>) {
+        let current = &mut self.node.mut_store().image;
+        current.index = current.index.max(index);
+        if let Some(image) = image {
+            current.bytes = image.into();
+            self.disk.has_new_image = true;
+        }
+    }
+
+    /// Deletes the segments that are applied and beyond the limits.
+    pub fn trim(&mut self, mut limits: Trim) {
+        if !self.clocks.is_trusted(self.members().len()) {
+            limits.horizon = UnixMillis(0);
+        }
+        self.disk.trim = Some(limits);
+    }
+
+    pub fn set_tail_bytes_max(&mut self, bytes_max: usize) {
+        self.disk.tail_bytes_max = Some(bytes_max);
+    }
+
+    /// Passes the leadership on after a failed read, if another replica can take it.
+    pub fn report_damage(&mut self, reason: &str) {
+        if !self.is_damaged() {
+            tracing::error!(
+                log = self.log.0,
+                reason,
+                "cannot read the log of a replica, which leads only if no other can"
+            );
+        }
+        self.damage_seen = Some(Instant::now());
+        if self.is_leader() && self.successor().is_some_and(|successor| successor.is_active) {
+            self.step_down("its log cannot be read");
+        }
+    }
+
+    /// Handles a message from another replica. Invalid messages are dropped, like those for another replica.
+    pub fn receive(&mut self, bytes: Bytes) {
+        let Some(received) = message::decode(bytes, &self.store().members) else {
+            return tracing::warn!(log = self.log.0, "dropped an invalid message for a replica");
+        };
+        let Received { kind, log, clock, message } = received;
+        if log != self.log || message.to != self.member() || !self.members().contains(&message.from)
+        {
+            return;
+        }
+        self.clocks.record(message.from, clock, kind.is_from_leader());
+        let raft = &self.node.raft;
+        let is_ignored = match kind {
+            MessageKind::Clock => true,
+            MessageKind::PreVote | MessageKind::Vote => !self.clocks.agrees_with(clock),
+            MessageKind::AppendReply => {
+                message.term == raft.term && raft.raft_log.last_index() < message.index
+            }
+            _ => false,
+        };
+        if is_ignored || self.is_suspended() {
+            return;
+        }
+        if kind.is_from_leader() && self.lacks_acknowledged(&message) {
+            self.failure = Some(ReplicaError::LostEntries);
+            return;
+        }
+        // The library refuses only what was checked above.
+        let _ = self.node.step(message);
+    }
+
+    /// Waits for the next tick, or for the end of a disk operation.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost.
+    pub async fn wait(&mut self) {
+        tokio::select! {
+            finished = self.disk.finish() => match finished {
+                Ok(Some(saved)) => self.on_saved(saved),
+                Ok(None) => {}
+                Err(error) => self.failure = Some(error.into()),
+            },
+            Some(fetched) = self.fetches.next() => self.on_fetched(fetched),
+            _ = self.ticks.tick() => self.tick(),
+        }
+    }
+
+    /// Carries out the library's decisions.
+    ///
+    /// # Errors
+    /// See [`ReplicaError`]. Only [`into_writer`](Self::into_writer) may be called afterwards.
+    pub fn advance(&mut self) -> Result<Vec<ReplicaEvent>, ReplicaError> {
+        if let Some(failure) = self.failure.take() {
+            self.node.mut_store().hard_state.is_lost = matches!(failure, ReplicaError::LostEntries);
+            return Err(failure);
+        }
+        if self.is_leader() && self.disk.is_stalled() {
+            self.step_down("its disk is full or slow");
+        } else if self.is_leader() && !self.clocks.agrees_with_majority(self.members().len()) {
+            self.step_down("its clock differs from the majority's");
+        }
+        while self.node.has_ready() {
+            self.handle_ready();
+        }
+        self.start_fetches();
+        let store = self.node.store();
+        // With the image of a reset, a restart would take the obsolete entries for committed.
+        if !store.is_resetting {
+            self.disk.set_applied(store.applied.index, &store.image);
+        }
+        self.disk.start();
+        Ok(mem::take(&mut self.events))
+    }
+
+    /// Stops the replica, and returns its log.
+    pub async fn into_writer(self) -> Writer<S> {
+        let hard_state = self.store().hard_state;
+        let mut writer = self.disk.into_writer().await;
+        // After a failure here, the leader's next message reveals the loss again.
+        if hard_state.is_lost && writer.append_hard_state(&hard_state.encode()).await.is_ok() {
+            let _ = writer.sync().await;
+        }
+        writer
+    }
+
+    fn store(&self) -> &Store<S> {
+        self.node.store()
+    }
+
+    fn members(&self) -> &[MemberId] {
+        &self.store().members.voters
+    }
+
+    fn is_damaged(&self) -> bool {
+        self.damage_seen.is_some_and(|seen| seen.elapsed() < DAMAGE_MEMORY)
+    }
+
+    fn is_leader(&self) -> bool {
+        self.node.raft.state == StateRole::Leader
+    }
+
+    /// True while the replica gets neither messages nor ticks. Its replies would pile up behind a stalled disk, and the
+    /// library cannot begin an election during a reset.
+    fn is_suspended(&self) -> bool {
+        let is_resetting = self.store().is_resetting || self.node.snap().is_some();
+        is_resetting || self.failure.is_some() || self.disk.is_stalled()
+    }
+
+    /// True when this replica does not have the last entry that it has acknowledged to the sender. Only a later leader
+    /// could have replaced that entry.
+    fn lacks_acknowledged(&self, message: &Message) -> bool {
+        let (raft, index, term) = (&self.node.raft, message.reject_hint, message.commit_term);
+        let is_checked = raft.term <= message.term && raft.raft_log.committed < index;
+        // The term is 0 if the leader has trimmed the entry.
+        let is_missing = raft.raft_log.last_index() < index
+            || term != 0 && !raft.raft_log.match_term(index, term);
+        is_checked && is_missing && !is_planted(Bug::IgnoreLostEntries)
+    }
+
+    fn tick(&mut self) {
+        self.tick_count += 1;
+        let is_suspended = self.is_suspended();
+        if (is_suspended || self.leader().is_none()) && self.tick_count.is_multiple_of(CLOCK_TICKS)
+        {
+            for to in self.members().to_vec() {
+                if to != self.member() {
+                    self.send(self.message(message::CLOCK, to));
+                }
+            }
+        }
+        if is_suspended {
+            return;
+        }
+        if self.node.raft.election_elapsed == 0 {
+            let least = if self.is_damaged() { 3 * ELECTION_TICKS } else { ELECTION_TICKS };
+            self.election_ticks = least + ((self.random)() % ELECTION_TICKS as u64) as usize;
+        }
+        // The library's own choice does not depend on the simulator's seed.
+        self.node.raft.set_randomized_election_timeout(self.election_ticks);
+        self.node.tick();
+    }
+
+    /// The best follower that has all committed entries.
+    fn successor(&self) -> Option<Successor> {
+        let raft = &self.node.raft;
+        let followers = raft.prs().iter().filter(|(member, progress)| {
+            **member != raft.id && raft.raft_log.committed <= progress.matched
+        });
+        followers
+            .map(|(member, it)| Successor {
+                is_active: it.recent_active,
+                last_index: it.matched,
+                member: *member,
+            })
+            .max()
+    }
+
+    /// The library's transfer of the leadership would keep this replica the leader if the successor does not answer.
+    fn step_down(&mut self, reason: &str) {
+        let term = self.node.raft.term;
+        tracing::warn!(
+            log = self.log.0,
+            term,
+            "the leader of a shard steps down, because {reason}"
+        );
+        if let Some(successor) = self.successor() {
+            self.send(Message {
+                term,
+                ..self.message(MessageType::MsgTimeoutNow, successor.member)
+            });
+        }
+        // If the clock is the reason, no message may carry it as a leader's, which followers trust.
+        self.node.raft.msgs.clear();
+        self.node.raft.become_follower(term, INVALID_ID);
+    }
+
+    fn handle_ready(&mut self) {
+        let mut ready = self.node.ready();
+        ready.take_messages().into_iter().for_each(|message| self.send(message));
+        for state in ready.take_read_states() {
+            if state.request_ctx == self.confirmation.0.to_le_bytes() {
+                self.confirmation.1 = Some(state.index);
+            }
+        }
+        ready.take_committed_entries().iter().for_each(|entry| self.commit(entry));
+        let store = self.node.mut_store();
+        let before = store.hard_state;
+        if let Some(new) = ready.hs() {
+            (store.hard_state.term, store.hard_state.vote) = (new.term, new.vote);
+        }
+        let changes = LogChanges {
+            hard_state: Some(store.hard_state).filter(|new| *new != before),
+            reset: Reset::decode(ready.snapshot().data.clone()),
+            entries: ready.take_entries(),
+            messages: ready.take_persisted_messages(),
+            ready: ready.number(),
+            since: Instant::now(),
+        };
+        if let Some(reset) = &changes.reset {
+            store.reset(reset);
+            self.events.push(ReplicaEvent::Reset { image: reset.image.bytes.clone() });
+        }
+        store.append(&changes.entries);
+        self.node.advance_append_async(ready);
+        match changes.needs_disk() || !self.disk.is_idle() {
+            true => self.disk.push(changes),
+            false => self.on_saved(changes),
+        }
+        self.report_applied();
+    }
+
+    fn commit(&mut self, entry: &Entry) {
+        let first = self.store().applied.offset;
+        let command = self.command_of(entry).cloned();
+        self.node.mut_store().apply(entry);
+        let Position { index, term, offset, timestamp } = self.store().applied;
+        let entry = AppendedEntry { offsets: first..offset, index, timestamp };
+        self.events.push(ReplicaEvent::Committed { entry, term, command });
+    }
+
+    fn command_of<'a>(&self, entry: &'a Entry) -> Option<&'a Bytes> {
+        let is_command =
+            EntryHeader::of(entry).kind == EntryKind::Command && !entry.data.is_empty();
+        (is_command && self.store().image.index < entry.index).then_some(&entry.data)
+    }
+
+    fn on_saved(&mut self, saved: LogChanges) {
+        self.node.on_persist_ready(saved.ready);
+        if self.store().applied.index <= self.node.raft.raft_log.persisted {
+            self.node.mut_store().is_resetting = false;
+        }
+        self.report_applied();
+        saved.messages.into_iter().for_each(|message| self.send(message));
+    }
+
+    fn report_applied(&mut self) {
+        let Store { applied, is_resetting, .. } = *self.store();
+        if !is_resetting {
+            self.node.advance_apply_to(applied.index);
+        }
+    }
+
+    fn message(&self, msg_type: MessageType, to: MemberId) -> Message {
+        Message { msg_type, from: self.member(), to, ..Message::default() }
+    }
+
+    fn send(&mut self, mut message: Message) {
+        match message.msg_type {
+            // These two fields are unused in such messages. They name the follower's last acknowledged entry.
+            MessageType::MsgHeartbeat | MessageType::MsgAppend => {
+                let raft = &self.node.raft;
+                let progress = raft.prs().get(message.to).filter(|_| raft.term == message.term);
+                message.reject_hint = progress.map_or(0, |progress| progress.matched);
+                message.commit_term = raft.raft_log.term(message.reject_hint).unwrap_or(0);
+            }
+            // The leader probes the follower next, and repeats the reset if it did not arrive.
+            MessageType::MsgSnapshot => {
+                self.node.report_snapshot(message.to, SnapshotStatus::Finish)
+            }
+            _ => {}
+        }
+        let bytes = message::encode(&message, self.log, self.clocks.now());
+        self.events.push(ReplicaEvent::Send { to: message.to, message: bytes });
+    }
+
+    fn start_fetches(&mut self) {
+        let term = self.node.raft.term;
+        for index in self.store().missed.take() {
+            if self.fetching.insert(index) {
+                let reader = self.store().reader.clone();
+                self.fetches.push(Box::pin(async move {
+                    Fetched { index, term, batches: reader.entries(index, MESSAGE_BYTES_MAX).await }
+                }));
+            }
+        }
+    }
+
+    fn on_fetched(&mut self, Fetched { index, term, batches }: Fetched) {
+        self.fetching.remove(&index);
+        // Only a leader's entries are never replaced.
+        if !self.is_leader() || self.node.raft.term != term {
+            return;
+        }
+        let batches = match batches {
+            Ok(batches) if batches.is_empty() => return,
+            Ok(batches) => batches,
+            Err(ReadError::Trimmed { .. }) => return,
+            Err(error) => return self.report_damage(&error.to_string()),
+        };
+        let entry = |batch: &Batch| entry::from_batch(batch.header(), batch.payload().clone());
+        self.node.mut_store().fetched = batches.iter().map(entry).collect();
+        let raft = &mut self.node.raft;
+        let waiting =
+            raft.prs().iter().filter(|(member, it)| **member != raft.id && it.next_idx == index);
+        for member in waiting.map(|(member, _)| *member).collect::<Vec<_>>() {
+            raft.send_append(member);
+        }
+        self.node.mut_store().fetched.clear();
+    }
+}

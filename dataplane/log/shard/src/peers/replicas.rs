@@ -1,0 +1,115 @@
+//! Sends calls to the leader of a replicated shard.
+//!
+//! Each replica reports the leader with its progress, and the report with the highest term counts. A call is repeated,
+//! until its deadline, while it has certainly had no effect. A write that may have been stored is never sent again.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use peer::{Peer, PeerError};
+use planted::{Bug, is_planted};
+use tokio::sync::watch;
+use tokio::time::Instant;
+use wire::{Call, Refusal, Reply};
+
+use super::convert::NOT_STORED;
+use crate::error::Unavailable;
+use crate::handle::Progress;
+
+/// The pause before a call is sent to the same replica again.
+const RETRY_PAUSE: Duration = Duration::from_millis(20);
+/// The pause after a failure of the leader's log, which mostly leads to another leader.
+const FAILURE_PAUSE: Duration = Duration::from_millis(500);
+/// A read waits only for about one election, because it reserves memory for its reply, which other reads need.
+const READ_WAIT_MAX: Duration = Duration::from_secs(2);
+
+#[derive(Clone)]
+pub(super) struct Replicas {
+    /// The pods by their names.
+    pub(super) pods: Arc<[(String, Peer)]>,
+    leader: watch::Sender<Option<KnownLeader>>,
+}
+
+#[derive(Clone, Copy)]
+struct KnownLeader {
+    term: u64,
+    /// The position in `pods`.
+    at: usize,
+}
+
+impl Replicas {
+    pub(super) fn new(pods: Vec<(String, Peer)>) -> Replicas {
+        Replicas { pods: pods.into(), leader: watch::Sender::new(None) }
+    }
+
+    /// Merges the report of the pod at `from` into the shard's progress, which never goes back. Returns true if that has
+    /// changed.
+    pub(super) fn merge(&self, from: usize, report: Progress, merged: &mut Progress) -> bool {
+        let before = merged.clone();
+        if let Some(leader) = &report.leader
+            && self.leader.borrow().is_none_or(|known| known.term < leader.term)
+            && let Some(at) = self.pods.iter().position(|(pod, _)| *pod == leader.pod)
+        {
+            self.leader.send_replace(Some(KnownLeader { term: leader.term, at }));
+            (merged.leader, merged.unavailable) = (report.leader.clone(), None);
+        }
+        if self.leader.borrow().is_some_and(|known| known.at == from) {
+            merged.unavailable = report.unavailable.filter(|why| *why != Unavailable::NotLeader);
+        }
+        if (merged.commit_end, merged.machine.closed_at())
+            < (report.commit_end, report.machine.closed_at())
+        {
+            (merged.commit_end, merged.tip_timestamp) = (report.commit_end, report.tip_timestamp);
+            merged.machine = report.machine;
+        }
+        *merged != before
+    }
+
+    pub(super) async fn call(
+        &self,
+        call: Call,
+        last_attempt: Instant,
+        deadline: Instant,
+    ) -> Result<Reply, PeerError> {
+        let last_attempt = match call {
+            Call::Read(_) => last_attempt.min(Instant::now() + READ_WAIT_MAX),
+            _ => last_attempt,
+        };
+        let mut leader = self.leader.subscribe();
+        let mut answer = Ok(Reply::Refused(Refusal::NotLeader));
+        while Instant::now() < last_attempt {
+            let known = *leader.borrow_and_update();
+            if let Some(KnownLeader { at, .. }) = known {
+                let mut changes = leader.clone();
+                let replaced = async {
+                    let _ = changes.wait_for(|now| now.is_some_and(|now| now.at != at)).await;
+                };
+                answer =
+                    self.pods[at].1.call_until_replaced(call.clone(), deadline, replaced).await;
+                if !can_repeat(&call, &answer) {
+                    break;
+                }
+            }
+            let has_failed = matches!(answer, Ok(Reply::Refused(Refusal::Failed(_))));
+            let pause = if has_failed { FAILURE_PAUSE } else { RETRY_PAUSE };
+            let _ = tokio::time::timeout(pause, leader.changed()).await;
+        }
+        answer
+    }
+}
+
+/// True when the call has failed without an effect, and another attempt can succeed.
+fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
+    let has_no_effect = is_planted(Bug::ResendUnknown)
+        || matches!(
+            call,
+            Call::Read(_) | Call::OffsetAt { .. } | Call::StartOffset(_) | Call::Checkpoint { .. }
+        );
+    match answer {
+        Ok(Reply::Refused(Refusal::NotLeader | Refusal::NotHere | Refusal::DiskFull))
+        | Err(PeerError::Unreachable(_)) => true,
+        Ok(Reply::Refused(Refusal::Failed(why))) => has_no_effect || why.starts_with(NOT_STORED),
+        Ok(_) => false,
+        Err(PeerError::Lost(_) | PeerError::TimedOut(_)) => has_no_effect,
+    }
+}

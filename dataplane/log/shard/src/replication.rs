@@ -1,0 +1,53 @@
+//! Connects the replicas in this process with those in other pods.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use shard_log::LogId;
+use tokio::sync::mpsc;
+
+/// The maximum number of messages that wait for one replica. Further messages are dropped.
+pub(crate) const INBOX_MESSAGES_MAX: usize = 256;
+
+/// Carries messages to [`Replication::deliver`] of other pods. It may lose, repeat and reorder them.
+pub trait Transport: Send + Sync + 'static {
+    /// Never waits.
+    fn send(&self, pod: &str, log: LogId, message: Bytes);
+}
+
+pub struct Replication {
+    /// The name of this pod.
+    pub(crate) pod: String,
+    pub(crate) transport: Box<dyn Transport>,
+    /// For member ids, and the times of elections.
+    pub(crate) random: fn() -> u64,
+    inboxes: Mutex<HashMap<LogId, mpsc::Sender<Bytes>>>,
+}
+
+impl Replication {
+    pub fn new(pod: String, transport: impl Transport, random: fn() -> u64) -> Replication {
+        Replication { pod, transport: Box::new(transport), random, inboxes: Mutex::default() }
+    }
+
+    /// Passes a message to the replica of a log, if it runs and is not far behind with its messages.
+    pub fn deliver(&self, log: LogId, message: Bytes) {
+        if let Some(inbox) = self.inboxes().get(&log) {
+            let _ = inbox.try_send(message);
+        }
+    }
+
+    pub(crate) fn open_inbox(&self, log: LogId) -> mpsc::Receiver<Bytes> {
+        let (sender, inbox) = mpsc::channel(INBOX_MESSAGES_MAX);
+        self.inboxes().insert(log, sender);
+        inbox
+    }
+
+    pub(crate) fn close_inbox(&self, log: LogId) {
+        self.inboxes().remove(&log);
+    }
+
+    fn inboxes(&self) -> MutexGuard<'_, HashMap<LogId, mpsc::Sender<Bytes>>> {
+        self.inboxes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

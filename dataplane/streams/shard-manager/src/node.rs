@@ -1,0 +1,238 @@
+//! The shards of a stream pod: it runs those that the catalog places on it, and creates logs when the operator asks.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::Stream;
+use futures_util::future::join_all;
+use model::{Clock, Passed, ShardId, ShardLoad, ShardState, StreamUid};
+use peer::Pending;
+use shard::peers::Host;
+use shard::{ShardHandle, ShardKey, Unavailable};
+use shard_log::{LogId, OpenMode};
+use streams_api::LoadCounters;
+use tokio::sync::{Mutex, watch};
+use wire::{Refusal, ShardRef};
+
+use crate::manager::ShardManager;
+
+/// The timeout for a new shard to appear in the catalog of this pod, which can lag behind the operator's.
+const CATALOG_WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// A pod's view of the catalog.
+pub trait Placements: Send + Sync {
+    /// The streams with shards on this pod, and these shards.
+    fn placed_here(&self) -> Vec<(Arc<Stream>, Vec<ShardId>)>;
+
+    fn changes(&self) -> watch::Receiver<u64>;
+}
+
+pub struct NodeOptions {
+    pub placements: Arc<dyn Placements>,
+    pub manager: ShardManager,
+    pub clock: Arc<dyn Clock>,
+    /// Generates the ids of new logs.
+    pub random: fn() -> u64,
+    pub is_io_uring_refused: bool,
+}
+
+/// Clones refer to the same node.
+#[derive(Clone)]
+pub struct Node(Arc<NodeState>);
+
+struct NodeState {
+    options: NodeOptions,
+    /// Held while shards are opened, so that none is opened twice.
+    opening: Mutex<()>,
+    /// The streams whose directory has been searched for logs of removed shards.
+    searched: Mutex<HashSet<StreamUid>>,
+    /// The load of the shards here, as reported by gateways.
+    load_counters: LoadCounters,
+}
+
+impl Node {
+    #[must_use]
+    pub fn new(options: NodeOptions) -> Node {
+        Node(Arc::new(NodeState {
+            options,
+            opening: Mutex::default(),
+            searched: Mutex::default(),
+            load_counters: LoadCounters::default(),
+        }))
+    }
+
+    /// Opens the shards of this pod. Returns the task that follows the catalog from then on.
+    pub async fn start(&self) -> impl Future<Output = ()> + use<> {
+        let mut changes = self.0.options.placements.changes();
+        changes.mark_unchanged();
+        self.reconcile().await;
+        let node = self.clone();
+        async move {
+            while changes.changed().await.is_ok() {
+                node.reconcile().await;
+            }
+        }
+    }
+
+    /// Creates a replica of a new shard, unless this pod has one, and returns its member id.
+    ///
+    /// # Errors
+    /// The catalog does not place the shard here, or the log cannot be opened.
+    pub async fn join(&self, shard: ShardRef, log: LogId) -> Result<u64, Refusal> {
+        let handle = self.open_placed(shard, Some(log)).await?;
+        match (handle.replica(), handle.progress().unavailable) {
+            (Some(replica), _) if replica.log == log => Ok(replica.member),
+            (None, Some(why)) => Err(Refusal::Failed(why.to_string())),
+            _ => Err(Refusal::Failed("the pod has another log of the shard".to_owned())),
+        }
+    }
+
+    fn manager(&self) -> &ShardManager {
+        &self.0.options.manager
+    }
+
+    /// Opens and configures the shards that the catalog places on this pod, and removes expired ones.
+    async fn reconcile(&self) {
+        let manager = self.manager();
+        for (stream, placed) in self.0.options.placements.placed_here() {
+            let guard = self.0.opening.lock().await;
+            let missing = placed.iter().filter_map(|shard| stream.shards.get(*shard));
+            let missing = missing.filter(|shard| {
+                let key = ShardKey { stream: stream.uid, shard: shard.id };
+                // Pending shards are created on request of the operator.
+                shard.state != ShardState::Pending && manager.get(key).is_none()
+            });
+            let opened = missing.map(|shard| manager.open(&stream, shard, OpenMode::Existing));
+            for (shard, handle) in join_all(opened).await {
+                if let Some(why) =
+                    handle.progress().unavailable.filter(|why| *why != Unavailable::NotLeader)
+                {
+                    tracing::error!(stream = %stream.name, %shard, %why, "opening a shard failed, it refuses requests until a retry succeeds");
+                }
+            }
+            drop(guard);
+            manager.configure(&stream).await;
+            self.remove_expired(&stream).await;
+        }
+        self.0.load_counters.retain(|key| manager.get(*key).is_some());
+    }
+
+    /// Removes shards that are no longer in the catalog, because all their records have expired.
+    async fn remove_expired(&self, stream: &Stream) {
+        let is_first = self.0.searched.lock().await.insert(stream.uid);
+        let ids = (0..stream.shards.next_id()).map(ShardId);
+        let gone = ids.filter(|id| stream.shards.get(*id).is_none());
+        let gone = gone.filter(|shard| {
+            let key = ShardKey { stream: stream.uid, shard: *shard };
+            is_first || self.manager().get(key).is_some()
+        });
+        let gone: Vec<_> = gone.collect();
+        if let Err(error) = self.manager().remove(stream.uid, &gone).await {
+            tracing::warn!(stream = %stream.name, %error, "removing expired shards from disk failed, retrying");
+        }
+    }
+
+    /// The stream of a shard, if the catalog places the shard on this pod.
+    fn stream_of(&self, shard: ShardRef) -> Option<Arc<Stream>> {
+        let mut streams = self.0.options.placements.placed_here().into_iter();
+        let found = streams
+            .find(|(stream, placed)| stream.uid.0 == shard.stream && placed.contains(&shard.shard));
+        found.map(|(stream, _)| stream)
+    }
+
+    /// Returns the handle of a shard that the catalog places here, and opens it if it does not run. With the id of
+    /// a group's log, a new log is a replica.
+    async fn open_placed(
+        &self,
+        shard: ShardRef,
+        group: Option<LogId>,
+    ) -> Result<ShardHandle, Refusal> {
+        let mut changes = self.0.options.placements.changes();
+        let known = async {
+            loop {
+                changes.mark_unchanged();
+                if let Some(stream) = self.stream_of(shard) {
+                    return Some(stream);
+                }
+                changes.changed().await.ok()?;
+            }
+        };
+        let known = tokio::time::timeout(CATALOG_WAIT_MAX, known).await;
+        let stream = known.ok().flatten().ok_or(Refusal::NotHere)?;
+        let _guard = self.0.opening.lock().await;
+        // The shard would keep outdated settings: `reconcile` sends each change only once, to the shards that run.
+        let stream = match changes.has_changed() {
+            Ok(true) => self.stream_of(shard).ok_or(Refusal::NotHere)?,
+            _ => stream,
+        };
+        let known = stream.shards.get(shard.shard).ok_or(Refusal::NotHere)?;
+        Ok(match (self.manager().get(key_of(shard)), group) {
+            (Some(handle), _) => handle,
+            (None, Some(log)) => self.manager().join(&stream, known.id, log).await,
+            (None, None) => {
+                let mode = OpenMode::Create(LogId((self.0.options.random)()));
+                self.manager().open(&stream, known, mode).await.1
+            }
+        })
+    }
+
+    /// The key of a shard, if it runs on this pod.
+    fn running(&self, shard: ShardRef) -> Option<ShardKey> {
+        Some(key_of(shard)).filter(|key| self.manager().get(*key).is_some())
+    }
+}
+
+fn key_of(shard: ShardRef) -> ShardKey {
+    ShardKey { stream: StreamUid(shard.stream), shard: shard.shard }
+}
+
+/// Runs a task to its end even if the caller disconnects. Otherwise a partly opened log would have no owner.
+fn run_to_completion(
+    work: impl Future<Output = Result<(), Refusal>> + Send + 'static,
+) -> Pending<'static, Result<(), Refusal>> {
+    let working = tokio::spawn(work);
+    Box::pin(async move {
+        let failed = |error: tokio::task::JoinError| Err(Refusal::Failed(error.to_string()));
+        working.await.unwrap_or_else(failed)
+    })
+}
+
+impl Host for Node {
+    fn shard(&self, shard: ShardRef) -> Option<ShardHandle> {
+        self.manager().get(key_of(shard))
+    }
+
+    fn is_io_uring_refused(&self) -> bool {
+        self.0.options.is_io_uring_refused
+    }
+
+    fn passed(&self, shard: ShardRef, passed: Passed) {
+        if let Some(key) = self.running(shard) {
+            self.0.load_counters.merge(key, passed);
+        }
+    }
+
+    fn load(&self, shard: ShardRef, quiet_for: Duration) -> Option<ShardLoad> {
+        self.0.load_counters.take(self.running(shard)?, self.0.options.clock.now(), quiet_for)
+    }
+
+    fn open(&self, shard: ShardRef) -> Pending<'_, Result<(), Refusal>> {
+        let node = self.clone();
+        run_to_completion(async move {
+            match node.open_placed(shard, None).await?.progress().unavailable {
+                None => Ok(()),
+                Some(why) => Err(Refusal::Failed(why.to_string())),
+            }
+        })
+    }
+
+    fn remove(&self, shard: ShardRef) -> Pending<'_, Result<(), Refusal>> {
+        let node = self.clone();
+        run_to_completion(async move {
+            let (stream, shards) = (StreamUid(shard.stream), [shard.shard]);
+            let removed = node.manager().remove(stream, &shards).await;
+            removed.map_err(|error| Refusal::Failed(error.to_string()))
+        })
+    }
+}
