@@ -16,7 +16,7 @@ ln -s "$cargo_home"/{registry,config.toml} "$folder/cargo"
 port=$((30000 + RANDOM % 2000))
 commands=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' README.md |
     sed "s/127.0.0.1:4567/127.0.0.1:$port/; s/^leat \(standalone\|demo\)/& --listen 127.0.0.1:$port/; s/^leat demo/& --seconds 3/")
-unset RUSTC_WORKSPACE_WRAPPER AWS_PROFILE
+unset RUSTC_WORKSPACE_WRAPPER RUSTFLAGS AWS_PROFILE
 export PATH=$folder/root/bin:$PWD/e2e/.venv/bin:$PATH
 export AWS_ENDPOINT_URL=http://127.0.0.1:$port AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true AWS_MAX_ATTEMPTS=10
 export CARGO_HOME=$folder/cargo CARGO_INSTALL_ROOT=$folder/root CARGO_TARGET_DIR=$folder/target

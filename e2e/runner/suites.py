@@ -14,7 +14,7 @@ def named(*patterns: str) -> str:
     return f"test(/{'|'.join(patterns)}/)"
 
 
-COMPILER = Setup("compiler", "e2e/packages.sh build-essential")
+COMPILER = Setup("compiler", "e2e/packages.sh build-essential protobuf-compiler")
 # Installed early, because a requirement checks its version.
 JQ = Setup("jq", "e2e/packages.sh jq:jq")
 NEXTEST = Setup("nextest", "e2e/download.sh nextest")
@@ -61,6 +61,8 @@ ON_FLINK = modules("kubernetes", "flink")
 LOCAL_FLINK = modules("kubernetes", "flink::local")
 HELM = modules("kubernetes", "helm", "installation")
 PODS_WITH_S3 = named("deliveries::", "in_warm_storage", "read_a_delivery_stream", "flink::")
+SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
+SIMULATIONS = f"{SIMULATE} random_faults --seeds 10000 && {SIMULATE} --seeds 200"
 
 
 def on_any_cluster(name: str, filterset: str) -> RustTests:
@@ -80,6 +82,7 @@ CORE = Suite(
         Script("licences", "e2e/deny.sh", [PYTHON]),
         Script("runner", "/usr/bin/python3 -m unittest e2e/runner/tests/test_*.py", RUST),
         RustTests("crates", "not (package(e2e) & kind(test))"),
+        Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=90),
         RustTests("standalone", f"{STANDALONE} | {TO_S3}", BASE),
         on_any_cluster("operator", OPERATOR),
         RustTests("pods", SMOKE, [*BASE, CLUSTER], NODES),

@@ -26,6 +26,7 @@ fn usable_from(folder: &str) -> &'static [&'static str] {
         _ if PRODUCTS.contains(&folder) => &["shared", "log", "platform"],
         // The program and its benchmarks.
         "dataplane" => &["shared", "log", "platform", "streams", "delivery", "analytics", "video"],
+        "simulator" => &["shared", "log", "platform", "streams", "operator"],
         _ => panic!("the folder {folder} has no rule: add one"),
     }
 }
@@ -105,7 +106,7 @@ fn report(rule: &str, broken: &[String]) {
 fn folder_of(package: &Path) -> &str {
     let path = package.strip_prefix(root()).unwrap().to_str().unwrap();
     match path.split('/').collect::<Vec<_>>()[..] {
-        ["dataplane", folder, _] | [folder, ..] => folder,
+        ["dataplane", folder, _] | ["e2e", folder @ "simulator"] | [folder, ..] => folder,
         [] => unreachable!("a split has a first part"),
     }
 }

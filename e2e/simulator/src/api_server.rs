@@ -1,0 +1,233 @@
+//! The API server with its one Stream, and the copies of the catalog, which lag behind.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use catalog::{Account, Catalog, Change, DataKey, Entries};
+use encryption::MasterKeys;
+use model::{ShardId, StreamName, StreamUid, UnixMillis};
+use resource_catalog::{CatalogResource, Header};
+use resource_rules::Topology;
+use resources::{Stream, StreamSpec};
+use shard::ShardKey;
+use shard_manager::Placements;
+use tokio::sync::{Notify, watch};
+use wire::ShardRef;
+
+use crate::network::{HOSTS, Host, pod_number};
+use crate::run::{millis, trace, up_to};
+
+const UID: StreamUid = StreamUid(1);
+const WATCH_DELAY_MAX: Duration = millis(50);
+
+pub(crate) fn shard_key(shard: ShardId) -> ShardKey {
+    ShardKey { stream: UID, shard }
+}
+
+pub(crate) fn shard_ref(shard: ShardId) -> ShardRef {
+    ShardRef { stream: UID.0, shard }
+}
+
+/// One version of the catalog.
+pub(crate) struct Snapshot {
+    pub(crate) stream: Arc<catalog::Stream>,
+    pub(crate) pods: BTreeMap<ShardId, Vec<Host>>,
+}
+
+/// Settings that bypass the resource: gateways create the data keys, and the operator refuses so small a retention.
+#[derive(Default)]
+struct Overrides {
+    data_keys: Vec<DataKey>,
+    retention_bytes: Option<u64>,
+}
+
+pub(crate) struct ApiServer {
+    pub(crate) resource: RefCell<Stream>,
+    pub(crate) master_keys: Arc<MasterKeys>,
+    overrides: RefCell<Overrides>,
+    /// With more than one, each shard is on all pods. The operator does not place replicas yet.
+    replicas: usize,
+    /// All versions so far.
+    pub(crate) snapshots: RefCell<Vec<Arc<Snapshot>>>,
+    /// By host.
+    pub(crate) copies: Vec<Arc<CatalogCopy>>,
+    pub(crate) edited: Notify,
+}
+
+impl ApiServer {
+    pub(crate) fn new(spec: StreamSpec, replicas: usize) -> ApiServer {
+        let mut resource = Stream::new("events", spec);
+        resource.metadata.namespace = Some("shop".into());
+        resource.metadata.uid = Some("uid-1".into());
+        let first = Arc::new(snapshot(&resource, &Overrides::default(), replicas, 0));
+        let copy = |host| CatalogCopy {
+            host,
+            current: watch::Sender::new(Arc::clone(&first)),
+            changes: watch::Sender::new(0),
+            is_frozen: AtomicBool::new(false),
+        };
+        ApiServer {
+            resource: RefCell::new(resource),
+            master_keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).expect("it is new")),
+            overrides: RefCell::default(),
+            replicas,
+            copies: (0..HOSTS).map(copy).map(Arc::new).collect(),
+            snapshots: RefCell::new(vec![first]),
+            edited: Notify::new(),
+        }
+    }
+
+    pub(crate) fn latest(&self) -> Arc<Snapshot> {
+        Arc::clone(self.snapshots.borrow().last().expect("there is a first one"))
+    }
+
+    pub(crate) fn edit(&self, edit: impl FnOnce(&mut StreamSpec)) {
+        edit(&mut self.resource.borrow_mut().spec);
+        self.publish();
+        self.edited.notify_one();
+    }
+
+    pub(crate) fn reshard(&self, shards: u32) {
+        trace(("reshard", shards));
+        self.edit(|spec| spec.shard_count = Some(shards));
+    }
+
+    pub(crate) fn retain_bytes(&self, bytes: u64) {
+        trace(("retain", bytes));
+        self.overrides.borrow_mut().retention_bytes = Some(bytes);
+        self.publish();
+    }
+
+    /// Encrypts new records with a new data key.
+    pub(crate) fn change_key(&self) {
+        trace("change the key");
+        let (key_id, context) =
+            ("alias/aws/kinesis".to_owned(), self.latest().stream.key_context());
+        let wrapped = self.master_keys.wrap(&key_id, &context, &encryption::DataKey::generate());
+        let wrapped = wrapped.expect("a new key file has this key");
+        let number = self.overrides.borrow().data_keys.len() as u32 + 1;
+        self.overrides.borrow_mut().data_keys.push(DataKey { number, key_id, wrapped });
+        self.publish();
+    }
+
+    /// Sends the resource to all copies.
+    pub(crate) fn publish(&self) {
+        let version = self.snapshots.borrow().len() as u64;
+        let (resource, overrides) = (self.resource.borrow(), self.overrides.borrow());
+        let latest = Arc::new(snapshot(&resource, &overrides, self.replicas, version));
+        self.snapshots.borrow_mut().push(Arc::clone(&latest));
+        for copy in &self.copies {
+            let (copy, latest, delay) =
+                (Arc::clone(copy), Arc::clone(&latest), up_to(WATCH_DELAY_MAX));
+            tokio::spawn(async move {
+                tokio::time::sleep(delay).await;
+                if !copy.is_frozen.load(Ordering::Relaxed) && copy.get().stream.version < version {
+                    copy.set(latest);
+                }
+            });
+        }
+    }
+
+    /// Keeps a host's copy at this version.
+    pub(crate) fn freeze(&self, host: Host, snapshot: Arc<Snapshot>) {
+        trace(("freeze the catalog", host, snapshot.stream.version));
+        self.copies[host].is_frozen.store(true, Ordering::Relaxed);
+        self.copies[host].set(snapshot);
+    }
+
+    pub(crate) fn thaw(&self, host: Host) {
+        if self.copies[host].is_frozen.swap(false, Ordering::Relaxed) {
+            trace(("thaw the catalog", host));
+            self.copies[host].set(self.latest());
+        }
+    }
+}
+
+fn snapshot(resource: &Stream, overrides: &Overrides, replicas: usize, version: u64) -> Snapshot {
+    let name = resource.stream_name().parse().expect("the name is valid");
+    let stream = resource.to_entry(Header { name, uid: UID, version, created: UnixMillis(0) });
+    let mut stream = stream.expect("the operator writes a valid status");
+    stream.settings.encryption = overrides.data_keys.last().map(|key| key.number);
+    stream.settings.retention_bytes_per_shard = overrides.retention_bytes;
+    stream.data_keys = overrides.data_keys.clone();
+    let topology = resource.status.as_ref().and_then(|status| Topology::of(status).ok()?);
+    let pods =
+        topology.into_iter().flat_map(|topology| topology.pods).map(
+            |(shard, pod)| match replicas {
+                1 => (shard, vec![pod_number(&pod)]),
+                _ => (shard, (0..replicas).collect()),
+            },
+        );
+    Snapshot { stream: Arc::new(stream), pods: pods.collect() }
+}
+
+/// The catalog as one host sees it.
+pub(crate) struct CatalogCopy {
+    host: Host,
+    current: watch::Sender<Arc<Snapshot>>,
+    changes: watch::Sender<u64>,
+    is_frozen: AtomicBool,
+}
+
+impl CatalogCopy {
+    pub(crate) fn get(&self) -> Arc<Snapshot> {
+        Arc::clone(&self.current.borrow())
+    }
+
+    fn set(&self, snapshot: Arc<Snapshot>) {
+        self.changes.send_replace(snapshot.stream.version);
+        self.current.send_replace(snapshot);
+    }
+}
+
+impl Placements for CatalogCopy {
+    fn placed_here(&self) -> Vec<(Arc<catalog::Stream>, Vec<ShardId>)> {
+        let snapshot = self.get();
+        let here = snapshot.pods.iter().filter(|(_, pods)| pods.contains(&self.host));
+        vec![(Arc::clone(&snapshot.stream), here.map(|(shard, _)| *shard).collect())]
+    }
+
+    fn changes(&self) -> watch::Receiver<u64> {
+        self.changes.subscribe()
+    }
+}
+
+/// Gateways only read the catalog here.
+impl Entries<catalog::Stream> for CatalogCopy {
+    fn get(&self, _: &StreamName) -> Option<Arc<catalog::Stream>> {
+        Some(Arc::clone(&self.get().stream))
+    }
+
+    fn list(&self, _: Option<&str>, _: usize) -> Vec<Arc<catalog::Stream>> {
+        unreachable!("no client lists streams")
+    }
+
+    fn changes(&self) -> watch::Receiver<u64> {
+        self.changes.subscribe()
+    }
+
+    fn create(&self, _: catalog::Stream) -> Change<'_, Arc<catalog::Stream>> {
+        unreachable!("no client creates a stream")
+    }
+
+    fn replace(&self, _: catalog::Stream) -> Change<'_, Arc<catalog::Stream>> {
+        unreachable!("no client changes the stream")
+    }
+
+    fn remove(&self, _: StreamName, _: u64) -> Change<'_, ()> {
+        unreachable!("no client deletes the stream")
+    }
+}
+
+impl Catalog for CatalogCopy {
+    fn account(&self) -> Account {
+        Account::default()
+    }
+
+    fn replace_account(&self, _: Account) -> Change<'_, Account> {
+        unreachable!("no client changes the account")
+    }
+}

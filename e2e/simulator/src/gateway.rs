@@ -1,0 +1,66 @@
+//! A gateway: the service that routes records, and a handle for each shard.
+
+use std::sync::Arc;
+
+use aws_service::Identity;
+use model::ShardId;
+use prometheus_client::registry::Registry;
+use shard::peers::{PodAddress, Router};
+use shard::{ShardHandle, Shards};
+use shard_manager::Placements;
+use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
+
+use crate::api_server::{ApiServer, CatalogCopy, shard_key};
+use crate::network::{Host, Network, pod_name, pod_number};
+use crate::pod::WallClock;
+use crate::run;
+
+#[derive(Clone)]
+pub(crate) struct Gateway {
+    pub(crate) catalog: Arc<CatalogCopy>,
+    pub(crate) service: StreamsService,
+    shards: Shards,
+}
+
+impl Gateway {
+    pub(crate) fn start(host: Host, network: &Network, api_server: &ApiServer) -> Gateway {
+        let catalog = Arc::clone(&api_server.copies[host]);
+        let shards = route(host, network.clone(), Arc::clone(&catalog));
+        let service = StreamsService::new(StreamsOptions {
+            catalog: Arc::clone(&catalog) as _,
+            shards: shards.clone(),
+            clock: Arc::new(WallClock::default()),
+            identity: Identity { region: "us-east-1".into(), account: "000000000000".into() },
+            random: run::number,
+            keys: Arc::clone(&api_server.master_keys),
+            metrics: Metrics::register(&mut Registry::default()),
+            event_bytes_max: 0,
+            authorizer: None,
+            load_counters: LoadCounters::default(),
+        });
+        Gateway { catalog, service, shards }
+    }
+
+    /// A shard that the gateway does not know refuses all requests.
+    pub(crate) fn handle(&self, shard: ShardId) -> ShardHandle {
+        self.shards.get(shard_key(shard)).unwrap_or_else(ShardHandle::stopped)
+    }
+}
+
+/// Returns the handles of a host, which follow its copy of the catalog.
+pub(crate) fn route(host: Host, network: Network, catalog: Arc<CatalogCopy>) -> Shards {
+    let mut router = Router::new(move |pod: &PodAddress| network.peer(host, pod_number(&pod.name)));
+    let shards = router.shards.clone();
+    let mut changes = catalog.changes();
+    tokio::spawn(async move {
+        while changes.changed().await.is_ok() {
+            let address = |pod: &Host| PodAddress { name: pod_name(*pod), host: pod_name(*pod) };
+            let snapshot = catalog.get();
+            let placed = snapshot.pods.iter();
+            let placed =
+                placed.map(|(shard, pods)| (shard_key(*shard), pods.iter().map(address).collect()));
+            router.route(placed.collect());
+        }
+    });
+    shards
+}

@@ -1,0 +1,64 @@
+//! The scenarios. Most of them repeat the circumstances of a bug in another replicated log, and name it.
+
+use futures_util::future::LocalBoxFuture;
+use planted::Bug;
+
+use crate::run::{self, Outcome, RunOptions};
+
+mod disks;
+mod elections;
+mod random;
+mod settings;
+
+pub struct Scenario {
+    pub name: &'static str,
+    /// The planted bugs that the scenario finds.
+    pub bugs: &'static [Bug],
+    start: fn() -> LocalBoxFuture<'static, ()>,
+}
+
+impl Scenario {
+    #[must_use]
+    pub fn run(&self, options: RunOptions) -> Outcome {
+        run::execute(options, (self.start)())
+    }
+}
+
+macro_rules! scenarios {
+    ($($module:ident::$name:ident $(finds $($bug:ident),+)?;)+) => {
+        pub const SCENARIOS: &[Scenario] = &[$(Scenario {
+            name: stringify!($name),
+            bugs: &[$($(Bug::$bug),+)?],
+            start: || Box::pin($module::$name()),
+        }),+];
+    };
+}
+
+scenarios! {
+    random::random_faults;
+    random::single_replica;
+    disks::power_cuts finds AcknowledgeBeforeSync;
+    disks::damaged_replica finds IgnoreWitness;
+    disks::interrupted_creation;
+    disks::wiped_volume finds ReuseMemberId;
+    disks::old_volume finds IgnoreLostEntries;
+    disks::hung_disk finds LeadWithHungDisk, ForgetLeases;
+    disks::slow_follower;
+    disks::damaged_padding;
+    elections::rapid_elections finds TruncateAtStart;
+    elections::uncommitted_commands finds ApplyUncommitted, ImageAtWrittenIndex;
+    elections::early_requests finds AnswerTooEarly;
+    elections::old_heartbeat_replies finds ReuseReadContext;
+    elections::interrupted_writes finds RefuseWhenDeposed, ResendUnknown;
+    elections::truncated_then_committed finds RefuseWhenDeposed;
+    elections::waiting_subscriber;
+    elections::idle_leader_cut_off;
+    elections::many_groups;
+    elections::cut_links finds LeadWithoutMajority;
+    settings::late_requests finds AppendAfterClose;
+    settings::many_leases;
+    settings::full_disks;
+    settings::clock_ahead finds TrustOwnClock;
+    settings::trimmed_past_follower finds ResetToLatestEntry;
+    settings::stale_settings finds IgnoreReplicatedSettings;
+}

@@ -1,0 +1,107 @@
+//! Random faults, several at a time, while shards split and merge.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use storage::sim::Faults;
+use tokio::task::spawn_local;
+use tokio::time::sleep;
+
+use crate::cluster::{Cluster, RECOVERY_MAX, Setup, three_or_five};
+use crate::network::{GATEWAYS, HOSTS, OPERATOR};
+use crate::pod::{Pod, healthy_disk};
+use crate::run::{self, below, millis, per_mille, pick, seconds, trace, up_to};
+
+const FAULTS: usize = 12;
+const FAULT_DURATION_MAX: Duration = seconds(3);
+pub(super) const YEAR: Duration = seconds(365 * 24 * 3600);
+
+/// Groups of three and five. Afterwards, writes must resume while a minority stays down.
+pub(super) async fn random_faults() {
+    let cluster = run_faults(three_or_five()).await;
+    cluster.heal();
+    let minority = cluster.others(below(cluster.pods.len()));
+    minority[..cluster.pods.len() / 2].iter().for_each(|pod| cluster.pods[*pod].cut_power());
+    cluster.expect_writes(RECOVERY_MAX).await;
+    cluster.verify().await;
+}
+
+pub(super) async fn single_replica() {
+    run_faults(1).await.verify().await;
+}
+
+async fn run_faults(replicas: usize) -> Rc<Cluster> {
+    let setup = Setup { shards: pick(&[1, 2]), has_consumers: true, ..Setup::busy(replicas) };
+    let cluster = Cluster::start(setup).await;
+    cluster.network.set_noise(pick(&[0, 0, 10, 100]));
+    if per_mille(250) {
+        cluster.clients.history().may_expire = true;
+        cluster.api_server.retain_bytes(64 << 10);
+    }
+    cluster.reshard_and_change_key(seconds(4));
+    cluster.reshard_and_change_key(seconds(8));
+    let mut faults = Vec::new();
+    for _ in 0..FAULTS {
+        sleep(up_to(millis(1_500))).await;
+        faults.push(spawn_local(inject(cluster.clone())));
+    }
+    join_all(faults).await;
+    cluster
+}
+
+/// Injects one fault, and removes it after a while.
+async fn inject(cluster: Rc<Cluster>) {
+    let (network, pod) = (&cluster.network, victim(&cluster));
+    let (disk, duration) = (pod.disk(), up_to(FAULT_DURATION_MAX));
+    match below(15) {
+        0 => pod.kill(),
+        1 => pod.cut_power(),
+        2 => pod.cut_power_within(20).await,
+        3 => cluster.pods.iter().for_each(Pod::cut_power),
+        4 => pod.set_paused(true),
+        5 => cluster.isolate(pod.host),
+        6 => network.cut(&cluster.others(pod.host)[..1 + below(2)], &[pod.host]),
+        7 => network.cut(&[pod.host], &cluster.others(pod.host)[..1 + below(2)]),
+        8 => network.separate(&[pod.host], &[pick(&[GATEWAYS[0], GATEWAYS[1], OPERATOR])]),
+        9 => network.reset_connections(pod.host),
+        10 => {
+            trace(("stall", pod.host, duration));
+            disk.stall(duration);
+        }
+        11 => {
+            trace(("disk errors", pod.host));
+            disk.set_faults(Faults {
+                sync_errors_per_mille: 30,
+                read_errors_per_mille: 30,
+                write_errors_per_mille: 30,
+                name_errors_per_mille: 30,
+                ..healthy_disk()
+            });
+        }
+        12 => {
+            trace(("full disk", pod.host));
+            disk.set_faults(Faults { writes_need_space: per_mille(500), ..healthy_disk() });
+            disk.set_space(disk.used_bytes());
+        }
+        // The same pod each time, because a majority must have the right time.
+        13 if 1 < cluster.setup.replicas => cluster.pods[0].set_clock_ahead(YEAR),
+        _ => cluster.api_server.freeze(below(HOSTS), cluster.api_server.latest()),
+    }
+    sleep(duration).await;
+    network.restore_links(pod.host);
+    pod.heal();
+    if per_mille(500) {
+        cluster.pods.iter().for_each(Pod::start);
+        (0..HOSTS).for_each(|host| cluster.api_server.thaw(host));
+    }
+}
+
+/// Returns a pod, in half of the cases the leader of an open shard.
+fn victim(cluster: &Cluster) -> &Pod {
+    let stream = cluster.api_server.latest().stream.clone();
+    let shard = run::pick(&stream.shards.owners().map(|shard| shard.id).collect::<Vec<_>>());
+    let leads = |pod: &&Pod| pod.progress(shard).is_some_and(|it| it.unavailable.is_none());
+    let leader = cluster.pods.iter().find(leads).filter(|_| per_mille(500));
+    leader.unwrap_or_else(|| &cluster.pods[below(cluster.pods.len())])
+}
