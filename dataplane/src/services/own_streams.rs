@@ -28,16 +28,12 @@ impl Streams for OwnStreams {
             let fits = |record: &StreamRecord| {
                 record.partition_key.len() + record.data.len() <= (kib_max as usize) << 10
             };
-            let blobs: Vec<Blob<'_>> = records
-                .iter()
-                .filter(|record| fits(record))
-                .map(|record| Blob::from(&record.data[..]))
-                .collect();
-            let partition_keys: Vec<&str> = records
-                .iter()
-                .filter(|record| fits(record))
-                .map(|record| &*record.partition_key)
-                .collect();
+            let (mut blobs, mut partition_keys) =
+                (Vec::with_capacity(records.len()), Vec::with_capacity(records.len()));
+            for record in records.iter().filter(|record| fits(record)) {
+                blobs.push(Blob::from(&record.data[..]));
+                partition_keys.push(&*record.partition_key);
+            }
             let outgoing: Vec<NewRecord<'_>> = partition_keys
                 .iter()
                 .zip(HashKey::of_all(&partition_keys))
@@ -52,6 +48,9 @@ impl Streams for OwnStreams {
                 Ok(puts) => puts.into_iter(),
                 Err(error) => vec![Err(error); outgoing.len()].into_iter(),
             };
+            if outgoing.len() == records.len() && puts.as_slice().iter().all(Result::is_ok) {
+                return records.iter().map(|_| Ok(())).collect();
+            }
             let result = |record: &StreamRecord| match fits(record) {
                 true => puts
                     .next()

@@ -36,18 +36,14 @@ impl Parts {
         Parts { year: 1970, month: 1, day: 1, hour: 0, minute: 0, second: 0, milli: 0 };
 
     /// The parts of a time in milliseconds since 1970.
+    #[inline]
     pub(crate) fn of(millis: i64) -> Parts {
-        let time = millis.rem_euclid(DAY_MILLIS);
+        // Small unsigned numbers are divided faster.
+        let time = millis.rem_euclid(DAY_MILLIS) as u32;
         let (year, month, day) = date_of(millis.div_euclid(DAY_MILLIS));
-        Parts {
-            year,
-            month,
-            day,
-            hour: time / 3_600_000,
-            minute: time / 60_000 % 60,
-            second: time / 1_000 % 60,
-            milli: time % 1_000,
-        }
+        let [hour, minute, second, milli] =
+            [time / 3_600_000, time / 60_000 % 60, time / 1_000 % 60, time % 1_000].map(i64::from);
+        Parts { year, month, day, hour, minute, second, milli }
     }
 
     /// The milliseconds since 1970. Parts beyond their range count on, so that month 13 is the next January.
@@ -98,13 +94,25 @@ pub(crate) fn timestamp_text(millis: i64) -> String {
     format!("{} {}", date_text(millis), time_text(millis))
 }
 
+/// The texts of the numbers from 0 to 99.
+const DIGIT_PAIRS: [[u8; 2]; 100] = {
+    let (mut pairs, mut number) = ([[0; 2]; 100], 0);
+    while number < 100 {
+        pairs[number as usize] = [b'0' + number / 10, b'0' + number % 10];
+        number += 1;
+    }
+    pairs
+};
+
 /// Appends [`timestamp_text`], without an allocation.
 pub(crate) fn write_timestamp(millis: i64, out: &mut Vec<u8>) {
     let Parts { year, month, day, hour, minute, second, milli } = Parts::of(millis);
     if !(0..10_000).contains(&year) {
         return out.extend_from_slice(timestamp_text(millis).as_bytes());
     }
-    let mut text = *b"0000-00-00 00:00:00.000";
+    // A copy of the finished text would wait for the writes of its single bytes.
+    out.extend_from_slice(b"0000-00-00 00:00:00.000");
+    let text = out.last_chunk_mut::<23>().expect("just written");
     let pairs = [
         (0, year / 100),
         (2, year % 100),
@@ -116,11 +124,9 @@ pub(crate) fn write_timestamp(millis: i64, out: &mut Vec<u8>) {
         (21, milli % 100),
     ];
     for (at, pair) in pairs {
-        text[at] += pair as u8 / 10;
-        text[at + 1] += pair as u8 % 10;
+        text[at..at + 2].copy_from_slice(&DIGIT_PAIRS[pair as usize]);
     }
-    text[20] += (milli / 100) as u8;
-    out.extend(text);
+    text[20] = b'0' + (milli / 100) as u8;
 }
 
 /// Reads `yyyy-MM-dd HH:mm:ss.SSS`, or the same without milliseconds, faster than [`parse`]. `None` for all other forms.

@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+use arrow_array::Array;
 use arrow_array::cast::AsArray;
 use arrow_array::types::Decimal128Type;
 use arrow_buffer::NullBuffer;
@@ -31,9 +32,41 @@ pub struct TableWriter {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Member {
-    /// The name as a JSON text, and a colon.
-    key: String,
+    key: MemberKey,
     content: Content,
+}
+
+/// A comma, the name as a JSON text, and a colon.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct MemberKey {
+    /// Padded to at least [`SHORT_BYTES`].
+    text: Vec<u8>,
+    length: usize,
+}
+
+/// Copying this number of bytes is faster than calling memcpy for fewer.
+const SHORT_BYTES: usize = 32;
+
+impl MemberKey {
+    fn new(name: &str) -> MemberKey {
+        let mut text = format!(",{}:", serde_json::Value::from(name)).into_bytes();
+        let length = text.len();
+        text.resize(length.max(SHORT_BYTES), 0);
+        MemberKey { text, length }
+    }
+}
+
+/// Appends the first `length` of `bytes`.
+#[inline(always)]
+fn write_start(bytes: &[u8], length: usize, out: &mut Vec<u8>) {
+    match bytes.first_chunk::<SHORT_BYTES>() {
+        Some(chunk) if length <= SHORT_BYTES => {
+            let end = out.len() + length;
+            out.extend_from_slice(chunk);
+            out.truncate(end);
+        }
+        _ => out.extend_from_slice(&bytes[..length]),
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,7 +88,7 @@ impl Member {
     /// Adds a column, to which these names lead. The members of a `ROW` are consecutive.
     pub(crate) fn add(members: &mut Vec<Member>, path: &[String], column: usize, form: TimeForm) {
         let Some((name, rest)) = path.split_first() else { return };
-        let key = format!("{}:", serde_json::Value::from(name.as_str()));
+        let key = MemberKey::new(name);
         if rest.is_empty() {
             return members.push(Member { key, content: Content::Column(column, form) });
         }
@@ -74,6 +107,8 @@ struct BatchWriter<'a> {
     format: OutputFormat,
     nulls: Vec<Option<&'a NullBuffer>>,
     columns: Vec<ColumnWriter<'a>>,
+    /// True for each column of texts that JSON does not have to escape.
+    is_plain: Vec<bool>,
 }
 
 impl TableWriter {
@@ -88,10 +123,12 @@ impl TableWriter {
         let columns = relation.columns.iter().zip(&rows.columns);
         let columns = columns.map(|(column, values)| ColumnWriter::new(values, &column.kind));
         let nulls = rows.columns.iter().map(|values| values.nulls()).collect();
-        let writer =
-            BatchWriter { options: &self.options, format, nulls, columns: columns.collect() };
+        let columns: Vec<_> = columns.collect();
+        let is_plain = columns.iter().map(|it| format == OutputFormat::Json && has_plain_texts(it));
+        let is_plain = is_plain.collect();
+        let writer = BatchWriter { options: &self.options, format, nulls, columns, is_plain };
         let names: usize = relation.columns.iter().map(|column| column.name.len() + 8).sum();
-        let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names);
+        let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names + SHORT_BYTES);
         let ends = (0..rows.len()).map(|row| {
             match format {
                 OutputFormat::Json => writer.write_object(&self.members, row, &mut out),
@@ -117,36 +154,51 @@ impl BatchWriter<'_> {
     }
 
     fn write_object(&self, members: &[Member], row: usize, out: &mut Vec<u8>) {
-        out.push(b'{');
         let start = out.len();
         for member in members {
             let is_null = self.is_null(member, row);
             if is_null && self.options.omits_nulls {
                 continue;
             }
-            if start < out.len() {
-                out.push(b',');
-            }
-            out.extend_from_slice(member.key.as_bytes());
+            write_start(&member.key.text, member.key.length, out);
             match &member.content {
                 _ if is_null => out.extend_from_slice(b"null"),
                 Content::Row(members) => self.write_object(members, row, out),
-                Content::Column(at, form) => self.write_json(&self.columns[*at], *form, row, out),
+                Content::Column(at, form) => self.write_json(*at, *form, row, out),
             }
+        }
+        // The bracket replaces the first comma.
+        match out.get_mut(start) {
+            Some(comma) => *comma = b'{',
+            None => out.push(b'{'),
         }
         out.push(b'}');
     }
 
-    fn write_json(&self, column: &ColumnWriter<'_>, form: TimeForm, row: usize, out: &mut Vec<u8>) {
-        let needs_quotes = match column {
-            ColumnWriter::Texts(texts) => return write_json_text(texts.value(row), out),
-            ColumnWriter::Integers(_) => false,
-            ColumnWriter::Timestamps(_) => true,
-            ColumnWriter::Other(_, kind) => !kind.is_number() && **kind != Type::Boolean,
-        };
-        out.extend(needs_quotes.then_some(b'"'));
-        self.write_value(column, form, row, out);
-        out.extend(needs_quotes.then_some(b'"'));
+    #[inline(always)]
+    fn write_json(&self, at: usize, form: TimeForm, row: usize, out: &mut Vec<u8>) {
+        match &self.columns[at] {
+            ColumnWriter::Integers(values) => write_integer(values.value(row), out),
+            ColumnWriter::Texts(texts) if self.is_plain[at] => {
+                let bounds = &texts.value_offsets()[row..row + 2];
+                let (start, end) = (bounds[0] as usize, bounds[1] as usize);
+                out.push(b'"');
+                write_start(&texts.value_data()[start..], end - start, out);
+                out.push(b'"');
+            }
+            ColumnWriter::Texts(texts) => write_json_text(texts.value(row), out),
+            ColumnWriter::Timestamps(values) => {
+                out.push(b'"');
+                self.write_time(values.value(row), form, out);
+                out.push(b'"');
+            }
+            column @ ColumnWriter::Other(_, kind) => {
+                let quote = (!kind.is_number() && **kind != Type::Boolean).then_some(b'"');
+                out.extend(quote);
+                self.write_value(column, form, row, out);
+                out.extend(quote);
+            }
+        }
     }
 
     fn write_line(&self, members: &[Member], row: usize, out: &mut Vec<u8>) {
@@ -214,9 +266,7 @@ impl BatchWriter<'_> {
         out: &mut Vec<u8>,
     ) {
         match column {
-            ColumnWriter::Integers(values) => {
-                out.extend_from_slice(itoa::Buffer::new().format(values.value(row)).as_bytes());
-            }
+            ColumnWriter::Integers(values) => write_integer(values.value(row), out),
             ColumnWriter::Texts(values) => out.extend_from_slice(values.value(row).as_bytes()),
             ColumnWriter::Timestamps(values) => self.write_time(values.value(row), form, out),
             ColumnWriter::Other(values, Type::Decimal { scale, .. }) => {
@@ -238,7 +288,9 @@ impl BatchWriter<'_> {
         let fraction = &out[end - 3..][..form.precision.min(3) as usize];
         let last = fraction.iter().rposition(|digit| *digit != b'0');
         out.truncate(last.map_or(end - 4, |last| end - 2 + last));
-        out.extend(form.has_zone.then_some(b'Z'));
+        if form.has_zone {
+            out.push(b'Z');
+        }
     }
 
     /// The number has no zeros at its end.
@@ -272,10 +324,38 @@ impl BatchWriter<'_> {
     }
 }
 
+/// Checks all texts of a column in one pass.
+fn has_plain_texts(column: &ColumnWriter<'_>) -> bool {
+    let ColumnWriter::Texts(texts) = column else { return false };
+    let offsets = texts.value_offsets();
+    is_plain_ascii(&texts.value_data()[offsets[0] as usize..offsets[texts.len()] as usize])
+}
+
+fn is_plain_ascii(bytes: &[u8]) -> bool {
+    bytes.is_ascii() && json_scanner::plain_length(bytes) == bytes.len()
+}
+
+#[inline(always)]
+fn write_integer(value: i64, out: &mut Vec<u8>) {
+    // Up to eight digits are computed side by side in one word.
+    let Ok(value @ 0..100_000_000) = u64::try_from(value) else {
+        return out.extend_from_slice(itoa::Buffer::new().format(value).as_bytes());
+    };
+    let fours = (value / 10_000) | ((value % 10_000) << 32);
+    let hundreds = ((fours * 10_486) >> 20) & 0x0000_007f_0000_007f;
+    let twos = hundreds | ((fours - 100 * hundreds) << 16);
+    let tens = ((twos * 103) >> 10) & 0x000f_000f_000f_000f;
+    let digits = tens | ((twos - 10 * tens) << 8);
+    let zeros = (digits.trailing_zeros() as usize / 8).min(7);
+    let end = out.len() + 8 - zeros;
+    out.extend_from_slice(&((digits | u64::from_le_bytes([b'0'; 8])) >> (8 * zeros)).to_le_bytes());
+    out.truncate(end);
+}
+
 /// Flink also escapes the characters for which Java needs two.
 fn write_json_text(text: &str, out: &mut Vec<u8>) {
     let is_escaped = |it: char| '\u{ffff}' < it || it < ' ' && !"\n\r\t\u{8}\u{c}".contains(it);
-    if text.is_ascii() && json_scanner::plain_length(text.as_bytes()) == text.len() {
+    if is_plain_ascii(text.as_bytes()) {
         out.push(b'"');
         out.extend_from_slice(text.as_bytes());
         return out.push(b'"');
@@ -293,4 +373,21 @@ fn write_json_text(text: &str, out: &mut Vec<u8>) {
         }
     }
     out.push(b'"');
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn integers_have_their_usual_digits() {
+        let powers =
+            (0..19).flat_map(|exponent| [-1, 0, 1].map(|step| 10_i64.pow(exponent) + step));
+        let repeated = (0..10_000).map(|half| half * 10_001);
+        for value in (-10..10_000).chain(powers).chain(repeated).chain([i64::MIN, i64::MAX]) {
+            let mut out = b"x".to_vec();
+            write_integer(value, &mut out);
+            assert_eq!(out, format!("x{value}").as_bytes());
+        }
+    }
 }
