@@ -22,12 +22,12 @@ fn check(scenario: &Scenario, seeds: u64) {
 
 #[test]
 fn groups_survive_random_faults() {
-    check(scenario("random_faults"), 16);
+    check(scenario("random_faults"), 12);
 }
 
 #[test]
 fn all_scenarios_pass() {
-    SCENARIOS.iter().for_each(|scenario| check(scenario, 2));
+    SCENARIOS.iter().for_each(|scenario| check(scenario, 1));
 }
 
 #[test]

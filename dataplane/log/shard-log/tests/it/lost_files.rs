@@ -181,7 +181,14 @@ proptest! {
             match read_all(&run.sim).await {
                 Ok(offsets) => prop_assert_eq!(offsets, all),
                 // An older witness describes segments that have expired since.
-                Err(_) if path.ends_with("witness") => prop_assert_eq!(read_all(&run.sim).await, Ok(all)),
+                Err(report) if path.ends_with("witness") => {
+                    // A replica is refused until an administrator deletes the witness.
+                    if report.contains("replica") {
+                        prop_assert_eq!(read_all(&run.sim).await, Err(report));
+                        run.sim.lose(path);
+                    }
+                    prop_assert_eq!(read_all(&run.sim).await, Ok(all));
+                }
                 Err(report) => prop_assert!(report.contains(path.to_str().unwrap()), "{report}"),
             }
             Ok(())

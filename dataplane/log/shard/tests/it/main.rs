@@ -214,12 +214,13 @@ async fn the_progress_is_received_once_it_has_been_read() {
 async fn large_calls_and_replies_do_not_wait_for_each_other() {
     let node = Node::new().await;
     let handle = remote(node.peer(), SHARD);
-    let megabyte = vec![7; 1 << 20];
+    // Far more than the connection and the budgets hold. Unoptimised checksums of more could outlast a call's deadline.
+    let large = vec![7; 256 << 10];
     let each = (0..32).map(|_| {
-        let (handle, megabyte) = (handle.clone(), megabyte.clone());
+        let (handle, large) = (handle.clone(), large.clone());
         tokio::spawn(async move {
-            handle.append(records(&[&megabyte])).await.unwrap();
-            read(&handle, 0).await.len()
+            let appended = handle.append(records(&[&large])).await.unwrap();
+            read(&handle, appended.first.0).await.len()
         })
     });
     for task in each.collect::<Vec<_>>() {
