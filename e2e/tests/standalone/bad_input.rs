@@ -18,9 +18,10 @@ mod model_clock {
     }
 }
 
-/// Sends a signed request with this body. Rereasons status and body of the response.
+/// Sends a signed request with this body. Returns status and body of the response.
 fn send(leat: &Leat, operation: &str, body: &[u8]) -> (u16, String) {
-    let date = timestamp(now());
+    let time = now();
+    let date = timestamp(time);
     let target = format!("Kinesis_20131202.{operation}");
     let headers = [
         ("content-type", "application/x-amz-json-1.1"),
@@ -31,7 +32,7 @@ fn send(leat: &Leat, operation: &str, body: &[u8]) -> (u16, String) {
     let parts = RequestParts { method: "POST", path: "/", query: "", headers: &headers };
     let signer =
         Signer { access_key: "AK", secret_key: "secret", region: "us-east-1", service: "kinesis" };
-    let authorization = SignedRequest::sign(parts, &signer, body_sha256(body), now());
+    let authorization = SignedRequest::sign(parts, &signer, body_sha256(body), time);
     let mut head = String::from("POST / HTTP/1.1\r\nconnection: close\r\n");
     for (name, value) in headers {
         head.push_str(&format!("{name}: {value}\r\n"));
@@ -352,7 +353,8 @@ fn large_nested_and_malformed_bodies_are_refused() {
         format!("{{\"StreamName\":\"s\",\"PartitionKey\":\"k\",\"Data\":\"{data}\"}}")
     };
     // The partition key does not count.
-    assert_eq!(send(&leat, "PutRecord", record(1 << 20).as_bytes()).0, 200);
+    let (status, body) = send(&leat, "PutRecord", record(1 << 20).as_bytes());
+    assert_eq!(status, 200, "{body}");
     let over = send(&leat, "PutRecord", record((1 << 20) + 1).as_bytes());
     assert!(over.1.contains("length less than or equal to 1048576"), "{}", over.1);
     let head = format!(
