@@ -59,6 +59,7 @@ impl Fixture {
             retention: Retention { age, bytes_max },
             keyring: Arc::default(),
             version: 0,
+            placement: None,
         };
         let opened = (0..count).map(|number| {
             let mode = OpenMode::Create(LogId(number as u64));

@@ -9,7 +9,7 @@ use catalog_kube::{ShardPlacement, Streams};
 use node_config::WIRE_PORT;
 use peer::{Connect, Connection, Peer, Pending, set_up_socket};
 use rustls::pki_types::ServerName;
-use shard::peers::{PodAddress, Router};
+use shard::peers::{PodAddress, Router, ShardPods};
 use shard::{ByShard, ShardKey, Shards};
 use tokio::net::TcpStream;
 
@@ -37,13 +37,13 @@ pub(crate) fn start(streams: Arc<Streams>, tls: Arc<NodeTls>) -> (Shards, Routes
     handles
 }
 
-fn placements(streams: &Streams) -> BTreeMap<ShardKey, Vec<PodAddress>> {
+fn placements(streams: &Streams) -> BTreeMap<ShardKey, ShardPods> {
     let mut pods = BTreeMap::new();
     for (stream, placed) in streams.with_placements() {
         for ShardPlacement { shard, namespace, stateful_set, pod, .. } in placed {
             let address =
                 PodAddress { host: format!("{pod}.{stateful_set}.{namespace}.svc"), name: pod };
-            pods.insert(ShardKey { stream: stream.uid, shard }, vec![address]);
+            pods.insert(ShardKey { stream: stream.uid, shard }, ShardPods::Pod(address));
         }
     }
     pods

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use catalog::{Account, Catalog, Change, DataKey, Entries};
 use encryption::MasterKeys;
-use model::{ShardId, StreamName, StreamUid, UnixMillis};
+use membership::Placement;
+use model::{ShardId, ShardState, StreamName, StreamUid, UnixMillis};
 use resource_catalog::{CatalogResource, Header};
 use resource_rules::Topology;
 use resources::{Stream, StreamSpec};
@@ -17,7 +18,7 @@ use shard_manager::Placements;
 use tokio::sync::{Notify, watch};
 use wire::ShardRef;
 
-use crate::network::{HOSTS, Host, pod_number};
+use crate::network::{HOSTS, Host, pod_name, pod_number};
 use crate::run::{millis, trace, up_to};
 
 const UID: StreamUid = StreamUid(1);
@@ -37,19 +38,23 @@ pub(crate) struct Snapshot {
     pub(crate) pods: BTreeMap<ShardId, Vec<Host>>,
 }
 
-/// Settings that bypass the resource: gateways create the data keys, and the operator refuses so small a retention.
+/// Settings that bypass the resource: gateways create the data keys, the operator refuses so small a retention, and the
+/// status has no placements yet.
 #[derive(Default)]
 struct Overrides {
     data_keys: Vec<DataKey>,
     retention_bytes: Option<u64>,
+    placements: BTreeMap<ShardId, Arc<Placement>>,
 }
 
 pub(crate) struct ApiServer {
     pub(crate) resource: RefCell<Stream>,
     pub(crate) master_keys: Arc<MasterKeys>,
     overrides: RefCell<Overrides>,
-    /// With more than one, each shard is on all pods. The operator does not place replicas yet.
-    replicas: usize,
+    /// The pods that should have a replica of each shard. Empty while the stream is not replicated.
+    pub(crate) wanted: RefCell<Vec<Host>>,
+    /// Notified with each version.
+    pub(crate) published: Notify,
     /// All versions so far.
     pub(crate) snapshots: RefCell<Vec<Arc<Snapshot>>>,
     /// By host.
@@ -58,11 +63,11 @@ pub(crate) struct ApiServer {
 }
 
 impl ApiServer {
-    pub(crate) fn new(spec: StreamSpec, replicas: usize) -> ApiServer {
+    pub(crate) fn new(spec: StreamSpec, wanted: Vec<Host>) -> ApiServer {
         let mut resource = Stream::new("events", spec);
         resource.metadata.namespace = Some("shop".into());
         resource.metadata.uid = Some("uid-1".into());
-        let first = Arc::new(snapshot(&resource, &Overrides::default(), replicas, 0));
+        let first = Arc::new(snapshot(&resource, &Overrides::default(), 0));
         let copy = |host| CatalogCopy {
             host,
             current: watch::Sender::new(Arc::clone(&first)),
@@ -73,7 +78,8 @@ impl ApiServer {
             resource: RefCell::new(resource),
             master_keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).expect("it is new")),
             overrides: RefCell::default(),
-            replicas,
+            wanted: RefCell::new(wanted),
+            published: Notify::new(),
             copies: (0..HOSTS).map(copy).map(Arc::new).collect(),
             snapshots: RefCell::new(vec![first]),
             edited: Notify::new(),
@@ -93,6 +99,23 @@ impl ApiServer {
     pub(crate) fn reshard(&self, shards: u32) {
         trace(("reshard", shards));
         self.edit(|spec| spec.shard_count = Some(shards));
+    }
+
+    /// Asks for a replica of each shard on exactly these pods.
+    pub(crate) fn replicate_on(&self, pods: &[Host]) {
+        trace(("replicate on", pods));
+        self.wanted.replace(pods.to_vec());
+        self.publish();
+    }
+
+    pub(crate) fn placement(&self, shard: ShardId) -> Option<Placement> {
+        self.overrides.borrow().placements.get(&shard).map(|it| Placement::clone(it))
+    }
+
+    /// Returns true if the placement has changed, which the caller has to publish.
+    pub(crate) fn set_placement(&self, shard: ShardId, placement: Placement) -> bool {
+        let placement = Arc::new(placement);
+        self.overrides.borrow_mut().placements.insert(shard, placement.clone()) != Some(placement)
     }
 
     pub(crate) fn retain_bytes(&self, bytes: u64) {
@@ -116,8 +139,9 @@ impl ApiServer {
     /// Sends the resource to all copies.
     pub(crate) fn publish(&self) {
         let version = self.snapshots.borrow().len() as u64;
-        let (resource, overrides) = (self.resource.borrow(), self.overrides.borrow());
-        let latest = Arc::new(snapshot(&resource, &overrides, self.replicas, version));
+        self.update_placements();
+        let latest = Arc::new(snapshot(&self.resource.borrow(), &self.overrides.borrow(), version));
+        self.published.notify_one();
         self.snapshots.borrow_mut().push(Arc::clone(&latest));
         for copy in &self.copies {
             let (copy, latest, delay) =
@@ -129,6 +153,23 @@ impl ApiServer {
                 }
             });
         }
+    }
+
+    /// Gives all placements the wanted pods. A shard gets one in the version that creates it.
+    fn update_placements(&self) {
+        let wanted: Vec<_> = self.wanted.borrow().iter().copied().map(pod_name).collect();
+        let Some(topology) = topology(&self.resource.borrow()).filter(|_| !wanted.is_empty())
+        else {
+            return;
+        };
+        let (known, placements) = (self.latest(), &mut self.overrides.borrow_mut().placements);
+        placements.retain(|shard, _| topology.pods.contains_key(shard));
+        for shard in topology.shards.in_state(ShardState::Pending) {
+            if !known.pods.contains_key(&shard) {
+                placements.insert(shard, Arc::default());
+            }
+        }
+        placements.values_mut().for_each(|placement| Arc::make_mut(placement).want(wanted.clone()));
     }
 
     /// Keeps a host's copy at this version.
@@ -146,21 +187,23 @@ impl ApiServer {
     }
 }
 
-fn snapshot(resource: &Stream, overrides: &Overrides, replicas: usize, version: u64) -> Snapshot {
+fn topology(resource: &Stream) -> Option<Topology> {
+    Topology::of(resource.status.as_ref()?).ok()?
+}
+
+fn snapshot(resource: &Stream, overrides: &Overrides, version: u64) -> Snapshot {
     let name = resource.stream_name().parse().expect("the name is valid");
     let stream = resource.to_entry(Header { name, uid: UID, version, created: UnixMillis(0) });
     let mut stream = stream.expect("the operator writes a valid status");
     stream.settings.encryption = overrides.data_keys.last().map(|key| key.number);
     stream.settings.retention_bytes_per_shard = overrides.retention_bytes;
     stream.data_keys = overrides.data_keys.clone();
-    let topology = resource.status.as_ref().and_then(|status| Topology::of(status).ok()?);
-    let pods =
-        topology.into_iter().flat_map(|topology| topology.pods).map(
-            |(shard, pod)| match replicas {
-                1 => (shard, vec![pod_number(&pod)]),
-                _ => (shard, (0..replicas).collect()),
-            },
-        );
+    stream.placements = overrides.placements.clone();
+    let pods = topology(resource).into_iter().flat_map(|topology| topology.pods);
+    let pods = pods.map(|(shard, pod)| match overrides.placements.get(&shard) {
+        Some(placement) => (shard, placement.pods().map(|pod| pod_number(pod)).collect()),
+        None => (shard, vec![pod_number(&pod)]),
+    });
     Snapshot { stream: Arc::new(stream), pods: pods.collect() }
 }
 

@@ -24,13 +24,14 @@ const RETRY_PAUSE: Duration = millis(100);
 const SUBSCRIBER_WAIT: Duration = seconds(600);
 
 /// Clones share their state.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Clients(Rc<ClientsState>);
 
 #[derive(Default)]
 struct ClientsState {
     history: RefCell<History>,
-    is_replicated: bool,
+    /// True once all shards are replicated.
+    is_replicated: Cell<bool>,
     is_stopping: Cell<bool>,
     /// The next offset of the subscriber of each shard.
     subscribed: RefCell<BTreeMap<ShardId, Offset>>,
@@ -41,8 +42,8 @@ struct ClientsState {
 }
 
 impl Clients {
-    pub(crate) fn new(is_replicated: bool) -> Clients {
-        Clients(Rc::new(ClientsState { is_replicated, ..ClientsState::default() }))
+    pub(crate) fn set_replicated(&self) {
+        self.0.is_replicated.set(true);
     }
 
     pub(crate) fn history(&self) -> RefMut<'_, History> {
@@ -72,7 +73,7 @@ impl Clients {
         match error {
             AppendError::Unknown(_) => WriteOutcome::Unknown,
             // A single replica does not rule out that such a write appears after a crash.
-            AppendError::Unavailable(Unavailable::DiskFull) if !self.0.is_replicated => {
+            AppendError::Unavailable(Unavailable::DiskFull) if !self.0.is_replicated.get() => {
                 WriteOutcome::Unknown
             }
             _ => WriteOutcome::Refused,
@@ -180,7 +181,7 @@ impl Clients {
         let (lease, requested) = (probe_lease(holder), Instant::now());
         let Ok(Claim::Granted { .. }) = handle.claim(&lease, Duration::ZERO).await else { return };
         // The leases of a single replica end with its process.
-        if self.0.is_replicated {
+        if self.0.is_replicated.get() {
             self.history().grant(shard, holder, requested);
         }
         let (name, value) = self.history().begin_checkpoint(&lease.consumer);

@@ -8,7 +8,7 @@ use catalog::Phase;
 use futures_util::future::join_all;
 use model::{Offset, ShardId};
 use resources::StreamSpec;
-use shard::ShardHandle;
+use shard::{ShardHandle, Unavailable};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
 
@@ -31,19 +31,32 @@ const SHARDS_MAX: usize = 3;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Setup {
+    /// At the start, on the first pods.
     pub(crate) replicas: usize,
+    pub(crate) pods: usize,
     pub(crate) shards: u32,
     /// The mean pause of the writer on each gateway, if there is one.
     pub(crate) writes: Option<Duration>,
     /// The same for the clients that probe for outdated answers, and compete for a lease.
     pub(crate) probes: Option<Duration>,
     pub(crate) has_consumers: bool,
+    /// True if replicas use the product's connections.
+    pub(crate) uses_links: bool,
 }
 
 impl Setup {
     /// One shard without clients, except for a subscriber.
     pub(crate) const fn idle(replicas: usize) -> Setup {
-        Setup { replicas, shards: 1, writes: None, probes: None, has_consumers: false }
+        let pods = if replicas == 1 { SHARDS_MAX } else { replicas };
+        Setup {
+            replicas,
+            pods,
+            shards: 1,
+            writes: None,
+            probes: None,
+            has_consumers: false,
+            uses_links: false,
+        }
     }
 
     /// One shard with writers and probes.
@@ -71,21 +84,27 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Returns when the stream is active.
     pub(crate) async fn start(setup: Setup) -> Rc<Cluster> {
-        let Setup { replicas, shards, .. } = setup;
+        let Setup { replicas, pods, shards, .. } = setup;
         trace(("replicas and shards", replicas, shards));
         let is_replicated = 1 < replicas;
         let shards_per_pod = (!is_replicated).then_some(1);
         let spec =
             StreamSpec { shard_count: Some(shards), shards_per_pod, ..StreamSpec::default() };
-        let (network, api_server) = (Network::default(), Rc::new(ApiServer::new(spec, replicas)));
-        let pods = (0..if is_replicated { replicas } else { SHARDS_MAX }).map(|host| {
+        let wanted = (0..replicas).filter(|_| is_replicated).collect();
+        let (network, api_server) = (Network::default(), Rc::new(ApiServer::new(spec, wanted)));
+        let pods = (0..pods).map(|host| {
             let catalog = api_server.copies[host].clone();
-            Pod::new(host, network.clone(), catalog, api_server.master_keys.clone())
+            Pod::new(
+                host,
+                network.clone(),
+                setup.uses_links,
+                catalog,
+                api_server.master_keys.clone(),
+            )
         });
         let pods: Rc<[Pod]> = pods.collect();
         pods.iter().for_each(Pod::start);
-        let operator =
-            Operator::new(api_server.clone(), network.clone(), pods.clone(), is_replicated);
+        let operator = Operator::new(api_server.clone(), network.clone(), pods.clone());
         let cluster = Rc::new(Cluster {
             setup,
             gateways: GATEWAYS.map(|host| Gateway::start(host, &network, &api_server)),
@@ -93,11 +112,13 @@ impl Cluster {
             api_server,
             operator: Rc::new(operator),
             pods,
-            clients: Clients::new(is_replicated),
+            clients: Clients::default(),
             client_tasks: RefCell::default(),
         });
         spawn_local(cluster.operator.clone().run());
+        spawn_local(cluster.operator.clone().follow_placements());
         cluster.until_settled().await;
+        cluster.until_placed().await;
         cluster.start_clients();
         cluster
     }
@@ -128,6 +149,25 @@ impl Cluster {
         };
         until(RECOVERY_MAX, "an active stream", is_settled).await;
         sleep(millis(50)).await;
+    }
+
+    /// Waits until each wanted pod has a voter of each shard that knows this, and the other pods have no replicas.
+    pub(crate) async fn until_placed(&self) {
+        let wanted = self.api_server.wanted.borrow().clone();
+        let Some(first) = wanted.first() else { return };
+        let members = |pod: &Host, shard: ShardId| {
+            let progress = self.pods[*pod].progress(shard)?;
+            let works = matches!(progress.unavailable, None | Some(Unavailable::NotLeader));
+            progress.machine.members().filter(|it| works && it.is_complete()).cloned()
+        };
+        let is_placed = |shard: &ShardId| {
+            let (placement, first) = (self.api_server.placement(*shard), members(first, *shard));
+            placement.is_some_and(|it| it.is_complete && it.leaving.is_empty())
+                && wanted.iter().all(|pod| first.is_some() && members(pod, *shard) == first)
+        };
+        let are_placed = || self.api_server.latest().pods.keys().all(is_placed);
+        until(RECOVERY_MAX * 2, "the wanted replicas", are_placed).await;
+        self.clients.set_replicated();
     }
 
     /// Splits or merges shards.
@@ -168,6 +208,12 @@ impl Cluster {
         let first = run::below(others.len());
         others.rotate_left(first);
         others
+    }
+
+    /// This number of pods, chosen at random.
+    pub(crate) fn some_pods(&self, count: usize) -> Vec<Host> {
+        let mut pods = self.hosts();
+        (0..count).map(|_| pods.swap_remove(run::below(pods.len()))).collect()
     }
 
     /// Cuts a pod off from the other pods. Gateways still reach it.

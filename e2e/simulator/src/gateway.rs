@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_service::Identity;
 use model::ShardId;
 use prometheus_client::registry::Registry;
-use shard::peers::{PodAddress, Router};
+use shard::peers::{PodAddress, Router, ShardPods};
 use shard::{ShardHandle, Shards};
 use shard_manager::Placements;
 use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
@@ -56,9 +56,13 @@ pub(crate) fn route(host: Host, network: Network, catalog: Arc<CatalogCopy>) -> 
         while changes.changed().await.is_ok() {
             let address = |pod: &Host| PodAddress { name: pod_name(*pod), host: pod_name(*pod) };
             let snapshot = catalog.get();
-            let placed = snapshot.pods.iter();
-            let placed =
-                placed.map(|(shard, pods)| (shard_key(*shard), pods.iter().map(address).collect()));
+            let placed = snapshot.pods.iter().map(|(shard, pods)| {
+                let shard_pods = match snapshot.stream.placements.contains_key(shard) {
+                    true => ShardPods::Replicas(pods.iter().map(address).collect()),
+                    false => ShardPods::Pod(address(&pods[0])),
+                };
+                (shard_key(*shard), shard_pods)
+            });
             router.route(placed.collect());
         }
     });

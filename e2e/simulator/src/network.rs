@@ -1,20 +1,22 @@
-//! The network. Connections behave like TCP: their data waits while a link is cut. Messages between replicas are lost,
-//! repeated and reordered instead, which is worse than any real transport.
+//! The network. Connections behave like TCP: their data waits while a link is cut. Messages between replicas use them in
+//! some runs. In the others they are lost, repeated and reordered instead, which is worse than any real transport.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fmt, io};
 
-use bytes::Bytes;
-use peer::{Connect, Connection, Peer, Pending};
+use bytes::{Bytes, BytesMut};
+use peer::{Connect, Connection, Peer, Pending, next_frame};
 use replica::{MessageKind, MessageSummary};
+use shard::peers::Links;
 use shard::{Replication, Transport};
 use shard_log::LogId;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
+use wire::Call;
 
 use crate::run::{self, ensure, millis, per_mille, seconds, trace, up_to};
 
@@ -50,6 +52,9 @@ pub(crate) struct Packet {
     bytes: Bytes,
 }
 
+/// A connection, with its caller.
+type Accepted = (Host, DuplexStream);
+
 /// Returns false to drop a packet.
 type Filter = Box<dyn FnMut(&Packet) -> bool + Send>;
 
@@ -60,7 +65,7 @@ pub(crate) struct Network(Arc<Mutex<NetworkState>>);
 struct NetworkState {
     /// Links as `(from, to)`.
     cut: BTreeSet<(Host, Host)>,
-    listening: BTreeMap<Host, (Arc<Replication>, mpsc::Sender<DuplexStream>)>,
+    listening: BTreeMap<Host, (Arc<Replication>, mpsc::Sender<Accepted>)>,
     /// Pods without power, which do not even refuse connections.
     dark: BTreeSet<Host>,
     /// The connections, each with its pod.
@@ -68,6 +73,8 @@ struct NetworkState {
     /// Of 1,000 packets, this number each is lost, repeated, and late.
     noise_per_mille: u32,
     filter: Option<Filter>,
+    /// The hosts that speak only version 1 of the protocol.
+    outdated: BTreeSet<Host>,
     only_candidate: Option<Host>,
     leaders: BTreeMap<(LogId, u64), Host>,
 }
@@ -101,6 +108,12 @@ impl Network {
         (state.noise_per_mille, state.filter, state.only_candidate) = (0, None, None);
     }
 
+    /// Applies to new connections.
+    pub(crate) fn set_outdated(&self, hosts: &[Host]) {
+        trace(("outdated", hosts));
+        self.state().outdated = hosts.iter().copied().collect();
+    }
+
     pub(crate) fn set_noise(&self, per_mille: u32) {
         trace(("noise", per_mille));
         self.state().noise_per_mille = per_mille;
@@ -120,7 +133,7 @@ impl Network {
         &self,
         pod: Host,
         replication: Arc<Replication>,
-    ) -> mpsc::Receiver<DuplexStream> {
+    ) -> mpsc::Receiver<Accepted> {
         self.reset_connections(pod);
         let (sender, incoming) = mpsc::channel(HOSTS * 8);
         let mut state = self.state();
@@ -148,8 +161,12 @@ impl Network {
         Peer::new(Connector { network: self.clone(), from, pod })
     }
 
-    pub(crate) fn transport(&self, from: Host) -> impl Transport {
-        PodTransport { network: self.clone(), from }
+    pub(crate) fn transport(&self, from: Host, uses_links: bool) -> impl Transport {
+        let network = self.clone();
+        let connect =
+            move |pod: &str| Connector { network: network.clone(), from, pod: pod_number(pod) };
+        let links = uses_links.then(|| Box::new(Links::new(pod_name(from), connect)) as _);
+        PodTransport { network: self.clone(), from, links }
     }
 
     /// Takes the time that data needs for a link.
@@ -164,9 +181,9 @@ impl Network {
     }
 
     /// Delivers a packet now, even over a cut link.
-    pub(crate) fn deliver(&self, Packet { to, log, bytes, .. }: Packet) {
+    pub(crate) fn deliver(&self, Packet { from, to, log, bytes, .. }: Packet) {
         if let Some((replication, _)) = self.state().listening.get(&to) {
-            replication.deliver(log, bytes);
+            replication.deliver(pod_name(from).into(), log, bytes);
         }
     }
 
@@ -212,6 +229,8 @@ impl Network {
 struct PodTransport {
     network: Network,
     from: Host,
+    /// Noise and filters do not apply to them.
+    links: Option<Box<dyn Transport>>,
 }
 
 impl Transport for PodTransport {
@@ -224,7 +243,10 @@ impl Transport for PodTransport {
             let leader = *self.network.state().leaders.entry((log, term)).or_insert(from);
             ensure!(leader == from, "pods {leader} and {from} both lead term {term}");
         }
-        self.network.send(Packet { from, to, kind, log, bytes });
+        match &self.links {
+            Some(links) => links.send(pod, log, bytes),
+            None => self.network.send(Packet { from, to, kind, log, bytes }),
+        }
     }
 }
 
@@ -248,11 +270,19 @@ impl Connect for Connector {
             let (client, near) = tokio::io::duplex(WINDOW_BYTES);
             let (far, server) = tokio::io::duplex(WINDOW_BYTES);
             let mut state = self.network.state();
-            let listener = state.listening.get(&pod).and_then(|(_, it)| it.try_send(server).ok());
+            let listener =
+                state.listening.get(&pod).and_then(|(_, it)| it.try_send((from, server)).ok());
             listener.ok_or(io::ErrorKind::ConnectionRefused)?;
+            let is_outdated = state.outdated.contains(&from) || state.outdated.contains(&pod);
             let forwarding = tokio::spawn(async move {
-                let ((calls, to_client), (replies, to_server)) =
+                let ((mut calls, to_client), (replies, mut to_server)) =
                     (tokio::io::split(near), tokio::io::split(far));
+                if is_outdated
+                    && let Ok(Some(_)) = next_frame(&mut calls, &mut BytesMut::new()).await
+                {
+                    let hello = Call::Hello { oldest: 1, newest: 1 };
+                    let _ = to_server.write_all_buf(&mut hello.encode(0)).await;
+                }
                 tokio::select! {
                     _ = network.forward((from, pod), calls, to_server) => {}
                     _ = network.forward((pod, from), replies, to_client) => {}

@@ -1,26 +1,25 @@
 //! The operator: carries out what `operator_core::decide` decides.
 //!
-//! The real operator does not know replicas yet. For a replicated shard, this one opens a shard by founding its group:
-//! each pod creates a replica, the member ids are stored, and then each pod gets the list.
+//! The real operator does not know replicas yet. This one also keeps the placements up to date, with the rules of the
+//! crate `membership`.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use membership::Placement;
 use model::ShardId;
 use operator_core::manifests::Settings;
 use operator_core::{Finalizer, Observed, PodCheck, PodReply, ShardAction, ShardRequest, decide};
+use peer::Peer;
 use resource_rules::names;
-use shard::peers::Host as _;
-use shard::{AppendError, Member, Shards};
-use shard_log::LogId;
-use shard_manager::Node;
-use tokio::time::{sleep, timeout};
-use wire::{Call, Reply};
+use shard::Shards;
+use tokio::time::{Instant, sleep, timeout};
+use wire::{Call, Refusal, Reply};
 
-use crate::api_server::{ApiServer, shard_key, shard_ref};
+use crate::api_server::{ApiServer, Snapshot, shard_key, shard_ref};
 use crate::gateway;
 use crate::network::{Host, Network, OPERATOR, pod_name, pod_number};
 use crate::pod::Pod;
@@ -28,35 +27,24 @@ use crate::run::{self, millis, seconds, trace};
 
 const REPLY_MAX: Duration = seconds(2);
 const RETRY_PAUSE: Duration = millis(500);
+const PLACEMENT_PAUSE: Duration = millis(100);
 
 pub(crate) struct Operator {
     api_server: Rc<ApiServer>,
-    network: Network,
     pods: Rc<[Pod]>,
-    is_replicated: bool,
+    peers: Vec<Peer>,
     shards: Shards,
-    /// It belongs to the stream's status, so it outlasts a restart of the operator.
-    groups: RefCell<BTreeMap<ShardId, Group>>,
+    /// The replicated shards that can take records.
+    ready: RefCell<BTreeSet<ShardId>>,
 }
 
-#[derive(Clone)]
-struct Group {
-    log: LogId,
-    /// Empty until all pods have joined.
-    members: Vec<Member>,
-    /// The pods that have accepted or refused the members.
-    informed: BTreeSet<Host>,
-}
+type Answers = Vec<(Host, Reply)>;
 
 impl Operator {
-    pub(crate) fn new(
-        api_server: Rc<ApiServer>,
-        network: Network,
-        pods: Rc<[Pod]>,
-        is_replicated: bool,
-    ) -> Operator {
+    pub(crate) fn new(api_server: Rc<ApiServer>, network: Network, pods: Rc<[Pod]>) -> Operator {
         let shards = gateway::route(OPERATOR, network.clone(), api_server.copies[OPERATOR].clone());
-        Operator { api_server, network, pods, is_replicated, shards, groups: RefCell::default() }
+        let peers = pods.iter().map(|pod| network.peer(OPERATOR, pod.host)).collect();
+        Operator { api_server, pods, peers, shards, ready: RefCell::default() }
     }
 
     pub(crate) async fn run(self: Rc<Self>) {
@@ -69,7 +57,8 @@ impl Operator {
         loop {
             let mut resource = self.api_server.resource.borrow().clone();
             // A group does not need the pod that the status names.
-            let ready = self.pods.iter().filter(|pod| self.is_replicated || pod.node().is_some());
+            let is_replicated = !self.api_server.wanted.borrow().is_empty();
+            let ready = self.pods.iter().filter(|pod| is_replicated || pod.node().is_some());
             let set = names::stateful_set(&resource);
             observed.pods_ready = ready.map(|pod| names::pod(&set, pod.host as u32)).collect();
             let decision = decide(&resource, &settings, &observed, run::true_time());
@@ -102,11 +91,12 @@ impl Operator {
     ) -> (ShardId, PodReply) {
         let reply = async {
             match action {
-                ShardAction::Open if self.is_replicated => self.open_group(*shard).await,
+                ShardAction::Open if self.api_server.placement(*shard).is_some() => {
+                    let ready = run::poll(|| self.ready.borrow().contains(shard).then_some(()));
+                    timeout(REPLY_MAX, ready).await.ok().map(|()| PodReply::Opened)
+                }
                 ShardAction::Open => {
-                    let peer = self.network.peer(OPERATOR, pod_number(pod));
-                    let reply = peer.call(Call::Open(shard_ref(*shard))).await;
-                    (reply == Ok(Reply::Done)).then_some(PodReply::Opened)
+                    self.open(pod_number(pod), *shard).await.then_some(PodReply::Opened)
                 }
                 ShardAction::Close => {
                     let closed = self.shards.get(shard_key(*shard))?.close(run::true_time()).await;
@@ -120,61 +110,77 @@ impl Operator {
         (*shard, reply)
     }
 
-    async fn open_group(&self, shard: ShardId) -> Option<PodReply> {
-        let new =
-            || Group { log: LogId(run::number()), members: Vec::new(), informed: BTreeSet::new() };
-        let mut group = self.groups.borrow_mut().entry(shard).or_insert_with(new).clone();
-        // A pod that has restarted opens a new shard only on request, so it has to join again.
-        let joined = join_all(self.pods.iter().map(|pod| self.join(pod.host, shard))).await;
-        if group.members.is_empty() {
-            let member =
-                |(pod, id): (Host, Option<u64>)| Some(Member { id: id?, pod: pod_name(pod) });
-            group.members = joined.into_iter().enumerate().map(member).collect::<Option<_>>()?;
-            self.groups.borrow_mut().insert(shard, group.clone());
+    /// Asks a pod to create the first log of a shard.
+    pub(crate) async fn open(&self, pod: Host, shard: ShardId) -> bool {
+        self.call(pod, Call::Open(shard_ref(shard))).await == Some(Reply::Done)
+    }
+
+    pub(crate) async fn follow_placements(self: Rc<Self>) {
+        loop {
+            let latest = self.api_server.latest();
+            let is_unfinished = |shard: &&ShardId| match latest.stream.placements.get(shard) {
+                Some(placement) => !placement.is_complete || !placement.leaving.is_empty(),
+                None => !self.api_server.wanted.borrow().is_empty(),
+            };
+            let shards: Vec<_> = latest.pods.keys().filter(is_unfinished).collect();
+            if shards.is_empty() {
+                self.api_server.published.notified().await;
+                continue;
+            }
+            let asked = shards.iter().map(|shard| self.ask_pods(**shard, &latest));
+            let mut is_changed = false;
+            for (shard, answers) in shards.iter().zip(join_all(asked).await) {
+                is_changed |= self.update_placement(**shard, &latest, &answers);
+            }
+            if is_changed {
+                self.api_server.publish();
+            }
+            sleep(PLACEMENT_PAUSE).await;
         }
-        let founded = join_all(self.pods.iter().map(|pod| self.set_members(pod.host, shard))).await;
-        for (pod, founded) in self.pods.iter().zip(&founded) {
-            if *founded == Some(Ok(())) || pod.is_damaged.get() {
-                group.informed.insert(pod.host);
+    }
+
+    async fn ask_pods(&self, shard: ShardId, catalog: &Snapshot) -> Answers {
+        let mut pods = catalog.pods[&shard].clone();
+        if catalog.stream.placements.get(&shard).is_some_and(|it| it.log.is_none()) {
+            pods = vec![run::pick(&pods)];
+            self.open(pods[0], shard).await;
+        }
+        let ask =
+            async |pod| Some((pod, self.call(pod, Call::GetLogInfo(shard_ref(shard))).await?));
+        join_all(pods.into_iter().map(ask)).await.into_iter().flatten().collect()
+    }
+
+    async fn call(&self, pod: Host, call: Call) -> Option<Reply> {
+        self.peers[pod].call_until(call, Instant::now() + REPLY_MAX).await.ok()
+    }
+
+    /// `asked` is the catalog at the time of the questions. Returns true if the placement has changed.
+    fn update_placement(&self, shard: ShardId, asked: &Snapshot, answers: &Answers) -> bool {
+        let logs = answers.iter().filter_map(|(pod, reply)| match reply {
+            Reply::Log(log) => Some((*pod, log)),
+            _ => None,
+        });
+        let first = logs.clone().next();
+        let single = || first.map(|(pod, log)| Placement::of_single(log.id, pod_name(pod)));
+        let Some(mut placement) = self.api_server.placement(shard).or_else(single) else {
+            return false;
+        };
+        placement.log = placement.log.or(first.map(|(_, log)| log.id));
+        for (_, log) in logs {
+            if let Some(members) = log.members.as_ref().filter(|_| placement.log == Some(log.id)) {
+                placement.confirm(members);
+                if members.has_wanted_majority() {
+                    self.ready.borrow_mut().insert(shard);
+                }
             }
         }
-        let is_majority = self.pods.len() / 2 < founded.iter().flatten().flatten().count();
-        let is_open = is_majority && group.informed.len() == self.pods.len();
-        self.groups.borrow_mut().insert(shard, group);
-        is_open.then_some(PodReply::Opened)
-    }
-
-    /// Asks a pod to create its replica, and returns the member id.
-    pub(crate) async fn join(&self, pod: Host, shard: ShardId) -> Option<u64> {
-        let log = self.groups.borrow()[&shard].log;
-        self.call(pod, move |node| async move { node.join(shard_ref(shard), log).await.ok() }).await
-    }
-
-    /// Sends the members to a pod.
-    pub(crate) async fn set_members(
-        &self,
-        pod: Host,
-        shard: ShardId,
-    ) -> Option<Result<(), AppendError>> {
-        let members = self.groups.borrow()[&shard].members.clone();
-        let found = move |node: Node| async move {
-            Some(node.shard(shard_ref(shard))?.set_members(members).await)
-        };
-        self.call(pod, found).await
-    }
-
-    /// Stands in for a call that the protocol does not have yet. The pod completes it even if the operator gives up.
-    async fn call<T: 'static, F: Future<Output = Option<T>> + 'static>(
-        &self,
-        pod: Host,
-        call: impl FnOnce(Node) -> F,
-    ) -> Option<T> {
-        let reply = async {
-            self.network.travel(OPERATOR, pod).await;
-            let reply = tokio::task::spawn_local(call(self.pods[pod].node()?)).await.ok()?;
-            self.network.travel(pod, OPERATOR).await;
-            reply
-        };
-        timeout(REPLY_MAX, reply).await.ok()?
+        let before = asked.stream.placements.get(&shard);
+        if before.is_some_and(|it| it.is_complete && it.generation == placement.generation) {
+            let has_no_log = |pod: &String| {
+                answers.contains(&(pod_number(pod), Reply::Refused(Refusal::NotHere)))
+            };
+            placement.leaving.retain(|pod| !has_no_log(pod));
+        }
+        self.api_server.set_placement(shard, placement)
     }
 }

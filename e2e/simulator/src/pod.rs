@@ -10,7 +10,7 @@ use std::time::Duration;
 use encryption::MasterKeys;
 use model::{Clock, ShardId, UnixMillis};
 use prometheus_client::registry::Registry;
-use shard::peers::{Host as _, ServeOptions, serve};
+use shard::peers::{Host as _, ServeOptions, serve, serve_replicas};
 use shard::{Engine, EngineOptions, Metrics, Progress, Replication, ShardHandle, Shards};
 use shard_manager::{Node, NodeOptions, ShardManager};
 use storage::Backend;
@@ -18,7 +18,7 @@ use storage::sim::{Faults, Sim};
 use tokio::task::spawn_local;
 
 use crate::api_server::{CatalogCopy, shard_key, shard_ref};
-use crate::network::{Host, Network, pod_name};
+use crate::network::{GATEWAYS, Host, Network, pod_name};
 use crate::process::Process;
 use crate::run::{self, millis, pick, trace};
 
@@ -52,6 +52,7 @@ impl Clock for WallClock {
 pub(crate) struct Pod {
     pub(crate) host: Host,
     network: Network,
+    uses_links: bool,
     catalog: Arc<CatalogCopy>,
     master_keys: Arc<MasterKeys>,
     clock: Arc<WallClock>,
@@ -59,7 +60,7 @@ pub(crate) struct Pod {
     process: RefCell<Option<Process>>,
     /// Set once the process has opened its logs.
     started: Rc<RefCell<Option<(Node, Engine)>>>,
-    /// True when a scenario has damaged the disk, so that the replicas need not work again.
+    /// True when a scenario has damaged the disk, in a way that only a read may reveal.
     pub(crate) is_damaged: Cell<bool>,
 }
 
@@ -67,12 +68,14 @@ impl Pod {
     pub(crate) fn new(
         host: Host,
         network: Network,
+        uses_links: bool,
         catalog: Arc<CatalogCopy>,
         master_keys: Arc<MasterKeys>,
     ) -> Pod {
         let pod = Pod {
             host,
             network,
+            uses_links,
             catalog,
             master_keys,
             clock: Arc::default(),
@@ -95,7 +98,10 @@ impl Pod {
         trace(("replace the disk", self.host));
         disk.set_faults(healthy_disk());
         self.disk.replace(disk);
-        self.is_damaged.set(true);
+    }
+
+    pub(crate) fn has_log(&self, shard: ShardId) -> bool {
+        !self.disk().files(&log_directory(shard)).is_empty()
     }
 
     pub(crate) fn set_clock_ahead(&self, ahead: Duration) {
@@ -122,7 +128,7 @@ impl Pod {
             return;
         }
         trace(("start", self.host));
-        let transport = self.network.transport(self.host);
+        let transport = self.network.transport(self.host, self.uses_links);
         let replication = Arc::new(Replication::new(pod_name(self.host), transport, run::number));
         let mut incoming = self.network.listen(self.host, Arc::clone(&replication));
         let options = EngineOptions {
@@ -142,7 +148,7 @@ impl Pod {
                 &options,
                 &clock,
                 &metrics,
-                Some(replication),
+                Some(Arc::clone(&replication)),
             );
             let manager =
                 ShardManager::new(engine.clone(), Shards::default(), SHARDS_DIRECTORY.into(), keys);
@@ -157,8 +163,13 @@ impl Pod {
             spawn_local(node.start().await);
             started.replace(Some((node.clone(), engine)));
             let options = ServeOptions::new(Arc::new(node), 64 << 20);
-            while let Some(connection) = incoming.recv().await {
-                spawn_local(serve(options.clone(), Box::new(connection)));
+            while let Some((from, connection)) = incoming.recv().await {
+                match from < GATEWAYS[0] {
+                    true => {
+                        spawn_local(serve_replicas(Arc::clone(&replication), Box::new(connection)))
+                    }
+                    false => spawn_local(serve(options.clone(), Box::new(connection))),
+                };
             }
         })));
     }

@@ -7,6 +7,7 @@ use crate::run::{self, Outcome, RunOptions};
 
 mod disks;
 mod elections;
+mod members;
 mod random;
 mod settings;
 
@@ -36,6 +37,7 @@ macro_rules! scenarios {
 
 scenarios! {
     random::random_faults;
+    random::random_moves;
     random::single_replica;
     disks::power_cuts finds AcknowledgeBeforeSync;
     disks::damaged_replica finds IgnoreWitness;
@@ -55,6 +57,16 @@ scenarios! {
     elections::idle_leader_cut_off;
     elections::many_groups;
     elections::cut_links finds LeadWithoutMajority;
+    members::growing_and_shrinking finds ForgetMembers;
+    members::unnoticed_changes finds ForgetLeasesAtFounding;
+    members::replaced_in_turn;
+    members::damaged_majority finds TrustAnyLeader;
+    members::moved_away_and_back finds TrustOldPlacement;
+    members::old_founder finds TrustOldMembers;
+    members::late_open finds ServeUnconfirmedLog;
+    members::founding_on_a_full_disk;
+    members::mixed_versions;
+    members::rolling_restart;
     settings::late_requests finds AppendAfterClose;
     settings::many_leases;
     settings::full_disks;

@@ -32,7 +32,8 @@ impl Cluster {
             let is_delivered = || shards.iter().all(|it| end(it) <= self.clients.delivered(it.id));
             until(RECOVERY_MAX * 2, "the consumer", is_delivered).await;
         }
-        if 1 < self.setup.replicas {
+        if !self.api_server.wanted.borrow().is_empty() {
+            self.until_placed().await;
             self.compare_replicas(shards).await;
         }
     }
@@ -64,9 +65,10 @@ impl Cluster {
         join_all(probes).await;
     }
 
-    /// All replicas without damage must reach the same state, and have the same entries.
+    /// All wanted replicas must reach the same state, and have the same entries.
     async fn compare_replicas(&self, shards: &[Shard]) {
-        let pods: Vec<&Pod> = self.pods.iter().filter(|pod| !pod.is_damaged.get()).collect();
+        let pods: Vec<&Pod> =
+            self.api_server.wanted.borrow().iter().map(|it| &self.pods[*it]).collect();
         let mut ends = BTreeMap::new();
         for shard in shards {
             let state = |pod: &&Pod| {
@@ -83,7 +85,7 @@ impl Cluster {
         self.pods.iter().for_each(Pod::cut_power);
         for (shard, end) in ends {
             let mut entries = BTreeMap::new();
-            for pod in &pods {
+            for pod in pods.iter().filter(|pod| !pod.is_damaged.get()) {
                 for (offset, entry) in record_entries(pod, shard, end).await {
                     let first = entries.entry(offset).or_insert_with(|| entry.clone());
                     ensure!(*first == entry, "the replicas of {shard} differ at offset {offset}");

@@ -43,6 +43,18 @@ pub enum Bug {
     IgnoreReplicatedSettings,
     /// A follower that is far behind continues at the end of the leader's log, instead of its start.
     ResetToLatestEntry,
+    /// A replica starts with the members of its image, even if its log proves that later ones are committed.
+    ForgetMembers,
+    /// A replica from an old volume acts on members that the operator has seen replaced.
+    TrustOldMembers,
+    /// A pod deletes its replica because of a placement that is older than the one in its log.
+    TrustOldPlacement,
+    /// A new log takes records before the placement names it.
+    ServeUnconfirmedLog,
+    /// A pod deletes its damaged replica on one message of a leader, which may have no majority any more.
+    TrustAnyLeader,
+    /// The leases of a single replica end when it founds a group.
+    ForgetLeasesAtFounding,
 }
 
 thread_local! {

@@ -7,11 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use membership::{MemberId, Members};
 use model::{Clock, UnixMillis};
 use planted::{Bug, is_planted};
 use tokio::time::Instant;
-
-use crate::MemberId;
 
 const DIFFERENCE_MAX: Duration = Duration::from_secs(60);
 
@@ -50,15 +49,25 @@ impl Clocks {
         is_close(self.now(), time)
     }
 
-    pub(crate) fn agrees_with_majority(&self, members: usize) -> bool {
-        let (time, now) = (self.now(), Instant::now());
-        let agreeing = self.others.values().filter(|sample| is_close(time, sample.at(now)));
-        members / 2 <= agreeing.count()
+    pub(crate) fn forget(&mut self, member: MemberId) {
+        self.others.remove(&member);
     }
 
-    pub(crate) fn is_trusted(&self, members: usize) -> bool {
+    /// True when a member has recently sent about the same time.
+    pub(crate) fn has_agreed_within(&self, member: MemberId, within: Duration) -> bool {
+        let sample = self.others.get(&member).filter(|it| it.received.elapsed() < within);
+        sample.is_some_and(|sample| self.agrees_with(sample.at(Instant::now())))
+    }
+
+    pub(crate) fn agrees_with_majority(&self, members: &Members, own: MemberId) -> bool {
+        let (time, now) = (self.now(), Instant::now());
+        let agrees = |id| self.others.get(&id).is_some_and(|sample| is_close(time, sample.at(now)));
+        members.is_quorum(|id| id == own || agrees(id))
+    }
+
+    pub(crate) fn is_trusted(&self, members: &Members, own: MemberId) -> bool {
         self.leader.is_some_and(|leader| self.agrees_with(leader.at(Instant::now())))
-            || self.agrees_with_majority(members)
+            || self.agrees_with_majority(members, own)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The state that a replica must never forget, besides its entries.
 
-use crate::MemberId;
+use membership::MemberId;
 
 /// In the log: `member`, `term` and `vote` with 8 bytes each, little-endian, and one byte for `is_lost`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,10 +14,10 @@ pub struct HardState {
 }
 
 impl HardState {
-    /// The state of a new replica, whose member id is derived from a random number.
+    /// The state of a new replica. Term 1 is that of the entries from before the group was founded.
     #[must_use]
-    pub fn new(random: u64) -> HardState {
-        HardState { member: random.max(1), term: 0, vote: 0, is_lost: false }
+    pub fn new(member: MemberId) -> HardState {
+        HardState { member, term: 1, vote: 0, is_lost: false }
     }
 
     #[must_use]

@@ -9,12 +9,13 @@
 //! - The library `raft` makes all decisions of the consensus. No other crate names its types.
 //! - The caller sends the messages, and applies the commands. Messages may be lost, repeated and reordered.
 //! - Entries are the same on all replicas, but batches and segments are not.
-//! - The members of a group are fixed.
+//! - Members change by commands, which the leader gets from [`Replica::next_members`]. They count once they are applied.
 
 mod clocks;
 mod disk;
 mod entry;
 mod hard_state;
+mod members;
 mod message;
 mod replica;
 mod reset;
@@ -22,9 +23,6 @@ mod store;
 
 pub use disk::Trim;
 pub use hard_state::HardState;
+pub use members::MembersFormat;
 pub use message::{MessageKind, MessageSummary};
 pub use replica::{Replica, ReplicaError, ReplicaEvent, ReplicaOptions};
-
-/// Identifies a replica within its group. It is random, not zero, and stored only in the replica's log, so a pod with an
-/// empty volume cannot vote with what it has forgotten.
-pub type MemberId = u64;

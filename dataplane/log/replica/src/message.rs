@@ -14,12 +14,14 @@
 //! [`decode`] refuses.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
+use membership::Members;
 use model::UnixMillis;
-use raft::eraftpb::{ConfState, Entry, Message, MessageType};
+use raft::eraftpb::{Entry, Message, MessageType};
 use shard_log::LogId;
 use shard_log::format::{BATCH_BYTES_MAX, HEADER_BYTES};
 
 use crate::entry::EntryHeader;
+use crate::members::MembersFormat;
 use crate::reset::Reset;
 
 const FIXED_BYTES: usize = 87;
@@ -40,13 +42,19 @@ pub enum MessageKind {
     Reset,
     /// A leader that steps down asks the receiver to begin an election at once.
     TimeoutNow,
+    /// The leader asks for the replica on a wanted pod that has no member.
+    Invitation,
+    /// The answer to an invitation, and to a leader's message for an earlier replica on the same pod.
+    Introduction,
 }
 
-/// The type of a message that the library does not get.
+// The library does not get these three messages. They borrow types that it never sends.
 pub(crate) const CLOCK: MessageType = MessageType::MsgBeat;
+pub(crate) const INVITATION: MessageType = MessageType::MsgCheckQuorum;
+pub(crate) const INTRODUCTION: MessageType = MessageType::MsgHup;
 
 /// The position in this list is the number of a kind.
-const KINDS: [(MessageKind, MessageType); 11] = [
+const KINDS: [(MessageKind, MessageType); 13] = [
     (MessageKind::Clock, CLOCK),
     (MessageKind::PreVote, MessageType::MsgRequestPreVote),
     (MessageKind::PreVoteReply, MessageType::MsgRequestPreVoteResponse),
@@ -58,13 +66,16 @@ const KINDS: [(MessageKind, MessageType); 11] = [
     (MessageKind::HeartbeatReply, MessageType::MsgHeartbeatResponse),
     (MessageKind::Reset, MessageType::MsgSnapshot),
     (MessageKind::TimeoutNow, MessageType::MsgTimeoutNow),
+    (MessageKind::Invitation, INVITATION),
+    (MessageKind::Introduction, INTRODUCTION),
 ];
 
 impl MessageKind {
     /// True for the messages that only the leader of their term sends.
     #[must_use]
     pub fn is_from_leader(self) -> bool {
-        matches!(self, MessageKind::Append | MessageKind::Heartbeat | MessageKind::Reset)
+        use MessageKind::{Append, Heartbeat, Invitation, Reset};
+        matches!(self, Append | Heartbeat | Reset | Invitation)
     }
 }
 
@@ -122,8 +133,8 @@ pub(crate) fn encode(message: &Message, log: LogId, clock: UnixMillis) -> Bytes 
     bytes.freeze()
 }
 
-/// Returns `None` for a damaged or impossible message. `members` become part of a snapshot.
-pub(crate) fn decode(mut bytes: Bytes, members: &ConfState) -> Option<Received> {
+/// Returns `None` for a damaged or impossible message.
+pub(crate) fn decode(mut bytes: Bytes, format: &MembersFormat) -> Option<Received> {
     if bytes.len() < FIXED_BYTES || bytes.get_u32_le() != crc_fast::crc32_iscsi(&bytes) {
         return None;
     }
@@ -147,15 +158,20 @@ pub(crate) fn decode(mut bytes: Bytes, members: &ConfState) -> Option<Received> 
         ..Message::default()
     };
     match kind {
-        MessageKind::Append => message.entries = decode_entries(bytes, &message)?.into(),
+        MessageKind::Append => {
+            message.entries = decode_entries(bytes, &message)?.into();
+            message.entries.iter_mut().for_each(|entry| format.mark(entry));
+        }
         MessageKind::Reset => {
-            message.set_snapshot(Reset::decode(bytes)?.to_snapshot(members.clone()));
+            let reset = Reset::decode(bytes)?;
+            let members = (format.in_image)(&reset.image.bytes).filter(Members::is_valid)?;
+            message.set_snapshot(reset.to_snapshot(&members));
         }
         _ if bytes.is_empty() => {}
         _ => return None,
     }
     // The library takes a message without a term for one of its own.
-    let is_valid = term != 0 || kind == MessageKind::Clock;
+    let is_valid = from != 0 && (term != 0 || kind == MessageKind::Clock);
     is_valid.then_some(Received { kind, log: LogId(log), clock: UnixMillis(clock), message })
 }
 
@@ -187,6 +203,13 @@ mod tests {
     use super::*;
     use crate::reset::Image;
 
+    const FORMAT: MembersFormat =
+        MembersFormat { in_command: |_| None, in_image: |_| Some(members()) };
+
+    fn members() -> Members {
+        Members::founded_by(1, "pod".into())
+    }
+
     fn append(terms: &[u64]) -> Message {
         let header = EntryHeader { kind: EntryKind::Records(2), timestamp: UnixMillis(9) };
         let entry = |(index, term): (u64, &u64)| header.with_data(index, *term, "records".into());
@@ -204,7 +227,7 @@ mod tests {
     }
 
     fn round_trip(message: &Message) -> Option<Message> {
-        let received = decode(encode(message, LogId(4), UnixMillis(8)), &ConfState::default())?;
+        let received = decode(encode(message, LogId(4), UnixMillis(8)), &FORMAT)?;
         assert_eq!((received.log, received.clock), (LogId(4), UnixMillis(8)));
         Some(received.message)
     }
@@ -214,7 +237,7 @@ mod tests {
         let base = Position { index: 3, term: 2, offset: Offset(40), timestamp: UnixMillis(1) };
         let reset = Reset { base, image: Image { index: 9, bytes: "image".into() } };
         let mut snapshot = Message { msg_type: MessageType::MsgSnapshot, ..append(&[]) };
-        snapshot.set_snapshot(reset.to_snapshot(ConfState::default()));
+        snapshot.set_snapshot(reset.to_snapshot(&members()));
         let vote = Message {
             msg_type: MessageType::MsgRequestVoteResponse,
             reject: true,
@@ -234,8 +257,8 @@ mod tests {
         for at in 0..bytes.len() {
             let mut damaged = bytes.to_vec();
             damaged[at] ^= 1;
-            assert_eq!(decode(damaged.into(), &ConfState::default()), None, "byte {at}");
-            assert_eq!(decode(bytes.slice(..at), &ConfState::default()), None, "{at} bytes");
+            assert_eq!(decode(damaged.into(), &FORMAT), None, "byte {at}");
+            assert_eq!(decode(bytes.slice(..at), &FORMAT), None, "{at} bytes");
         }
     }
 

@@ -9,41 +9,40 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
+use membership::{MemberId, Members};
 use model::{Clock, UnixMillis};
 use planted::{Bug, is_planted};
-use raft::eraftpb::{ConfState, Entry, Message, MessageType};
-use raft::{INVALID_ID, RawNode, SnapshotStatus, StateRole};
+use raft::eraftpb::{Entry, Message, MessageType};
+use raft::{RawNode, SnapshotStatus, StateRole};
 use shard_log::{
     AppendedEntry, Batch, EntryKind, LogId, Opened, Position, ReadError, TruncateError, Writer,
 };
 use storage::Storage;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
-use crate::MemberId;
 use crate::clocks::Clocks;
 use crate::disk::{Disk, LogChanges, Trim};
 use crate::entry::{self, EntryHeader};
 use crate::hard_state::HardState;
+use crate::members::MembersFormat;
 use crate::message::{self, MessageKind, Received};
 use crate::reset::Reset;
 use crate::store::Store;
+
+mod changes;
+mod election;
 
 /// The interval of heartbeats.
 const TICK: Duration = Duration::from_millis(100);
 /// A follower begins an election after one to two times this number of ticks without a leader.
 const ELECTION_TICKS: usize = 7;
-/// The interval of [`MessageKind::Clock`].
-const CLOCK_TICKS: u64 = 10;
 /// The size of the entries in one message, except for a single larger entry.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// The number of messages with entries that a follower has not acknowledged.
 const UNACKNOWLEDGED_MAX: usize = 16;
-/// For this time after a failed read, a replica lets others be elected first.
-const DAMAGE_MEMORY: Duration = Duration::from_secs(600);
 
 pub struct ReplicaOptions {
-    /// All members of the group. A replica that does not know them yet neither votes nor answers.
-    pub members: Vec<MemberId>,
+    pub format: MembersFormat,
     pub clock: Arc<dyn Clock>,
     /// For the times of elections.
     pub random: fn() -> u64,
@@ -53,7 +52,7 @@ pub struct ReplicaOptions {
 #[derive(Debug)]
 pub enum ReplicaEvent {
     Send {
-        to: MemberId,
+        pod: Arc<str>,
         message: Bytes,
     },
     /// The next entry is committed, and durable here. The caller applies its command, if there is one that the state
@@ -81,6 +80,8 @@ pub enum ReplicaError {
     LostEntries,
     #[error("the replica's state was written by another version")]
     UnknownHardState,
+    #[error("the log has members that cannot follow the previous ones: {0}")]
+    InvalidMembers(String),
 }
 
 /// The entries from an index on, which were read for the leader of a term.
@@ -90,20 +91,13 @@ struct Fetched {
     batches: Result<Vec<Batch>, ReadError>,
 }
 
-/// The order of the fields is that of their importance.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Successor {
-    is_active: bool,
-    last_index: u64,
-    member: MemberId,
-}
-
 /// After any call that changes it, the caller has to call [`advance`](Self::advance).
 pub struct Replica<S: Storage> {
     node: RawNode<Store<S>>,
     log: LogId,
     disk: Disk<S>,
     clocks: Clocks,
+    changes: changes::MemberChanges,
     random: fn() -> u64,
     ticks: Interval,
     tick_count: u64,
@@ -145,8 +139,8 @@ impl<S: Storage> Replica<S> {
             skip_bcast_commit: true,
             ..raft::Config::default()
         };
-        let members = ConfState { voters: options.members, ..ConfState::default() };
-        let store = Store::new(reader, recovered, hard_state, members);
+        let store = Store::new(reader, recovered, hard_state, options.format);
+        let changes = changes::MemberChanges::new(&store.members, store.image.index);
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         // Replicas that tick at the same time would more often begin their elections at the same time.
         let first_tick = TICK.mul_f64(((options.random)() % 100) as f64 / 100.0);
@@ -157,6 +151,7 @@ impl<S: Storage> Replica<S> {
             log: writer.log_id(),
             disk: Disk::new(writer),
             clocks: Clocks::new(options.clock),
+            changes,
             random: options.random,
             ticks,
             tick_count: 0,
@@ -175,11 +170,11 @@ impl<S: Storage> Replica<S> {
         self.node.raft.id
     }
 
-    /// The term and its leader, as far as this replica knows.
+    /// The term and the pod of its leader, as far as this replica knows.
     #[must_use]
-    pub fn leader(&self) -> Option<(u64, MemberId)> {
+    pub fn leader(&self) -> Option<(u64, &str)> {
         let raft = &self.node.raft;
-        (raft.leader_id != INVALID_ID).then_some((raft.term, raft.leader_id))
+        Some((raft.term, self.changes.pod_of(raft.leader_id)?))
     }
 
     /// Returns the term while this replica leads, and has applied all entries of earlier leaders.
@@ -216,11 +211,15 @@ impl<S: Storage> Replica<S> {
         let first = self.node.raft.raft_log.last_index() + 1;
         let entries =
             entries.into_iter().map(|shard_log::Entry { kind, timestamp, payload, .. }| {
-                EntryHeader { kind, timestamp }.with_data(0, 0, payload.into_bytes())
+                let mut entry =
+                    EntryHeader { kind, timestamp }.with_data(0, 0, payload.into_bytes());
+                self.store().format.mark(&mut entry);
+                entry
             });
-        let mut message = self.message(MessageType::MsgPropose, INVALID_ID);
-        message.entries = entries.collect();
-        self.node.step(message).expect("a leader accepts proposals");
+        let mut entries: Vec<Entry> = entries.collect();
+        // A message with a proposal would make the library parse the members.
+        assert!(self.node.raft.append_entry(&mut entries), "uncommitted entries have no limit");
+        self.node.raft.bcast_append();
         first
     }
 
@@ -254,7 +253,7 @@ impl<S: Storage> Replica<S> {
 
     /// Deletes the segments that are applied and beyond the limits.
     pub fn trim(&mut self, mut limits: Trim) {
-        if !self.clocks.is_trusted(self.members().len()) {
+        if !self.clocks.is_trusted(self.members(), self.member()) {
             limits.horizon = UnixMillis(0);
         }
         self.disk.trim = Some(limits);
@@ -264,35 +263,30 @@ impl<S: Storage> Replica<S> {
         self.disk.tail_bytes_max = Some(bytes_max);
     }
 
-    /// Passes the leadership on after a failed read, if another replica can take it.
-    pub fn report_damage(&mut self, reason: &str) {
-        if !self.is_damaged() {
-            tracing::error!(
-                log = self.log.0,
-                reason,
-                "cannot read the log of a replica, which leads only if no other can"
-            );
-        }
-        self.damage_seen = Some(Instant::now());
-        if self.is_leader() && self.successor().is_some_and(|successor| successor.is_active) {
-            self.step_down("its log cannot be read");
-        }
-    }
-
-    /// Handles a message from another replica. Invalid messages are dropped, like those for another replica.
-    pub fn receive(&mut self, bytes: Bytes) {
-        let Some(received) = message::decode(bytes, &self.store().members) else {
+    /// Handles a message from the replica on a pod, which need not be a known member: this replica may be behind.
+    /// Invalid messages are dropped.
+    pub fn receive(&mut self, pod: &str, bytes: Bytes) {
+        let Some(received) = message::decode(bytes, &self.store().format) else {
             return tracing::warn!(log = self.log.0, "dropped an invalid message for a replica");
         };
         let Received { kind, log, clock, message } = received;
-        if log != self.log || message.to != self.member() || !self.members().contains(&message.from)
-        {
+        if log != self.log || message.from == self.member() {
             return;
         }
+        if message.to != self.member() {
+            if kind.is_from_leader() {
+                let introduction = self.message(message::INTRODUCTION, message.from);
+                self.send_to(pod.into(), &Message { term: message.term, ..introduction });
+            }
+            return;
+        }
+        self.remember_sender(message.from, pod);
         self.clocks.record(message.from, clock, kind.is_from_leader());
         let raft = &self.node.raft;
         let is_ignored = match kind {
-            MessageKind::Clock => true,
+            MessageKind::Clock | MessageKind::Invitation => true,
+            MessageKind::Introduction => return self.on_introduction(message.from, pod),
+            MessageKind::TimeoutNow => !self.may_campaign(),
             MessageKind::PreVote | MessageKind::Vote => !self.clocks.agrees_with(clock),
             MessageKind::AppendReply => {
                 message.term == raft.term && raft.raft_log.last_index() < message.index
@@ -306,7 +300,7 @@ impl<S: Storage> Replica<S> {
             self.failure = Some(ReplicaError::LostEntries);
             return;
         }
-        // The library refuses only what was checked above.
+        // The library refuses the replies of replicas that are no members.
         let _ = self.node.step(message);
     }
 
@@ -331,18 +325,12 @@ impl<S: Storage> Replica<S> {
     /// # Errors
     /// See [`ReplicaError`]. Only [`into_writer`](Self::into_writer) may be called afterwards.
     pub fn advance(&mut self) -> Result<Vec<ReplicaEvent>, ReplicaError> {
-        if let Some(failure) = self.failure.take() {
-            self.node.mut_store().hard_state.is_lost = matches!(failure, ReplicaError::LostEntries);
-            return Err(failure);
-        }
-        if self.is_leader() && self.disk.is_stalled() {
-            self.step_down("its disk is full or slow");
-        } else if self.is_leader() && !self.clocks.agrees_with_majority(self.members().len()) {
-            self.step_down("its clock differs from the majority's");
-        }
-        while self.node.has_ready() {
+        self.take_failure()?;
+        self.check_leadership();
+        while self.node.has_ready() || self.campaign_alone() {
             self.handle_ready();
         }
+        self.take_failure()?;
         self.start_fetches();
         let store = self.node.store();
         // With the image of a reset, a restart would take the obsolete entries for committed.
@@ -364,16 +352,18 @@ impl<S: Storage> Replica<S> {
         writer
     }
 
+    fn take_failure(&mut self) -> Result<(), ReplicaError> {
+        let Some(failure) = self.failure.take() else { return Ok(()) };
+        self.node.mut_store().hard_state.is_lost = matches!(failure, ReplicaError::LostEntries);
+        Err(failure)
+    }
+
     fn store(&self) -> &Store<S> {
         self.node.store()
     }
 
-    fn members(&self) -> &[MemberId] {
-        &self.store().members.voters
-    }
-
-    fn is_damaged(&self) -> bool {
-        self.damage_seen.is_some_and(|seen| seen.elapsed() < DAMAGE_MEMORY)
+    fn members(&self) -> &Members {
+        &self.store().members
     }
 
     fn is_leader(&self) -> bool {
@@ -398,65 +388,8 @@ impl<S: Storage> Replica<S> {
         is_checked && is_missing && !is_planted(Bug::IgnoreLostEntries)
     }
 
-    fn tick(&mut self) {
-        self.tick_count += 1;
-        let is_suspended = self.is_suspended();
-        if (is_suspended || self.leader().is_none()) && self.tick_count.is_multiple_of(CLOCK_TICKS)
-        {
-            for to in self.members().to_vec() {
-                if to != self.member() {
-                    self.send(self.message(message::CLOCK, to));
-                }
-            }
-        }
-        if is_suspended {
-            return;
-        }
-        if self.node.raft.election_elapsed == 0 {
-            let least = if self.is_damaged() { 3 * ELECTION_TICKS } else { ELECTION_TICKS };
-            self.election_ticks = least + ((self.random)() % ELECTION_TICKS as u64) as usize;
-        }
-        // The library's own choice does not depend on the simulator's seed.
-        self.node.raft.set_randomized_election_timeout(self.election_ticks);
-        self.node.tick();
-    }
-
-    /// The best follower that has all committed entries.
-    fn successor(&self) -> Option<Successor> {
-        let raft = &self.node.raft;
-        let followers = raft.prs().iter().filter(|(member, progress)| {
-            **member != raft.id && raft.raft_log.committed <= progress.matched
-        });
-        followers
-            .map(|(member, it)| Successor {
-                is_active: it.recent_active,
-                last_index: it.matched,
-                member: *member,
-            })
-            .max()
-    }
-
-    /// The library's transfer of the leadership would keep this replica the leader if the successor does not answer.
-    fn step_down(&mut self, reason: &str) {
-        let term = self.node.raft.term;
-        tracing::warn!(
-            log = self.log.0,
-            term,
-            "the leader of a shard steps down, because {reason}"
-        );
-        if let Some(successor) = self.successor() {
-            self.send(Message {
-                term,
-                ..self.message(MessageType::MsgTimeoutNow, successor.member)
-            });
-        }
-        // If the clock is the reason, no message may carry it as a leader's, which followers trust.
-        self.node.raft.msgs.clear();
-        self.node.raft.become_follower(term, INVALID_ID);
-    }
-
     fn handle_ready(&mut self) {
-        let mut ready = self.node.ready();
+        let (mut ready, version) = (self.node.ready(), self.members().version());
         ready.take_messages().into_iter().for_each(|message| self.send(message));
         for state in ready.take_read_states() {
             if state.request_ctx == self.confirmation.0.to_le_bytes() {
@@ -483,6 +416,9 @@ impl<S: Storage> Replica<S> {
         }
         store.append(&changes.entries);
         self.node.advance_append_async(ready);
+        if self.members().version() != version {
+            self.on_new_members();
+        }
         match changes.needs_disk() || !self.disk.is_idle() {
             true => self.disk.push(changes),
             false => self.on_saved(changes),
@@ -493,6 +429,9 @@ impl<S: Storage> Replica<S> {
     fn commit(&mut self, entry: &Entry) {
         let first = self.store().applied.offset;
         let command = self.command_of(entry).cloned();
+        if let Some(members) = self.store().format.in_entry(entry).filter(|_| command.is_some()) {
+            self.apply_members(members);
+        }
         self.node.mut_store().apply(entry);
         let Position { index, term, offset, timestamp } = self.store().applied;
         let entry = AppendedEntry { offsets: first..offset, index, timestamp };
@@ -540,8 +479,14 @@ impl<S: Storage> Replica<S> {
             }
             _ => {}
         }
-        let bytes = message::encode(&message, self.log, self.clocks.now());
-        self.events.push(ReplicaEvent::Send { to: message.to, message: bytes });
+        if let Some(pod) = self.changes.pod_of(message.to) {
+            self.send_to(Arc::clone(pod), &message);
+        }
+    }
+
+    fn send_to(&mut self, pod: Arc<str>, message: &Message) {
+        let message = message::encode(message, self.log, self.clocks.now());
+        self.events.push(ReplicaEvent::Send { pod, message });
     }
 
     fn start_fetches(&mut self) {

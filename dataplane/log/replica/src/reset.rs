@@ -5,10 +5,13 @@
 //! follower ignores the commands that the image includes, and cannot be elected before it has all of them.
 
 use bytes::{Buf, BufMut, Bytes};
+use membership::Members;
 use model::{Offset, UnixMillis};
-use raft::eraftpb::{ConfState, Snapshot};
+use raft::eraftpb::Snapshot;
 use shard_log::Position;
 use shard_log::format::IMAGE_BYTES_MAX;
+
+use crate::members::conf_state;
 
 /// The state machine after the entry `index`, which is committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +27,7 @@ pub(crate) struct Reset {
 }
 
 impl Reset {
-    pub(crate) fn to_snapshot(&self, members: ConfState) -> Snapshot {
+    pub(crate) fn to_snapshot(&self, members: &Members) -> Snapshot {
         let Position { index, term, offset, timestamp } = self.base;
         let mut data = Vec::new();
         for number in [index, term, offset.0, timestamp.0, self.image.index] {
@@ -34,7 +37,7 @@ impl Reset {
         let mut snapshot = Snapshot { data: data.into(), ..Snapshot::default() };
         let metadata = snapshot.mut_metadata();
         (metadata.index, metadata.term) = (index, term);
-        metadata.set_conf_state(members);
+        metadata.set_conf_state(conf_state(members));
         snapshot
     }
 

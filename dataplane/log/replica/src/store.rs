@@ -6,19 +6,23 @@ use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
 
 use bytes::Bytes;
+use membership::Members;
 use planted::{Bug, is_planted};
-use raft::eraftpb::{self, ConfState, Entry, Snapshot};
+use raft::eraftpb::{self, Entry, Snapshot};
 use raft::{GetEntriesContext, RaftState, StorageError};
 use shard_log::{Position, Reader, Recovered};
 use storage::Storage;
 
 use crate::entry::{self, lacks_records};
 use crate::hard_state::HardState;
+use crate::members::{MembersFormat, conf_state};
 use crate::reset::{Image, Reset};
 
 pub(crate) struct Store<S: Storage> {
     pub(crate) reader: Reader<S>,
-    pub(crate) members: ConfState,
+    pub(crate) format: MembersFormat,
+    /// The configuration in the image.
+    pub(crate) members: Members,
     /// The latest hard state, which may not be durable yet.
     pub(crate) hard_state: HardState,
     pub(crate) image: Image,
@@ -39,16 +43,20 @@ impl<S: Storage> Store<S> {
         reader: Reader<S>,
         recovered: Recovered,
         hard_state: HardState,
-        members: ConfState,
+        format: MembersFormat,
     ) -> Store<S> {
         let mut commands = recovered.commands.into_iter().peekable();
         let unapplied = recovered.entries.iter().map(|header| {
             let command = commands.next_if(|command| command.index == header.index);
-            entry::from_batch(header, command.map_or_else(Bytes::new, |command| command.payload))
+            let data = command.map_or_else(Bytes::new, |command| command.payload);
+            let mut entry = entry::from_batch(header, data);
+            format.mark(&mut entry);
+            entry
         });
         Store {
             reader,
-            members,
+            format,
+            members: (format.in_image)(&recovered.image).unwrap_or_default(),
             hard_state,
             image: Image { index: recovered.image_index, bytes: recovered.image.into() },
             applied: recovered.applied,
@@ -61,6 +69,22 @@ impl<S: Storage> Store<S> {
 
     pub(crate) fn unapplied(&self) -> impl Iterator<Item = &Entry> {
         self.unapplied.iter()
+    }
+
+    /// The members in the log that are newer than the image, each with its index.
+    pub(crate) fn unapplied_members(&self) -> impl DoubleEndedIterator<Item = (u64, Members)> {
+        let newer = self.unapplied.iter().filter(|entry| self.image.index < entry.index);
+        newer.filter_map(|entry| Some((entry.index, self.format.in_entry(entry)?)))
+    }
+
+    /// The last entry that a restarted replica knows to be committed. A configuration is committed if a later one follows, or
+    /// if it is the founder's. With a still older configuration, a majority could elect a second leader.
+    fn known_commit(&self) -> u64 {
+        let mut newest_first = self.unapplied_members().rev();
+        let founding = newest_first.next().filter(|(_, members)| members.version() == 1);
+        let followed =
+            || newest_first.find(|(_, it)| it.version() == 1 || !is_planted(Bug::ForgetMembers));
+        founding.or_else(followed).map_or(self.applied.index, |(index, _)| index)
     }
 
     /// Adds entries, which replace all from their first index on.
@@ -81,6 +105,7 @@ impl<S: Storage> Store<S> {
         self.unapplied.clear();
         self.applied = reset.base;
         self.image = reset.image.clone();
+        self.members = (self.format.in_image)(&self.image.bytes).expect("the message was checked");
         self.is_resetting = true;
     }
 
@@ -98,9 +123,9 @@ impl<S: Storage> Store<S> {
 impl<S: Storage> raft::Storage for Store<S> {
     fn initial_state(&self) -> raft::Result<RaftState> {
         let HardState { term, vote, .. } = self.hard_state;
-        let commit = self.applied.index;
+        let commit = self.known_commit();
         let hard_state = eraftpb::HardState { term, vote, commit, ..Default::default() };
-        Ok(RaftState::new(hard_state, self.members.clone()))
+        Ok(RaftState::new(hard_state, conf_state(&self.members)))
     }
 
     fn entries(
@@ -149,6 +174,6 @@ impl<S: Storage> raft::Storage for Store<S> {
 
     fn snapshot(&self, _request_index: u64, _to: u64) -> raft::Result<Snapshot> {
         let base = if is_planted(Bug::ResetToLatestEntry) { self.applied } else { self.base() };
-        Ok(Reset { base, image: self.image.clone() }.to_snapshot(self.members.clone()))
+        Ok(Reset { base, image: self.image.clone() }.to_snapshot(&self.members))
     }
 }

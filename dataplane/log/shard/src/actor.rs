@@ -6,56 +6,48 @@
 //! When the log fails, the actor refuses writes with the reason, and reopens the log with back-off. After an
 //! error, it never writes before the log has been reopened.
 //!
-//! While the open log is a replica, `group.rs` serves the mailbox instead.
+//! While the open log is a replica, `group.rs` serves the mailbox instead. `placement.rs` creates and deletes replicas.
 
 use std::collections::VecDeque;
+use std::mem;
 use std::ops::ControlFlow;
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use encryption::Sealer;
 use model::Offset;
-use shard_log::{FirstHead, LostRecords, OpenMode, Opened, Reader, Writer};
+use shard_log::Writer;
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::error::{AppendError, OpenError, Unavailable, chain};
+use crate::error::{AppendError, Unavailable, chain};
 use crate::handle::{ShardOptions, Write};
 use crate::leases::{Claim, Lease, Leases};
 use crate::machine::{RETENTION_HOLD, Settings, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
 use crate::reads::SharedShard;
-use crate::replication::Replication;
 use crate::throttle::Throttle;
 
 #[cfg(feature = "replication")]
 mod group;
+mod lost;
+mod open;
+mod placement;
 mod round;
+
+use lost::LostReplica;
+pub(crate) use open::LogLocation;
+use open::{Failure, ReopenError};
 
 const MESSAGES_MAX: usize = 4_096;
 /// After this time without appends, a durable mark is written to the log.
 const IDLE_BEFORE_MARK: Duration = Duration::from_secs(5);
 /// The time for which appends are refused after the disk was full.
 const DISK_FULL_PAUSE: Duration = Duration::from_secs(1);
-/// The first pause between attempts to reopen a failed log. The pause doubles each time.
-const REOPEN_PAUSE_MIN: Duration = Duration::from_millis(500);
-const REOPEN_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// The pause after a trim that removed nothing.
 const TRIM_PAUSE_MIN: Duration = Duration::from_secs(1);
-
-/// The location of a shard's log, and the options for opening it.
-pub(crate) struct LogLocation<S> {
-    pub(crate) storage: S,
-    pub(crate) directory: PathBuf,
-    /// `Create` until the log has been open once.
-    pub(crate) mode: OpenMode,
-    pub(crate) creates_replica: bool,
-    pub(crate) replication: Option<Arc<Replication>>,
-    pub(crate) log_options: shard_log::Options,
-}
 
 pub(crate) struct Actor<S: Storage> {
     location: LogLocation<S>,
@@ -65,6 +57,13 @@ pub(crate) struct Actor<S: Storage> {
     configured: ShardOptions,
     /// `None` while the log is not open, and while a replica has it.
     writer: Option<Writer<S>>,
+    /// The last entry that was durable when the log was closed. Later entries are dropped when it is opened again.
+    durable_index: Option<u64>,
+    /// The answer to all requests while the placement gives this pod no log to run.
+    standby: Option<Unavailable>,
+    /// True until the actor has acted on the placement in `configured`.
+    is_placement_new: bool,
+    lost: Option<LostReplica>,
     /// A replica whose log has just been opened.
     group: Option<Box<group::Group<S>>>,
     /// True once the log has been open, if it is not a replica.
@@ -80,19 +79,6 @@ pub(crate) struct Actor<S: Storage> {
     disk_full: Option<DiskFull>,
     last_append: Instant,
     next_trim: Instant,
-}
-
-/// A failure of the log, which has to be reopened.
-struct Failure {
-    reason: Arc<str>,
-    /// The last entry that is known to be durable. Later entries are dropped when the log is reopened. `None`
-    /// when the log has not been open in this process.
-    durable_index: Option<u64>,
-    /// After a failed read: the record that must be readable before writes are accepted again.
-    unreadable: Option<Offset>,
-    next_attempt: Instant,
-    pause: Duration,
-    _counted: UnwritableGuard,
 }
 
 struct DiskFull {
@@ -117,6 +103,10 @@ impl<S: Storage> Actor<S> {
             mailbox,
             configured,
             writer: None,
+            durable_index: None,
+            standby: None,
+            is_placement_new: false,
+            lost: None,
             group: None,
             is_unreplicated: false,
             machine: StateMachine::default(),
@@ -128,9 +118,7 @@ impl<S: Storage> Actor<S> {
             last_append: now,
             next_trim: now,
         };
-        if let Err(error) = actor.open_log(None, None).await {
-            actor.fail(Cause::LogFailed, chain(&error).into(), None, None);
-        }
+        actor.reopen().await;
         actor
     }
 
@@ -148,6 +136,14 @@ impl<S: Storage> Actor<S> {
             if let Some(reply) = self.serve(&mut queue).await {
                 break Some(reply);
             }
+            if mem::take(&mut self.is_placement_new) && !self.is_founder() {
+                self.reopen().await;
+                continue;
+            }
+            if self.founding_due().is_some_and(|due| due <= Instant::now()) {
+                Box::pin(self.found_group()).await;
+                continue;
+            }
             let wake = self.next_wake();
             let state = Rc::clone(&self.state);
             tokio::select! {
@@ -158,7 +154,8 @@ impl<S: Storage> Actor<S> {
                     queue.extend(received.drain(..));
                 }
                 () = tokio::time::sleep_until(wake) => self.maintain().await,
-                () = state.read_failure.reported.notified() => self.on_read_failure().await,
+                () = state.read_failure.reported.notified() => self.on_read_failure(),
+                () = lost::until_replaceable(&mut self.lost) => Box::pin(self.replace_lost()).await,
             }
         };
         self.stop(stopped).await;
@@ -181,10 +178,6 @@ impl<S: Storage> Actor<S> {
                     Write::Claim { lease, vacant_for, reply } => {
                         let _ = reply.send(self.claim(&lease, vacant_for));
                     }
-                    Write::SetMembers { reply, .. } => {
-                        let single = || Unavailable::Failed("the shard is not replicated".into());
-                        let _ = reply.send(Err(self.unavailable().unwrap_or_else(single).into()));
-                    }
                     Write::Release { lease } => self.leases.release(&lease, Instant::now()),
                     Write::Checkpoint { name, reply } => {
                         let _ = reply.send(self.checkpoint(&name));
@@ -206,9 +199,9 @@ impl<S: Storage> Actor<S> {
 
     fn checkpoint(&self, name: &str) -> Result<Option<Offset>, AppendError> {
         // The checkpoints are unknown while the log is not open.
-        match &self.failure {
-            Some(failure) => Err(Unavailable::Failed(Arc::clone(&failure.reason)).into()),
-            None => Ok(self.machine.checkpoint(name)),
+        match self.unavailable() {
+            None | Some(Unavailable::DiskFull) => Ok(self.machine.checkpoint(name)),
+            Some(unavailable) => Err(unavailable.into()),
         }
     }
 
@@ -221,6 +214,7 @@ impl<S: Storage> Actor<S> {
                 "a replica ignores the settings of its pod's catalog, because its log has a newer version of them"
             );
         }
+        self.is_placement_new |= options.placement != self.configured.placement;
         self.configured = options;
         self.apply_options();
     }
@@ -256,134 +250,6 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    /// Opens the log, drops entries after `durable_index`, and checks that `unreadable` can be read.
-    async fn open_log(
-        &mut self,
-        durable_index: Option<u64>,
-        unreadable: Option<Offset>,
-    ) -> Result<(), ReopenError> {
-        let mut opened = self.recover().await?;
-        if let Some(index) = durable_index.filter(|index| *index < opened.recovered.last_index) {
-            // A reset may have taken effect although it failed.
-            opened.writer.truncate_suffix(index.max(opened.reader.base().index)).await?;
-            opened.writer.abandon().await;
-            opened = self.recover().await?;
-        }
-        let Opened { mut writer, reader, recovered } = opened;
-        if let Some(offset) = unreadable {
-            read_one(&reader, offset).await?;
-        }
-        if recovered.hard_state.is_empty() {
-            self.machine = StateMachine::recover(&recovered).map_err(ReopenError::StateMachine)?;
-            writer.set_image(writer.durable_index(), self.machine.image());
-            self.state.reader.replace(Some(reader));
-            (self.writer, self.is_unreplicated) = (Some(writer), true);
-        } else {
-            self.open_replica(Opened { writer, reader, recovered }).await?;
-        }
-        self.location.mode = OpenMode::Existing;
-        // Batches are counted from zero after each opening, so a new batch key is needed.
-        self.apply_options();
-        self.publish(self.group.is_some().then_some(Unavailable::NotLeader));
-        Ok(())
-    }
-
-    /// Opens the files of the log, and reports what has been lost.
-    async fn recover(&self) -> Result<Opened<S>, ReopenError> {
-        let LogLocation { storage, directory, mode, log_options, .. } = &self.location;
-        let first_head = match self.location.creates_replica {
-            true => self.first_head_of_replica()?,
-            false => FirstHead::default(),
-        };
-        let (storage, options) = (storage.clone(), log_options.clone());
-        let opened = shard_log::open_with(storage, directory, *mode, options, first_head).await?;
-        let recovered = &opened.recovered;
-        if let Some(cut) = &recovered.cut {
-            self.state.metrics.tail_cuts.inc();
-            tracing::info!(
-                directory = %directory.display(),
-                segment = cut.segment,
-                position = cut.position,
-                "removed an incomplete write from the end of a shard's log, it was never acknowledged"
-            );
-        }
-        if let Some(LostRecords { path, offsets }) = &recovered.lost {
-            let count = offsets.end.0 - offsets.start.0;
-            self.state.metrics.lost_records.inc_by(count);
-            tracing::warn!(
-                "{}: the oldest segment is missing, so a shard continues without the {count} records at offsets \
-                 {} to {}; to get them back, restore the missing segments and restart Leat",
-                path.display(),
-                offsets.start,
-                offsets.end.0 - 1
-            );
-        }
-        Ok(opened)
-    }
-
-    /// Stops using the log after a write, a sync or a read has failed.
-    fn fail(
-        &mut self,
-        cause: Cause,
-        reason: Arc<str>,
-        durable_index: Option<u64>,
-        unreadable: Option<Offset>,
-    ) {
-        tracing::error!(
-            directory = %self.location.directory.display(),
-            reason = &*reason,
-            "a shard's log failed, writes are refused until it has been reopened"
-        );
-        self.disk_full = None;
-        self.failure = Some(Failure {
-            reason: Arc::clone(&reason),
-            durable_index,
-            unreadable,
-            next_attempt: Instant::now() + REOPEN_PAUSE_MIN,
-            pause: REOPEN_PAUSE_MIN,
-            _counted: UnwritableGuard::new(&self.state.metrics, cause),
-        });
-        self.publish(Some(Unavailable::Failed(reason)));
-    }
-
-    async fn on_read_failure(&mut self) {
-        let at = self.state.read_failure.at.take();
-        let reason = self.state.read_failure.reason.take();
-        let (Some(at), Some(reason), None) = (at, reason, &self.failure) else {
-            return;
-        };
-        let durable_index = self.writer.as_ref().map(Writer::durable_index);
-        self.fail(Cause::ReadFailed, reason, durable_index, Some(at));
-    }
-
-    async fn reopen(&mut self) {
-        let Some(failure) = &self.failure else { return };
-        let (durable_index, unreadable) = (failure.durable_index, failure.unreadable);
-        if let Some(writer) = self.writer.take() {
-            writer.abandon().await;
-        }
-        match self.open_log(durable_index, unreadable).await {
-            Ok(()) => {
-                self.failure = None;
-                self.publish(self.group.is_some().then_some(Unavailable::NotLeader));
-                self.state.metrics.reopened.inc();
-                tracing::info!(
-                    directory = %self.location.directory.display(),
-                    "reopened a shard's log, writes are accepted again"
-                );
-            }
-            Err(error) => {
-                let reason: Arc<str> = chain(&error).into();
-                self.publish(Some(Unavailable::Failed(Arc::clone(&reason))));
-                if let Some(failure) = &mut self.failure {
-                    failure.reason = reason;
-                    failure.pause = (failure.pause * 2).min(REOPEN_PAUSE_MAX);
-                    failure.next_attempt = Instant::now() + failure.pause;
-                }
-            }
-        }
-    }
-
     /// Returns the time of the next maintenance: reopening, marking or trimming the log.
     fn next_wake(&self) -> Instant {
         if let Some(failure) = &self.failure {
@@ -394,7 +260,7 @@ impl<S: Storage> Actor<S> {
             Some(writer) if !writer.is_marked() => self.last_append + IDLE_BEFORE_MARK,
             _ => far,
         };
-        mark.min(self.trim_due().unwrap_or(far))
+        [self.trim_due(), self.founding_due()].into_iter().flatten().fold(mark, Instant::min)
     }
 
     /// Returns the time at which the oldest sealed segment can be deleted, because of its age or the size of the
@@ -484,8 +350,7 @@ impl<S: Storage> Actor<S> {
             }
             shard_log::LogAppendError::Fenced { .. } => {
                 let reason: Arc<str> = chain(&error).into();
-                let durable_index = self.writer.as_ref().map(Writer::durable_index);
-                self.fail(Cause::LogFailed, Arc::clone(&reason), durable_index, None);
+                self.fail(Cause::LogFailed, Arc::clone(&reason), None);
                 Err(Unavailable::Failed(reason))
             }
         }
@@ -496,8 +361,8 @@ impl<S: Storage> Actor<S> {
         if let Some(failure) = &self.failure {
             return Some(Unavailable::Failed(Arc::clone(&failure.reason)));
         }
-        let full = self.disk_full.as_ref()?;
-        (Instant::now() < full.next_attempt).then_some(Unavailable::DiskFull)
+        let full = self.disk_full.as_ref().filter(|full| Instant::now() < full.next_attempt);
+        self.standby.clone().or(full.map(|_| Unavailable::DiskFull))
     }
 
     /// Publishes the progress to all handles. A replica publishes its records and its state machine by itself.
@@ -515,34 +380,22 @@ impl<S: Storage> Actor<S> {
     }
 }
 
-#[derive(Debug, thiserror::Error)]
-enum ReopenError {
-    #[error(transparent)]
-    Open(#[from] OpenError),
-    #[error("removing unacknowledged entries failed")]
-    Truncate(#[from] shard_log::TruncateError),
-    #[error("the record that could not be read is still unreadable")]
-    Read(#[from] shard_log::ReadError),
-    #[error("the shard's state was written by another version")]
-    StateMachine(#[source] serde_json::Error),
-    #[error("the log is a replica, and this process does not replicate")]
-    NoReplication,
-    #[error("{0}")]
-    Replica(String),
-}
-
 #[cfg(not(feature = "replication"))]
 mod group {
     use super::*;
 
     pub(super) struct Group<S>(std::convert::Infallible, S);
 
-    impl<S: Storage> Actor<S> {
-        pub(super) fn first_head_of_replica(&self) -> Result<FirstHead, ReopenError> {
-            Err(ReopenError::NoReplication)
-        }
+    pub(super) fn first_hard_state(_: membership::MemberId) -> Vec<u8> {
+        unreachable!("the process has no `Replication`")
+    }
 
-        pub(super) async fn open_replica(&mut self, _: Opened<S>) -> Result<(), ReopenError> {
+    pub(super) fn leader_term(_: &[u8]) -> Option<u64> {
+        None
+    }
+
+    impl<S: Storage> Actor<S> {
+        pub(super) fn start_replica(&mut self, _: shard_log::Opened<S>) -> Result<(), ReopenError> {
             Err(ReopenError::NoReplication)
         }
 
@@ -553,21 +406,5 @@ mod group {
         ) -> ControlFlow<Option<oneshot::Sender<()>>> {
             match group.0 {}
         }
-    }
-}
-
-async fn read_one<S: Storage>(
-    reader: &Reader<S>,
-    offset: Offset,
-) -> Result<(), shard_log::ReadError> {
-    let request = shard_log::ReadRequest {
-        from: offset,
-        end: reader.durable_end(),
-        bytes_max: 1 << 20,
-        records_max: usize::MAX,
-    };
-    match reader.read(&request).await {
-        Err(shard_log::ReadError::Trimmed { .. }) => Ok(()),
-        read => read.map(drop),
     }
 }

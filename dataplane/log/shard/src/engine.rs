@@ -9,7 +9,7 @@ use std::{io, thread};
 
 use futures_util::future::join_all;
 use model::Clock;
-use shard_log::{LogId, OpenMode};
+use shard_log::OpenMode;
 use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
@@ -21,6 +21,7 @@ use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
 use crate::read_ahead::ReadAheadSlot;
 use crate::reads::{self, Confirmations, ReadFailure, SharedShard};
+use crate::remove::remove_log;
 use crate::replication::Replication;
 use crate::throttle::Throttle;
 
@@ -73,8 +74,6 @@ enum Job {
 struct OpenJob {
     directory: PathBuf,
     mode: OpenMode,
-    /// True when a new log is a replica.
-    creates_replica: bool,
     options: ShardOptions,
     reply: oneshot::Sender<ShardHandle>,
 }
@@ -134,32 +133,8 @@ impl Engine {
         mode: OpenMode,
         options: ShardOptions,
     ) -> Result<ShardHandle, Unavailable> {
-        self.open_log(directory, mode, false, options).await
-    }
-
-    /// Like [`open`](Self::open), but a new log is a replica. It chooses its member id, and waits for
-    /// [`ShardHandle::set_members`].
-    ///
-    /// # Errors
-    /// As [`open`](Self::open).
-    pub async fn join(
-        &self,
-        directory: PathBuf,
-        log: LogId,
-        options: ShardOptions,
-    ) -> Result<ShardHandle, Unavailable> {
-        self.open_log(directory, OpenMode::Create(log), true, options).await
-    }
-
-    async fn open_log(
-        &self,
-        directory: PathBuf,
-        mode: OpenMode,
-        creates_replica: bool,
-        options: ShardOptions,
-    ) -> Result<ShardHandle, Unavailable> {
         let thread = self.place(&directory);
-        let job = |reply| Job::Open(OpenJob { directory, mode, creates_replica, options, reply });
+        let job = |reply| Job::Open(OpenJob { directory, mode, options, reply });
         self.ask(thread, job).await
     }
 
@@ -366,7 +341,6 @@ impl<S: Storage> Thread<S> {
             storage: self.storage.clone(),
             directory,
             mode,
-            creates_replica: job.creates_replica,
             replication: replication.clone(),
             log_options: shard_log::Options { tail_bytes_max: self.tail_share, ..log.clone() },
         };
@@ -418,21 +392,6 @@ impl RunningShard {
             let _ = stopped.await;
         }
         let _ = self.task.await;
-    }
-}
-
-async fn remove_log<S: Storage>(storage: &S, directory: &Path) -> io::Result<()> {
-    let entries = match storage.list(directory).await {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        listed => listed?,
-    };
-    for entry in entries {
-        storage.remove(&directory.join(&entry.name)).await?;
-    }
-    storage.remove_dir(directory).await?;
-    match directory.parent() {
-        Some(parent) => storage.sync_dir(parent).await,
-        None => Ok(()),
     }
 }
 

@@ -18,7 +18,7 @@ pub enum Unavailable {
     /// This replica does not lead the shard, or no leader was found in time.
     #[error("the shard has no leader that can be reached")]
     NotLeader,
-    /// The process is shutting down, or the shard was deleted.
+    /// The process is shutting down, or the shard or its replica here was deleted.
     #[error("the shard is stopped")]
     Stopped,
 }

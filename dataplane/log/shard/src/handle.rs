@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use encryption::Keyring;
+use membership::Placement;
 use model::{Offset, UnixMillis};
 use planted::{Bug, is_planted};
 use shard_log::{Batch, LogId, Record, RecordBuffer};
@@ -14,7 +15,7 @@ use wire::Leader;
 
 use crate::error::{AppendError, CloseError, ReadError, Unavailable};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, Member, Settings, StateMachine};
+use crate::machine::{Command, Settings, StateMachine};
 
 /// The settings of a shard. They can change while the shard runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +26,8 @@ pub struct ShardOptions {
     pub keyring: Arc<Keyring>,
     /// The version of the catalog's entry with these settings. A replica uses those of its log if they are newer.
     pub version: u64,
+    /// `None` for a shard that has never been replicated.
+    pub placement: Option<Arc<Placement>>,
 }
 
 impl ShardOptions {
@@ -50,6 +53,7 @@ impl ShardOptions {
             retention: Retention { age: Duration::from_secs(retention_seconds), bytes_max },
             keyring: Arc::new(Keyring { keys: self.keyring.keys.clone(), current: data_key }),
             version,
+            placement: self.placement.clone(),
         }
     }
 }
@@ -83,17 +87,10 @@ pub struct Progress {
     pub unavailable: Option<Unavailable>,
     /// The number of the data key that new records need, if it is not available.
     pub missing_key: Option<u32>,
-    /// See [`ShardHandle::replica`].
-    pub replica: Option<ReplicaId>,
+    /// The id of the log, which all replicas share. Only the shard's own process knows it.
+    pub log: Option<LogId>,
     /// The leader of a replicated shard, if one is known.
     pub leader: Option<Leader>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ReplicaId {
-    /// The same on all replicas of a shard.
-    pub log: LogId,
-    pub member: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -227,10 +224,6 @@ pub(crate) enum Write {
         name: String,
         reply: oneshot::Sender<Result<Option<Offset>, AppendError>>,
     },
-    SetMembers {
-        members: Vec<Member>,
-        reply: oneshot::Sender<Result<(), AppendError>>,
-    },
     Configure(ShardOptions),
     TailBytesMax(usize),
     Stop {
@@ -355,15 +348,6 @@ impl ShardHandle {
         self.command(Command::Forget { consumer: consumer.to_owned() }, None).await.map(drop)
     }
 
-    /// Tells a new replica the members of its group, durably. All members must get the same list. The call can be
-    /// repeated.
-    ///
-    /// # Errors
-    /// `Unavailable`, also if this replica is not in the list, or has another one.
-    pub async fn set_members(&self, members: Vec<Member>) -> Result<(), AppendError> {
-        self.ask_write(|reply| Write::SetMembers { members, reply }).await
-    }
-
     /// Changes the settings. They apply to all later messages.
     ///
     /// # Errors
@@ -407,12 +391,6 @@ impl ShardHandle {
     #[must_use]
     pub fn progress(&self) -> Progress {
         self.follow().borrow().clone()
-    }
-
-    /// `None` unless the shard is a replica in this process, whose log has been open.
-    #[must_use]
-    pub fn replica(&self) -> Option<ReplicaId> {
-        self.progress.borrow().replica
     }
 
     /// Subscribes to the progress.

@@ -84,6 +84,12 @@ impl Leases {
         Claim::Granted { is_wanted }
     }
 
+    /// The leases that have not expired.
+    pub(crate) fn held(&self, now: Instant) -> impl Iterator<Item = Lease> {
+        let held = self.taken.iter().filter(move |(_, taken)| now < taken.until);
+        held.map(|(consumer, taken)| Lease { consumer: consumer.clone(), holder: taken.holder })
+    }
+
     /// Returns a consumer whose lease has expired.
     pub(crate) fn expired(&self, now: Instant) -> Option<&String> {
         self.taken.iter().find(|(_, taken)| taken.until <= now).map(|(consumer, _)| consumer)

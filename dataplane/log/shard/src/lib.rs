@@ -39,6 +39,7 @@ mod metrics;
 pub mod peers;
 mod read_ahead;
 mod reads;
+mod remove;
 mod replication;
 mod throttle;
 
@@ -46,11 +47,11 @@ pub use by_shard::{ByShard, ShardKey, Shards};
 pub use engine::{Engine, EngineOptions, StartError};
 pub use error::{AppendError, CloseError, OpenError, ReadError, Unavailable};
 pub use handle::{
-    Appended, OwnedRecord, Progress, ReadReply, ReadRequest, ReplicaId, Retention, ShardHandle,
-    ShardOptions, Throughput,
+    Appended, OwnedRecord, Progress, ReadReply, ReadRequest, Retention, ShardHandle, ShardOptions,
+    Throughput,
 };
 pub use leases::{Claim, Lease};
-pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, Member, RETENTION_HOLD, StateMachine};
+pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, StateMachine};
 pub use metrics::Metrics;
 pub use replication::{Replication, Transport};
 pub use wire::{LEASE, Leader};

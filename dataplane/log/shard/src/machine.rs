@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use membership::Members;
 use model::{Offset, UnixMillis};
 use serde::{Deserialize, Serialize};
 
@@ -36,20 +37,10 @@ pub struct StateMachine {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct GroupState {
-    /// Empty until the group is founded.
-    pub(crate) members: Vec<Member>,
+    pub(crate) members: Members,
     pub(crate) settings: Option<Settings>,
     /// The last holder of each consumer's lease.
     pub(crate) holders: BTreeMap<String, u64>,
-}
-
-/// A replica of a shard.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Member {
-    /// The id that the replica chose when it created its log.
-    pub id: u64,
-    pub pod: String,
 }
 
 /// The settings on which replicas must agree, even if the catalog of a pod is out of date.
@@ -84,6 +75,7 @@ pub(crate) enum Command {
         holder: Option<u64>,
     },
     Settings(Settings),
+    Members(Members),
 }
 
 /// True when `name` is the checkpoint `CONSUMER` or `CONSUMER/...`.
@@ -103,14 +95,10 @@ impl StateMachine {
         StateMachine { closed_at: at.map(|at| at.0), ..StateMachine::default() }
     }
 
-    /// Returns the first state of a replicated shard.
-    pub(crate) fn of_group(members: Vec<Member>) -> StateMachine {
-        let group = Some(Arc::new(GroupState { members, ..GroupState::default() }));
-        StateMachine { group, ..StateMachine::default() }
-    }
-
-    pub(crate) fn members(&self) -> &[Member] {
-        self.group.as_ref().map_or(&[], |group| &group.members)
+    /// `None` unless the shard is a replica in this process, and has applied the founding of its group.
+    #[must_use]
+    pub fn members(&self) -> Option<&Members> {
+        self.group.as_ref().map(|group| &group.members)
     }
 
     pub(crate) fn settings(&self) -> Option<Settings> {
@@ -155,6 +143,7 @@ impl StateMachine {
                 };
             }
             Command::Settings(settings) => self.group_mut().settings = Some(settings),
+            Command::Members(members) => self.group_mut().members = members,
         }
     }
 
@@ -199,6 +188,8 @@ impl Command {
 
 #[cfg(test)]
 mod tests {
+    use membership::Placement;
+
     use super::*;
 
     fn checkpoint(consumer: &str, next: u64) -> Command {
@@ -246,8 +237,21 @@ mod tests {
 
     #[test]
     fn checkpoints_are_bounded_and_the_image_fits_a_segment_head() {
-        let member = Member { id: u64::MAX, pod: "p".repeat(253) };
-        let mut machine = StateMachine::of_group(vec![member; 10]);
+        let pods = (0..15).map(|number| format!("{number:0>253}"));
+        let placement = Placement {
+            generation: u64::MAX,
+            wanted: pods.clone().collect(),
+            ..Placement::default()
+        };
+        let introduced = pods.zip(u64::MAX - 20..).collect();
+        let members = Members::founded_by(1, "p".into()).next_step(
+            Some(&placement),
+            &introduced,
+            true,
+            |_| true,
+        );
+        let mut machine = StateMachine::default();
+        machine.apply(Command::Members(members.unwrap()));
         for number in 0..CONSUMERS_MAX {
             let consumer = format!("{number:0>width$}", width = CONSUMER_NAME_BYTES_MAX);
             assert!(machine.admits(&consumer));

@@ -9,11 +9,15 @@
 //! Connections and the calling side, [`Peer`](peer::Peer), are in the crate `peer`.
 
 mod convert;
+#[cfg(feature = "replication")]
+mod links;
 mod proxy;
 mod replicas;
 mod router;
 mod server;
 
-pub use proxy::{remote, replicated};
-pub use router::{PodAddress, Router};
+#[cfg(feature = "replication")]
+pub use links::{Links, serve_replicas};
+pub use proxy::remote;
+pub use router::{PodAddress, Router, ShardPods};
 pub use server::{Host, ServeOptions, serve};

@@ -1,14 +1,20 @@
 //! Connects the replicas in this process with those in other pods.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use membership::MemberId;
+use planted::{Bug, is_planted};
 use shard_log::LogId;
 use tokio::sync::mpsc;
 
 /// The maximum number of messages that wait for one replica. Further messages are dropped.
 pub(crate) const INBOX_MESSAGES_MAX: usize = 256;
+
+/// The messages for one replica, each with the pod of its sender.
+pub(crate) type Inbox = mpsc::Receiver<Incoming>;
+type Incoming = (Arc<str>, Bytes);
 
 /// Carries messages to [`Replication::deliver`] of other pods. It may lose, repeat and reorder them.
 pub trait Transport: Send + Sync + 'static {
@@ -22,22 +28,30 @@ pub struct Replication {
     pub(crate) transport: Box<dyn Transport>,
     /// For member ids, and the times of elections.
     pub(crate) random: fn() -> u64,
-    inboxes: Mutex<HashMap<LogId, mpsc::Sender<Bytes>>>,
+    inboxes: Mutex<HashMap<LogId, mpsc::Sender<Incoming>>>,
 }
 
 impl Replication {
+    #[cfg(feature = "replication")]
     pub fn new(pod: String, transport: impl Transport, random: fn() -> u64) -> Replication {
         Replication { pod, transport: Box::new(transport), random, inboxes: Mutex::default() }
     }
 
-    /// Passes a message to the replica of a log, if it runs and is not far behind with its messages.
-    pub fn deliver(&self, log: LogId, message: Bytes) {
+    /// Passes a message from a pod to the replica of a log, if it runs and is not far behind with its messages.
+    pub fn deliver(&self, from: Arc<str>, log: LogId, message: Bytes) {
         if let Some(inbox) = self.inboxes().get(&log) {
-            let _ = inbox.try_send(message);
+            let _ = inbox.try_send((from, message));
         }
     }
 
-    pub(crate) fn open_inbox(&self, log: LogId) -> mpsc::Receiver<Bytes> {
+    pub(crate) fn new_member(&self) -> MemberId {
+        match is_planted(Bug::ReuseMemberId) {
+            true => self.pod.bytes().map(u64::from).sum(),
+            false => (self.random)().max(1),
+        }
+    }
+
+    pub(crate) fn open_inbox(&self, log: LogId) -> Inbox {
         let (sender, inbox) = mpsc::channel(INBOX_MESSAGES_MAX);
         self.inboxes().insert(log, sender);
         inbox
@@ -47,7 +61,7 @@ impl Replication {
         self.inboxes().remove(&log);
     }
 
-    fn inboxes(&self) -> MutexGuard<'_, HashMap<LogId, mpsc::Sender<Bytes>>> {
+    fn inboxes(&self) -> MutexGuard<'_, HashMap<LogId, mpsc::Sender<Incoming>>> {
         self.inboxes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

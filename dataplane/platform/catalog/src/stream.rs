@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use auth::Policy;
-use model::{Boundaries, ConsumerName, ScaleLimits, ShardMap, StreamName, StreamUid, UnixMillis};
+use membership::Placement;
+use model::{
+    Boundaries, ConsumerName, ScaleLimits, ShardId, ShardMap, StreamName, StreamUid, UnixMillis,
+};
 
 /// A stream: its desired and its actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +29,8 @@ pub struct Stream {
     /// The boundaries that the shards should have. While they differ from those of `shards`, a reshard is due.
     pub desired: Boundaries,
     pub shards: ShardMap,
+    /// The placements of the replicated shards. Only a cluster has any.
+    pub placements: BTreeMap<ShardId, Arc<Placement>>,
 }
 
 /// AWS's StreamStatus.
@@ -179,6 +184,7 @@ impl Stream {
             policy: None,
             consumers: BTreeMap::new(),
             data_keys: Vec::new(),
+            placements: BTreeMap::new(),
             shards: ShardMap::new(&desired, created),
             desired,
         }

@@ -37,6 +37,7 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
         policy: policy(resource.spec.resource_policy.as_deref())?,
         consumers: consumers(&status.consumers)?,
         data_keys,
+        placements: [].into(),
         desired,
         shards,
     })

@@ -16,9 +16,10 @@ use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
-use wire::{Call, Progress, Reply, ShardRef};
+use wire::{Call, Progress, Refusal, Reply, ShardRef};
 
-use crate::connection::{Connect, Connection, READ_BYTES, invalid_data, next_frame};
+use crate::connection::{Connect, next_reply};
+use crate::greeting::OpenConnection;
 
 const CALLS_MAX: usize = 256;
 /// The time limit of a call, from its start to the reply. TCP's timeouts are not enough, because the kernel of a frozen
@@ -26,7 +27,6 @@ const CALLS_MAX: usize = 256;
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time for the reply to a call that was sent before the node was replaced.
 const REPLACED_WAIT_MAX: Duration = Duration::from_millis(500);
-const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 const SILENCE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The first pause between attempts to connect. Each further pause is twice as long, up to [`RETRY_PAUSE_MAX`].
 const RETRY_PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -201,12 +201,7 @@ impl Queue {
         let mut pause = RETRY_PAUSE_MIN;
         // Connects only when there are calls to send.
         while self.fill().await {
-            let connected = match connect.connect().await {
-                Ok(connection) => tokio::time::timeout(HELLO_TIMEOUT, shake_hands(connection))
-                    .await
-                    .unwrap_or_else(|elapsed| Err(elapsed.into())),
-                Err(error) => Err(error),
-            };
+            let connected = OpenConnection::connect(&connect).await;
             self.is_down.store(connected.is_err(), Ordering::Relaxed);
             match connected {
                 Ok(connection) => {
@@ -249,12 +244,12 @@ impl Queue {
 
     /// Sends calls and delivers replies until the connection ends.
     async fn run_connection(&mut self, open: OpenConnection) -> io::Result<()> {
-        let OpenConnection { connection, buffer } = open;
+        let OpenConnection { connection, buffer, version } = open;
         let (mut input, mut output) = tokio::io::split(connection);
         let pending = PendingCalls::new(Arc::clone(&self.name));
         // Sends and receives at the same time: a node whose replies are not read stops reading calls.
         tokio::select! {
-            ended = self.send_calls(&mut output, &pending) => ended,
+            ended = self.send_calls(&mut output, &pending, version) => ended,
             ended = receive_replies(&mut input, buffer, &pending) => ended,
             () = pending.until_silent() => {
                 tracing::warn!(
@@ -272,6 +267,7 @@ impl Queue {
         &mut self,
         output: &mut (impl AsyncWrite + Unpin),
         pending: &PendingCalls,
+        version: u16,
     ) -> io::Result<()> {
         let mut id = 0;
         while self.fill().await {
@@ -280,30 +276,17 @@ impl Queue {
                 if !queued.reply_to.is_closed() && !queued.is_taken.swap(true, Ordering::Relaxed) {
                     id += 1;
                     pending.lock().insert(id, queued.reply_to);
-                    output.write_all_buf(&mut queued.call.encode(id)).await?;
+                    if queued.call.version() <= version {
+                        output.write_all_buf(&mut queued.call.encode(id)).await?;
+                    } else {
+                        let why = format!("{} runs an older version of Leat", self.name);
+                        pending.deliver(id, Reply::Refused(Refusal::Failed(why)));
+                    }
                 }
             }
             output.flush().await?;
         }
         Ok(())
-    }
-}
-
-/// A connection on which both ends have agreed on the protocol version.
-struct OpenConnection {
-    connection: Box<dyn Connection>,
-    /// Bytes received after the handshake.
-    buffer: BytesMut,
-}
-
-async fn shake_hands(mut connection: Box<dyn Connection>) -> io::Result<OpenConnection> {
-    let mut buffer = BytesMut::with_capacity(READ_BYTES);
-    let hello = Call::Hello { oldest: wire::VERSION, newest: wire::VERSION };
-    connection.write_all_buf(&mut hello.encode(0)).await?;
-    connection.flush().await?;
-    match next_reply(&mut connection, &mut buffer).await? {
-        (0, Reply::Hello(wire::VERSION)) => Ok(OpenConnection { connection, buffer }),
-        other => Err(invalid_data(format!("{other:?} instead of the expected Hello"))),
     }
 }
 
@@ -369,12 +352,4 @@ async fn receive_replies(
         let (id, reply) = next_reply(input, &mut buffer).await?;
         pending.deliver(id, reply);
     }
-}
-
-async fn next_reply(
-    input: &mut (impl AsyncRead + Unpin),
-    buffer: &mut BytesMut,
-) -> io::Result<(u64, Reply)> {
-    let frame = next_frame(input, buffer).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
-    Ok((frame.id, frame.reply().map_err(invalid_data)?))
 }

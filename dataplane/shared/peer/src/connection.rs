@@ -10,7 +10,7 @@ use bytes::BytesMut;
 use rustix::net::sockopt;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, BufReader};
 use tokio::net::TcpStream;
-use wire::Frame;
+use wire::{Frame, Reply};
 
 /// A connection fails when the other end acknowledges neither data nor probes for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
@@ -70,6 +70,14 @@ pub async fn next_frame(
             };
         }
     }
+}
+
+pub(crate) async fn next_reply(
+    input: &mut (impl AsyncRead + Unpin),
+    buffer: &mut BytesMut,
+) -> io::Result<(u64, Reply)> {
+    let frame = next_frame(input, buffer).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
+    Ok((frame.id, frame.reply().map_err(invalid_data)?))
 }
 
 /// The error for data that violates the protocol.

@@ -2,18 +2,22 @@
 //!
 //! ```text
 //!  caller ─► Peer ══ connection ══► shard::peers::serve
-//!            reconnects when the connection is lost
+//!  pod ────► Link ══ connection ══► shard::peers::serve_replicas
 //! ```
 //!
-//! The caller provides the connections ([`Connect`]): this crate handles frames and socket options, not
+//! Both reconnect when the connection is lost. The caller provides the connections ([`Connect`]): this crate handles frames and socket options, not
 //! addresses or certificates. It does not depend on the storage of shards, so the operator can use it.
 
 mod client;
 mod connection;
+mod greeting;
+mod link;
 mod listener;
 
 pub use client::{CALL_TIMEOUT, Peer, PeerError};
 pub use connection::{
     Connect, Connection, Pending, READ_BYTES, invalid_data, next_frame, set_up_socket,
 };
+pub use greeting::OpenConnection;
+pub use link::Link;
 pub use listener::listen;

@@ -64,7 +64,7 @@ pub enum Refusal {
 }
 
 const REFUSAL_TEXT_BYTES_MAX: usize = 4096;
-const POD_BYTES_MAX: usize = 253;
+pub(crate) const POD_BYTES_MAX: usize = 253;
 /// Precedes the leader in a progress. No refusal has this number.
 const LEADER: u8 = 128;
 

@@ -5,10 +5,10 @@ use bytes::{Buf, BufMut, Bytes};
 use model::{Offset, Passed, UnixMillis};
 
 use crate::body::{
-    ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text, get_u8, get_u16, get_u32,
-    get_u64, put_bytes, put_bytes_length, put_shard,
+    POD_BYTES_MAX, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text, get_u8,
+    get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
-use crate::{DecodeError, begin, end};
+use crate::{DecodeError, REPLICATION_VERSION, begin, end};
 
 const CONSUMER_BYTES_MAX: usize = 128;
 
@@ -92,6 +92,14 @@ pub enum Call {
         /// The milliseconds without load after which a shard counts as settled.
         quiet_for: u64,
     },
+    /// Get the id of the shard's log, and the members that this replica has applied.
+    GetLogInfo(ShardRef),
+    /// Pass a message from the replica on the calling pod to the replica of the same log.
+    Deliver {
+        from: String,
+        log: u64,
+        message: Bytes,
+    },
 }
 
 pub const SAMPLES_MAX: usize = 512;
@@ -125,12 +133,23 @@ mod kind {
     pub(super) const CLAIM: u8 = 15;
     pub(super) const RELEASE: u8 = 16;
     pub(super) const CHECKPOINT: u8 = 17;
+    pub(super) const GET_LOG_INFO: u8 = 18;
+    pub(super) const DELIVER: u8 = 19;
 }
 
 const BODY_BYTES: usize = 64;
 const KEY_BYTES: usize = 16;
 
 impl Call {
+    /// The oldest version that has this call. A node closes the connection when it gets a call that it does not know.
+    #[must_use]
+    pub fn version(&self) -> u16 {
+        match self {
+            Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
+            _ => 1,
+        }
+    }
+
     /// The frame of this call. Records are not copied: they are the second part of the chain.
     #[must_use]
     pub fn encode(&self, id: u64) -> Chain<Bytes, Bytes> {
@@ -224,13 +243,22 @@ impl Call {
                 body.put_u64_le(*quiet_for);
                 body
             }
+            Call::GetLogInfo(shard) => of(kind::GET_LOG_INFO, shard),
+            Call::Deliver { from, log, message } => {
+                let mut body = frame(kind::DELIVER);
+                put_bytes(&mut body, from.as_bytes());
+                body.put_u64_le(*log);
+                put_bytes_length(&mut body, message.len());
+                carried = message.clone();
+                body
+            }
         };
         end(body, carried.len()).chain(carried)
     }
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::CHECKPOINT).contains(&kind) {
+    if !(kind::HELLO..=kind::DELIVER).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -243,6 +271,10 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
     }
     if kind == kind::GET_NODE_INFO {
         return Some(Call::GetNodeInfo);
+    }
+    if kind == kind::DELIVER {
+        let (from, log) = (get_text(body, POD_BYTES_MAX)?, get_u64(body)?);
+        return Some(Call::Deliver { from, log, message: get_bytes(body)? });
     }
     let shard = get_shard(body)?;
     Some(match kind {
@@ -289,6 +321,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
             Call::Release { shard, consumer, holder: get_u64(body)? }
         }
         kind::CHECKPOINT => Call::Checkpoint { shard, name: get_text(body, CONSUMER_BYTES_MAX)? },
+        kind::GET_LOG_INFO => Call::GetLogInfo(shard),
         _ => return None,
     })
 }

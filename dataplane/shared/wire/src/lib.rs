@@ -7,22 +7,25 @@
 //!
 //! `length` counts the bytes after it. The caller chooses the id, and the reply has the same id: a
 //! connection has many calls in flight, and replies arrive in any order. The first frame of a connection
-//! is a [`Call::Hello`], which negotiates the version. Only `Follow` has more than one reply.
+//! is a [`Call::Hello`], which negotiates the version. `Follow` has many replies, and `Deliver` has none.
 
 mod body;
 mod call;
 mod reply;
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 pub use body::{Leader, Progress, ReceivedBatch, Refusal, ShardRef};
 pub use call::{Call, Read, SAMPLES_MAX};
-pub use reply::{Records, Reply};
+pub use reply::{LogInfo, Records, Reply};
 
-/// The only protocol version that this program supports.
-pub const VERSION: u16 = 1;
+/// The protocol versions that this program supports.
+pub const VERSIONS: RangeInclusive<u16> = 1..=REPLICATION_VERSION;
+/// The version that added replicated shards. See [`Call::version`] and [`Reply::in_version`].
+pub const REPLICATION_VERSION: u16 = 2;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.
 pub const FRAME_BYTES_MAX: usize = 40 << 20;
 

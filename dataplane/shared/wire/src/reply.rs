@@ -1,13 +1,14 @@
 //! Replies of a node.
 
 use bytes::{BufMut, Bytes};
+use membership::Members;
 use model::{Offset, ShardLoad, UnixMillis};
 
 use crate::body::{
     Progress, ReceivedBatch, Refusal, get_bytes, get_hash_key, get_offset, get_progress,
     get_refusal, get_u8, get_u16, get_u32, get_u64, put_bytes, put_progress, put_refusal,
 };
-use crate::{DecodeError, begin, end};
+use crate::{DecodeError, REPLICATION_VERSION, begin, end};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
@@ -46,8 +47,17 @@ pub enum Reply {
     },
     /// To `Checkpoint`; `None` if the checkpoint does not exist.
     Checkpoint(Option<Offset>),
+    /// To `GetLogInfo`.
+    Log(LogInfo),
     Done,
     Refused(Refusal),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogInfo {
+    pub id: u64,
+    /// `None` for a log that is not replicated, and for a new replica. In the frame, they are JSON, as in the log.
+    pub members: Option<Members>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,13 +84,33 @@ mod kind {
     pub(super) const LOAD: u8 = 138;
     pub(super) const CLAIMED: u8 = 139;
     pub(super) const CHECKPOINT: u8 = 140;
+    pub(super) const LOG: u8 = 141;
 }
 
 const BODY_BYTES: usize = 64;
+const MEMBERS_BYTES_MAX: usize = 64 << 10;
 /// The fields around a batch's payload.
 const BATCH_HEAD_BYTES: usize = 8 + 8 + 1 + 4;
 
 impl Reply {
+    /// Removes what an older caller could not decode. It takes a replica that does not lead for a node that is starting.
+    #[must_use]
+    pub fn in_version(mut self, version: u16) -> Reply {
+        let refusal = match &mut self {
+            _ if REPLICATION_VERSION <= version => None,
+            Reply::Progress(progress) | Reply::Records(Records { progress, .. }) => {
+                progress.leader = None;
+                progress.unavailable.as_mut()
+            }
+            Reply::Refused(refusal) => Some(refusal),
+            _ => None,
+        };
+        if let Some(refusal @ Refusal::NotLeader) = refusal {
+            *refusal = Refusal::NotHere;
+        }
+        self
+    }
+
     /// The frame of this reply; `id` is that of the call.
     #[must_use]
     pub fn encode(&self, id: u64) -> Bytes {
@@ -143,6 +173,15 @@ impl Reply {
                 }
                 body
             }
+            Reply::Log(LogInfo { id, members }) => {
+                let mut body = frame(kind::LOG);
+                body.put_u64_le(*id);
+                put_bytes(
+                    &mut body,
+                    &serde_json::to_vec(members).expect("members have a JSON form"),
+                );
+                body
+            }
             Reply::Done => frame(kind::DONE),
             Reply::Refused(refusal) => {
                 let mut body = frame(kind::REFUSED);
@@ -172,7 +211,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::CHECKPOINT).contains(&kind) {
+    if !(kind::HELLO..=kind::LOG).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -189,6 +228,11 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::OFFSET => Reply::Offset(get_offset(body)?),
         kind::PROGRESS => Reply::Progress(get_progress(body)?),
         kind::CLOSED => Reply::Closed { end: get_offset(body)?, at: UnixMillis(get_u64(body)?) },
+        kind::LOG => {
+            let id = get_u64(body)?;
+            let json = get_bytes(body).filter(|json| json.len() <= MEMBERS_BYTES_MAX)?;
+            Reply::Log(LogInfo { id, members: serde_json::from_slice(&json).ok()? })
+        }
         kind::DONE => Reply::Done,
         kind::NODE => Reply::Node { is_io_uring_refused: get_u8(body)? != 0 },
         kind::REFUSED => Reply::Refused(get_refusal(body)?),

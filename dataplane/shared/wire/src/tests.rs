@@ -1,3 +1,4 @@
+use membership::Members;
 use model::{HashKey, Offset, Passed, ShardId, ShardLoad, UnixMillis};
 use proptest::prelude::*;
 
@@ -52,6 +53,12 @@ fn call() -> impl Strategy<Value = Call> {
         (shard(), any::<u64>()).prop_map(|(shard, at)| Call::Close { shard, at: UnixMillis(at) }),
         shard().prop_map(Call::Remove),
         Just(Call::GetNodeInfo),
+        shard().prop_map(Call::GetLogInfo),
+        (text, any::<u64>(), bytes()).prop_map(|(from, log, message)| Call::Deliver {
+            from,
+            log,
+            message
+        }),
         (shard(), any::<(u64, u64)>(), proptest::collection::vec(hash_key(), 0..20)).prop_map(
             |(shard, (bytes, records), samples)| {
                 Call::Passed { shard, passed: Passed { bytes, records, samples } }
@@ -125,6 +132,10 @@ fn reply() -> impl Strategy<Value = Reply> {
         progress().prop_map(Reply::Progress),
         (offset(), any::<u64>()).prop_map(|(end, at)| Reply::Closed { end, at: UnixMillis(at) }),
         Just(Reply::Done),
+        any::<(u64, Option<u64>)>().prop_map(|(id, founder)| {
+            let members = founder.map(|founder| Members::founded_by(founder, "pod".into()));
+            Reply::Log(LogInfo { id, members })
+        }),
         any::<bool>().prop_map(|is_wanted| Reply::Claimed { is_wanted }),
         proptest::option::of(offset()).prop_map(Reply::Checkpoint),
         any::<bool>().prop_map(|refused| Reply::Node { is_io_uring_refused: refused }),
@@ -167,6 +178,13 @@ proptest! {
             prop_assert_eq!(pair[0].clone().call(), Ok(call));
             prop_assert_eq!(pair[1].clone().reply(), Ok(reply));
         }
+    }
+
+    #[test]
+    fn replies_in_version_1_name_no_leader(reply in reply()) {
+        prop_assert_eq!(&reply.clone().in_version(REPLICATION_VERSION), &reply);
+        let text = format!("{:?}", reply.in_version(1));
+        prop_assert!(!text.contains("(NotLeader)") && !text.contains("Some(Leader"), "{}", text);
     }
 
     #[test]

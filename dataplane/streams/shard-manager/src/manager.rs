@@ -14,10 +14,8 @@ use catalog::{DataKey, RecordLimits, Settings, Stream};
 use encryption::{Keyring, MasterKeys};
 use futures_util::future::join_all;
 use model::{Shard, ShardId, StreamUid};
-use shard::{
-    Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput, Unavailable,
-};
-use shard_log::{LogId, OpenMode};
+use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
+use shard_log::OpenMode;
 
 pub struct ShardManager {
     engine: Engine,
@@ -51,25 +49,15 @@ impl ShardManager {
         mode: OpenMode,
     ) -> (ShardId, ShardHandle) {
         let key = ShardKey { stream: stream.uid, shard: shard.id };
-        let handle = self.engine.open(self.directory_of(key), mode, self.shard_options(stream));
-        (shard.id, self.insert(key, handle.await))
-    }
-
-    /// Opens a replica of a shard. If it has no log, it gets one with this id.
-    pub async fn join(&self, stream: &Stream, shard: ShardId, log: LogId) -> ShardHandle {
-        let key = ShardKey { stream: stream.uid, shard };
-        let handle = self.engine.join(self.directory_of(key), log, self.shard_options(stream));
-        self.insert(key, handle.await)
-    }
-
-    fn insert(&self, key: ShardKey, opened: Result<ShardHandle, Unavailable>) -> ShardHandle {
+        let options = with_placement(self.shard_options(stream), stream, shard.id);
+        let opened = self.engine.open(self.directory_of(key), mode, options).await;
         let handle = opened.unwrap_or_else(|_| ShardHandle::stopped());
         self.shards.insert(key, handle.clone());
-        handle
+        (shard.id, handle)
     }
 
-    /// Sends changed settings to the running shards of a stream. Replicas also get each new version: their log can have
-    /// settings that this pod has never seen, and that have been changed back since.
+    /// Sends changed settings to the running shards of a stream. Replicas get each new version: it can have a new
+    /// placement, and their log can have settings that this pod has never seen, and that have been changed back since.
     pub async fn configure(&self, stream: &Stream) {
         let before = self.lock().get(&stream.uid).cloned();
         let is_changed = before.as_ref().is_none_or(|(settings, _)| *settings != stream.settings);
@@ -79,10 +67,12 @@ impl ShardManager {
         let mut options = None;
         for shard in stream.shards.shards() {
             let handle = self.shards.get(ShardKey { stream: stream.uid, shard: shard.id });
-            if let Some(handle) = handle.filter(|handle| is_changed || handle.replica().is_some()) {
+            if let Some(handle) =
+                handle.filter(|_| is_changed || stream.placements.contains_key(&shard.id))
+            {
                 let options = options.get_or_insert_with(|| self.shard_options(stream));
                 // A stopped shard gets its settings when it starts.
-                let _ = handle.configure(options.clone()).await;
+                let _ = handle.configure(with_placement(options.clone(), stream, shard.id)).await;
             }
         }
         self.mark_configured(stream);
@@ -145,8 +135,13 @@ impl ShardManager {
             },
             keyring: Arc::new(keyring(stream, &self.keys)),
             version: stream.version,
+            placement: None,
         }
     }
+}
+
+fn with_placement(options: ShardOptions, stream: &Stream, shard: ShardId) -> ShardOptions {
+    ShardOptions { placement: stream.placements.get(&shard).cloned(), ..options }
 }
 
 /// The data keys that the master keys can decrypt. Reads and writes that need another data key fail.

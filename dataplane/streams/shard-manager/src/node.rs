@@ -75,19 +75,6 @@ impl Node {
         }
     }
 
-    /// Creates a replica of a new shard, unless this pod has one, and returns its member id.
-    ///
-    /// # Errors
-    /// The catalog does not place the shard here, or the log cannot be opened.
-    pub async fn join(&self, shard: ShardRef, log: LogId) -> Result<u64, Refusal> {
-        let handle = self.open_placed(shard, Some(log)).await?;
-        match (handle.replica(), handle.progress().unavailable) {
-            (Some(replica), _) if replica.log == log => Ok(replica.member),
-            (None, Some(why)) => Err(Refusal::Failed(why.to_string())),
-            _ => Err(Refusal::Failed("the pod has another log of the shard".to_owned())),
-        }
-    }
-
     fn manager(&self) -> &ShardManager {
         &self.0.options.manager
     }
@@ -100,20 +87,20 @@ impl Node {
             let missing = placed.iter().filter_map(|shard| stream.shards.get(*shard));
             let missing = missing.filter(|shard| {
                 let key = ShardKey { stream: stream.uid, shard: shard.id };
-                // Pending shards are created on request of the operator.
-                shard.state != ShardState::Pending && manager.get(key).is_none()
+                // The first log of a shard is created on request of the operator.
+                let has_log = stream.placements.get(&shard.id).is_some_and(|it| it.log.is_some());
+                (shard.state != ShardState::Pending || has_log) && manager.get(key).is_none()
             });
             let opened = missing.map(|shard| manager.open(&stream, shard, OpenMode::Existing));
             for (shard, handle) in join_all(opened).await {
-                if let Some(why) =
-                    handle.progress().unavailable.filter(|why| *why != Unavailable::NotLeader)
-                {
+                if let Some(why @ Unavailable::Failed(_)) = handle.progress().unavailable {
                     tracing::error!(stream = %stream.name, %shard, %why, "opening a shard failed, it refuses requests until a retry succeeds");
                 }
             }
             drop(guard);
             manager.configure(&stream).await;
             self.remove_expired(&stream).await;
+            self.remove_released(&stream, &placed).await;
         }
         self.0.load_counters.retain(|key| manager.get(*key).is_some());
     }
@@ -133,6 +120,18 @@ impl Node {
         }
     }
 
+    /// Stops the shards that are no longer placed here, once they have deleted their replicas.
+    async fn remove_released(&self, stream: &Stream, placed: &[ShardId]) {
+        let has_no_log = |shard: &ShardId| {
+            let handle = self.manager().get(ShardKey { stream: stream.uid, shard: *shard });
+            handle.is_some_and(|it| it.progress().unavailable == Some(Unavailable::Stopped))
+        };
+        let released = stream.placements.keys().copied().filter(has_no_log);
+        let released: Vec<_> = released.filter(|shard| !placed.contains(shard)).collect();
+        // They have no files that could be left.
+        let _ = self.manager().remove(stream.uid, &released).await;
+    }
+
     /// The stream of a shard, if the catalog places the shard on this pod.
     fn stream_of(&self, shard: ShardRef) -> Option<Arc<Stream>> {
         let mut streams = self.0.options.placements.placed_here().into_iter();
@@ -141,13 +140,8 @@ impl Node {
         found.map(|(stream, _)| stream)
     }
 
-    /// Returns the handle of a shard that the catalog places here, and opens it if it does not run. With the id of
-    /// a group's log, a new log is a replica.
-    async fn open_placed(
-        &self,
-        shard: ShardRef,
-        group: Option<LogId>,
-    ) -> Result<ShardHandle, Refusal> {
+    /// Returns the handle of a shard that the catalog places here, and opens it if it does not run.
+    async fn open_placed(&self, shard: ShardRef) -> Result<ShardHandle, Refusal> {
         let mut changes = self.0.options.placements.changes();
         let known = async {
             loop {
@@ -167,14 +161,11 @@ impl Node {
             _ => stream,
         };
         let known = stream.shards.get(shard.shard).ok_or(Refusal::NotHere)?;
-        Ok(match (self.manager().get(key_of(shard)), group) {
-            (Some(handle), _) => handle,
-            (None, Some(log)) => self.manager().join(&stream, known.id, log).await,
-            (None, None) => {
-                let mode = OpenMode::Create(LogId((self.0.options.random)()));
-                self.manager().open(&stream, known, mode).await.1
-            }
-        })
+        if let Some(handle) = self.manager().get(key_of(shard)) {
+            return Ok(handle);
+        }
+        let mode = OpenMode::Create(LogId((self.0.options.random)()));
+        Ok(self.manager().open(&stream, known, mode).await.1)
     }
 
     /// The key of a shard, if it runs on this pod.
@@ -220,8 +211,8 @@ impl Host for Node {
     fn open(&self, shard: ShardRef) -> Pending<'_, Result<(), Refusal>> {
         let node = self.clone();
         run_to_completion(async move {
-            match node.open_placed(shard, None).await?.progress().unavailable {
-                None => Ok(()),
+            match node.open_placed(shard).await?.progress().unavailable {
+                None | Some(Unavailable::NotLeader) => Ok(()),
                 Some(why) => Err(Refusal::Failed(why.to_string())),
             }
         })

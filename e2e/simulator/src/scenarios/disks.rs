@@ -75,7 +75,7 @@ pub(super) async fn interrupted_creation() {
 }
 
 /// Kafka's KIP-966: a replica that had lost its data took part in an election. Here, two replicas have the records. One
-/// is wiped and gets the requests of its creation again, and the other is down.
+/// is wiped, and the other is down.
 pub(super) async fn wiped_volume() {
     let cluster = Cluster::start(Setup::busy(3)).await;
     let [leader, wiped, lagging] = cluster.roles().await;
@@ -83,13 +83,7 @@ pub(super) async fn wiped_volume() {
     cluster.expect_writes(FAILOVER_MAX).await;
     leader.kill();
     wiped.replace_disk(Sim::new(run::number()));
-    let snapshots = cluster.api_server.snapshots.borrow().clone();
-    let pending = snapshots.into_iter().find(|snapshot| !snapshot.pods.is_empty());
-    cluster.api_server.freeze(wiped.host, pending.expect("the shard was placed"));
     wiped.start();
-    sleep(millis(100)).await;
-    ensure!(cluster.operator.join(wiped.host, SHARD).await.is_some(), "the pod creates no log");
-    cluster.operator.set_members(wiped.host, SHARD).await;
     cluster.network.heal();
     sleep(seconds(4)).await;
     let terms = [wiped, lagging].map(|pod| cluster.leading_term(pod.host));

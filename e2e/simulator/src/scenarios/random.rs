@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use storage::sim::Faults;
+use storage::sim::{Faults, Sim};
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
@@ -20,7 +20,7 @@ pub(super) const YEAR: Duration = seconds(365 * 24 * 3600);
 /// Groups of three and five. Afterwards, writes must resume while a minority stays down.
 pub(super) async fn random_faults() {
     let cluster = run_faults(three_or_five()).await;
-    cluster.heal();
+    cluster.until_placed().await;
     let minority = cluster.others(below(cluster.pods.len()));
     minority[..cluster.pods.len() / 2].iter().for_each(|pod| cluster.pods[*pod].cut_power());
     cluster.expect_writes(RECOVERY_MAX).await;
@@ -31,23 +31,61 @@ pub(super) async fn single_replica() {
     run_faults(1).await.verify().await;
 }
 
-async fn run_faults(replicas: usize) -> Rc<Cluster> {
-    let setup = Setup { shards: pick(&[1, 2]), has_consumers: true, ..Setup::busy(replicas) };
-    let cluster = Cluster::start(setup).await;
+/// The same faults, while the replicas move among five pods, their number changes, and volumes are lost.
+pub(super) async fn random_moves() {
+    let cluster = start(Setup { pods: 5, ..Setup::busy(pick(&[1, 3])) }).await;
+    let faults = spawn_local(inject_all(cluster.clone()));
+    while !faults.is_finished() {
+        let wanted = cluster.api_server.wanted.borrow().clone();
+        match below(6) {
+            0 => cluster.reshard(),
+            1 if 3 <= wanted.len() => {
+                cluster.until_settled().await;
+                cluster.until_placed().await;
+                let pod = &cluster.pods[pick(&wanted)];
+                pod.replace_disk(Sim::new(run::number()));
+                pod.start();
+                cluster.until_placed().await;
+            }
+            _ => cluster.api_server.replicate_on(&cluster.some_pods(pick(&[1, 3, 3, 5]))),
+        }
+        sleep(up_to(seconds(3))).await;
+    }
+    cluster.verify().await;
+}
+
+async fn start(setup: Setup) -> Rc<Cluster> {
+    let cluster = Cluster::start(Setup {
+        shards: pick(&[1, 2]),
+        has_consumers: true,
+        uses_links: per_mille(300),
+        ..setup
+    })
+    .await;
     cluster.network.set_noise(pick(&[0, 0, 10, 100]));
     if per_mille(250) {
         cluster.clients.history().may_expire = true;
         cluster.api_server.retain_bytes(64 << 10);
     }
+    cluster
+}
+
+async fn run_faults(replicas: usize) -> Rc<Cluster> {
+    let cluster = start(Setup::busy(replicas)).await;
     cluster.reshard_and_change_key(seconds(4));
     cluster.reshard_and_change_key(seconds(8));
+    inject_all(cluster.clone()).await;
+    cluster
+}
+
+async fn inject_all(cluster: Rc<Cluster>) {
     let mut faults = Vec::new();
     for _ in 0..FAULTS {
         sleep(up_to(millis(1_500))).await;
         faults.push(spawn_local(inject(cluster.clone())));
     }
     join_all(faults).await;
-    cluster
+    cluster.heal();
 }
 
 /// Injects one fault, and removes it after a while.
@@ -84,8 +122,8 @@ async fn inject(cluster: Rc<Cluster>) {
             disk.set_faults(Faults { writes_need_space: per_mille(500), ..healthy_disk() });
             disk.set_space(disk.used_bytes());
         }
-        // The same pod each time, because a majority must have the right time.
-        13 if 1 < cluster.setup.replicas => cluster.pods[0].set_clock_ahead(YEAR),
+        // The same pod each time, and only in groups that stay as they are, because a majority must have the right time.
+        13 if cluster.setup.replicas == cluster.pods.len() => cluster.pods[0].set_clock_ahead(YEAR),
         _ => cluster.api_server.freeze(below(HOSTS), cluster.api_server.latest()),
     }
     sleep(duration).await;

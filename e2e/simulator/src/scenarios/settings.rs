@@ -10,7 +10,7 @@ use tokio::time::sleep;
 use super::random::YEAR;
 use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, Setup, three_or_five};
 use crate::network::GATEWAYS;
-use crate::pod::{Pod, healthy_disk, log_directory};
+use crate::pod::{Pod, healthy_disk};
 use crate::run::{self, below, ensure, millis, per_mille, seconds, until};
 
 const HOURS_30: Duration = seconds(30 * 3600);
@@ -35,14 +35,13 @@ pub(super) async fn late_requests() {
     cluster.clients.history().may_expire = true;
     run::skip_time(HOURS_30);
     cluster.api_server.edited.notify_one();
-    let has_log = |pod: &Pod| !pod.disk().files(&log_directory(SHARD)).is_empty();
+    let has_log = |pod: &Pod| pod.has_log(SHARD);
     until(FAILOVER_MAX * 2, "the removal of the expired shard", || {
         !cluster.pods.iter().any(has_log)
     })
     .await;
     let pod = &cluster.pods[below(cluster.pods.len())];
-    cluster.operator.join(pod.host, SHARD).await;
-    cluster.operator.set_members(pod.host, SHARD).await;
+    cluster.operator.open(pod.host, SHARD).await;
     ensure!(!has_log(pod), "a late request has created a removed log again");
     cluster.verify().await;
 }

@@ -26,6 +26,11 @@ fn groups_survive_random_faults() {
 }
 
 #[test]
+fn groups_survive_random_moves() {
+    check(scenario("random_moves"), 6);
+}
+
+#[test]
 fn all_scenarios_pass() {
     SCENARIOS.iter().for_each(|scenario| check(scenario, 1));
 }
@@ -51,7 +56,7 @@ fn all_planted_bugs_are_found() {
 
 #[test]
 fn a_seed_determines_the_trace() {
-    for name in ["random_faults", "single_replica"] {
+    for name in ["random_faults", "random_moves", "single_replica"] {
         let trace = move |seed| scenario(name).run(with_seed(seed)).trace;
         let first = trace(100);
         assert_ne!(trace(101), first);

@@ -189,6 +189,7 @@ impl Fixture {
                 retention: Retention { age: Duration::from_secs(86_400), bytes_max: None },
                 keyring: Arc::default(),
                 version: 0,
+                placement: None,
             };
             let mode = OpenMode::Create(LogId(u64::from(shard.id.0) + 1));
             let path = self.directory.path().join(format!("{}-{}", stream.uid.0, shard.id));

@@ -42,6 +42,7 @@ impl OneShard {
             retention: Retention { age: Duration::from_secs(3600), bytes_max: None },
             keyring: Arc::default(),
             version: 0,
+            placement: None,
         };
         self.engine.open(self.directory.path().join("shard"), mode, options).await.unwrap()
     }

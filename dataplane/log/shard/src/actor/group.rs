@@ -9,38 +9,49 @@
 //! requests (`leader.rs`). The actor never waits for the disk here, because it has to handle messages meanwhile.
 
 use std::collections::VecDeque;
+use std::mem;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
+use membership::MemberId;
 use planted::{Bug, is_planted};
-use replica::{HardState, Replica, ReplicaEvent, ReplicaOptions, Trim};
-use shard_log::{FirstHead, LogId, Opened, Position, Reader};
+use replica::{
+    HardState, MembersFormat, MessageSummary, Replica, ReplicaError, ReplicaEvent, ReplicaOptions,
+    Trim,
+};
+use shard_log::{LogId, Opened, Reader};
 use storage::Storage;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 use wire::Leader;
 
 use super::{Actor, MESSAGES_MAX, ReopenError};
-use crate::error::{AppendError, Unavailable, chain};
-use crate::handle::{ReplicaId, Write};
+use crate::error::{Unavailable, chain};
+use crate::handle::Write;
 use crate::leases::Lease;
-use crate::machine::{Command, Member, RETENTION_HOLD, StateMachine};
+use crate::machine::{Command, RETENTION_HOLD, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
-use crate::replication::{INBOX_MESSAGES_MAX, Replication};
+use crate::replication::{INBOX_MESSAGES_MAX, Inbox, Replication};
 
 mod leader;
 
 const TRIM_INTERVAL: Duration = Duration::from_secs(1);
+const MEMBERS_FORMAT: MembersFormat = MembersFormat {
+    in_command: |command| match Command::decode(command) {
+        Ok(Command::Members(members)) => Some(members),
+        _ => None,
+    },
+    in_image: |image| StateMachine::from_image(image).ok()?.members().cloned(),
+};
 
 pub(super) struct Group<S: Storage> {
     replica: Replica<S>,
     reader: Reader<S>,
     log: LogId,
     replication: Arc<Replication>,
-    inbox: mpsc::Receiver<Bytes>,
+    inbox: Inbox,
     requests: leader::OpenRequests,
     disk_full: Option<UnwritableGuard>,
 }
@@ -49,27 +60,22 @@ pub(super) struct Group<S: Storage> {
 enum Exit {
     Stop(Option<oneshot::Sender<()>>),
     Failed(String),
-    /// The replica starts again with these members.
-    SetMembers(Vec<Member>, oneshot::Sender<Result<(), AppendError>>),
+    /// The group no longer needs this replica.
+    Released,
+}
+
+pub(super) fn first_hard_state(member: MemberId) -> Vec<u8> {
+    HardState::new(member).encode()
+}
+
+/// Returns the term of a message that only a leader sends.
+pub(super) fn leader_term(message: &[u8]) -> Option<u64> {
+    MessageSummary::of(message).filter(|it| it.kind.is_from_leader()).map(|it| it.term)
 }
 
 impl<S: Storage> Actor<S> {
-    pub(super) fn first_head_of_replica(&self) -> Result<FirstHead, ReopenError> {
-        let replication = self.location.replication.as_ref().ok_or(ReopenError::NoReplication)?;
-        let random = match is_planted(Bug::ReuseMemberId) {
-            true => replication.pod.bytes().map(u64::from).sum(),
-            false => (replication.random)(),
-        };
-        let image = StateMachine::of_group(Vec::new()).image();
-        Ok(FirstHead { hard_state: HardState::new(random).encode(), image })
-    }
-
-    pub(super) async fn open_replica(&mut self, mut opened: Opened<S>) -> Result<(), ReopenError> {
-        let replication = self.location.replication.clone().ok_or(ReopenError::NoReplication)?;
-        if is_planted(Bug::TruncateAtStart) {
-            opened.writer.truncate_suffix(opened.recovered.applied.index).await?;
-            opened.recovered.entries.clear();
-        }
+    pub(super) fn start_replica(&mut self, opened: Opened<S>) -> Result<(), ReopenError> {
+        let replication = self.replication()?;
         // The commands after the image are applied when a leader reports them as committed.
         let machine = match is_planted(Bug::ApplyUncommitted) {
             true => StateMachine::recover(&opened.recovered),
@@ -77,21 +83,25 @@ impl<S: Storage> Actor<S> {
         };
         let machine = machine.map_err(ReopenError::StateMachine)?;
         let options = ReplicaOptions {
-            members: machine.members().iter().map(|member| member.id).collect(),
+            format: MEMBERS_FORMAT,
             clock: Arc::clone(&self.state.clock),
             random: replication.random,
         };
         let (reader, log) = (opened.reader.clone(), opened.writer.log_id());
-        let replica =
-            Replica::start(opened, options).map_err(|error| ReopenError::Replica(chain(&error)))?;
-        let own = machine.members().iter().find(|member| member.id == replica.member());
-        if let Some(Member { pod, .. }) = own.filter(|own| own.pod != replication.pod) {
-            return Err(ReopenError::Replica(format!("the log is a copy of the replica of {pod}")));
+        let replica = Replica::start(opened, options).map_err(|error| match error {
+            ReplicaError::LostEntries => ReopenError::Lost(chain(&error)),
+            _ => ReopenError::Replica(chain(&error)),
+        })?;
+        if let Some(own) = replica.latest_members().get(replica.member())
+            && own.pod != replication.pod
+        {
+            return Err(ReopenError::Lost(format!(
+                "the log is a copy of the replica of {}",
+                own.pod
+            )));
         }
-        self.machine = machine;
+        (self.machine, self.is_placement_new) = (machine, true);
         self.state.confirmations.are_needed.set(true);
-        let id = ReplicaId { log, member: replica.member() };
-        self.state.progress.send_modify(|progress| progress.replica = Some(id));
         let inbox = replication.open_inbox(log);
         let requests = leader::OpenRequests::default();
         let group = Group { replica, reader, log, replication, inbox, requests, disk_full: None };
@@ -106,37 +116,33 @@ impl<S: Storage> Actor<S> {
         queue: &mut VecDeque<Write>,
     ) -> ControlFlow<Option<oneshot::Sender<()>>> {
         let exit = self.run_replica(&mut group, queue).await;
+        if let Exit::Stop(_) = exit {
+            self.hand_over(&mut group);
+        }
         self.state.reader.replace(None);
         self.abandon_requests(&mut group.requests);
         group.replication.close_inbox(group.log);
         self.writer = Some(group.replica.into_writer().await);
-        let reason = match exit {
+        match exit {
             Exit::Stop(reply) => return ControlFlow::Break(reply),
-            Exit::Failed(reason) => reason.into(),
-            Exit::SetMembers(members, reply) => match self.set_members(members).await {
-                Ok(()) => {
-                    let _ = reply.send(Ok(()));
-                    return ControlFlow::Continue(());
-                }
-                Err(error) => {
-                    let reason: Arc<str> = chain(&error).into();
-                    let _ = reply.send(Err(AppendError::Unknown(Arc::clone(&reason))));
-                    reason
-                }
-            },
-        };
-        let durable_index = self.writer.as_ref().map(|writer| writer.durable_index());
-        self.fail(Cause::LogFailed, reason, durable_index, None);
+            Exit::Failed(reason) => self.fail(Cause::LogFailed, reason.into(), None),
+            Exit::Released => {
+                tracing::info!(
+                    directory = %self.location.directory.display(),
+                    "deleting a replica that its shard no longer needs"
+                );
+                self.discard_and_reopen().await;
+            }
+        }
         ControlFlow::Continue(())
     }
 
-    async fn set_members(&mut self, members: Vec<Member>) -> Result<(), ReopenError> {
-        let mut writer = self.writer.take().expect("the replica has returned its log");
-        let reset = writer.reset(Position::default(), 0, StateMachine::of_group(members).image());
-        let reset = reset.await;
-        writer.abandon().await;
-        reset?;
-        self.open_log(None, None).await
+    fn hand_over(&mut self, group: &mut Group<S>) {
+        group.replica.hand_over();
+        for event in group.replica.advance().into_iter().flatten() {
+            // The state machine is not needed any more.
+            let _ = self.handle(group, event);
+        }
     }
 
     async fn run_replica(&mut self, group: &mut Group<S>, queue: &mut VecDeque<Write>) -> Exit {
@@ -155,7 +161,7 @@ impl<S: Storage> Actor<S> {
                     queue.extend(writes.drain(..));
                 }
                 _ = group.inbox.recv_many(&mut messages, INBOX_MESSAGES_MAX) => {
-                    messages.drain(..).for_each(|message| group.replica.receive(message));
+                    messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
                 }
                 () = group.replica.wait() => {}
                 () = state.confirmations.requested.notified() => {}
@@ -172,6 +178,9 @@ impl<S: Storage> Actor<S> {
     fn advance(&mut self, group: &mut Group<S>, queue: &mut VecDeque<Write>) -> Result<(), Exit> {
         self.request_trim(group);
         loop {
+            if mem::take(&mut self.is_placement_new) {
+                self.follow_placement(group)?;
+            }
             let events = group.replica.advance().map_err(|error| Exit::Failed(chain(&error)))?;
             for event in events {
                 self.handle(group, event)
@@ -179,10 +188,25 @@ impl<S: Storage> Actor<S> {
             }
             self.publish_replica(group);
             self.answer_requests(group);
-            if !self.serve_queue(group, queue)? {
+            if !self.serve_queue(group, queue)? && !self.is_placement_new {
                 return Ok(());
             }
         }
+    }
+
+    fn follow_placement(&self, group: &mut Group<S>) -> Result<(), Exit> {
+        let placement = self.configured.placement.clone();
+        if let Some(placement) = placement.as_ref().filter(|it| it.releases(&group.replication.pod))
+        {
+            // A replica becomes a voter only after it has the generation that wants it.
+            let is_wanted_again =
+                placement.generation < group.replica.latest_members().generation();
+            if !is_wanted_again || is_planted(Bug::TrustOldPlacement) {
+                return Err(Exit::Released);
+            }
+        }
+        group.replica.set_placement(placement);
+        Ok(())
     }
 
     fn handle(
@@ -191,10 +215,8 @@ impl<S: Storage> Actor<S> {
         event: ReplicaEvent,
     ) -> Result<(), serde_json::Error> {
         match event {
-            ReplicaEvent::Send { to, message } => {
-                if let Some(pod) = self.pod_of(to) {
-                    group.replication.transport.send(pod, group.log, message);
-                }
+            ReplicaEvent::Send { pod, message } => {
+                group.replication.transport.send(&pod, group.log, message);
             }
             ReplicaEvent::Committed { entry, term, command } => {
                 let command = command.map(|command| Command::decode(&command)).transpose()?;
@@ -229,10 +251,6 @@ impl<S: Storage> Actor<S> {
         self.machine.image()
     }
 
-    fn pod_of(&self, member: u64) -> Option<&str> {
-        self.machine.members().iter().find(|it| it.id == member).map(|it| it.pod.as_str())
-    }
-
     /// Publishes only what is committed, so the progress of any replica is true, though it may be out of date.
     fn publish_replica(&mut self, group: &mut Group<S>) {
         let replica = &group.replica;
@@ -250,7 +268,7 @@ impl<S: Storage> Actor<S> {
         // A replica that has reopened its log applies entries again.
         let applied = group.replica.applied().filter(|it| self.published_index <= it.index);
         self.published_index = applied.map_or(self.published_index, |applied| applied.index);
-        let leader = group.replica.leader().and_then(|(term, id)| Some((term, self.pod_of(id)?)));
+        let leader = group.replica.leader();
         self.state.progress.send_if_modified(|progress| {
             let known = progress.leader.as_ref().map(|leader| (leader.term, leader.pod.as_str()));
             let is_changed = has_applied || known != leader || progress.unavailable != refusal;

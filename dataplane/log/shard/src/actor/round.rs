@@ -53,13 +53,19 @@ pub(super) enum PendingEntry {
 impl<S: Storage> Actor<S> {
     /// Commits the appends and commands at the front of the queue together.
     pub(super) async fn round(&mut self, queue: &mut VecDeque<Write>) {
-        let mut entries = self.admit(queue);
+        let entries = self.admit(queue);
+        self.commit_round(entries).await;
+    }
+
+    /// Returns true if all entries are committed.
+    pub(super) async fn commit_round(&mut self, mut entries: Vec<PendingEntry>) -> bool {
         if entries.is_empty() {
-            return;
+            return true;
         }
         let started = Instant::now();
         let Some(log) = self.writer.as_ref().map(Writer::log_id) else {
-            return entries.into_iter().for_each(|entry| entry.fail(Unavailable::Stopped.into()));
+            entries.into_iter().for_each(|entry| entry.fail(Unavailable::Stopped.into()));
+            return false;
         };
         let encoded = self.encode(&mut entries, log);
         let writer = self.writer.as_mut().expect("just seen");
@@ -74,12 +80,14 @@ impl<S: Storage> Actor<S> {
         if !done.is_empty() {
             self.acknowledge(done, started);
         }
-        let error = match refused.unwrap_or(Unavailable::Stopped) {
+        let Some(refused) = refused else { return true };
+        let error = match refused {
             // The entries may be on disk, and stay there if the process ends before the log is reopened.
             failed @ Unavailable::Failed(_) => AppendError::Unknown(failed.to_string().into()),
             refused => AppendError::Unavailable(refused),
         };
         entries.for_each(|entry| entry.fail(error.clone()));
+        false
     }
 
     pub(super) fn encode(&mut self, entries: &mut [PendingEntry], log: LogId) -> Vec<Entry> {
@@ -200,6 +208,13 @@ impl PendingEntry {
 
     /// Encodes a command, or moves the records into an entry of the log.
     fn encode(&mut self, sealer: Option<&mut Sealer>, log: LogId, timestamp: UnixMillis) -> Entry {
+        // No majority has checked the clock of a founder. The log uses the time of the previous entry instead.
+        let timestamp = match self {
+            PendingEntry::Command {
+                command: Command::Members(_) | Command::Settings(_), ..
+            } => UnixMillis(0),
+            _ => timestamp,
+        };
         let (kind, payload) = match self {
             PendingEntry::Records { buffers, .. } => {
                 encode_records(mem::take(buffers), sealer, log)

@@ -46,6 +46,7 @@ fn options() -> ShardOptions {
         retention: Retention { age: HOUR, bytes_max: None },
         keyring: Arc::default(),
         version: 0,
+        placement: None,
     }
 }
 

@@ -137,7 +137,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
         machine: StateMachine::closed(progress.closed_at),
         unavailable: progress.unavailable.map(unavailable),
         missing_key: None,
-        replica: None,
+        log: None,
         leader: progress.leader,
     }
 }

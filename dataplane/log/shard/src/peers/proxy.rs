@@ -1,15 +1,17 @@
 //! A handle for a shard on another node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use peer::{CALL_TIMEOUT, Peer, PeerError};
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
+use tokio::task::AbortHandle;
 use tokio::time::{Duration, Instant};
 use wire::{Call, Refusal, Reply, ShardRef};
 
 use super::convert;
 use super::replicas::Replicas;
-use crate::error::{AppendError, ReadError, Unavailable};
+use crate::error::{AppendError, ReadError};
 use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
 use crate::leases::{Claim, Lease};
 use crate::machine::{Command, StateMachine};
@@ -23,6 +25,8 @@ const CALLS_MAX: usize = 128;
 const ARRIVAL_PAUSE: Duration = Duration::from_millis(50);
 /// A call with less time left is not sent, because its outcome would probably be unknown.
 const REPLY_TIME_MIN: Duration = Duration::from_millis(500);
+/// A read waits only for about one election, because it reserves memory for its reply, which other reads need.
+const READ_WAIT_MAX: Duration = Duration::from_secs(2);
 /// The pause after a lost connection, before the progress is requested again.
 const FOLLOW_PAUSE: Duration = Duration::from_millis(200);
 
@@ -36,85 +40,92 @@ const FOLLOW_PAUSE: Duration = Duration::from_millis(200);
 /// When called outside of a tokio runtime.
 #[must_use]
 pub fn remote(peer: Peer, shard: ShardRef) -> ShardHandle {
-    let (sender, progress) = watch::channel(Progress::default());
-    let progress_requested = Arc::new(Notify::new());
-    let handle = start(Target::Pod(peer.clone()), shard, progress);
-    let requested = Arc::clone(&progress_requested);
-    // Each change of the progress costs a message, and a producer does not need the progress.
-    tokio::spawn(async move {
-        tokio::select! {
-            () = requested.notified() => {}
-            () = sender.closed() => return,
-        }
-        let replace = |report, progress: &mut Progress| {
-            *progress = report;
-            true
-        };
-        follow(peer, shard, sender, replace).await;
-    });
-    ShardHandle { progress_requested: Some(progress_requested), ..handle }
+    routed(watch::channel(Target::Pod((String::new(), peer))).1, shard)
 }
 
-/// A handle like that of [`remote`] for a shard with a replica on each of these pods. Requests wait for a leader.
-///
-/// # Panics
-/// When called outside of a tokio runtime.
-#[must_use]
-pub fn replicated(pods: Vec<(String, Peer)>, shard: ShardRef) -> ShardHandle {
-    let (sender, progress) = watch::channel(Progress::default());
-    let replicas = Replicas::new(pods);
-    for (at, (_, peer)) in replicas.pods.iter().enumerate() {
-        let replicas = replicas.clone();
-        let merge = move |report, progress: &mut Progress| replicas.merge(at, report, progress);
-        tokio::spawn(follow(peer.clone(), shard, sender.clone(), merge));
-    }
-    start(Target::Replicas(replicas), shard, progress)
-}
-
-fn start(target: Target, shard: ShardRef, progress: watch::Receiver<Progress>) -> ShardHandle {
+/// Like [`remote`], for a shard that can move. Requests to replicas wait for a leader.
+pub(super) fn routed(target: watch::Receiver<Target>, shard: ShardRef) -> ShardHandle {
     let (writes, write_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (reads, read_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
-    let proxy = Proxy { target, shard, call_slots: Arc::new(Semaphore::new(CALLS_MAX)) };
+    let (sender, progress) = watch::channel(Progress::default());
+    let requested = Arc::new(Notify::new());
+    let call_slots = Arc::new(Semaphore::new(CALLS_MAX));
+    let proxy = Proxy { target, replicas: Replicas::default(), shard, call_slots };
+    tokio::spawn(proxy.clone().follow_pods(sender, Arc::clone(&requested)));
     tokio::spawn(proxy.run(write_mailbox, read_mailbox));
-    ShardHandle { writes, reads, progress, progress_requested: None }
-}
-
-/// Receives the progress of a shard from one pod while there is a handle. `update` returns true if it has changed.
-async fn follow(
-    peer: Peer,
-    shard: ShardRef,
-    progress: watch::Sender<Progress>,
-    update: impl Fn(Progress, &mut Progress) -> bool,
-) {
-    while !progress.is_closed() {
-        if let Ok(mut reports) = peer.follow(shard).await {
-            loop {
-                tokio::select! {
-                    changed = reports.changed() => if changed.is_err() { break },
-                    () = progress.closed() => return,
-                }
-                let report = convert::progress_from_wire(reports.borrow_and_update().clone());
-                progress.send_if_modified(|progress| update(report, progress));
-            }
-        }
-        tokio::time::sleep(FOLLOW_PAUSE).await;
-    }
+    ShardHandle { writes, reads, progress, progress_requested: Some(requested) }
 }
 
 #[derive(Clone)]
 struct Proxy {
-    target: Target,
+    target: watch::Receiver<Target>,
+    replicas: Replicas,
     shard: ShardRef,
     call_slots: Arc<Semaphore>,
 }
 
+/// A pod's name, and the connection to it.
+pub(super) type Pod = (String, Peer);
+
 #[derive(Clone)]
-enum Target {
-    Pod(Peer),
-    Replicas(Replicas),
+pub(super) enum Target {
+    /// The pod of a shard that has never been replicated.
+    Pod(Pod),
+    /// The pods that may have a replica.
+    Replicas(Arc<[Pod]>),
 }
 
 impl Proxy {
+    /// Receives the progress from the current pods while there is a handle. A subscription cannot be cancelled, so those of
+    /// the pods that stay are kept.
+    async fn follow_pods(mut self, progress: watch::Sender<Progress>, requested: Arc<Notify>) {
+        let (mut followed, mut is_requested) = (BTreeMap::<String, AbortHandle>::new(), false);
+        loop {
+            let pods = match &*self.target.borrow_and_update() {
+                // Each change of the progress costs a message, and a producer does not need the progress.
+                Target::Pod(pod) => is_requested.then(|| pod.clone()).into_iter().collect(),
+                Target::Replicas(pods) => Arc::clone(pods),
+            };
+            let gone = followed.extract_if(.., |name, _| pods.iter().all(|(pod, _)| pod != name));
+            gone.for_each(|(_, task)| task.abort());
+            for pod in pods.iter() {
+                let follow = || tokio::spawn(self.clone().follow(pod.clone(), progress.clone()));
+                followed.entry(pod.0.clone()).or_insert_with(|| follow().abort_handle());
+            }
+            tokio::select! {
+                () = requested.notified(), if !is_requested => is_requested = true,
+                Ok(()) = self.target.changed() => {}
+                () = progress.closed() => return followed.values().for_each(AbortHandle::abort),
+            }
+        }
+    }
+
+    async fn follow(mut self, (pod, peer): Pod, progress: watch::Sender<Progress>) {
+        loop {
+            if let Ok(mut reports) = peer.follow(self.shard).await {
+                let mut is_open = reports.changed().await.is_ok();
+                while is_open {
+                    let report = convert::progress_from_wire(reports.borrow_and_update().clone());
+                    let target = self.target.borrow_and_update().clone();
+                    match target {
+                        Target::Pod(_) => drop(progress.send_replace(report)),
+                        Target::Replicas(pods) => {
+                            progress.send_if_modified(|it| {
+                                self.replicas.merge(&pods, &pod, report, it)
+                            });
+                        }
+                    }
+                    tokio::select! {
+                        changed = reports.changed() => is_open = changed.is_ok(),
+                        // The report may name a leader on a pod that was not known.
+                        Ok(()) = self.target.changed() => {}
+                    }
+                }
+            }
+            tokio::time::sleep(FOLLOW_PAUSE).await;
+        }
+    }
+
     /// Forwards requests until the last handle is dropped.
     async fn run(self, mut writes: mpsc::Receiver<Write>, mut reads: mpsc::Receiver<Read>) {
         let slots = Arc::new(Semaphore::new(REQUESTS_MAX));
@@ -140,27 +151,33 @@ impl Proxy {
         }
     }
 
-    /// Sends a call, and repeats it while the node has not opened the shard yet. Reads are not repeated, for the
-    /// reason given at [`Peer::call`].
+    /// Sends a call, and repeats it while the node has not opened the shard yet, or has begun to replicate it. Reads do not
+    /// wait for a node that starts, for the reason given at [`Peer::call`].
     async fn call(&self, call: Call) -> Result<Reply, PeerError> {
         let is_read = matches!(call, Call::Read(_));
         let deadline = Instant::now() + CALL_TIMEOUT;
         let last_attempt = deadline - REPLY_TIME_MIN;
         let slot = tokio::time::timeout_at(last_attempt, self.call_slots.acquire()).await;
-        let peer = match &self.target {
-            Target::Pod(peer) if slot.is_ok() => peer,
-            Target::Pod(peer) => return Err(peer.unreachable()),
-            Target::Replicas(replicas) => return replicas.call(call, last_attempt, deadline).await,
-        };
+        let last_attempt =
+            if is_read { last_attempt.min(Instant::now() + READ_WAIT_MAX) } else { last_attempt };
         loop {
-            match peer.call_until(call.clone(), deadline).await {
-                Ok(Reply::Refused(Refusal::NotHere))
-                    if !is_read && Instant::now() < last_attempt =>
-                {
-                    tokio::time::sleep(ARRIVAL_PAUSE).await;
+            let target = self.target.borrow().clone();
+            let answer = match target {
+                Target::Pod((_, peer)) if slot.is_ok() => {
+                    peer.call_until(call.clone(), deadline).await
                 }
+                Target::Pod((_, peer)) => return Err(peer.unreachable()),
+                Target::Replicas(_) => {
+                    return self.replicas.call(call, last_attempt, deadline).await;
+                }
+            };
+            let has_time = Instant::now() < last_attempt;
+            match answer {
+                Ok(Reply::Refused(Refusal::NotHere)) if has_time && !is_read => {}
+                Ok(Reply::Refused(Refusal::NotLeader)) if has_time => {}
                 answer => return answer,
             }
+            tokio::time::sleep(ARRIVAL_PAUSE).await;
         }
     }
 
@@ -202,10 +219,6 @@ impl Proxy {
                     other => Err(convert::append_error(other)),
                 });
             }
-            Write::SetMembers { reply, .. } => {
-                let _ = reply
-                    .send(Err(Unavailable::Failed("the replica is in another pod".into()).into()));
-            }
             // The node reads these settings from the catalog.
             Write::Configure(_) | Write::TailBytesMax(_) => {}
             Write::Stop { reply } => drop(reply.send(())),
@@ -226,7 +239,7 @@ impl Proxy {
                 Call::SetCheckpoint { shard, consumer, holder, name, next }
             }
             Command::Forget { consumer } => Call::ForgetConsumer { shard, consumer },
-            Command::Lease { .. } | Command::Settings(_) => {
+            Command::Lease { .. } | Command::Settings(_) | Command::Members(_) => {
                 unreachable!("only leaders create them")
             }
         };

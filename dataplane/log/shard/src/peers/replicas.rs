@@ -3,16 +3,17 @@
 //! Each replica reports the leader with its progress, and the report with the highest term counts. A call is repeated,
 //! until its deadline, while it has certainly had no effect. A write that may have been stored is never sent again.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use peer::{Peer, PeerError};
 use planted::{Bug, is_planted};
 use tokio::sync::watch;
 use tokio::time::Instant;
-use wire::{Call, Refusal, Reply};
+use wire::{Call, Leader, Refusal, Reply};
 
 use super::convert::NOT_STORED;
+use super::proxy::Pod;
+use crate::commit::TERM;
 use crate::error::Unavailable;
 use crate::handle::Progress;
 
@@ -20,40 +21,41 @@ use crate::handle::Progress;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// The pause after a failure of the leader's log, which mostly leads to another leader.
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
-/// A read waits only for about one election, because it reserves memory for its reply, which other reads need.
-const READ_WAIT_MAX: Duration = Duration::from_secs(2);
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Replicas {
-    /// The pods by their names.
-    pub(super) pods: Arc<[(String, Peer)]>,
     leader: watch::Sender<Option<KnownLeader>>,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 struct KnownLeader {
     term: u64,
-    /// The position in `pods`.
-    at: usize,
+    pod: String,
+    peer: Peer,
 }
 
 impl Replicas {
-    pub(super) fn new(pods: Vec<(String, Peer)>) -> Replicas {
-        Replicas { pods: pods.into(), leader: watch::Sender::new(None) }
-    }
-
-    /// Merges the report of the pod at `from` into the shard's progress, which never goes back. Returns true if that has
+    /// Merges the report of one of the pods into the shard's progress, which never goes back. Returns true if that has
     /// changed.
-    pub(super) fn merge(&self, from: usize, report: Progress, merged: &mut Progress) -> bool {
+    pub(super) fn merge(
+        &self,
+        pods: &[Pod],
+        from: &str,
+        report: Progress,
+        merged: &mut Progress,
+    ) -> bool {
         let before = merged.clone();
-        if let Some(leader) = &report.leader
-            && self.leader.borrow().is_none_or(|known| known.term < leader.term)
-            && let Some(at) = self.pods.iter().position(|(pod, _)| *pod == leader.pod)
+        // A pod that accepts writes without naming a leader has not founded the group yet.
+        let founder =
+            || report.unavailable.is_none().then(|| Leader { term: TERM, pod: from.to_owned() });
+        if let Some(leader) = report.leader.clone().or_else(founder)
+            && self.leader.borrow().as_ref().is_none_or(|known| known.term < leader.term)
+            && let Some((pod, peer)) = pods.iter().find(|(pod, _)| *pod == leader.pod).cloned()
         {
-            self.leader.send_replace(Some(KnownLeader { term: leader.term, at }));
-            (merged.leader, merged.unavailable) = (report.leader.clone(), None);
+            self.leader.send_replace(Some(KnownLeader { term: leader.term, pod, peer }));
+            (merged.leader, merged.unavailable) = (Some(leader), None);
         }
-        if self.leader.borrow().is_some_and(|known| known.at == from) {
+        if self.leader.borrow().as_ref().is_some_and(|known| known.pod == from) {
             merged.unavailable = report.unavailable.filter(|why| *why != Unavailable::NotLeader);
         }
         if (merged.commit_end, merged.machine.closed_at())
@@ -71,21 +73,17 @@ impl Replicas {
         last_attempt: Instant,
         deadline: Instant,
     ) -> Result<Reply, PeerError> {
-        let last_attempt = match call {
-            Call::Read(_) => last_attempt.min(Instant::now() + READ_WAIT_MAX),
-            _ => last_attempt,
-        };
         let mut leader = self.leader.subscribe();
         let mut answer = Ok(Reply::Refused(Refusal::NotLeader));
         while Instant::now() < last_attempt {
-            let known = *leader.borrow_and_update();
-            if let Some(KnownLeader { at, .. }) = known {
+            let known = leader.borrow_and_update().clone();
+            if let Some(KnownLeader { pod, peer, .. }) = known {
                 let mut changes = leader.clone();
                 let replaced = async {
-                    let _ = changes.wait_for(|now| now.is_some_and(|now| now.at != at)).await;
+                    let _ =
+                        changes.wait_for(|now| now.as_ref().is_some_and(|it| it.pod != pod)).await;
                 };
-                answer =
-                    self.pods[at].1.call_until_replaced(call.clone(), deadline, replaced).await;
+                answer = peer.call_until_replaced(call.clone(), deadline, replaced).await;
                 if !can_repeat(&call, &answer) {
                     break;
                 }

@@ -7,15 +7,16 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use model::{Passed, ShardLoad};
-use peer::{Connection, Pending, READ_BYTES, invalid_data, next_frame};
+use peer::{Connection, OpenConnection, Pending, invalid_data, next_frame};
 use shard_log::RecordBuffer;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
-use wire::{Call, FRAME_BYTES_MAX, Refusal, Reply, ShardRef};
+use wire::{Call, FRAME_BYTES_MAX, LogInfo, Refusal, Reply, ShardRef};
 
 use super::convert;
-use crate::handle::{ReadRequest, ShardHandle};
+use crate::error::Unavailable;
+use crate::handle::{Progress, ReadRequest, ShardHandle};
 use crate::leases::{Claim, Lease};
 
 /// The maximum number of concurrent calls of one connection, without `Follow`.
@@ -26,8 +27,6 @@ const REPLIES_MAX: usize = 256;
 const WRITE_BYTES: usize = 1 << 14;
 /// The minimum time between two progress messages of a shard. Subscribers do not notice such a short delay.
 const PROGRESS_PAUSE: Duration = Duration::from_millis(1);
-/// The time limit for the caller's `Hello`.
-const HELLO_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// The shards of this node, and their management.
 pub trait Host: Send + Sync + 'static {
@@ -88,31 +87,28 @@ impl ServeOptions {
 /// A reply's frame, with its part of the memory budget.
 type Outgoing = (Bytes, Option<OwnedSemaphorePermit>);
 
+#[derive(Clone)]
+struct Replies {
+    frames: mpsc::Sender<Outgoing>,
+    version: u16,
+}
+
+impl Replies {
+    /// Returns false if the connection has ended.
+    async fn send(&self, id: u64, reply: Reply, memory: Option<OwnedSemaphorePermit>) -> bool {
+        self.frames.send((reply.in_version(self.version).encode(id), memory)).await.is_ok()
+    }
+}
+
 /// Serves one connection until the caller closes it.
 ///
 /// # Errors
 /// The connection failed.
 pub async fn serve(options: ServeOptions, connection: Box<dyn Connection>) -> io::Result<()> {
+    let OpenConnection { connection, buffer, version } = OpenConnection::accept(connection).await?;
     let (mut input, output) = tokio::io::split(connection);
-    let mut buffer = BytesMut::with_capacity(READ_BYTES);
-    let (replies, outgoing) = mpsc::channel(REPLIES_MAX);
-    let greeted = async {
-        let frame = next_frame(&mut input, &mut buffer).await?;
-        frame.ok_or_else(|| invalid_data("the connection was closed before the greeting"))
-    };
-    let hello = tokio::time::timeout(HELLO_WAIT_MAX, greeted).await??;
-    let id = hello.id;
-    match hello.call().map_err(invalid_data)? {
-        Call::Hello { oldest, newest } if (oldest..=newest).contains(&wire::VERSION) => {
-            let _ = replies.send((Reply::Hello(wire::VERSION).encode(id), None)).await;
-        }
-        other => {
-            return Err(invalid_data(format!(
-                "unexpected greeting {other:?}, the version is {}",
-                wire::VERSION
-            )));
-        }
-    }
+    let (frames, outgoing) = mpsc::channel(REPLIES_MAX);
+    let replies = Replies { frames, version };
     let mut served = Served { options, replies, calls: JoinSet::new(), follows: JoinSet::new() };
     // Calls in progress are dropped with the connection, because their replies cannot be sent.
     tokio::select! {
@@ -123,7 +119,7 @@ pub async fn serve(options: ServeOptions, connection: Box<dyn Connection>) -> io
 
 struct Served {
     options: ServeOptions,
-    replies: mpsc::Sender<Outgoing>,
+    replies: Replies,
     calls: JoinSet<()>,
     follows: JoinSet<()>,
 }
@@ -156,7 +152,7 @@ impl Served {
             self.calls.spawn(async move {
                 let (reply, allowed) = execute(&options, call).await;
                 drop(memory);
-                let _ = replies.send((reply.encode(id), allowed)).await;
+                replies.send(id, reply, allowed).await;
             });
         }
         Ok(())
@@ -197,7 +193,9 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         return refused(Refusal::Failed("this caller may only read and write records".into()));
     }
     match call {
-        Call::Hello { .. } | Call::Follow(_) => refused(Refusal::Failed("unexpected call".into())),
+        Call::Hello { .. } | Call::Follow(_) | Call::Deliver { .. } => {
+            refused(Refusal::Failed("unexpected call".into()))
+        }
         Call::GetNodeInfo => {
             let is_io_uring_refused = host.is_io_uring_refused();
             (Reply::Node { is_io_uring_refused }, None)
@@ -209,6 +207,10 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         Call::Load { shard, quiet_for } => {
             (Reply::Load(host.load(shard, Duration::from_millis(quiet_for))), None)
         }
+        Call::GetLogInfo(shard) => match with(shard).and_then(|handle| log_info(&handle)) {
+            Err(refusal) => refused(refusal),
+            Ok(info) => (Reply::Log(info), None),
+        },
         Call::Open(shard) => done(host.open(shard).await),
         Call::Remove(shard) => done(host.remove(shard).await),
         Call::Read(read) => match with(read.shard) {
@@ -276,6 +278,13 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
     }
 }
 
+/// `NotHere` means that this node has no log of the shard.
+fn log_info(handle: &ShardHandle) -> Result<LogInfo, Refusal> {
+    let Progress { log, machine, unavailable, .. } = handle.progress();
+    let refusal = || convert::refusal(unavailable.unwrap_or(Unavailable::NotLeader));
+    Ok(LogInfo { id: log.ok_or_else(refusal)?.0, members: machine.members().cloned() })
+}
+
 async fn append(handle: &ShardHandle, record_count: u32, records: Bytes) -> Reply {
     let Some(records) = RecordBuffer::from_encoded(&records, record_count) else {
         return Reply::Refused(Refusal::Failed("the records do not parse".into()));
@@ -315,25 +324,22 @@ fn offset(found: Result<model::Offset, crate::ReadError>) -> Reply {
 }
 
 /// Sends the shard's progress until the shard stops or the connection ends.
-async fn follow(
-    options: &ServeOptions,
-    shard: ShardRef,
-    id: u64,
-    replies: &mpsc::Sender<Outgoing>,
-) {
+async fn follow(options: &ServeOptions, shard: ShardRef, id: u64, replies: &Replies) {
     let Some(handle) = options.host.shard(shard) else {
-        let _ = replies.send((Reply::Refused(Refusal::NotHere).encode(id), None)).await;
+        replies.send(id, Reply::Refused(Refusal::NotHere), None).await;
         return;
     };
     let mut progress = handle.follow().clone();
+    // The handle would keep a stopped shard from ending.
+    drop(handle);
     loop {
         let message = convert::progress_to_wire(&progress.borrow_and_update());
-        if replies.send((Reply::Progress(message).encode(id), None)).await.is_err() {
+        if !replies.send(id, Reply::Progress(message), None).await {
             return;
         }
         tokio::time::sleep(PROGRESS_PAUSE).await;
         if progress.changed().await.is_err() {
-            let _ = replies.send((Reply::Refused(Refusal::NotHere).encode(id), None)).await;
+            replies.send(id, Reply::Refused(Refusal::NotHere), None).await;
             return;
         }
     }

@@ -36,7 +36,7 @@ impl FaultyNode {
             }
             let id = frame.id;
             let reply = match (frame.call().unwrap(), self.failure) {
-                (Call::Hello { .. }, _) => Reply::Hello(wire::VERSION),
+                (Call::Hello { .. }, _) => Reply::Hello(1),
                 (_, Some(why)) => Reply::Refused(Refusal::Failed(why.to_owned())),
                 (Call::Append { shard, .. }, None) => {
                     self.appends.fetch_add(1, Ordering::Relaxed);
@@ -133,4 +133,11 @@ async fn a_failed_write_is_unknown_unless_its_node_says_otherwise() {
         let node = FaultyNode { failure: Some(failure), ..FaultyNode::default() };
         assert_eq!(remote(Peer::new(node), SHARD).append(records(&[b"x"])).await, Err(want));
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_that_an_older_node_does_not_know_is_refused_without_being_sent() {
+    let peer = Peer::new(FaultyNode::default());
+    let refusal = Refusal::Failed("node-0 runs an older version of Leat".into());
+    assert_eq!(peer.call(Call::GetLogInfo(SHARD)).await, Ok(Reply::Refused(refusal)));
 }

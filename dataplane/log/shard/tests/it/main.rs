@@ -120,6 +120,7 @@ impl Node {
             retention: Retention { age: Duration::from_secs(3600), bytes_max: None },
             keyring: Arc::default(),
             version: 0,
+            placement: None,
         };
         let mode = OpenMode::Create(LogId(1));
         let local = engine.open(directory.path().join("shard"), mode, shard).await.unwrap();

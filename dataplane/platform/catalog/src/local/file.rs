@@ -242,6 +242,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             encryption: file.encryption,
         },
         data_keys,
+        placements: BTreeMap::new(),
         tags: file.tags,
         policy: decode_policy(file.policy)?,
         consumers: file

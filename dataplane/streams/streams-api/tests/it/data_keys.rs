@@ -19,6 +19,7 @@ impl Running {
             retention: Retention { age: Duration::from_secs(24 * 3600), bytes_max: None },
             keyring: Arc::new(keyring),
             version: 0,
+            placement: None,
         };
         self.shard.configure(options).await.unwrap();
     }

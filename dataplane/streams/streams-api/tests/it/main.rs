@@ -153,6 +153,7 @@ impl Fixture {
             retention: Retention { age: Duration::from_secs(24 * 3600), bytes_max: None },
             keyring: Arc::default(),
             version: 0,
+            placement: None,
         };
         let directory = self.directory.path().join(shard.to_string());
         let mode = OpenMode::Create(LogId(1));

@@ -27,7 +27,7 @@ use crate::actor::{Actor, MESSAGES_MAX};
 use crate::error::{AppendError, Unavailable};
 use crate::handle::Write;
 use crate::leases::{Claim, Lease, Leases};
-use crate::machine::{CONSUMER_NAME_BYTES_MAX, Command, HOLDERS_MAX, Member};
+use crate::machine::{CONSUMER_NAME_BYTES_MAX, Command, HOLDERS_MAX};
 
 /// The time for which a former leader waits for the outcome of its last round.
 const OUTCOME_WAIT_MAX: Duration = Duration::from_secs(5);
@@ -186,7 +186,9 @@ impl<S: Storage> Actor<S> {
             let is_write =
                 matches!(queue.front(), Some(Write::Append { .. } | Write::Command { .. }));
             let mut entries = match term {
-                Some(_) if let Some(settings) = self.newer_settings() => vec![settings],
+                Some(_) if let Some(command) = self.own_command(group) => {
+                    vec![PendingEntry::Command { command, reply: oneshot::channel().0 }]
+                }
                 Some(_) if is_write => self.admit(queue),
                 _ => match queue.pop_front() {
                     Some(write) => self.serve_request(group, write)?.into_iter().collect(),
@@ -215,12 +217,13 @@ impl<S: Storage> Actor<S> {
         Ok(has_work)
     }
 
-    /// Returns an entry with the catalog's settings, if they are newer than the log's.
-    fn newer_settings(&self) -> Option<PendingEntry> {
-        let is_newer =
-            self.machine.settings().is_none_or(|it| it.version < self.configured.version);
-        let command = Command::Settings(self.configured.settings());
-        is_newer.then(|| PendingEntry::Command { command, reply: oneshot::channel().0 })
+    /// Returns a command that no caller has asked for: the catalog's settings if they are newer than the log's, or the next
+    /// change of the members.
+    fn own_command(&self, group: &Group<S>) -> Option<Command> {
+        match self.machine.settings().is_none_or(|it| it.version < self.configured.version) {
+            true => Some(Command::Settings(self.configured.settings())),
+            false => group.replica.next_members().map(Command::Members),
+        }
     }
 
     /// Handles a request that is not admitted to a round. Returns an entry if the leader has to commit one for it.
@@ -235,14 +238,6 @@ impl<S: Storage> Actor<S> {
             (Write::TailBytesMax(bytes_max), _) => {
                 self.location.log_options.tail_bytes_max = bytes_max;
                 group.replica.set_tail_bytes_max(bytes_max);
-            }
-            (Write::SetMembers { members, reply }, _) => {
-                match self.check_members(group, &members) {
-                    Ok(()) if self.machine.members().is_empty() => {
-                        return Err(Exit::SetMembers(members, reply));
-                    }
-                    checked => drop(reply.send(checked)),
-                }
             }
             (Write::Release { lease }, _) => self.leases.release(&lease, Instant::now()),
             (Write::Append { reply, .. }, Some(refusal)) => refuse(reply, refusal),
@@ -290,22 +285,6 @@ impl<S: Storage> Actor<S> {
         }
         let command = Command::Lease { consumer: lease.consumer, holder: Some(lease.holder) };
         (Claim::Granted { is_wanted: false }, Some(command))
-    }
-
-    fn check_members(&self, group: &Group<S>, members: &[Member]) -> Result<(), AppendError> {
-        let own = Member { id: group.replica.member(), pod: group.replication.pod.clone() };
-        let is_distinct = |member: &Member| {
-            let alike = members.iter().filter(|it| it.id == member.id || it.pod == member.pod);
-            member.id != 0 && alike.count() == 1
-        };
-        let reason = match self.machine.members() {
-            _ if !members.contains(&own) => "this replica is not among the members",
-            _ if members.len() < 2 => "a group has at least two members",
-            _ if !members.iter().all(is_distinct) => "each member needs its own id and its own pod",
-            known if !known.is_empty() && known != members => "this replica has other members",
-            _ => return Ok(()),
-        };
-        Err(Unavailable::Failed(reason.into()).into())
     }
 }
 

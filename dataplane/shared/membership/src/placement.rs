@@ -1,0 +1,96 @@
+//! The pods that should have a replica of a shard.
+
+use crate::Members;
+
+/// A shard that has never been replicated has no placement.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Placement {
+    /// The id of the shard's log. Until it is known, no pod serves the shard. The pod with this log founds the group.
+    pub log: Option<u64>,
+    /// Increases with each change of `wanted`, so that an outdated catalog cannot undo one.
+    pub generation: u64,
+    pub wanted: Vec<String>,
+    /// The pods that are no longer wanted, and have not deleted their replicas yet.
+    pub leaving: Vec<String>,
+    /// True once the voters have been exactly those of this generation.
+    pub is_complete: bool,
+    /// A version of the members that is known to be committed. It reveals an old volume of the founder.
+    pub confirmed_version: u64,
+}
+
+impl Placement {
+    /// The placement of a shard whose log is on `pod` and has not been replicated.
+    #[must_use]
+    pub fn of_single(log: u64, pod: String) -> Placement {
+        Placement { log: Some(log), wanted: vec![pod], ..Placement::default() }
+    }
+
+    /// Replaces the wanted pods.
+    ///
+    /// # Panics
+    /// `pods` is empty.
+    pub fn want(&mut self, mut pods: Vec<String>) {
+        assert!(!pods.is_empty(), "a shard has at least one replica");
+        pods.sort();
+        pods.dedup();
+        if pods != self.wanted {
+            self.leaving = self.pods().filter(|pod| !pods.contains(pod)).cloned().collect();
+            self.wanted = pods;
+            self.generation += 1;
+            self.is_complete = false;
+        }
+    }
+
+    /// Records a configuration that a replica of this log has applied.
+    pub fn confirm(&mut self, members: &Members) {
+        // The founder has its first members before its log is a replica, which would then count as outdated.
+        if members.generation() != 0 {
+            self.confirmed_version = self.confirmed_version.max(members.version());
+        }
+        self.is_complete |= members.generation() == self.generation && members.is_complete();
+    }
+
+    /// All pods that may have a replica.
+    pub fn pods(&self) -> impl Iterator<Item = &String> {
+        self.wanted.iter().chain(&self.leaving)
+    }
+
+    #[must_use]
+    pub fn wants(&self, pod: &str) -> bool {
+        self.wanted.iter().any(|wanted| wanted == pod)
+    }
+
+    /// True when the group no longer needs the replica on this pod, unless a later generation wants it again.
+    #[must_use]
+    pub fn releases(&self, pod: &str) -> bool {
+        self.is_complete && !self.wants(pod)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pods(names: &str) -> Vec<String> {
+        names.chars().map(String::from).collect()
+    }
+
+    #[test]
+    fn pods_are_released_only_when_the_current_generation_is_complete() {
+        let mut placement = Placement::of_single(7, "a".into());
+        placement.want(pods("cb"));
+        placement.want(pods("bc"));
+        assert_eq!((placement.generation, &placement.leaving), (1, &pods("a")));
+        placement.want(pods("a"));
+        assert_eq!((placement.generation, &placement.leaving), (2, &pods("bc")));
+
+        let founded = Members::founded_by(1, "a".into());
+        placement.confirm(&founded);
+        assert_eq!((placement.confirmed_version, placement.releases("b")), (0, false));
+        let next = founded.next_step(Some(&placement), &[].into(), true, |_| true).unwrap();
+        placement.confirm(&next);
+        placement.confirm(&founded);
+        assert_eq!(placement.confirmed_version, 2);
+        assert_eq!(["a", "b"].map(|pod| placement.releases(pod)), [false, true]);
+    }
+}
