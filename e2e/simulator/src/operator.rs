@@ -168,7 +168,7 @@ impl Operator {
         placement.log = placement.log.or(first.map(|(_, log)| log.id));
         for (_, log) in logs {
             if let Some(members) = log.members.as_ref().filter(|_| placement.log == Some(log.id)) {
-                placement.confirm(members);
+                members.confirm(&mut placement);
                 if members.has_wanted_majority() {
                     self.ready.borrow_mut().insert(shard);
                 }

@@ -3,7 +3,7 @@
 //! ```text
 //!  operator ── Placement, in the catalog ──► leader: Members::next_step ──► Members, in the log
 //!      ▲                                                                        │
-//!      └────────────────────────── Placement::confirm ◄─────────────────────────┘
+//!      └──────────────────────────── Members::confirm ◄─────────────────────────┘
 //! ```
 //!
 //! The operator only names pods. The leader finds the replicas on these pods and changes the members by itself, so a lost

@@ -134,6 +134,15 @@ impl Members {
         self.list.iter().enumerate().all(is_distinct) && self.is_quorum(|_| true)
     }
 
+    /// Records in the placement that a replica of its log has applied these members.
+    pub fn confirm(&self, placement: &mut Placement) {
+        // The founder has its first members before its log is a replica, which would then count as outdated.
+        if self.generation != 0 {
+            placement.confirmed_version = placement.confirmed_version.max(self.version);
+        }
+        placement.is_complete |= self.generation == placement.generation && self.is_complete();
+    }
+
     /// Returns the leader's next step, if one is possible.
     ///
     /// `introduced` has the replica that has last introduced itself on each pod. `is_caught_up` tells whether a member answers

@@ -1,7 +1,5 @@
 //! The pods that should have a replica of a shard.
 
-use crate::Members;
-
 /// A shard that has never been replicated has no placement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
@@ -41,15 +39,6 @@ impl Placement {
         }
     }
 
-    /// Records a configuration that a replica of this log has applied.
-    pub fn confirm(&mut self, members: &Members) {
-        // The founder has its first members before its log is a replica, which would then count as outdated.
-        if members.generation() != 0 {
-            self.confirmed_version = self.confirmed_version.max(members.version());
-        }
-        self.is_complete |= members.generation() == self.generation && members.is_complete();
-    }
-
     /// All pods that may have a replica.
     pub fn pods(&self) -> impl Iterator<Item = &String> {
         self.wanted.iter().chain(&self.leaving)
@@ -64,33 +53,5 @@ impl Placement {
     #[must_use]
     pub fn releases(&self, pod: &str) -> bool {
         self.is_complete && !self.wants(pod)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn pods(names: &str) -> Vec<String> {
-        names.chars().map(String::from).collect()
-    }
-
-    #[test]
-    fn pods_are_released_only_when_the_current_generation_is_complete() {
-        let mut placement = Placement::of_single(7, "a".into());
-        placement.want(pods("cb"));
-        placement.want(pods("bc"));
-        assert_eq!((placement.generation, &placement.leaving), (1, &pods("a")));
-        placement.want(pods("a"));
-        assert_eq!((placement.generation, &placement.leaving), (2, &pods("bc")));
-
-        let founded = Members::founded_by(1, "a".into());
-        placement.confirm(&founded);
-        assert_eq!((placement.confirmed_version, placement.releases("b")), (0, false));
-        let next = founded.next_step(Some(&placement), &[].into(), true, |_| true).unwrap();
-        placement.confirm(&next);
-        placement.confirm(&founded);
-        assert_eq!(placement.confirmed_version, 2);
-        assert_eq!(["a", "b"].map(|pod| placement.releases(pod)), [false, true]);
     }
 }

@@ -10,7 +10,7 @@ use tokio::time::{Duration, Instant};
 use wire::{Call, Refusal, Reply, ShardRef};
 
 use super::convert;
-use super::replicas::Replicas;
+use super::replicas::{Pod, Replicas};
 use crate::error::{AppendError, ReadError};
 use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
 use crate::leases::{Claim, Lease};
@@ -63,9 +63,6 @@ struct Proxy {
     shard: ShardRef,
     call_slots: Arc<Semaphore>,
 }
-
-/// A pod's name, and the connection to it.
-pub(super) type Pod = (String, Peer);
 
 #[derive(Clone)]
 pub(super) enum Target {

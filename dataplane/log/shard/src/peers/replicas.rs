@@ -12,7 +12,6 @@ use tokio::time::Instant;
 use wire::{Call, Leader, Refusal, Reply};
 
 use super::convert::NOT_STORED;
-use super::proxy::Pod;
 use crate::commit::TERM;
 use crate::error::Unavailable;
 use crate::handle::Progress;
@@ -21,6 +20,9 @@ use crate::handle::Progress;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// The pause after a failure of the leader's log, which mostly leads to another leader.
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
+
+/// A pod's name, and the connection to it.
+pub(super) type Pod = (String, Peer);
 
 #[derive(Clone, Default)]
 pub(super) struct Replicas {

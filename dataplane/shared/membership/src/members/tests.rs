@@ -25,8 +25,8 @@ impl Group {
         group
     }
 
-    fn want(&mut self, pods: &str) -> &mut Group {
-        self.placement.want(pods.chars().map(String::from).collect());
+    fn want(&mut self, names: &str) -> &mut Group {
+        self.placement.want(pods(names));
         self
     }
 
@@ -129,4 +129,27 @@ fn the_format_in_the_log_is_fixed() {
     for (from, to) in [(r#""id":1"#, r#""id":0"#), ("voter", "learner"), ("voter", "incoming")] {
         assert!(!serde_json::from_str::<Members>(&json.replace(from, to)).unwrap().is_valid());
     }
+}
+
+fn pods(names: &str) -> Vec<String> {
+    names.chars().map(String::from).collect()
+}
+
+#[test]
+fn pods_are_released_only_when_the_current_generation_is_complete() {
+    let mut placement = Placement::of_single(7, "a".into());
+    placement.want(pods("cb"));
+    placement.want(pods("bc"));
+    assert_eq!((placement.generation, &placement.leaving), (1, &pods("a")));
+    placement.want(pods("a"));
+    assert_eq!((placement.generation, &placement.leaving), (2, &pods("bc")));
+
+    let founded = Members::founded_by(1, "a".into());
+    founded.confirm(&mut placement);
+    assert_eq!((placement.confirmed_version, placement.releases("b")), (0, false));
+    let next = founded.next_step(Some(&placement), &[].into(), true, |_| true).unwrap();
+    next.confirm(&mut placement);
+    founded.confirm(&mut placement);
+    assert_eq!(placement.confirmed_version, 2);
+    assert_eq!(["a", "b"].map(|pod| placement.releases(pod)), [false, true]);
 }
