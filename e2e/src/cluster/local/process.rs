@@ -1,6 +1,5 @@
 //! Processes that keep running after the command that started them. A file records the id, the
-//! start time and the command line of each, because the id alone may belong to another program
-//! later.
+//! start and the command line of each. The id alone may belong to another program later.
 
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -75,7 +74,7 @@ impl Processes {
             .stderr(log)
             .spawn()
             .with_context(|| format!("start {}", daemon.name))?;
-        let started = start_time(child.id()).with_context(|| self.log_tail(&daemon.name))?;
+        let started = start_of(child.id()).with_context(|| self.log_tail(&daemon.name))?;
         let record = format!("{}\n{started}\n{}", child.id(), daemon.command.join("\n"));
         fs::write(self.records.join(&daemon.name), record)?;
         Ok(())
@@ -90,15 +89,10 @@ impl Processes {
         let record = fs::read_to_string(self.records.join(name)).ok()?;
         let mut lines = record.lines();
         let pid: u32 = lines.next()?.parse().ok()?;
-        let started: u64 = lines.next()?.parse().ok()?;
-        let command: Vec<String> = lines.map(str::to_owned).collect();
-        if start_time(pid) != Some(started) {
-            return None;
-        }
-        // While a process replaces itself by another program, it has no command line for a moment.
-        // Before that, it is `setsid` or `nsenter`, whose command line ends with this one.
-        let now = command_line(pid);
-        (now.is_empty() || now.ends_with(&command)).then_some((pid, command))
+        let started = lines.next()?;
+        // /proc cannot confirm the command line: while a process replaces its program, a read
+        // returns parts of the old line and of the new one.
+        (start_of(pid)? == started).then(|| (pid, lines.map(str::to_owned).collect()))
     }
 
     /// The names of all records.
@@ -141,6 +135,12 @@ pub(crate) fn send_signal(pid: u32, signal: Signal) {
     let _ = pid.map(|pid| kill_process(pid, signal));
 }
 
+/// The boot of the machine and the start time, which no other process with this id shares.
+fn start_of(pid: u32) -> Option<String> {
+    let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    Some(format!("{} {}", boot.trim(), start_time(pid)?))
+}
+
 /// The start time of a process in ticks since the start of the machine; `None` if the process does
 /// not exist or has ended.
 pub(crate) fn start_time(pid: u32) -> Option<u64> {
@@ -181,4 +181,33 @@ pub(crate) fn with_environment(wanted: &[&str]) -> Vec<u32> {
 fn pids() -> impl Iterator<Item = u32> {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Instant;
+
+    use super::*;
+
+    #[test]
+    fn a_process_runs_while_it_replaces_its_program() {
+        let state = tempfile::tempdir().unwrap();
+        let processes = Processes::below(state.path());
+        // The command line is so long that it takes several reads.
+        let last =
+            ["sleep", "30.000000000000000000000000000001", "1.00000000000000000000000000002"];
+        let command = ["env", "A=1"].into_iter().chain(last).map(str::to_owned).collect();
+        let daemon = Daemon { name: "sleep".to_owned(), command, netns: None, env: Vec::new() };
+        for _ in 0..20 {
+            processes.ensure(&daemon).unwrap();
+            let pid = processes.pid("sleep").unwrap();
+            let started = Instant::now();
+            while command_line(pid) != last {
+                assert_eq!(processes.pid("sleep"), Some(pid));
+                assert!(started.elapsed() < END_MAX);
+            }
+            processes.end("sleep").unwrap();
+            assert_eq!(start_time(pid), None);
+        }
+    }
 }
