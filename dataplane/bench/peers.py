@@ -22,8 +22,9 @@ The results for Kafka and NATS are not a fair comparison: both start cold and ge
 
 With --baseline PROGRAM, another build of leat runs too, as baseline and baseline-verified.
 
-Every round measures all of them, one after the other, on an empty directory of the disk of target/. A ratio is the
-median of the ratios of the rounds. Processor time is that of the server alone, without the client.
+Every round measures all of them, one after the other, on an empty directory of the disk of target/. The order is
+reversed in every second round, so that a drift of the machine favours none. A ratio is the median of the ratios of the
+rounds. Processor time is that of the server alone, without the client.
 """
 
 import argparse
@@ -231,8 +232,8 @@ def main() -> None:
     for name in names:
         INSTALLATIONS.get(name, lambda: None)()
     results: dict[str, list[Result]] = {name: [] for name in names}
-    for _ in range(options.rounds):
-        for name in names:
+    for number in range(options.rounds):
+        for name in reversed(names) if number % 2 else names:
             shutil.rmtree(DATA, ignore_errors=True)
             DATA.mkdir()
             # Otherwise the disk would still write what the last server left in the page cache.
