@@ -34,8 +34,8 @@ struct Args {
     /// Plant the bug of this name, from dataplane/log/planted
     #[arg(long, value_parser = parse_bug)]
     bug: Option<planted::Bug>,
-    /// The number of shards in the scenario many_groups
-    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    /// The number of shards in the scenario many_groups, up to the 2500 of a Stream
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=2_500))]
     shards: Option<u32>,
 }
 

@@ -28,6 +28,8 @@ use crate::run::{self, millis, seconds, trace};
 const REPLY_MAX: Duration = seconds(2);
 const RETRY_PAUSE: Duration = millis(500);
 const PLACEMENT_PAUSE: Duration = millis(100);
+/// A step needs all replies of one round. Without a limit, a large stream would never get them.
+const FORGOTTEN_MAX: usize = 32;
 
 pub(crate) struct Operator {
     api_server: Rc<ApiServer>,
@@ -75,8 +77,10 @@ impl Operator {
             let replies = join_all(decision.requests.iter().map(|it| self.send(it))).await;
             let has_failed = replies.iter().any(|(_, reply)| matches!(reply, PodReply::Failed(_)));
             let is_waiting = replies.is_empty() && !is_changed;
-            // An operator that restarts forgets the replies.
-            observed.replies = replies.into_iter().filter(|_| !run::per_mille(20)).collect();
+            // An operator that restarts forgets replies.
+            let is_kept = |at: &usize| FORGOTTEN_MAX <= *at || !run::per_mille(20);
+            let kept = replies.into_iter().enumerate().filter(|(at, _)| is_kept(at));
+            observed.replies = kept.map(|(_, reply)| reply).collect();
             if has_failed || is_waiting && self.api_server.latest().stream.shards.is_changing() {
                 sleep(RETRY_PAUSE).await;
             } else if is_waiting {
