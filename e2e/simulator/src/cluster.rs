@@ -87,7 +87,8 @@ impl Cluster {
         let Setup { replicas, pods, shards, .. } = setup;
         trace(("replicas and shards", replicas, shards));
         let is_replicated = 1 < replicas;
-        let shards_per_pod = (!is_replicated).then_some(1);
+        // The operator places a replicated shard once, and its status must name no pod beyond `pods`.
+        let shards_per_pod = Some(if is_replicated { 1000 } else { 1 });
         let spec =
             StreamSpec { shard_count: Some(shards), shards_per_pod, ..StreamSpec::default() };
         let wanted = (0..replicas).filter(|_| is_replicated).collect();
