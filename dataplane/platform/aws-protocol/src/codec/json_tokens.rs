@@ -4,6 +4,8 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 
+use crate::shape::Blob;
+
 /// The rest of a body. Each method skips the white space before its token, and returns `None` for invalid JSON.
 #[derive(Clone, Copy, Debug)]
 pub struct JsonTokens<'a> {
@@ -68,11 +70,25 @@ impl<'a> JsonTokens<'a> {
 
     /// Consumes a string. If it has no escapes, its bytes are not checked.
     #[inline(always)]
-    pub fn bytes(&mut self) -> Option<Cow<'a, [u8]>> {
+    pub(super) fn bytes(&mut self) -> Option<Cow<'a, [u8]>> {
         match self.raw_string()? {
             RawString::Plain(bytes) => Some(bytes),
             RawString::WithEscapes(bytes) => Some(Cow::Owned(unescape(&bytes)?.into_bytes())),
         }
+    }
+
+    /// Consumes a string of base64.
+    #[inline(always)]
+    pub fn blob(&mut self) -> Option<Blob<'a>> {
+        // Base64 has no backslash, so its check replaces the search for escapes.
+        if let [b'"', rest @ ..] = self.chunk
+            && let Some(end) = memchr::memchr(b'"', rest)
+            && let Some(blob) = Blob::of_base64(Cow::Borrowed(&rest[..end]))
+        {
+            self.chunk = &rest[end + 1..];
+            return Some(blob);
+        }
+        Blob::of_base64(self.bytes()?)
     }
 
     /// Consumes a string.

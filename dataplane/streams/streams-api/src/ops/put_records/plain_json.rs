@@ -2,7 +2,6 @@
 //!
 //! It accepts only known members, each once. All other bodies go to the general decoder, which also words the errors.
 
-use aws_protocol::Blob;
 use aws_protocol::codec::JsonTokens;
 use bytes::Bytes;
 use model::limits;
@@ -34,7 +33,7 @@ fn entries<'a>(json: &mut JsonTokens<'a>, body_bytes: usize) -> Option<Vec<Entry
         let entry = entries.last_mut()?;
         items(json, *b"{}", |json| {
             if json.take(b"\"Data\":") {
-                set_once(&mut entry.data, Blob::of_base64(json.bytes()?)?)
+                set_once(&mut entry.data, json.blob()?)
             } else if json.take(b"\"PartitionKey\":") {
                 set_once(&mut entry.partition_key, json.text()?.into())
             } else if json.take(b"\"ExplicitHashKey\":") {
