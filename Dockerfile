@@ -1,6 +1,7 @@
 # All programs in one image: `docker build -t REGISTRY/leat:0.1.0 .`
 # The operator starts stream pods by arguments alone, so the entry point is the data plane.
 FROM rust:1.95-slim-bookworm AS build
+RUN apt-get update && apt-get install --yes --no-install-recommends protobuf-compiler
 WORKDIR /src
 COPY . .
 RUN cargo build --release --locked --package dataplane --package operator

@@ -3574,6 +3574,13 @@ spec:
                     description: Producers send the records with PutRecord and PutRecordBatch.
                     nullable: true
                     properties:
+                      replicas:
+                        description: 'The number of pods that store each record until it is delivered: 1, 3 or 5. 1 when not set.'
+                        format: uint32
+                        maximum: 5.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
                       retentionPeriodHours:
                         description: How long undelivered records are kept, in hours. 24 when not set.
                         format: uint32

@@ -28,6 +28,9 @@ spec:
       name: Reason
       priority: 1
       type: string
+    - jsonPath: .status.workingReplicas
+      name: Replicas
+      type: string
     - jsonPath: .spec.pool
       name: Pool
       priority: 1
@@ -253,8 +256,8 @@ spec:
                 type: string
               replicas:
                 description: |-
-                  The number of pods that store each record: 1, 3 or 5. 1 when not set. This version accepts
-                  only 1.
+                  The number of pods that store each record: 1, 3 or 5. 1 when not set. A record is
+                  acknowledged once a majority of them has it. Can be changed while the stream is in use.
                 format: uint32
                 maximum: 5.0
                 minimum: 1.0
@@ -316,7 +319,9 @@ spec:
                 maxItems: 7
                 type: array
               shardsPerPod:
-                description: The number of open shards on a pod before another pod is added. 16 when not set.
+                description: |-
+                  The number of open shards on a pod before another pod is added. Each replica counts as a
+                  shard. 16 when not set.
                 format: uint32
                 maximum: 1000.0
                 minimum: 1.0
@@ -522,8 +527,8 @@ spec:
                 type: string
               selector:
                 description: |-
-                  The label selector for autoscalers. It finds the pods if shardsPerPod is 1; otherwise it finds
-                  none, because CPU usage does not determine a number of shards then.
+                  The label selector for autoscalers. It finds the pods if shardsPerPod and replicas are 1;
+                  otherwise it finds none, because CPU usage does not determine a number of shards then.
                 nullable: true
                 type: string
               shards:
@@ -559,8 +564,49 @@ spec:
                       description: The parent of a shard from a split, or the lower of the two parents of a merged shard.
                       nullable: true
                       type: string
+                    placement:
+                      description: The pods of a shard that is replicated, or has been.
+                      nullable: true
+                      properties:
+                        complete:
+                          description: True once exactly the wanted pods have had a replica that votes.
+                          type: boolean
+                        confirmedVersion:
+                          description: The newest version of the shard's members that the operator has seen.
+                          format: uint64
+                          minimum: 0.0
+                          type: integer
+                        generation:
+                          description: The number of changes of the wanted pods.
+                          format: uint64
+                          minimum: 0.0
+                          type: integer
+                        leaving:
+                          description: The ordinals of the pods that are no longer wanted, and may still have a replica.
+                          items:
+                            format: uint32
+                            minimum: 0.0
+                            type: integer
+                          type: array
+                        logId:
+                          description: The id that the logs of all replicas have, in hexadecimal digits. A new shard has none.
+                          nullable: true
+                          type: string
+                        pods:
+                          description: The ordinals of the wanted pods.
+                          items:
+                            format: uint32
+                            minimum: 0.0
+                            type: integer
+                          type: array
+                      required:
+                      - complete
+                      - confirmedVersion
+                      - generation
+                      - pods
+                      type: object
                     pod:
-                      description: The pod that stores the shard.
+                      description: The pod that stores the shard, or one of those that do.
                       type: string
                     shardId:
                       description: The id of the shard in the AWS API.
@@ -587,6 +633,12 @@ spec:
                 type: array
               statefulSet:
                 description: The StatefulSet whose pods hold the shards.
+                nullable: true
+                type: string
+              workingReplicas:
+                description: |-
+                  The number of replicas that work in the shard with the fewest, and the wanted number, as in
+                  "2/3". A replica works if its pod is ready, and it leads its shard or follows a leader.
                 nullable: true
                 type: string
             type: object

@@ -6,6 +6,7 @@ cd "$(dirname "$0")/.."
 
 e2e/packages.sh dpkg-dev debhelper
 if [ $# = 0 ]; then
+    e2e/packages.sh protobuf-compiler
     cargo build --release --locked --package dataplane
 fi
 programs=${1:-target/release}

@@ -12,6 +12,10 @@ image:
   # of streams run in other namespaces, and use pods.imagePullSecrets.
   pullSecrets: []
 
+# The number of pods that store each record of the streams, delivery streams and video streams that the
+# AWS API creates: 1, 3 or 5. Existing resources keep their number.
+defaultReplicas: 1
+
 # Defaults for the pods of all resources, also of those that the AWS API creates. The same field in
 # spec.pods of a resource replaces its default. A change restarts the pods.
 pods:

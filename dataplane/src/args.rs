@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
 use storage::Backend;
 use telemetry::LogFormat;
@@ -345,6 +346,11 @@ pub(crate) struct GatewayArgs {
     /// start. The copy has no access keys, so a gateway does not start while the API server is down.
     #[arg(long, value_name = "DIR")]
     pub(crate) catalog_copy: Option<PathBuf>,
+    /// The number of pods that store each record of the streams, delivery streams and video streams
+    /// that clients create.
+    #[arg(long, value_name = "COUNT", default_value = "1",
+        value_parser = PossibleValuesParser::new(["1", "3", "5"]).try_map(|count| count.parse::<u32>()))]
+    pub(crate) default_replicas: u32,
     /// The region in ARNs.
     #[arg(long, default_value = "us-east-1")]
     pub(crate) region: String,

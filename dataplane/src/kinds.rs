@@ -74,8 +74,8 @@ macro_rules! kinds {
                 })
             }
 
-            pub(crate) fn catalogs(&self, namespace: &str) -> Catalogs {
-                Catalogs { $($field: Arc::new(Namespace::new(&self.$field, namespace)),)* }
+            pub(crate) fn catalogs(&self, namespace: &str, replicas: u32) -> Catalogs {
+                Catalogs { $($field: Arc::new(Namespace::new(&self.$field, namespace).with_replicas(replicas)),)* }
             }
 
             /// The name in Kubernetes of a resource, by its type (as in `streams`) and its name in the AWS API.

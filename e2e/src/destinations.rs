@@ -516,6 +516,10 @@ service:
 impl Drop for Server {
     fn drop(&mut self) {
         self.kill();
+        // The log goes with the temporary directory of the test.
+        if std::thread::panicking() {
+            eprintln!("--- the end of {}\n{}", self.log.display(), self.logged());
+        }
     }
 }
 

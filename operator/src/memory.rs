@@ -131,7 +131,7 @@ impl ReconcileMemory {
     ) {
         self.with(stream, |remembered| {
             if remembered.checked == incarnation {
-                let pause = if check.failures.is_empty() { CHECK_PAUSE } else { RECHECK_PAUSE };
+                let pause = if check.has_failures() { RECHECK_PAUSE } else { CHECK_PAUSE };
                 (remembered.check, remembered.next_check) = (Some(check), Some(now + pause));
             }
         });

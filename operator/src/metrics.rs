@@ -42,6 +42,7 @@ pub(crate) enum Outcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]
 pub(crate) enum RequestedAction {
     Open,
+    Inspect,
     Close,
     Remove,
 }

@@ -242,6 +242,7 @@ impl Caches {
         let pods_ready = pods.filter(|pod| self.ready_pod(&namespace, pod).is_some()).collect();
         Observed {
             check: memory.check(stream, &self.incarnation(&namespace, &pods_ready)),
+            nodes: self.nodes(&namespace, &pods_ready),
             pods_ready,
             obstacles: self.obstacles(children.get("StatefulSet")),
             unlabelled: Children::new(),
@@ -297,7 +298,10 @@ fn shorten(kind: &str, object: &mut DynamicObject) {
     object.managed_fields_mut().clear();
     let (data, status) = (&object.data, &object.data["status"]);
     object.data = match kind {
-        POD if is_ready(object) => json!({"status": {"conditions": status["conditions"]}}),
+        POD if is_ready(object) => {
+            let spec = json!({"nodeName": data["spec"]["nodeName"]});
+            json!({"spec": spec, "status": {"conditions": status["conditions"]}})
+        }
         POD => json!({"status": status}),
         CLAIM => json!({"status": {"phase": status["phase"]}}),
         EVENT => {

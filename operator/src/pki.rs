@@ -37,7 +37,7 @@ pub(crate) struct Issued {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Subject<'a> {
-    /// The stream pods of a StatefulSet. They are servers.
+    /// The stream pods of a StatefulSet. They are servers, and clients of each other.
     Pods { stateful_set: &'a str, namespace: &'a str },
     /// The operator or a gateway. They are clients of stream pods and may make every call. Gateways are also servers for other
     /// gateways.
@@ -61,10 +61,6 @@ impl Subject<'_> {
 
     fn is_server(&self) -> bool {
         matches!(self, Subject::Pods { .. } | Subject::Control(_))
-    }
-
-    fn is_client(&self) -> bool {
-        !matches!(self, Subject::Pods { .. })
     }
 }
 
@@ -105,12 +101,9 @@ impl Authority {
         | Subject::Delivery { stateful_set: name, .. }) = subject;
         params.distinguished_name = rcgen::DistinguishedName::new();
         params.distinguished_name.push(DnType::CommonName, name);
-        let usages = [
-            (subject.is_server(), ExtendedKeyUsagePurpose::ServerAuth),
-            (subject.is_client(), ExtendedKeyUsagePurpose::ClientAuth),
-        ];
-        let usages = usages.into_iter().filter(|(is_used, _)| *is_used);
-        params.extended_key_usages = usages.map(|(_, usage)| usage).collect();
+        let server = subject.is_server().then_some(ExtendedKeyUsagePurpose::ServerAuth);
+        params.extended_key_usages =
+            server.into_iter().chain([ExtendedKeyUsagePurpose::ClientAuth]).collect();
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
         set_validity(&mut params, now, LASTS);
@@ -139,8 +132,9 @@ pub(crate) fn is_current(
     let names = x509.subject_alternative_name().ok().flatten();
     let names = names.map(|names| names.value.general_names.clone()).unwrap_or_default();
     let usage = x509.extended_key_usage().ok().flatten().map(|usage| usage.value);
-    // Earlier versions issued certificates without this usage to gateways.
-    let is_usable = !subject.is_server() || usage.is_some_and(|usage| usage.server_auth);
+    // Earlier versions issued certificates with only one usage to gateways and to stream pods.
+    let is_usable =
+        usage.is_some_and(|it| it.client_auth && (it.server_auth || !subject.is_server()));
     let hosts = subject.hosts();
     let has = |host: &String| names.iter().any(|name| *name == GeneralName::DNSName(host));
     is_usable && now < renewed_at && names.len() == hosts.len() && hosts.iter().all(has)

@@ -8,20 +8,24 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::{Clock, ShardId, ShardLoad, SystemClock};
-use node_config::WIRE_PORT;
-use operator_core::{PodCheck, PodReply, ShardAction, ShardFailure, ShardRequest};
-use peer::{Connect, Connection, Peer, PeerError, Pending, set_up_socket};
+use node_config::{WIRE_PORT, pod_host};
+use operator_core::{PodAnswer, PodCheck, PodReply, ShardAction, ShardRequest, failure_reason};
+use peer::{Connect, Connection, Peer, Pending, set_up_socket};
 use rustls_pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
-use wire::{Call, Refusal, Reply, ShardRef};
+use wire::{Call, Reply, ShardRef};
 
 use crate::metrics::{Metrics, RequestLabels, RequestOutcome, RequestedAction};
 
 const REPLY_MAX: Duration = Duration::from_secs(10);
+/// The time limit if several pods are asked. A pod counts as ready for a while after the loss of its node, and records wait
+/// for the end of a reshard.
+const REPLICA_REPLY_MAX: Duration = Duration::from_secs(3);
+/// The pause before replicas without a leader are asked again. It is longer than an election.
+const ELECTION_PAUSE: Duration = Duration::from_secs(2);
 const CONNECT_MAX: Duration = Duration::from_secs(5);
-const UNEXPECTED: &str = "the pod sent an unexpected reply; it may have another version";
 
 /// Identifies the shards of a stream: its uid, and the StatefulSet that stores them.
 pub(crate) struct StreamLocation {
@@ -30,156 +34,153 @@ pub(crate) struct StreamLocation {
     pub(crate) namespace: String,
 }
 
-impl StreamLocation {
-    fn peer(&self, pod: &str, tls: &Arc<ClientConfig>) -> Peer {
-        let host = format!("{pod}.{}.{}.svc", self.stateful_set, self.namespace);
-        Peer::new(Node { host, tls: Arc::clone(tls) })
+/// The connections to some pods of a stream.
+struct Peers<'a> {
+    location: &'a StreamLocation,
+    by_pod: BTreeMap<&'a String, Peer>,
+}
+
+impl<'a> Peers<'a> {
+    fn connect(
+        location: &'a StreamLocation,
+        pods: impl Iterator<Item = &'a String>,
+        tls: &Arc<ClientConfig>,
+    ) -> Peers<'a> {
+        let mut by_pod = BTreeMap::new();
+        for pod in pods {
+            let host = || pod_host(pod, &location.stateful_set, &location.namespace);
+            by_pod
+                .entry(pod)
+                .or_insert_with(|| Peer::new(Node { host: host(), tls: Arc::clone(tls) }));
+        }
+        Peers { location, by_pod }
+    }
+
+    fn shard(&self, shard: ShardId) -> ShardRef {
+        ShardRef { stream: self.location.stream, shard }
+    }
+
+    /// Sends the calls to all these pods at once. Returns the first answer of each that is not `Done`, or its last one.
+    async fn call(&self, pods: &[String], calls: &[Call]) -> Vec<PodAnswer> {
+        let limit = if pods.len() == 1 { REPLY_MAX } else { REPLICA_REPLY_MAX };
+        let call = async |pod: &String| {
+            let mut answer = Ok(Reply::Done);
+            for call in calls {
+                if answer == Ok(Reply::Done) {
+                    answer = match tokio::time::timeout(limit, self.by_pod[pod].call(call.clone()))
+                        .await
+                    {
+                        Ok(answer) => answer.map_err(|error| error.to_string()),
+                        Err(_) => Err(format!("no reply from {pod} within {} s", limit.as_secs())),
+                    };
+                }
+            }
+            answer
+        };
+        join_all(pods.iter().map(call)).await
+    }
+
+    /// The first progress of a shard on each pod.
+    async fn progress(&self, shard: ShardId, pods: &[String]) -> Vec<(String, PodAnswer)> {
+        let answers = self.call(pods, &[Call::Follow(self.shard(shard))]).await;
+        pods.iter().cloned().zip(answers).collect()
     }
 }
 
 /// Sends all requests at once. A pod that does not reply in time counts as failed.
 pub(crate) async fn send_requests(
     requests: Vec<ShardRequest>,
-    shards: &StreamLocation,
+    location: &StreamLocation,
     tls: Arc<ClientConfig>,
     metrics: &Metrics,
 ) -> BTreeMap<ShardId, PodReply> {
-    let mut peers: BTreeMap<String, Peer> = BTreeMap::new();
-    let mut calls = Vec::new();
-    for ShardRequest { pod, shard, action } in requests {
-        let peer = peers.entry(pod).or_insert_with_key(|pod| shards.peer(pod, &tls));
-        let (peer, shard_ref) = (peer.clone(), ShardRef { stream: shards.stream, shard });
-        calls.push(async move {
-            let (reply, outcome) = call(&peer, shard_ref, action).await;
-            let what = match action {
-                ShardAction::Open => RequestedAction::Open,
-                ShardAction::Close => RequestedAction::Close,
-                ShardAction::Remove => RequestedAction::Remove,
-            };
-            metrics.asks.get_or_create(&RequestLabels { what, outcome }).inc();
-            (shard, reply)
-        });
-    }
-    join_all(calls).await.into_iter().collect()
+    let peers = Peers::connect(location, requests.iter().flat_map(|it| &it.pods), &tls);
+    let send = async |request: &ShardRequest| {
+        let calls = request.calls(location.stream, SystemClock.now());
+        let answers = peers.call(&request.pods, &calls).await;
+        let reply = request.reply(&answers);
+        let what = match request.action {
+            ShardAction::Open | ShardAction::OpenAndInspect => RequestedAction::Open,
+            ShardAction::Inspect => RequestedAction::Inspect,
+            ShardAction::Close => RequestedAction::Close,
+            ShardAction::Remove => RequestedAction::Remove,
+        };
+        let outcome = match reply {
+            PodReply::Failed(_) if answers.iter().any(Result::is_err) => {
+                RequestOutcome::Unreachable
+            }
+            PodReply::Failed(_) => RequestOutcome::Refused,
+            _ => RequestOutcome::Done,
+        };
+        metrics.asks.get_or_create(&RequestLabels { what, outcome }).inc();
+        (request.shard, reply)
+    };
+    join_all(requests.iter().map(send)).await.into_iter().collect()
 }
 
 /// Asks the pods whether these shards would take records, and whether io_uring is denied.
 pub(crate) async fn check(
-    checked_shards: Vec<(ShardId, String)>,
-    shards: &StreamLocation,
+    shards: Vec<(ShardId, Vec<String>)>,
+    location: &StreamLocation,
     tls: Arc<ClientConfig>,
 ) -> PodCheck {
-    let mut by_pod: BTreeMap<String, Vec<ShardId>> = BTreeMap::new();
-    checked_shards.into_iter().for_each(|(shard, pod)| by_pod.entry(pod).or_default().push(shard));
-    let checks = by_pod.into_iter().map(|(pod, ids)| {
-        let peer = shards.peer(&pod, &tls);
-        async move {
-            let failures = join_all(ids.into_iter().map(async |shard| {
-                // Only the first progress is received.
-                let progress = peer.call(Call::Follow(ShardRef { stream: shards.stream, shard }));
-                Some((shard, failure(progress.await)?))
-            }));
-            let (node, failures) = tokio::join!(peer.call(Call::GetNodeInfo), failures);
-            let is_refused = matches!(node, Ok(Reply::Node { is_io_uring_refused: true }));
-            (is_refused.then_some(pod), failures)
+    let peers = Peers::connect(location, shards.iter().flat_map(|(_, pods)| pods), &tls);
+    let ask = async |(shard, pods): &(ShardId, Vec<String>)| {
+        let answers = peers.progress(*shard, pods).await;
+        let mut first = PodCheck::default();
+        first.add(*shard, &answers);
+        if pods.len() == 1 || first.failures.is_empty() {
+            return answers;
         }
-    });
-    let mut check = PodCheck::default();
-    for (refused, failures) in join_all(checks).await {
-        check.io_uring_refused.extend(refused);
-        check.failures.extend(failures.into_iter().flatten());
-    }
-    check
-}
-
-fn failure(reply: Result<Reply, PeerError>) -> Option<ShardFailure> {
-    let refusal = match reply {
-        Ok(Reply::Progress(progress)) => progress.unavailable?,
-        Ok(Reply::Refused(refusal)) => refusal,
-        Ok(_) => return Some(ShardFailure::Other(UNEXPECTED.to_owned())),
-        Err(error) => return Some(ShardFailure::Other(error.to_string())),
+        tokio::time::sleep(ELECTION_PAUSE).await;
+        peers.progress(*shard, pods).await
     };
-    Some(ShardFailure::Other(match refusal {
-        Refusal::Failed(why) => return Some(ShardFailure::Log(why)),
-        Refusal::DiskFull => "the disk is full".to_owned(),
-        Refusal::NotHere => "the pod has not opened the shard".to_owned(),
-        Refusal::NoKey(number) => format!("data key {number} of the stream is not available"),
-        other => format!("the pod refuses: {other:?}"),
-    }))
+    let pods: Vec<String> = peers.by_pod.keys().copied().cloned().collect();
+    let (nodes, answers) =
+        tokio::join!(peers.call(&pods, &[Call::GetNodeInfo]), join_all(shards.iter().map(ask)));
+    let mut check = PodCheck::default();
+    shards.iter().zip(answers).for_each(|((shard, _), answers)| check.add(*shard, &answers));
+    let is_refused = |node: &PodAnswer| *node == Ok(Reply::Node { is_io_uring_refused: true });
+    let refused = pods.into_iter().zip(nodes).filter(|(_, node)| is_refused(node));
+    check.io_uring_refused = refused.map(|(pod, _)| pod).collect();
+    check
 }
 
 /// The loads of these shards. Shards whose pods do not reply are left out.
 pub(crate) async fn loads(
-    measured_shards: Vec<(ShardId, String)>,
-    shards: &StreamLocation,
+    shards: Vec<(ShardId, String)>,
+    location: &StreamLocation,
     quiet_for: Duration,
     tls: Arc<ClientConfig>,
 ) -> BTreeMap<ShardId, ShardLoad> {
-    let mut peers: BTreeMap<String, Peer> = BTreeMap::new();
+    let peers = Peers::connect(location, shards.iter().map(|(_, pod)| pod), &tls);
     let quiet_for = u64::try_from(quiet_for.as_millis()).unwrap_or(u64::MAX);
-    let calls = measured_shards.into_iter().map(|(shard, pod)| {
-        let peer = peers.entry(pod).or_insert_with_key(|pod| shards.peer(pod, &tls)).clone();
-        let call = Call::Load { shard: ShardRef { stream: shards.stream, shard }, quiet_for };
-        async move {
-            match tokio::time::timeout(REPLY_MAX, peer.call(call)).await {
-                Ok(Ok(Reply::Load(load))) => Some((shard, load?)),
-                _ => None,
-            }
+    let ask = async |(shard, pod): &(ShardId, String)| {
+        let call = Call::Load { shard: peers.shard(*shard), quiet_for };
+        match peers.call(std::slice::from_ref(pod), &[call]).await.pop()? {
+            Ok(Reply::Load(load)) => Some((*shard, load?)),
+            _ => None,
         }
-    });
-    join_all(calls).await.into_iter().flatten().collect()
+    };
+    join_all(shards.iter().map(ask)).await.into_iter().flatten().collect()
 }
 
 /// Deletes a consumer's checkpoints in these shards. Returns the first error.
 pub(crate) async fn forget_consumer(
-    shard_pods: Vec<(ShardId, String)>,
-    shards: &StreamLocation,
+    shards: Vec<(ShardId, Vec<String>)>,
+    location: &StreamLocation,
     consumer: &str,
     tls: Arc<ClientConfig>,
 ) -> Result<(), String> {
-    let mut peers: BTreeMap<String, Peer> = BTreeMap::new();
-    let calls = shard_pods.into_iter().map(|(shard, pod)| {
-        let peer = peers.entry(pod).or_insert_with_key(|pod| shards.peer(pod, &tls)).clone();
-        let shard = ShardRef { stream: shards.stream, shard };
-        async move {
-            let call = peer.call(Call::ForgetConsumer { shard, consumer: consumer.to_owned() });
-            match tokio::time::timeout(REPLY_MAX, call).await {
-                Ok(Ok(Reply::Done)) => Ok(()),
-                Ok(Ok(other)) => Err(format!("its pod replied {other:?}")),
-                Ok(Err(error)) => Err(error.to_string()),
-                Err(_) => Err(format!("no reply within {} s", REPLY_MAX.as_secs())),
-            }
-        }
-    });
-    join_all(calls).await.into_iter().collect()
-}
-
-async fn call(peer: &Peer, shard: ShardRef, action: ShardAction) -> (PodReply, RequestOutcome) {
-    let call = match action {
-        ShardAction::Open => Call::Open(shard),
-        ShardAction::Close => Call::Close { shard, at: SystemClock.now() },
-        ShardAction::Remove => Call::Remove(shard),
+    let peers = Peers::connect(location, shards.iter().flat_map(|(_, pods)| pods), &tls);
+    let forget = async |(shard, pods): &(ShardId, Vec<String>)| {
+        let call =
+            Call::ForgetConsumer { shard: peers.shard(*shard), consumer: consumer.to_owned() };
+        // Among replicas, only the leader does it.
+        let answers = peers.call(pods, &[call]).await;
+        answers.contains(&Ok(Reply::Done)).then_some(()).ok_or_else(|| failure_reason(&answers))
     };
-    let unreachable = |why: String| (PodReply::Failed(why), RequestOutcome::Unreachable);
-    match tokio::time::timeout(REPLY_MAX, peer.call(call)).await {
-        Ok(Ok(reply)) => decode_reply(action, reply),
-        Ok(Err(error)) => unreachable(error.to_string()),
-        Err(_) => unreachable(format!("no reply within {} s", REPLY_MAX.as_secs())),
-    }
-}
-
-fn decode_reply(action: ShardAction, reply: Reply) -> (PodReply, RequestOutcome) {
-    match (action, reply) {
-        (ShardAction::Open, Reply::Done) => (PodReply::Opened, RequestOutcome::Done),
-        (ShardAction::Remove, Reply::Done) => (PodReply::Removed, RequestOutcome::Done),
-        (ShardAction::Close, Reply::Closed { end, at }) => {
-            (PodReply::Closed { end, at }, RequestOutcome::Done)
-        }
-        (_, Reply::Refused(refusal)) => {
-            (PodReply::Failed(format!("the pod refuses: {refusal:?}")), RequestOutcome::Refused)
-        }
-        (_, _) => (PodReply::Failed(UNEXPECTED.to_owned()), RequestOutcome::Refused),
-    }
+    join_all(shards.iter().map(forget)).await.into_iter().collect()
 }
 
 struct Node {

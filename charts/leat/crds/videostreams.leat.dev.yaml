@@ -1282,6 +1282,13 @@ spec:
                 nullable: true
                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 type: string
+              replicas:
+                description: 'The number of pods that store each fragment: 1, 3 or 5. 1 when not set.'
+                format: uint32
+                maximum: 5.0
+                minimum: 1.0
+                nullable: true
+                type: integer
               retentionHours:
                 description: |-
                   How long fragments are kept, in hours. With 0, fragments are not stored, and only GetMedia

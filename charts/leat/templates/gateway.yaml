@@ -59,6 +59,9 @@ spec:
         - leat
         - gateway
         - --region={{ .Values.region }}
+        {{- if gt (int .Values.defaultReplicas) 1 }}
+        - --default-replicas={{ .Values.defaultReplicas }}
+        {{- end }}
         - --video-endpoint={{ .Values.gateway.videoEndpoint | default (include "leat.endpoint" .) }}
         {{- range .Values.gateway.turn.servers }}
         - --turn-server={{ . }}

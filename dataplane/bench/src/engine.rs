@@ -51,6 +51,7 @@ impl Fixture {
             tail_bytes_max,
             read_bytes_max: 64 << 20,
             log: shard_log::Options::standard(),
+            replication: None,
         };
         let engine = Engine::start(&options, &clock, &metrics)?;
         let age = Duration::from_secs(24 * 3600);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use catalog_kube::{ShardPlacement, Streams};
-use node_config::WIRE_PORT;
+use node_config::{WIRE_PORT, pod_host};
 use peer::{Connect, Connection, Peer, Pending, set_up_socket};
 use rustls::pki_types::ServerName;
 use shard::peers::{PodAddress, Router, ShardPods};
@@ -38,21 +38,28 @@ pub(crate) fn start(streams: Arc<Streams>, tls: Arc<NodeTls>) -> (Shards, Routes
 }
 
 fn placements(streams: &Streams) -> BTreeMap<ShardKey, ShardPods> {
-    let mut pods = BTreeMap::new();
+    let mut all = BTreeMap::new();
     for (stream, placed) in streams.with_placements() {
-        for ShardPlacement { shard, namespace, stateful_set, pod, .. } in placed {
-            let address =
-                PodAddress { host: format!("{pod}.{stateful_set}.{namespace}.svc"), name: pod };
-            pods.insert(ShardKey { stream: stream.uid, shard }, ShardPods::Pod(address));
+        for ShardPlacement { shard, namespace, stateful_set, pods } in placed {
+            let address = |name: String| PodAddress {
+                host: pod_host(&name, &stateful_set, &namespace),
+                name,
+            };
+            let mut addresses: Vec<_> = pods.into_iter().map(address).collect();
+            let pods = match stream.placements.contains_key(&shard) {
+                true => ShardPods::Replicas(addresses),
+                false => ShardPods::Pod(addresses.swap_remove(0)),
+            };
+            all.insert(ShardKey { stream: stream.uid, shard }, pods);
         }
     }
-    pods
+    all
 }
 
 /// Connects to a pod over TLS.
-struct PodConnector {
-    host: String,
-    tls: Arc<NodeTls>,
+pub(crate) struct PodConnector {
+    pub(crate) host: String,
+    pub(crate) tls: Arc<NodeTls>,
 }
 
 impl fmt::Display for PodConnector {

@@ -69,6 +69,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let connector = Channels { rooms: rooms.clone(), gateways };
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
         caches,
+        replicas: args.default_replicas,
         connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),

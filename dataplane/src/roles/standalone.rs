@@ -129,6 +129,7 @@ pub(crate) async fn serve(
             log_threads: args.log_threads,
             tail_mib: args.memory_tail.unwrap_or(Budgets::of_standalone().tail),
             reads_mib: args.memory_reads.unwrap_or(Budgets::of_standalone().reads),
+            replication: None,
         },
         &clock,
         &mut registry,

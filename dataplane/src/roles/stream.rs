@@ -1,5 +1,5 @@
 //! The stream pod. It stores the shards that the catalog places on it, and serves them to gateways, delivery pods and
-//! the operator.
+//! the operator. Its replicas exchange messages with those on the other pods of its StatefulSet.
 //!
 //! ```text
 //!  data-dir/lock               one process at a time
@@ -17,25 +17,28 @@ use catalog::Stream;
 use catalog_kube::{ShardPlacement, Streams};
 use encryption::MasterKeys;
 use model::{Clock, ShardId};
-use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host};
+use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host};
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
-use shard::Shards;
-use shard::peers::{ServeOptions, serve};
+use shard::peers::{Links, ServeOptions, serve, serve_replicas};
+use shard::{Replication, Shards};
 use shard_manager::{
     EngineSettings, Node, NodeOptions, Placements, RetentionClock, ShardManager, start_engine,
 };
 use telemetry::Readiness;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
+use crate::cluster::route::PodConnector;
 use crate::tls::{NodeTls, is_named};
 use crate::{admin, host};
 
 /// The time for calls in progress to finish after a stop signal.
 const DRAIN: Duration = Duration::from_millis(500);
+/// The time for other replicas to take over the leadership, and for callers to learn of that.
+const HAND_OVER: Duration = Duration::from_secs(1);
 /// The timeout for TLS handshakes.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
@@ -53,11 +56,14 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(data_dir), &mut registry);
     let budgets = Budgets::of_pod();
+    let (pod, namespace) = (args.pod.pod, args.pod.namespace);
+    let replication = replication(&pod, &config.stateful_set, &namespace, &tls);
     let settings = EngineSettings {
         backend: args.backend,
         log_threads: args.log_threads,
         tail_mib: budgets.tail,
         reads_mib: budgets.reads,
+        replication: Some(Arc::clone(&replication)),
     };
     let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;
     let readiness = Readiness::default();
@@ -65,10 +71,10 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let client = kube::Client::try_default().await.context("find the API server")?;
-    let streams = Streams::start(client, Some(&args.pod.namespace), Some(data_dir)).await?;
+    let streams = Streams::start(client, Some(&namespace), Some(data_dir)).await?;
     let manager =
         ShardManager::new(engine.clone(), Shards::default(), data_dir.join("shards"), keys);
-    let pod = args.pod.pod;
+    let own_host = pod_host(&pod, &config.stateful_set, &namespace);
     let placements = PodPlacements { streams, stateful_set: config.stateful_set, pod: pod.clone() };
     let node = Node::new(NodeOptions {
         placements: Arc::new(placements),
@@ -80,12 +86,21 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     tokio::spawn(node.start().await);
     let listener = peer::listen((args.pod.listen, WIRE_PORT)).await?;
     let stopped = host::stop_signal()?;
-    readiness.set(true);
     tracing::info!("serving shards of {pod} after {} ms", started.elapsed().as_millis());
-    let options = ServeOptions::new(Arc::new(node), budgets.calls << 20);
-    let delivering = delivery_host(&args.pod.namespace);
+    let server = Server {
+        tls,
+        options: ServeOptions::new(Arc::new(node.clone()), budgets.calls << 20),
+        replication,
+        delivery_host: delivery_host(&namespace),
+        own_host,
+    };
+    // Kubernetes restarts or evicts the next pod once this one is ready.
+    let become_ready = async {
+        node.until_caught_up().await;
+        readiness.set(true);
+    };
     tokio::select! {
-        () = accept(listener, tls, options, delivering) => {}
+        _ = async { tokio::join!(Arc::new(server).accept(listener), become_ready) } => {}
         () = stopped => {}
     }
     tracing::info!("stopping");
@@ -93,6 +108,9 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     // Calls in progress finish. New ones fail with an error that makes the client retry.
     tokio::time::sleep(DRAIN).await;
     engine.shutdown().await;
+    if !node.replicas().is_empty() {
+        tokio::time::sleep(HAND_OVER).await;
+    }
     tracing::info!("stopped");
     Ok(())
 }
@@ -103,40 +121,66 @@ pub(super) fn read_keys(file: &Path) -> anyhow::Result<Arc<MasterKeys>> {
     Ok(Arc::new(keys))
 }
 
-async fn accept(
-    listener: TcpListener,
+fn replication(
+    pod: &str,
+    stateful_set: &str,
+    namespace: &str,
+    tls: &Arc<NodeTls>,
+) -> Arc<Replication> {
+    let (stateful_set, namespace, tls) =
+        (stateful_set.to_owned(), namespace.to_owned(), Arc::clone(tls));
+    let links = Links::new(pod.to_owned(), move |other: &str| PodConnector {
+        host: pod_host(other, &stateful_set, &namespace),
+        tls: Arc::clone(&tls),
+    });
+    Arc::new(Replication::new(pod.to_owned(), links, rand::random))
+}
+
+/// Serves other pods. The name in the certificate of a caller decides what it may do.
+struct Server {
     tls: Arc<NodeTls>,
     options: ServeOptions,
-    delivering: String,
-) {
-    loop {
-        let socket = match listener.accept().await {
-            Ok((socket, _)) => socket,
-            Err(error) => {
-                tracing::warn!(%error, "accepting a connection failed, retrying in 100 ms");
-                tokio::time::sleep(Duration::from_millis(100)).await;
-                continue;
-            }
-        };
-        let (tls, options, delivering) = (Arc::clone(&tls), options.clone(), delivering.clone());
-        tokio::spawn(async move {
-            let ended = async {
-                let handshake = tls.acceptor().accept(set_up_socket(socket)?);
-                let connection = tokio::time::timeout(HANDSHAKE_MAX, handshake).await??;
-                let options = match connection.get_ref().1.peer_certificates() {
-                    Some([caller, ..]) if is_named(caller, CONTROL_HOST) => options,
-                    Some([caller, ..]) if is_named(caller, &delivering) => options.for_readers(),
-                    _ => anyhow::bail!(
-                        "the certificate of the client is for another purpose or namespace"
-                    ),
-                };
-                serve(options, Box::new(connection)).await?;
-                anyhow::Ok(())
+    replication: Arc<Replication>,
+    delivery_host: String,
+    /// Only the pods of the same StatefulSet have a certificate for this name.
+    own_host: String,
+}
+
+impl Server {
+    async fn accept(self: Arc<Self>, listener: TcpListener) {
+        loop {
+            let socket = match listener.accept().await {
+                Ok((socket, _)) => socket,
+                Err(error) => {
+                    tracing::warn!(%error, "accepting a connection failed, retrying in 100 ms");
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                    continue;
+                }
             };
-            if let Err(error) = ended.await {
-                tracing::debug!("connection from another pod ended: {error:#}");
-            }
-        });
+            let server = Arc::clone(&self);
+            tokio::spawn(async move {
+                if let Err(error) = server.serve(socket).await {
+                    tracing::debug!("connection from another pod ended: {error:#}");
+                }
+            });
+        }
+    }
+
+    async fn serve(&self, socket: TcpStream) -> anyhow::Result<()> {
+        let handshake = self.tls.acceptor().accept(set_up_socket(socket)?);
+        let connection = tokio::time::timeout(HANDSHAKE_MAX, handshake).await??;
+        let caller = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
+        let is_from = |name: &str| caller.is_some_and(|caller| is_named(caller, name));
+        if is_from(CONTROL_HOST) {
+            serve(self.options.clone(), Box::new(connection)).await?;
+        } else if is_from(&self.delivery_host) {
+            serve(self.options.clone().for_readers(), Box::new(connection)).await?;
+        } else if is_from(&self.own_host) {
+            serve_replicas(Arc::clone(&self.replication), Box::new(connection)).await?;
+        } else {
+            anyhow::bail!("the certificate of the client is for another purpose or namespace");
+        }
+        Ok(())
     }
 }
 
@@ -149,13 +193,13 @@ struct PodPlacements {
 
 impl Placements for PodPlacements {
     fn placed_here(&self) -> Vec<(Arc<Stream>, Vec<ShardId>)> {
-        let is_here = |placed: &&ShardPlacement| {
-            placed.stateful_set == self.stateful_set && placed.pod == self.pod
-        };
-        let streams = self.streams.with_placements().into_iter().map(|(stream, placed)| {
-            (stream, placed.iter().filter(is_here).map(|placed| placed.shard).collect::<Vec<_>>())
+        let is_here = |placed: &&ShardPlacement| placed.pods.contains(&self.pod);
+        let streams = self.streams.with_placements().into_iter();
+        let of_set = streams.filter(|(_, placed)| {
+            placed.first().is_some_and(|it| it.stateful_set == self.stateful_set)
         });
-        streams.filter(|(_, shards)| !shards.is_empty()).collect()
+        let shards = |placed: Vec<_>| placed.iter().filter(is_here).map(|it| it.shard).collect();
+        of_set.map(|(stream, placed)| (stream, shards(placed))).collect()
     }
 
     fn changes(&self) -> watch::Receiver<u64> {

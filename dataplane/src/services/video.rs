@@ -13,15 +13,16 @@ use crate::services::Shared;
 /// The limit of the container applies to all namespaces together.
 static MEMORY: LazyLock<VideoMemory> = LazyLock::new(|| Budgets::of_pod().video_memory());
 
-/// The fragments of the video streams of a namespace.
+/// The fragments of the video streams of a namespace. `new_replicas` is for the video streams that clients create.
 pub(crate) fn of_namespace(
     shared: &Shared,
     (streams, videos): (&Arc<Streams>, &Arc<ResourceCache<resources::VideoStream>>),
     namespace: &str,
+    new_replicas: u32,
     buckets: Arc<dyn Buckets>,
 ) -> VideoStore {
     VideoStore::new(VideoStoreOptions {
-        catalog: Arc::new(Namespace::new(videos, namespace)),
+        catalog: Arc::new(Namespace::new(videos, namespace).with_replicas(new_replicas)),
         media: Arc::new(HiddenStreams::of_videos(streams, videos, namespace)),
         shards: shared.shards.clone(),
         buckets,

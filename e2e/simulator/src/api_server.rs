@@ -19,7 +19,7 @@ use tokio::sync::{Notify, watch};
 use wire::ShardRef;
 
 use crate::network::{HOSTS, Host, pod_name, pod_number};
-use crate::run::{millis, trace, up_to};
+use crate::run::{millis, pick, trace, up_to};
 
 const UID: StreamUid = StreamUid(1);
 const WATCH_DELAY_MAX: Duration = millis(50);
@@ -38,23 +38,19 @@ pub(crate) struct Snapshot {
     pub(crate) pods: BTreeMap<ShardId, Vec<Host>>,
 }
 
-/// Settings that bypass the resource: gateways create the data keys, the operator refuses so small a retention, and the
-/// status has no placements yet.
+/// Settings that bypass the resource: gateways create the data keys, and the operator refuses so small a retention.
 #[derive(Default)]
 struct Overrides {
     data_keys: Vec<DataKey>,
     retention_bytes: Option<u64>,
-    placements: BTreeMap<ShardId, Arc<Placement>>,
 }
 
 pub(crate) struct ApiServer {
     pub(crate) resource: RefCell<Stream>,
     pub(crate) master_keys: Arc<MasterKeys>,
     overrides: RefCell<Overrides>,
-    /// The pods that should have a replica of each shard. Empty while the stream is not replicated.
+    /// The pods that a scenario has chosen for the replicas of each shard. While it is empty, the operator chooses.
     pub(crate) wanted: RefCell<Vec<Host>>,
-    /// Notified with each version.
-    pub(crate) published: Notify,
     /// All versions so far.
     pub(crate) snapshots: RefCell<Vec<Arc<Snapshot>>>,
     /// By host.
@@ -79,7 +75,6 @@ impl ApiServer {
             master_keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).expect("it is new")),
             overrides: RefCell::default(),
             wanted: RefCell::new(wanted),
-            published: Notify::new(),
             copies: (0..HOSTS).map(copy).map(Arc::new).collect(),
             snapshots: RefCell::new(vec![first]),
             edited: Notify::new(),
@@ -105,17 +100,11 @@ impl ApiServer {
     pub(crate) fn replicate_on(&self, pods: &[Host]) {
         trace(("replicate on", pods));
         self.wanted.replace(pods.to_vec());
-        self.publish();
+        self.edit(|_| {});
     }
 
-    pub(crate) fn placement(&self, shard: ShardId) -> Option<Placement> {
-        self.overrides.borrow().placements.get(&shard).map(|it| Placement::clone(it))
-    }
-
-    /// Returns true if the placement has changed, which the caller has to publish.
-    pub(crate) fn set_placement(&self, shard: ShardId, placement: Placement) -> bool {
-        let placement = Arc::new(placement);
-        self.overrides.borrow_mut().placements.insert(shard, placement.clone()) != Some(placement)
+    pub(crate) fn placement(&self, shard: ShardId) -> Option<Arc<Placement>> {
+        self.latest().stream.placements.get(&shard).cloned()
     }
 
     pub(crate) fn retain_bytes(&self, bytes: u64) {
@@ -141,7 +130,6 @@ impl ApiServer {
         let version = self.snapshots.borrow().len() as u64;
         self.update_placements();
         let latest = Arc::new(snapshot(&self.resource.borrow(), &self.overrides.borrow(), version));
-        self.published.notify_one();
         self.snapshots.borrow_mut().push(Arc::clone(&latest));
         for copy in &self.copies {
             let (copy, latest, delay) =
@@ -155,21 +143,35 @@ impl ApiServer {
         }
     }
 
-    /// Gives all placements the wanted pods. A shard gets one in the version that creates it.
+    /// Changes the status, if a scenario has chosen pods.
+    pub(crate) fn edit_topology(&self, edit: impl FnOnce(&mut Topology)) {
+        let mut resource = self.resource.borrow_mut();
+        if !self.wanted.borrow().is_empty()
+            && let Some(mut topology) = topology(&resource)
+        {
+            edit(&mut topology);
+            topology.write_to(resource.status.get_or_insert_default());
+        }
+    }
+
+    /// Gives all placements the chosen pods. A shard gets one in the version that creates it.
     fn update_placements(&self) {
         let wanted: Vec<_> = self.wanted.borrow().iter().copied().map(pod_name).collect();
-        let Some(topology) = topology(&self.resource.borrow()).filter(|_| !wanted.is_empty())
-        else {
-            return;
-        };
-        let (known, placements) = (self.latest(), &mut self.overrides.borrow_mut().placements);
-        placements.retain(|shard, _| topology.pods.contains_key(shard));
-        for shard in topology.shards.in_state(ShardState::Pending) {
-            if !known.pods.contains_key(&shard) {
-                placements.insert(shard, Arc::default());
+        let known = self.latest();
+        self.edit_topology(|Topology { shards, pods, placements }| {
+            for shard in shards.in_state(ShardState::Pending) {
+                if !known.pods.contains_key(&shard) {
+                    placements.insert(shard, Placement::default());
+                }
             }
-        }
-        placements.values_mut().for_each(|placement| Arc::make_mut(placement).want(wanted.clone()));
+            for (shard, placement) in placements {
+                placement.want(wanted.clone());
+                // Several pods may be asked for the first log.
+                if placement.log.is_none() {
+                    pods.insert(*shard, pick(&wanted));
+                }
+            }
+        });
     }
 
     /// Keeps a host's copy at this version.
@@ -198,13 +200,11 @@ fn snapshot(resource: &Stream, overrides: &Overrides, version: u64) -> Snapshot 
     stream.settings.encryption = overrides.data_keys.last().map(|key| key.number);
     stream.settings.retention_bytes_per_shard = overrides.retention_bytes;
     stream.data_keys = overrides.data_keys.clone();
-    stream.placements = overrides.placements.clone();
-    let pods = topology(resource).into_iter().flat_map(|topology| topology.pods);
-    let pods = pods.map(|(shard, pod)| match overrides.placements.get(&shard) {
-        Some(placement) => (shard, placement.pods().map(|pod| pod_number(pod)).collect()),
-        None => (shard, vec![pod_number(&pod)]),
+    let pods = topology(resource).map(|topology| {
+        let hosts = |shard| topology.pods_of(shard).map(|pod| pod_number(pod)).collect();
+        topology.pods.keys().map(|shard| (*shard, hosts(*shard))).collect()
     });
-    Snapshot { stream: Arc::new(stream), pods: pods.collect() }
+    Snapshot { stream: Arc::new(stream), pods: pods.unwrap_or_default() }
 }
 
 /// The catalog as one host sees it.

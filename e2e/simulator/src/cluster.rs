@@ -105,7 +105,7 @@ impl Cluster {
         });
         let pods: Rc<[Pod]> = pods.collect();
         pods.iter().for_each(Pod::start);
-        let operator = Operator::new(api_server.clone(), network.clone(), pods.clone());
+        let operator = Operator::new(api_server.clone(), &network, pods.clone());
         let cluster = Rc::new(Cluster {
             setup,
             gateways: GATEWAYS.map(|host| Gateway::start(host, &network, &api_server)),
@@ -117,7 +117,6 @@ impl Cluster {
             client_tasks: RefCell::default(),
         });
         spawn_local(cluster.operator.clone().run());
-        spawn_local(cluster.operator.clone().follow_placements());
         cluster.until_settled().await;
         cluster.until_placed().await;
         cluster.start_clients();

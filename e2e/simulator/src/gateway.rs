@@ -48,7 +48,7 @@ impl Gateway {
 }
 
 /// Returns the handles of a host, which follow its copy of the catalog.
-pub(crate) fn route(host: Host, network: Network, catalog: Arc<CatalogCopy>) -> Shards {
+fn route(host: Host, network: Network, catalog: Arc<CatalogCopy>) -> Shards {
     let mut router = Router::new(move |pod: &PodAddress| network.peer(host, pod_number(&pod.name)));
     let shards = router.shards.clone();
     let mut changes = catalog.changes();

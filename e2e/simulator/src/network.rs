@@ -34,7 +34,7 @@ const SILENCE_MAX: Duration = seconds(10);
 const WINDOW_BYTES: usize = 64 << 10;
 
 pub(crate) fn pod_name(pod: Host) -> String {
-    format!("pod-{pod}")
+    format!("events-stream-{pod}")
 }
 
 /// The pod with a name that ends in its number.

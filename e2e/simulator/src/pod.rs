@@ -137,19 +137,14 @@ impl Pod {
             tail_bytes_max: pick(&[0, 64 << 10, 4 << 20]),
             read_bytes_max: 0,
             log: LOG_OPTIONS,
+            replication: Some(Arc::clone(&replication)),
         };
         let (storage, clock) = (self.disk().storage(), Arc::clone(&self.clock) as Arc<dyn Clock>);
         let (placements, keys) = (Arc::clone(&self.catalog), Arc::clone(&self.master_keys));
         let started = Rc::clone(&self.started);
         self.process.replace(Some(Process::start(async move {
             let metrics = Metrics::register(&mut Registry::default());
-            let engine = Engine::start_on_this_thread(
-                storage,
-                &options,
-                &clock,
-                &metrics,
-                Some(Arc::clone(&replication)),
-            );
+            let engine = Engine::start_on_this_thread(storage, &options, &clock, &metrics);
             let manager =
                 ShardManager::new(engine.clone(), Shards::default(), SHARDS_DIRECTORY.into(), keys);
             let random = run::number;

@@ -38,6 +38,7 @@ macro_rules! scenarios {
 scenarios! {
     random::random_faults;
     random::random_moves;
+    random::random_replica_counts;
     random::single_replica;
     disks::power_cuts finds AcknowledgeBeforeSync;
     disks::damaged_replica finds IgnoreWitness;

@@ -78,6 +78,25 @@ async fn without_the_api_server_data_keeps_flowing_and_a_killed_pod_comes_back()
     meanwhile.check(&fixture.client, "clicks").await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn replicas_fail_over_without_the_api_server() {
+    let fixture = Fixture::with_clicks("elect", 3, "{shardCount: 3, replicas: 3}").await;
+    fixture.wait_for_replicas("clicks", 3);
+    cache_permissions(&fixture).await;
+    let (cluster, namespace) = (&installed().cluster, fixture.namespace.name());
+    let load = Load::start(&fixture.client, "clicks", 6);
+    let outage = ApiServerOutage::new();
+    for pod in ["clicks-stream-0", "clicks-stream-1", "clicks-stream-2"] {
+        cluster.set_frozen(namespace, pod, true).unwrap();
+        fixture.wait_for_all_shards().await;
+        cluster.set_frozen(namespace, pod, false).unwrap();
+    }
+    let report = load.finish().await;
+    drop(outage);
+    println!("{} put, slowest {:?}", report.total(), report.percentile(100));
+    report.check(&fixture.client, "clicks").await;
+}
+
 /// Calls each gateway, which then caches this user's permissions. Without the API server, gateways
 /// cannot check permissions that are not cached.
 async fn cache_permissions(fixture: &Fixture) {

@@ -133,6 +133,24 @@ fn flights_put_through_a_gateway_arrive_while_pods_are_killed_and_added() {
     assert_eq!(site.field("flights", "{.status.destinationVersion}"), "1");
 }
 
+#[test]
+fn flights_in_replicas_arrive_although_volumes_are_lost() {
+    let site = Site::new("durable");
+    let spec = format!(
+        "{{source: {{directPut: {{shardCount: 3, replicas: 3}}}}, \
+         buffering: {{sizeMiB: 1, intervalSeconds: 20}}, destination: {}}}",
+        site.destination("flights/")
+    );
+    site.apply("flights", &spec);
+    site.wait_for_ready("flights");
+    site.fixture.wait_for_replicas("flights-delivery", 3);
+    let puts = site.deliver("flights", "flights/");
+    std::thread::sleep(Duration::from_secs(5));
+    site.fixture.replace_volume("flights-delivery-stream-0");
+    site.fixture.replace_volume("flights-delivery-stream-1");
+    succeeds(puts);
+}
+
 /// The objects that `crds/examples/deliverystream.yaml` requires: a StorageClass, and the Service
 /// `minio` in the namespace `storage`, which is an S3 server outside the cluster here.
 fn example_requirements(port: u16) -> String {

@@ -11,6 +11,7 @@ mod deliveries;
 mod faults;
 mod load;
 mod manual;
+mod replicas;
 mod rights;
 mod status;
 mod streams;
@@ -98,6 +99,12 @@ impl Fixture {
         let delete = ["delete", "pod", pod, "--grace-period=0", "--force", "--wait=false"];
         wait(&format!("pod {pod}"), READY_MAX, || self.namespace.kubectl(&delete).map(Some))
             .unwrap();
+    }
+
+    /// Deletes a pod with its volume. Its successor gets an empty one.
+    fn lose_volume(&self, pod: &str) {
+        self.kubectl(&["delete", "pvc", &format!("data-{pod}"), "--wait=false"]);
+        self.kubectl(&["delete", "pod", pod]);
     }
 
     fn apply(&self, name: &str, spec: &str) {

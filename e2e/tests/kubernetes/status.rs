@@ -8,11 +8,6 @@ use crate::{Fixture, READY_MAX, installed, manual};
 
 const CLICKS: &str = "stream/clicks";
 
-fn lose_volume(fixture: &Fixture, pod: &str) {
-    fixture.kubectl(&["delete", "pvc", &format!("data-{pod}"), "--wait=false"]);
-    fixture.kubectl(&["delete", "pod", pod]);
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_that_lost_its_volume_says_so_and_takes_writes_after_one_step() {
     let fixture = Fixture::with_clicks("lost", 2, "{shardCount: 2}").await;
@@ -21,7 +16,7 @@ async fn a_stream_that_lost_its_volume_says_so_and_takes_writes_after_one_step()
         spec: {source: {stream: {name: clicks}}, destination: {stream: {name: copies}}, buffering: {intervalSeconds: 1}}";
     fixture.namespace.apply(delivery).unwrap();
     fixture.wait_for_condition("dstream/copy", "Ready", &["True"]);
-    lose_volume(&fixture, "clicks-stream-0");
+    fixture.lose_volume("clicks-stream-0");
     let parts = ["False ShardsUnavailable", "no log found", "leat.dev/abandon-shards=0,1"];
     fixture.wait_for_condition(CLICKS, "Ready", &parts);
     fixture.wait_for_condition("dstream/copy", "Ready", &["False SourceNotReady", "no log found"]);

@@ -183,7 +183,7 @@ async fn invalid_resources_are_refused_with_a_reason() {
     }
     // The operator checks rules that the schema cannot contain, and starts no pods for an invalid
     // stream. (A schema rule for increasing boundaries would exceed the cost limit of Kubernetes.)
-    fixture.apply("wrong", "{replicas: 3, shardBoundaries: ['0', '20', '10']}");
+    fixture.apply("wrong", "{replicas: 2, shardBoundaries: ['0', '20', '10']}");
     let path = r#"jsonpath={.status.conditions[?(@.type=="Accepted")].message}"#;
     wait("the operator's validation errors", Duration::from_secs(90), || {
         let message = fixture.kubectl(&["get", "stream", "wrong", "-o", path]);

@@ -93,6 +93,41 @@ fn the_status_has_what_the_recording_of_a_camera_lacks() {
     wait("the omission in the status", READY_MAX, is_reported).unwrap();
 }
 
+/// Sends a sample to the video stream `gate`, and returns its file.
+fn send_to_gate(fixture: &Fixture) -> tempfile::NamedTempFile {
+    let media = tempfile::NamedTempFile::new().unwrap();
+    succeeds(python(fixture, "video/video_samples.py").arg(media.path()).spawn().unwrap());
+    let mut sender = python(fixture, "video/video_upload.py");
+    sender.args([&installed().endpoint, "gate"]).arg(media.path());
+    // Until the gateways know the access key, they refuse it.
+    let deadline = Instant::now() + READY_MAX;
+    loop {
+        let sent = sender.output().unwrap();
+        if sent.status.success() {
+            break;
+        }
+        assert!(Instant::now() < deadline, "{}", String::from_utf8_lossy(&sent.stderr));
+        std::thread::sleep(Duration::from_millis(500));
+    }
+    media
+}
+
+#[test]
+fn replicated_media_is_played_after_the_loss_of_each_volume() {
+    let fixture = Fixture::new("copies");
+    let yaml = "apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {name: gate}\n\
+                spec: {retentionHours: 24, replicas: 3}\n";
+    fixture.namespace.apply(yaml).unwrap();
+    fixture.wait_for_condition("videostream/gate", "Ready", &["True"]);
+    let media = send_to_gate(&fixture);
+    fixture.wait_for_replicas("gate-video", 3);
+    for ordinal in 0..3 {
+        fixture.replace_volume(&format!("gate-video-stream-{ordinal}"));
+    }
+    let mut check = python(&fixture, "video/video_on_kubernetes.py");
+    succeeds(check.arg(&installed().endpoint).arg(media.path()).spawn().unwrap());
+}
+
 mod smoke {
     use super::*;
 
@@ -106,20 +141,7 @@ mod smoke {
                     detectors: [{name: motion, motion: {}, stream: {name: seen}}]}\n";
         fixture.namespace.apply(yaml).unwrap();
         fixture.kubectl(&["wait", "--for=condition=Ready", "videostream/gate", "--timeout=300s"]);
-        let media = tempfile::NamedTempFile::new().unwrap();
-        succeeds(python(&fixture, "video/video_samples.py").arg(media.path()).spawn().unwrap());
-        let mut sender = python(&fixture, "video/video_upload.py");
-        sender.args([&installed().endpoint, "gate"]).arg(media.path());
-        // Until the gateways know the access key, they refuse it.
-        let deadline = Instant::now() + READY_MAX;
-        loop {
-            let sent = sender.output().unwrap();
-            if sent.status.success() {
-                break;
-            }
-            assert!(Instant::now() < deadline, "{}", String::from_utf8_lossy(&sent.stderr));
-            std::thread::sleep(Duration::from_millis(500));
-        }
+        let media = send_to_gate(&fixture);
         // The pod with the detector reads the fragments from the pod that stores them.
         let analysed = || {
             let path = "jsonpath={.status.analysis.fragments}";

@@ -291,11 +291,11 @@ fn changed_objects_of_a_stream_are_restored() {
 fn an_invalid_spec_reports_all_errors_and_can_be_corrected() {
     let setup = Setup::new();
     let operator = setup.operator("one");
-    setup.clicks("{replicas: 3, shardBoundaries: ['0', '20', '10']}");
+    setup.clicks("{replicas: 2, shardBoundaries: ['0', '20', '10']}");
     assert_eq!(
         setup.condition("stream", "clicks", "Accepted", "Invalid"),
         "False Invalid: spec.shardBoundaries: boundaries increase, but 10 does not; \
-         spec.replicas: 3; this version keeps each record in one pod: set 1"
+         spec.replicas: 2; set 1, 3 or 5, because a majority must store each record"
     );
     assert!(setup.get("statefulset", "clicks-stream").is_err());
     // The operator counts a reconcile after it has written the status and the event.

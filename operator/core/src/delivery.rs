@@ -175,6 +175,10 @@ fn source_change(
     let mut spec = Map::new();
     spec.insert("shardCount".to_owned(), json!(shard_count));
     spec.insert("retentionPeriodHours".to_owned(), json!(retention_hours));
+    let direct_put = stream.spec.source.as_ref().and_then(|source| source.direct_put.as_ref());
+    if let Some(replicas) = direct_put.and_then(|it| it.replicas) {
+        spec.insert("replicas".to_owned(), json!(replicas));
+    }
     if let Some(encryption) = &stream.spec.encryption {
         spec.insert("encryption".to_owned(), json!(encryption));
     }

@@ -30,8 +30,9 @@ pub use obstacles::{Obstacles, UnreadyPod};
 pub use pod_owners::{Children, is_orphaning, is_ours};
 pub use status::report_rejection;
 pub use stream::{
-    Decision, Finalizer, Observed, PodCheck, PodReply, Removal, SHARDS_FIELDS, ShardAction,
-    ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, is_owner, owners,
+    Decision, Finalizer, Observed, PodAnswer, PodCheck, PodLogs, PodReply, Removal, SHARDS_FIELDS,
+    ShardAction, ShardFailure, ShardRequest, SpecEdit, VolumeClaims, decide, failure_reason,
+    is_owner, owners,
 };
 pub use unreconciled::{uninstalled, unreadable};
 pub use workload::{Workload, WorkloadDecision, WorkloadObserved};

@@ -11,18 +11,21 @@
 //! from the status alone, whenever the previous one stopped.
 
 mod budget;
+mod check;
 mod condition_states;
 mod lost_shards;
 mod placement;
 mod plan;
 mod removal;
+mod replicas;
+mod requests;
 mod shard_count;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use model::{Offset, ShardId, ShardLoad, ShardState, UnixMillis};
+use model::{ShardId, ShardLoad, ShardState, UnixMillis};
 use resource_rules::{Topology, ValidStream, names, validate};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::{DeletionPolicy, Stream, StreamSpec, StreamStatus};
@@ -33,10 +36,12 @@ use crate::manifests::{NodeSet, Settings, manifests, scheduling};
 use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, is_owned_by, owner};
 use crate::status::{invalid, report, report_refusal, state};
+pub use check::{PodCheck, ShardFailure};
 use condition_states::{condition_states, outage};
 use plan::{Plan, continue_reshard};
 pub use removal::Removal;
 use removal::{delete, former_objects};
+pub use requests::{PodAnswer, PodLogs, PodReply, ShardAction, ShardRequest, failure_reason};
 pub use shard_count::{SHARDS_FIELDS, SpecEdit, is_owner};
 
 /// The interval between checks of a stream without changes, which remove expired shards.
@@ -56,6 +61,8 @@ pub struct Observed {
     pub obstacles: Obstacles,
     /// The names of the set's pods that are ready.
     pub pods_ready: BTreeSet<String>,
+    /// The node of each pod that is ready.
+    pub nodes: BTreeMap<String, String>,
     /// True when all pods of the set have its newest template.
     pub is_rolled_out: bool,
     /// The claims of the set's volumes. They can exist without the set.
@@ -88,24 +95,33 @@ impl Observed {
     fn failure(&self, shard: ShardId) -> Option<&ShardFailure> {
         self.check.as_ref()?.failures.get(&shard)
     }
-}
 
-/// What the pods of a stream report when the operator asks them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PodCheck {
-    /// The pods that cannot use io_uring.
-    pub io_uring_refused: Vec<String>,
-    /// The shards that would refuse records.
-    pub failures: BTreeMap<ShardId, ShardFailure>,
-}
+    fn replica_failure(&self, shard: ShardId, pod: &str) -> Option<&String> {
+        self.check.as_ref()?.failed_replicas.get(&shard)?.get(pod)
+    }
 
-/// Why a shard would refuse records.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ShardFailure {
-    /// Its log is missing or damaged.
-    Log(String),
-    /// Its records are not at fault, as with a full disk or a pod that does not answer.
-    Other(String),
+    /// True when the pods have been checked, the shard works, and its replicas on these pods do.
+    fn has_no_failure(&self, shard: ShardId, pods: &[String]) -> bool {
+        let work = pods.iter().all(|pod| self.replica_failure(shard, pod).is_none());
+        self.check.is_some() && self.failure(shard).is_none() && work
+    }
+
+    /// The ready pods that may have a log of the shard.
+    fn ready_pods(&self, topology: &Topology, shard: ShardId) -> Vec<String> {
+        topology.pods_of(shard).filter(|pod| self.pods_ready.contains(*pod)).cloned().collect()
+    }
+
+    /// True when most of the shard's wanted pods are ready.
+    fn has_majority(&self, topology: &Topology, shard: ShardId) -> bool {
+        let wanted = topology.wanted_pods(shard);
+        wanted.len() / 2 < wanted.iter().filter(|pod| self.pods_ready.contains(*pod)).count()
+    }
+
+    /// The largest number of these pods on one node.
+    fn most_on_a_node(&self, pods: &[String]) -> usize {
+        let nodes = || pods.iter().filter_map(|pod| self.nodes.get(pod));
+        nodes().map(|node| nodes().filter(|other| *other == node).count()).max().unwrap_or_default()
+    }
 }
 
 /// The volume claims of a set.
@@ -117,43 +133,6 @@ pub struct VolumeClaims {
     pub deleting: usize,
 }
 
-/// The reply of a pod to a request about a shard.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PodReply {
-    /// The log of the shard exists and takes records.
-    Opened,
-    /// The shard is closed permanently.
-    Closed {
-        /// The offset after its last record.
-        end: Offset,
-        /// The time at which the shard was closed.
-        at: UnixMillis,
-    },
-    /// The log of the shard is deleted.
-    Removed,
-    /// The action failed, for this reason.
-    Failed(String),
-}
-
-/// A request to a pod about a shard. Requests are idempotent.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShardRequest {
-    pub pod: String,
-    pub shard: ShardId,
-    pub action: ShardAction,
-}
-
-/// The action that a pod performs on a shard.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ShardAction {
-    /// Create the log of the shard.
-    Open,
-    /// Close the shard permanently.
-    Close,
-    /// Delete the log of the shard.
-    Remove,
-}
-
 /// The next changes for a stream.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Decision {
@@ -163,8 +142,8 @@ pub struct Decision {
     pub requests: Vec<ShardRequest>,
     /// The shards whose load the operator measures at intervals, with their pods.
     pub measured_shards: Vec<(ShardId, String)>,
-    /// The other shards with a log, with their pods, if these are ready. The operator checks them at intervals.
-    pub checked_shards: Vec<(ShardId, String)>,
+    /// The other shards with a log, with those of their pods that are ready. The operator checks them at intervals.
+    pub checked_shards: Vec<(ShardId, Vec<String>)>,
     /// The new status. The operator stores it only if the stream has not changed since it was read.
     pub status: StreamStatus,
     /// A change of the spec. The operator writes it together with the finalizer, or when there is
@@ -261,9 +240,13 @@ pub fn decide(
 
     let all_ready = set.pods as usize <= observed.pods_ready.len();
     status.stateful_set = Some(set_name.clone());
-    let has_shard_per_pod = !valid.pool && valid.shards_per_pod == 1;
+    let has_shard_per_pod = !valid.pool && valid.shards_per_pod == 1 && valid.replicas == 1;
     status.selector = Some(autoscaler_selector(&set_name, has_shard_per_pod));
     plan.write_to(&mut status);
+    if let Some(working) = replicas::fewest_working(&plan.topology, observed) {
+        let wanted = valid.replicas as usize;
+        status.working_replicas = Some(format!("{}/{wanted}", working.min(wanted)));
+    }
     let (is_applying, data_keys) = (!changes.is_empty(), &status.data_keys);
     let states =
         condition_states(stream, &plan, &set, observed, is_applying, former.as_deref(), data_keys);
@@ -292,10 +275,10 @@ pub fn decide(
     }
 }
 
-fn checked_shards(topology: &Topology, observed: &Observed) -> Vec<(ShardId, String)> {
+fn checked_shards(topology: &Topology, observed: &Observed) -> Vec<(ShardId, Vec<String>)> {
     let shards = topology.shards.shards().iter().filter(|shard| shard.state != ShardState::Pending);
-    let placed = shards.filter_map(|shard| Some((shard.id, topology.pods.get(&shard.id)?.clone())));
-    placed.filter(|(_, pod)| observed.pods_ready.contains(pod)).collect()
+    let placed = shards.map(|shard| (shard.id, observed.ready_pods(topology, shard.id)));
+    placed.filter(|(_, pods)| !pods.is_empty()).collect()
 }
 
 fn node_set(
@@ -359,7 +342,7 @@ fn finish_status(
 }
 
 /// Reports the errors of a stream without changing anything that runs. A reshard in progress is
-/// completed, because records wait for it.
+/// completed, because records wait for it, and so is a change of replicas.
 fn refuse(
     stream: &Stream,
     mut status: StreamStatus,
@@ -369,10 +352,14 @@ fn refuse(
     now: UnixMillis,
 ) -> Decision {
     let mut decision = Decision::default();
-    if let Some(topology) = topology.as_mut().filter(|topology| topology.shards.is_changing()) {
-        let abandoned = lost_shards::abandoned(stream, topology, observed);
-        decision.requests = continue_reshard(topology, &abandoned, observed).requests;
-        decision.next = Some(RETRY_PAUSE);
+    if let Some(topology) = &mut topology {
+        replicas::confirm(topology, observed);
+        if topology.shards.is_changing() {
+            let abandoned = lost_shards::abandoned(stream, topology, observed);
+            decision.requests = continue_reshard(topology, &abandoned, observed).requests;
+            decision.next = Some(RETRY_PAUSE);
+        }
+        replicas::add_inspections(&mut decision.requests, topology, observed);
         topology.write_to(&mut status);
     }
     let outage = topology.as_ref().and_then(|topology| outage(stream, topology, observed));

@@ -145,6 +145,7 @@ fn media_stream(stream: &VideoStream) -> Value {
     let mut spec = json!({"shardCount": SHARDS, "retentionPeriodHours": hours});
     for (field, value) in [
         ("encryption", json!(wanted.encryption)),
+        ("replicas", json!(wanted.replicas)),
         ("pool", json!(wanted.pool)),
         ("pods", json!(wanted.pods)),
         ("storage", if storage.is_empty() { Value::Null } else { storage.into() }),

@@ -9,10 +9,10 @@ use kube::core::DeserializeGuard;
 use kube::runtime::controller::Action;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
-use model::{Clock, SystemClock, UnixMillis};
+use model::{Clock, ShardState, SystemClock, UnixMillis};
 use operator_core::{has_named_source, is_orphaning};
-use resource_rules::{names, stream_uid, uid};
-use resources::{DeliveryStream, Stream, StreamShardState};
+use resource_rules::{Topology, names, stream_uid, uid};
+use resources::{DeliveryStream, Stream};
 use wire::LEASE;
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
@@ -151,10 +151,13 @@ async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), 
         return Ok(());
     };
     let stateful_set = names::stateful_set(&source);
-    let shards = source.status.map(|status| status.shards).unwrap_or_default();
-    let existing = shards.into_iter().filter(|shard| shard.state != StreamShardState::Pending);
+    let topology = source.status.as_ref().map(Topology::of).transpose();
+    let Some(topology) = topology.map_err(|error| error.to_string())?.flatten() else {
+        return Ok(());
+    };
+    let existing = topology.shards.shards().iter().filter(|it| it.state != ShardState::Pending);
     let shard_pods =
-        existing.filter_map(|shard| Some((shard.shard_id.parse().ok()?, shard.pod))).collect();
+        existing.map(|it| (it.id, topology.pods_of(it.id).cloned().collect())).collect();
     let shards = StreamLocation { stream: of, stateful_set, namespace };
     pod_requests::forget_consumer(
         shard_pods,

@@ -33,7 +33,7 @@ const CONCURRENCY: u16 = 32;
 const DEBOUNCE: Duration = Duration::from_millis(20);
 /// The pause after a change of an object. The local copy has the change then.
 const APPLIED_PAUSE: Duration = Duration::from_millis(200);
-/// The pause before requests to pods that failed are repeated.
+/// The pause before requests to pods are repeated that have failed, or have found no change.
 const REQUEST_PAUSE: Duration = Duration::from_millis(500);
 /// The minimum interval between checks of a stream without a trigger. Urgent checks are triggered
 /// by watches and by replies of pods.
@@ -289,6 +289,9 @@ fn begin_requests(stream: &Stream, requests: Vec<ShardRequest>, ctx: &Arc<Contex
         let is_failed = |reply: &PodReply| matches!(reply, PodReply::Failed(_));
         if replies.values().any(is_failed) {
             tokio::time::sleep(REQUEST_PAUSE).await;
+        } else if replies == ctx.memory.replies(&stream) {
+            // Thousands of shards can wait for one pod, and for hours.
+            tokio::time::sleep(REQUEST_PAUSE.mul_f64(1.0 + replies.len() as f64 / 100.0)).await;
         }
         ctx.memory.end_requests(&stream, replies);
         trigger_reconcile(&stream, &ctx).await;
@@ -342,7 +345,7 @@ fn begin_load_request(
 /// until the next.
 fn begin_check(
     stream: &Stream,
-    checked_shards: Vec<(ShardId, String)>,
+    checked_shards: Vec<(ShardId, Vec<String>)>,
     observed: &Observed,
     ctx: &Arc<Context>,
 ) -> Option<Duration> {

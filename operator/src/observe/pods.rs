@@ -1,6 +1,6 @@
 //! The pods of a StatefulSet in the local copies: which are ready, and why the others are not.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kube::api::DynamicObject;
@@ -53,6 +53,19 @@ impl Caches {
 
     pub(super) fn ready_pod(&self, namespace: &str, name: &str) -> Option<Arc<DynamicObject>> {
         self.object(POD, namespace, name).filter(|pod| is_ready(pod))
+    }
+
+    /// The nodes of these pods, if they are ready.
+    pub(super) fn nodes(
+        &self,
+        namespace: &str,
+        pods: &BTreeSet<String>,
+    ) -> BTreeMap<String, String> {
+        let node = |name: &String| {
+            let pod = self.ready_pod(namespace, name)?;
+            Some((name.clone(), pod.data["spec"]["nodeName"].as_str()?.to_owned()))
+        };
+        pods.iter().filter_map(node).collect()
     }
 
     /// A text that changes whenever one of these pods is replaced or becomes ready again.

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
-use membership::{MemberId, Members};
+use membership::{MemberId, Members, Role};
 use model::{Clock, UnixMillis};
 use planted::{Bug, is_planted};
 use raft::eraftpb::{Entry, Message, MessageType};
@@ -36,6 +36,8 @@ mod election;
 const TICK: Duration = Duration::from_millis(100);
 /// A follower begins an election after one to two times this number of ticks without a leader.
 const ELECTION_TICKS: usize = 7;
+/// The ticks within which a leader sends entries to a follower that lacks them.
+const PROBE_TICKS: u64 = 3;
 /// The size of the entries in one message, except for a single larger entry.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// The number of messages with entries that a follower has not acknowledged.
@@ -107,6 +109,8 @@ pub struct Replica<S: Storage> {
     fetching: BTreeSet<u64>,
     /// The context of the last confirmation of the leadership, and the commit index once a majority has answered.
     confirmation: (u64, Option<u64>),
+    /// The tick of the first message from a leader, and the highest commit index in such messages.
+    announced: Option<(u64, u64)>,
     /// The time of the last failed read of the log.
     damage_seen: Option<Instant>,
     events: Vec<ReplicaEvent>,
@@ -159,6 +163,7 @@ impl<S: Storage> Replica<S> {
             fetches: FuturesUnordered::new(),
             fetching: BTreeSet::new(),
             confirmation: (0, None),
+            announced: None,
             damage_seen: None,
             events: Vec::new(),
             failure: None,
@@ -183,6 +188,18 @@ impl<S: Storage> Replica<S> {
         let term = self.node.raft.term;
         let is_current = self.store().applied.term == term || is_planted(Bug::AnswerTooEarly);
         (self.is_leader() && is_current).then_some(term)
+    }
+
+    /// True when this replica votes, and has applied what its leader has committed. A heartbeat names no index beyond the
+    /// follower's log, so the first ones prove nothing.
+    #[must_use]
+    pub fn is_caught_up(&self) -> bool {
+        let votes = self.members().get(self.member()).is_some_and(|it| it.role == Role::Voter);
+        let has_applied = |(since, commit): (u64, u64)| {
+            since + PROBE_TICKS <= self.tick_count && commit <= self.store().applied.index
+        };
+        let follows = self.leader().is_some() && self.announced.is_some_and(has_applied);
+        votes && (follows || self.serving_term().is_some())
     }
 
     /// The position of the state machine. `None` after a reset, until the log has all entries that the image includes.
@@ -299,6 +316,10 @@ impl<S: Storage> Replica<S> {
         if kind.is_from_leader() && self.lacks_acknowledged(&message) {
             self.failure = Some(ReplicaError::LostEntries);
             return;
+        }
+        if kind.is_from_leader() {
+            let (_, commit) = self.announced.get_or_insert((self.tick_count, 0));
+            *commit = message.commit.max(*commit);
         }
         // The library refuses the replies of replicas that are no members.
         let _ = self.node.step(message);

@@ -36,7 +36,7 @@ const READ_BYTES_MIN: usize = 32 << 20;
 
 /// The settings of the engine's threads and memory budgets. The engine's memory is bounded by the two budgets
 /// and by the requests in progress.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct EngineOptions {
     pub backend: Backend,
     /// The number of log threads, at least one. They are pinned to processors if there are four or more
@@ -47,6 +47,8 @@ pub struct EngineOptions {
     pub read_bytes_max: usize,
     /// The options of all logs. The engine replaces their `tail_bytes_max` with a part of its own.
     pub log: shard_log::Options,
+    /// Without it, replicated shards refuse requests.
+    pub replication: Option<Arc<Replication>>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -111,10 +113,9 @@ impl Engine {
         options: &EngineOptions,
         clock: &Arc<dyn Clock>,
         metrics: &Metrics,
-        replication: Option<Arc<Replication>>,
     ) -> Engine {
         let (jobs, incoming) = mpsc::channel(JOBS_MAX);
-        let context = Context { replication, ..Context::new(options, clock, metrics, 1) };
+        let context = Context::new(options, clock, metrics, 1);
         tokio::task::spawn_local(or_abort(serve(storage, context, incoming)));
         Engine { threads: [LogThread { jobs }].into(), placed: Arc::default() }
     }
@@ -215,7 +216,7 @@ impl Context {
             log: options.log.clone(),
             tail_bytes_max: options.tail_bytes_max / threads,
             read_memory: Arc::new(Semaphore::new(read_bytes / 1024)),
-            replication: None,
+            replication: options.replication.clone(),
         }
     }
 }

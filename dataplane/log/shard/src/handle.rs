@@ -91,6 +91,8 @@ pub struct Progress {
     pub log: Option<LogId>,
     /// The leader of a replicated shard, if one is known.
     pub leader: Option<Leader>,
+    /// True once this replica has been a voter with all committed entries. Only its own process knows this, and has to poll.
+    pub has_caught_up: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

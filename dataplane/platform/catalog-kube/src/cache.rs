@@ -38,14 +38,15 @@ pub struct Cached<K: CatalogResource> {
     pub resource: Arc<K>,
 }
 
-/// A shard and the pod that serves it.
+/// A shard and the pods that store it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShardPlacement {
-    /// The namespace of the stream and of the pod.
+    /// The namespace of the stream and of the pods.
     pub namespace: String,
-    /// The StatefulSet that the pod belongs to.
+    /// The StatefulSet that the pods belong to.
     pub stateful_set: String,
-    pub pod: String,
+    /// All pods that may have a log. The first one sums up the shard's load.
+    pub pods: Vec<String>,
     pub shard: ShardId,
 }
 
@@ -331,11 +332,15 @@ fn placements(namespace: &str, entry: &Cached<Stream>) -> Vec<ShardPlacement> {
     };
     let stateful_set = status.stateful_set.clone().unwrap_or_default();
     let shards = entry.value.shards.shards().iter().zip(&status.shards);
-    let placement = |(shard, status): (&model::Shard, &resources::StreamShard)| ShardPlacement {
-        namespace: namespace.to_owned(),
-        stateful_set: stateful_set.clone(),
-        pod: status.pod.clone(),
-        shard: shard.id,
+    let placement = |(shard, status): (&model::Shard, &resources::StreamShard)| {
+        let placed = entry.value.placements.get(&shard.id).into_iter().flat_map(|it| it.pods());
+        let others = placed.filter(|pod| **pod != status.pod);
+        ShardPlacement {
+            namespace: namespace.to_owned(),
+            stateful_set: stateful_set.clone(),
+            pods: std::iter::once(&status.pod).chain(others).cloned().collect(),
+            shard: shard.id,
+        }
     };
     shards.map(placement).collect()
 }

@@ -24,12 +24,19 @@ const REFRESH_MAX: Duration = Duration::from_secs(10);
 pub struct Namespace<K: CatalogResource> {
     cache: Arc<ResourceCache<K>>,
     namespace: Arc<str>,
+    new_replicas: u32,
 }
 
 impl<K: CatalogResource> Namespace<K> {
     #[must_use]
     pub fn new(cache: &Arc<ResourceCache<K>>, namespace: &str) -> Namespace<K> {
-        Namespace { cache: Arc::clone(cache), namespace: namespace.into() }
+        Namespace { cache: Arc::clone(cache), namespace: namespace.into(), new_replicas: 1 }
+    }
+
+    /// Sets the number of replicas of the resources that this catalog creates. The AWS API has no such setting.
+    #[must_use]
+    pub fn with_replicas(self, new_replicas: u32) -> Namespace<K> {
+        Namespace { new_replicas, ..self }
     }
 
     fn api(&self) -> Api<K> {
@@ -173,7 +180,10 @@ impl<K: CatalogResource> Entries<K::Entry> for Namespace<K> {
     fn create(&self, mut new: K::Entry) -> Change<'_, Arc<K::Entry>> {
         Box::pin(async move {
             let (name, secrets) = (new.name().clone(), K::take_secrets(&mut new));
-            let resource = K::new_in(&self.namespace, &new);
+            let mut resource = K::new_in(&self.namespace, &new);
+            if self.new_replicas != 1 {
+                resource.set_replicas(self.new_replicas);
+            }
             let created = match self.api().create(&write_params(), &resource).await {
                 Ok(stored) => {
                     self.cache.insert(stored).ok_or(ChangeError::Missing(name.clone()))?

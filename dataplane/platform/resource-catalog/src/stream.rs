@@ -24,7 +24,8 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
     let data_keys = status.data_keys.iter().map(decode_data_key).collect::<Result<Vec<_>, _>>()?;
     let desired = desired(resource, &status);
     let topology = Topology::of(&status).map_err(|error| error.to_string())?;
-    let shards = topology.map_or_else(|| ShardMap::new(&desired, created), |found| found.shards);
+    let Topology { shards, placements, .. } =
+        topology.unwrap_or_else(|| Topology::new(ShardMap::new(&desired, created)));
     let settings = settings(&resource.spec, &data_keys);
     Ok(CatalogStream {
         name,
@@ -37,7 +38,7 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
         policy: policy(resource.spec.resource_policy.as_deref())?,
         consumers: consumers(&status.consumers)?,
         data_keys,
-        placements: [].into(),
+        placements: placements.into_iter().map(|(shard, it)| (shard, Arc::new(it))).collect(),
         desired,
         shards,
     })
@@ -137,6 +138,10 @@ impl CatalogResource for Stream {
 
     fn set_aws_name(&mut self, name: String) {
         self.spec.stream_name = Some(name);
+    }
+
+    fn set_replicas(&mut self, replicas: u32) {
+        self.spec.replicas = Some(replicas);
     }
 
     fn is_deleting(stream: &CatalogStream) -> bool {

@@ -134,6 +134,23 @@ impl Members {
         self.list.iter().enumerate().all(is_distinct) && self.is_quorum(|_| true)
     }
 
+    /// The placement that has led to these members, for a status that has lost it.
+    #[must_use]
+    pub fn placement(&self, log: u64) -> Placement {
+        let unwanted = self.list.iter().map(|it| &it.pod).filter(|pod| !self.wanted.contains(pod));
+        let mut placement = Placement {
+            log: Some(log),
+            generation: self.generation,
+            wanted: self.wanted.clone(),
+            leaving: unwanted.cloned().collect(),
+            ..Placement::default()
+        };
+        placement.leaving.sort();
+        placement.leaving.dedup();
+        self.confirm(&mut placement);
+        placement
+    }
+
     /// Records in the placement that a replica of its log has applied these members.
     pub fn confirm(&self, placement: &mut Placement) {
         // The founder has its first members before its log is a replica, which would then count as outdated.

@@ -28,6 +28,12 @@ pub fn delivery_host(namespace: &str) -> String {
     format!("delivery.{namespace}.svc")
 }
 
+/// The host name of a stream pod. The certificate of its StatefulSet is valid for all these names.
+#[must_use]
+pub fn pod_host(pod: &str, stateful_set: &str, namespace: &str) -> String {
+    format!("{pod}.{stateful_set}.{namespace}.svc")
+}
+
 /// The configuration of a data-plane pod.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]

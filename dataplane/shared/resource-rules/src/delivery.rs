@@ -137,8 +137,7 @@ impl SourceSettings {
             };
             return SourceSettings::Stream { name, start };
         }
-        let DirectPut { shard_count, retention_period_hours, throughput_hint_mib: _ } =
-            direct_put.unwrap_or_default();
+        let DirectPut { shard_count, retention_period_hours, .. } = direct_put.unwrap_or_default();
         SourceSettings::DirectPut {
             shard_count: shard_count.unwrap_or(1),
             retention_hours: retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN),

@@ -3,16 +3,21 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use membership::Placement;
 use model::{
     Boundaries, HashKey, HashKeyRange, Offset, Shard, ShardId, ShardMap, ShardState, UnixMillis,
 };
-use resources::{Stream, StreamShard, StreamShardState, StreamStatus};
+use resources::{Stream, StreamShard, StreamShardPlacement, StreamShardState, StreamStatus};
+
+use crate::names;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topology {
     pub shards: ShardMap,
-    /// The pod that stores each shard.
+    /// The pod that stores each shard. For a shard with a placement, it is one of the placement's pods.
     pub pods: BTreeMap<ShardId, String>,
+    /// The placements of the shards that are replicated, or have been.
+    pub placements: BTreeMap<ShardId, Placement>,
 }
 
 /// The status is inconsistent, which no operator writes.
@@ -31,18 +36,56 @@ impl Topology {
         }
         let shards = status.shards.iter().map(decode).collect::<Result<Vec<_>, _>>();
         let shards = shards.map_err(TopologyError)?;
-        let pods = shards.iter().zip(&status.shards).map(|(shard, s)| (shard.id, s.pod.clone()));
-        let pods = pods.collect();
+        let (mut pods, mut placements) = (BTreeMap::new(), BTreeMap::new());
+        for (shard, stored) in shards.iter().zip(&status.shards) {
+            pods.insert(shard.id, stored.pod.clone());
+            if let Some(placement) = &stored.placement {
+                let placement = decode_placement(placement, &stored.pod);
+                let named = |error| TopologyError(format!("{}: {error}", shard.id));
+                placements.insert(shard.id, placement.map_err(named)?);
+            }
+        }
         let shards = ShardMap::from_parts(shards, status.next_shard)
             .map_err(|error| TopologyError(error.to_string()))?;
-        Ok(Some(Topology { shards, pods }))
+        Ok(Some(Topology { shards, pods, placements }))
+    }
+
+    /// A topology whose shards have no pods yet.
+    #[must_use]
+    pub fn new(shards: ShardMap) -> Topology {
+        Topology { shards, pods: BTreeMap::new(), placements: BTreeMap::new() }
+    }
+
+    /// All pods that may have a log of the shard, beginning with the one in `pods`.
+    pub fn pods_of(&self, shard: ShardId) -> impl Iterator<Item = &String> {
+        let first = self.pods.get(&shard);
+        let placed = self.placements.get(&shard).into_iter().flat_map(Placement::pods);
+        first.into_iter().chain(placed.filter(move |pod| Some(*pod) != first))
+    }
+
+    /// The pods that should have a log of the shard.
+    #[must_use]
+    pub fn wanted_pods(&self, shard: ShardId) -> &[String] {
+        match self.placements.get(&shard) {
+            Some(placement) => &placement.wanted,
+            None => self.pods.get(&shard).map(std::slice::from_ref).unwrap_or_default(),
+        }
+    }
+
+    /// Drops the pods and placements of shards that no longer exist.
+    pub fn drop_removed(&mut self) {
+        self.pods.retain(|id, _| self.shards.get(*id).is_some());
+        self.placements.retain(|id, _| self.shards.get(*id).is_some());
     }
 
     /// Writes the topology into a status.
     pub fn write_to(&self, status: &mut StreamStatus) {
-        let pod = |id| self.pods.get(&id).cloned().unwrap_or_default();
-        let shards = self.shards.shards().iter();
-        status.shards = shards.map(|shard| encode(shard, pod(shard.id))).collect();
+        let encode = |shard: &Shard| {
+            let pod = self.pods.get(&shard.id).cloned().unwrap_or_default();
+            let placement = self.placements.get(&shard.id).map(|it| encode_placement(it, &pod));
+            encode(shard, pod, placement)
+        };
+        status.shards = self.shards.shards().iter().map(encode).collect();
         status.next_shard = self.shards.next_id();
         let open = u32::try_from(self.shards.owners().len());
         status.open_shard_count = Some(open.unwrap_or(u32::MAX));
@@ -80,7 +123,41 @@ pub fn decode_boundaries(texts: &[String]) -> Result<Boundaries, String> {
     Boundaries::new(keys).map_err(|error| error.to_string())
 }
 
-fn encode(shard: &Shard, pod: String) -> StreamShard {
+/// The StatefulSet of a pod.
+fn stateful_set_of(pod: &str) -> &str {
+    pod.rsplit_once('-').map_or(pod, |(stateful_set, _)| stateful_set)
+}
+
+/// Ordinals take less room than names. `pod` is any pod of their StatefulSet.
+fn encode_placement(placement: &Placement, pod: &str) -> StreamShardPlacement {
+    let ordinal = |name: &String| names::ordinal(stateful_set_of(pod), name);
+    StreamShardPlacement {
+        log_id: placement.log.map(|id| format!("{id:016x}")),
+        generation: placement.generation,
+        pods: placement.wanted.iter().filter_map(ordinal).collect(),
+        leaving: placement.leaving.iter().filter_map(ordinal).collect(),
+        complete: placement.is_complete,
+        confirmed_version: placement.confirmed_version,
+    }
+}
+
+fn decode_placement(stored: &StreamShardPlacement, pod: &str) -> Result<Placement, &'static str> {
+    if stored.pods.is_empty() {
+        return Err("placement.pods is empty");
+    }
+    let name = |ordinal: &u32| names::pod(stateful_set_of(pod), *ordinal);
+    let log = stored.log_id.as_deref().map(|id| u64::from_str_radix(id, 16)).transpose();
+    Ok(Placement {
+        log: log.map_err(|_| "placement.logId is not a hexadecimal number")?,
+        generation: stored.generation,
+        wanted: stored.pods.iter().map(name).collect(),
+        leaving: stored.leaving.iter().map(name).collect(),
+        is_complete: stored.complete,
+        confirmed_version: stored.confirmed_version,
+    })
+}
+
+fn encode(shard: &Shard, pod: String, placement: Option<StreamShardPlacement>) -> StreamShard {
     let (state, closed_ms, end_offset) = match shard.state {
         ShardState::Pending => (StreamShardState::Pending, None, None),
         ShardState::Open => (StreamShardState::Open, None, None),
@@ -93,6 +170,7 @@ fn encode(shard: &Shard, pod: String) -> StreamShard {
         ending_hash_key: shard.range.ending().to_string(),
         state,
         pod,
+        placement,
         created_ms: shard.created.0,
         parent_shard_id: shard.parent.map(|id| id.to_string()),
         adjacent_parent_shard_id: shard.adjacent_parent.map(|id| id.to_string()),
@@ -134,6 +212,29 @@ fn hash_key(text: &str) -> Result<HashKey, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_placement_is_stored_with_ordinals() {
+        let pod = |ordinal| names::pod("clicks-stream", ordinal);
+        let mut topology =
+            Topology::new(ShardMap::new(&Boundaries::uniform(1).unwrap(), UnixMillis(0)));
+        let mut placement = Placement::of_single(u64::MAX - 1, pod(4));
+        placement.want([2, 10, 0].map(pod).into());
+        topology.pods.insert(ShardId(0), pod(4));
+        topology.placements.insert(ShardId(0), placement);
+        assert!(topology.pods_of(ShardId(0)).eq(&[4, 0, 10, 2].map(pod)));
+
+        let mut status = StreamStatus::default();
+        topology.write_to(&mut status);
+        assert_eq!(
+            serde_json::to_string(&status.shards[0].placement).unwrap(),
+            r#"{"logId":"fffffffffffffffe","generation":1,"pods":[0,10,2],"leaving":[4],"complete":false,"confirmedVersion":0}"#
+        );
+        assert_eq!(Topology::of(&status), Ok(Some(topology)));
+        status.shards[0].placement.as_mut().unwrap().pods.clear();
+        let error = Topology::of(&status).unwrap_err().to_string();
+        assert!(error.contains("shardId-000000000000: placement.pods is empty"), "{error}");
+    }
 
     #[test]
     fn the_id_of_a_stream_is_the_first_half_of_its_uid() {

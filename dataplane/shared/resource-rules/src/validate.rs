@@ -62,6 +62,8 @@ pub struct ValidStream {
     pub shard_level_metrics: Vec<ShardLevelMetric>,
     /// Empty keeps those of an existing stream.
     pub tags: BTreeMap<String, String>,
+    /// The number of pods that store each shard.
+    pub replicas: u32,
     /// The number of open shards on each pod, for a stream with its own pods.
     pub shards_per_pod: u32,
     /// True if the stream belongs to a pool.
@@ -126,10 +128,8 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
         errors.refuse(error.field, error.what);
         ValidMode::Provisioned
     });
-    if let Some(replicas) = spec.replicas.filter(|replicas| *replicas != 1) {
-        let what = format!("{replicas}; this version keeps each record in one pod: set 1");
-        errors.refuse("spec.replicas", what);
-    }
+    let replicas = spec.replicas.unwrap_or(1);
+    errors.replicas("spec.replicas", spec.replicas);
     let shards_per_pod = spec.shards_per_pod.unwrap_or(SHARDS_PER_POD);
     if shards_per_pod == 0 {
         errors.refuse("spec.shardsPerPod", "0; set at least 1".to_owned());
@@ -149,6 +149,7 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             policy: policy.map(Arc::new),
             shard_level_metrics: spec.shard_level_metrics.clone(),
             tags: spec.tags.clone(),
+            replicas,
             shards_per_pod,
             pool: spec.pool.is_some(),
         }),
@@ -266,10 +267,10 @@ mod tests {
              spec.storage.retentionBytesPerShard: 3 bytes; set at least 1048576",
         );
         check(
-            "{minShards: 3, replicas: 3, streamName: 'a b'}",
+            "{minShards: 3, replicas: 2, streamName: 'a b'}",
             "spec.streamName: a name is 1 to 128 of the characters a-z, A-Z, 0-9, '_', '.' and '-' | \
              spec.mode: minShards and maxShards are for mode OnDemand: set it | \
-             spec.replicas: 3; this version keeps each record in one pod: set 1",
+             spec.replicas: 2; set 1, 3 or 5, because a majority must store each record",
         );
         check(
             "{mode: OnDemand, minShards: 5, maxShards: 4}",

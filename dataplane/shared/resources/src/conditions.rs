@@ -72,12 +72,18 @@ pub mod reasons {
     pub const DELETING: &str = "Deleting";
     /// Progressing is True: shards are being split or merged.
     pub const RESHARDING: &str = "Resharding";
+    /// Progressing is True: replicas of shards are being added, moved or removed.
+    pub const REPLICATING: &str = "Replicating";
     /// Progressing is True: pods are being created or replaced.
     pub const ROLLING_OUT: &str = "RollingOut";
     /// Progressing is False: no change is pending.
     pub const UP_TO_DATE: &str = "UpToDate";
     /// Degraded is False, with a note: the kernel or the seccomp profile of a pod denies io_uring.
     pub const IO_URING_REFUSED: &str = "IoUringRefused";
+    /// Degraded is False, with a note: the loss of one node would stop a replicated shard.
+    pub const REPLICAS_SHARE_NODE: &str = "ReplicasShareNode";
+    /// Degraded is True: a replica does not work, although its pod is ready.
+    pub const REPLICAS_MISSING: &str = "ReplicasMissing";
     /// Degraded is True: the memory limit of the pods is too low for their budgets.
     pub const MEMORY_LOW: &str = "MemoryLow";
     /// Degraded is True: a pod that stores records of the stream is not ready, or a pod cannot start.

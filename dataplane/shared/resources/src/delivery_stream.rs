@@ -215,6 +215,11 @@ pub struct DirectPut {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention_period_hours: Option<u32>,
 
+    /// The number of pods that store each record until it is delivered: 1, 3 or 5. 1 when not set.
+    #[schemars(range(min = 1, max = 5))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<u32>,
+
     /// The expected throughput of the producers, in MiB/s. DescribeDeliveryStream returns it; it
     /// has no other effect.
     #[schemars(range(min = 1, max = 100))]

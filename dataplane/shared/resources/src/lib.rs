@@ -27,7 +27,8 @@ pub use delivery_stream::{DeliveryStream, DeliveryStreamSpec, DeliveryStreamStat
 pub use signaling_channel::{SignalingChannel, SignalingChannelSpec};
 pub use stream::{
     DeletionPolicy, DistributionStrategy, Encryption, Limits, Mode, ShardLevelMetric, Storage,
-    Stream, StreamConsumer, StreamDataKey, StreamShard, StreamShardState, StreamSpec, StreamStatus,
+    Stream, StreamConsumer, StreamDataKey, StreamShard, StreamShardPlacement, StreamShardState,
+    StreamSpec, StreamStatus,
 };
 pub use video_stream::{VideoStream, VideoStreamSpec, VideoStreamStatus};
 

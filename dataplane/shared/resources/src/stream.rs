@@ -41,6 +41,7 @@ use crate::schemas;
         type_ = "string",
         priority = 1
     ),
+    printcolumn(name = "Replicas", json_path = ".status.workingReplicas", type_ = "string"),
     printcolumn(name = "Pool", json_path = ".spec.pool", type_ = "string", priority = 1),
     printcolumn(name = "Age", json_path = ".metadata.creationTimestamp", type_ = "date"),
     crates(kube_core = "::kube_core")
@@ -139,8 +140,8 @@ pub struct StreamSpec {
     #[serde(rename = "maxRecordSizeKiB", skip_serializing_if = "Option::is_none")]
     pub max_record_size_kib: Option<u32>,
 
-    /// The number of pods that store each record: 1, 3 or 5. 1 when not set. This version accepts
-    /// only 1.
+    /// The number of pods that store each record: 1, 3 or 5. 1 when not set. A record is
+    /// acknowledged once a majority of them has it. Can be changed while the stream is in use.
     #[schemars(range(min = 1, max = 5))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<u32>,
@@ -185,7 +186,8 @@ pub struct StreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
 
-    /// The number of open shards on a pod before another pod is added. 16 when not set.
+    /// The number of open shards on a pod before another pod is added. Each replica counts as a
+    /// shard. 16 when not set.
     #[schemars(range(min = 1, max = 1000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shards_per_pod: Option<u32>,
@@ -303,8 +305,12 @@ pub struct StreamStatus {
     /// The number of shards that take records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_shard_count: Option<u32>,
-    /// The label selector for autoscalers. It finds the pods if shardsPerPod is 1; otherwise it finds
-    /// none, because CPU usage does not determine a number of shards then.
+    /// The number of replicas that work in the shard with the fewest, and the wanted number, as in
+    /// "2/3". A replica works if its pod is ready, and it leads its shard or follows a leader.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub working_replicas: Option<String>,
+    /// The label selector for autoscalers. It finds the pods if shardsPerPod and replicas are 1;
+    /// otherwise it finds none, because CPU usage does not determine a number of shards then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selector: Option<String>,
     /// The StatefulSet whose pods hold the shards.
@@ -344,8 +350,11 @@ pub struct StreamShard {
     pub ending_hash_key: String,
     /// The state of the shard.
     pub state: StreamShardState,
-    /// The pod that stores the shard.
+    /// The pod that stores the shard, or one of those that do.
     pub pod: String,
+    /// The pods of a shard that is replicated, or has been.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub placement: Option<StreamShardPlacement>,
     /// The creation time of the shard, in milliseconds since 1970.
     pub created_ms: u64,
     /// The parent of a shard from a split, or the lower of the two parents of a merged shard.
@@ -360,6 +369,27 @@ pub struct StreamShard {
     /// The offset after the last record of a closed shard.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_offset: Option<u64>,
+}
+
+/// The pods that should have a replica of a shard. The shard's leader changes the replicas until
+/// they match.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct StreamShardPlacement {
+    /// The id that the logs of all replicas have, in hexadecimal digits. A new shard has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_id: Option<String>,
+    /// The number of changes of the wanted pods.
+    pub generation: u64,
+    /// The ordinals of the wanted pods.
+    pub pods: Vec<u32>,
+    /// The ordinals of the pods that are no longer wanted, and may still have a replica.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub leaving: Vec<u32>,
+    /// True once exactly the wanted pods have had a replica that votes.
+    pub complete: bool,
+    /// The newest version of the shard's members that the operator has seen.
+    pub confirmed_version: u64,
 }
 
 /// The state of a shard.

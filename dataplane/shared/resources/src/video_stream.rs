@@ -79,6 +79,11 @@ pub struct VideoStreamSpec {
     #[serde(rename = "retentionSizeMiB", skip_serializing_if = "Option::is_none")]
     pub retention_size_mib: Option<u64>,
 
+    /// The number of pods that store each fragment: 1, 3 or 5. 1 when not set.
+    #[schemars(range(min = 1, max = 5))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<u32>,
+
     /// Keeps a copy of each fragment in a bucket. retentionSizeMiB then limits only the disk.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warm_storage: Option<WarmStorage>,

@@ -24,6 +24,8 @@ pub(super) struct AccountsOptions {
     pub(super) caches: Arc<Caches>,
     /// The URL that GetDataEndpoint returns.
     pub(super) video_endpoint: String,
+    /// The number of replicas of the resources that clients create.
+    pub(super) replicas: u32,
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
@@ -83,12 +85,12 @@ impl Namespaces {
     }
 
     fn build(&self, account: &str, namespace: &str) -> Services {
-        let AccountsOptions { caches, shared, client, .. } = &self.options;
+        let AccountsOptions { caches, shared, client, replicas, .. } = &self.options;
         let (all, own) = (Arc::clone(caches), namespace.to_owned());
         let find: FindResource =
             Box::new(move |plural, name| all.resource_name(plural, &own, name));
         let authorizer = Arc::new(AccessReviews::new(client.clone(), find, namespace));
-        let streams = Arc::new(Namespace::new(&caches.streams, namespace));
+        let streams = Arc::new(Namespace::new(&caches.streams, namespace).with_replicas(*replicas));
         let sources = Arc::new(HiddenStreams::of_deliveries(
             &caches.streams,
             &caches.delivery_streams,
@@ -106,7 +108,7 @@ impl Namespaces {
             streams: shared.streams(account, streams, Some(authorizer)),
             // Firehose checks permissions before it stores records there.
             sources: shared.streams(account, sources, None),
-            catalogs: caches.catalogs(namespace),
+            catalogs: caches.catalogs(namespace, *replicas),
             delivery_errors: DeliveryErrors::default(),
             delivery_error: Arc::new(move |stream| {
                 let resource = deliveries.resource(&own, &stream.name)?;
@@ -129,6 +131,7 @@ impl Namespaces {
                 shared,
                 (&caches.streams, &caches.video_streams),
                 namespace,
+                self.options.replicas,
                 buckets,
             ),
             endpoint: Arc::new(move || url.clone()),

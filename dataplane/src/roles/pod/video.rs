@@ -23,7 +23,13 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let videos = pod.watch().await?;
     let buckets = Arc::new(BucketReader::of_stores(Arc::clone(&pod.context.stores)));
     let tasks = VideoTasks::new(video_analysis::Context {
-        video: video::of_namespace(&pod.shared, (&pod.streams, &videos), pod.namespace(), buckets),
+        video: video::of_namespace(
+            &pod.shared,
+            (&pod.streams, &videos),
+            pod.namespace(),
+            1,
+            buckets,
+        ),
         environment: pod.context.environment(),
         region: pod.context.region.clone(),
         account: pod.context.account.clone(),

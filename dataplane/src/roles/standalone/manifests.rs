@@ -151,13 +151,14 @@ impl DesiredResources {
 }
 
 /// Fields that have no effect in a single process, and are reported in the log. Most are for pods and their volumes.
-const POD_FIELDS: [&str; 9] = [
+const POD_FIELDS: [&str; 10] = [
     "/checkpointing/s3",
     "/deliveryStreamName",
     "/pods",
     "/pool",
     "/replicas",
     "/shardsPerPod",
+    "/source/directPut/replicas",
     "/storage/className",
     "/storage/size",
     "/storage/deletionPolicy",

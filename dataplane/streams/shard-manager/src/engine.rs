@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::Clock;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use shard::{Engine, EngineOptions};
+use shard::{Engine, EngineOptions, Replication};
 use storage::Backend;
 
 pub struct EngineSettings {
@@ -17,6 +17,7 @@ pub struct EngineSettings {
     pub tail_mib: usize,
     /// Memory for concurrent reads of older records from disk.
     pub reads_mib: usize,
+    pub replication: Option<Arc<Replication>>,
 }
 
 /// Starts the log threads. The flag is true if io_uring is unavailable, and blocking calls replace it.
@@ -36,6 +37,7 @@ pub fn start_engine(
         tail_bytes_max: settings.tail_mib << 20,
         read_bytes_max: settings.reads_mib << 20,
         log: shard_log::Options::standard(),
+        replication: settings.replication.clone(),
     };
     let metrics = shard::Metrics::register(registry);
     Ok((Engine::start(&options, clock, &metrics)?, is_refused))

@@ -4,25 +4,30 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::Stream;
+use catalog::{Phase, Stream};
 use futures_util::future::join_all;
-use model::{Clock, Passed, ShardId, ShardLoad, ShardState, StreamUid};
+use model::{Clock, Passed, Shard, ShardId, ShardLoad, ShardState, StreamUid};
 use peer::Pending;
 use shard::peers::Host;
-use shard::{ShardHandle, ShardKey, Unavailable};
+use shard::{Progress, ShardHandle, ShardKey, Unavailable};
 use shard_log::{LogId, OpenMode};
 use streams_api::LoadCounters;
 use tokio::sync::{Mutex, watch};
+use tokio::time::Instant;
 use wire::{Refusal, ShardRef};
 
 use crate::manager::ShardManager;
 
 /// The timeout for a new shard to appear in the catalog of this pod, which can lag behind the operator's.
 const CATALOG_WAIT_MAX: Duration = Duration::from_secs(5);
+/// The time for which a pod that starts waits for the leader of a shard. Other pods may keep its former address, or a failed
+/// lookup of its name, for 30 s.
+const LEADER_WAIT_MAX: Duration = Duration::from_secs(90);
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
 
 /// A pod's view of the catalog.
 pub trait Placements: Send + Sync {
-    /// The streams with shards on this pod, and these shards.
+    /// The streams that can have shards on this pod, and these shards.
     fn placed_here(&self) -> Vec<(Arc<Stream>, Vec<ShardId>)>;
 
     fn changes(&self) -> watch::Receiver<u64>;
@@ -47,6 +52,8 @@ struct NodeState {
     opening: Mutex<()>,
     /// The streams whose directory has been searched for logs of removed shards.
     searched: Mutex<HashSet<StreamUid>>,
+    /// The deleted streams whose logs the operator has had removed. A catalog that lags must not bring their replicas back.
+    removed: Mutex<HashSet<StreamUid>>,
     /// The load of the shards here, as reported by gateways.
     load_counters: LoadCounters,
 }
@@ -58,6 +65,7 @@ impl Node {
             options,
             opening: Mutex::default(),
             searched: Mutex::default(),
+            removed: Mutex::default(),
             load_counters: LoadCounters::default(),
         }))
     }
@@ -75,6 +83,45 @@ impl Node {
         }
     }
 
+    /// Returns when each replica on this pod has caught up, so that another pod may stop. A shard without a leader does not
+    /// count for long, because the pod may have other shards that work.
+    pub async fn until_caught_up(&self) {
+        let is_behind = |(replica, leader_seen): &mut (ShardHandle, Instant)| {
+            let Progress { has_caught_up, leader, unavailable, .. } = replica.progress();
+            if leader.is_some() {
+                *leader_seen = Instant::now();
+            }
+            let is_placed = unavailable != Some(Unavailable::Stopped);
+            is_placed && !has_caught_up && leader_seen.elapsed() < LEADER_WAIT_MAX
+        };
+        let mut replicas: Vec<_> =
+            self.replicas().into_iter().map(|it| (it, Instant::now())).collect();
+        loop {
+            replicas.retain_mut(is_behind);
+            if replicas.is_empty() {
+                return;
+            }
+            tokio::time::sleep(CATCH_UP_PAUSE).await;
+        }
+    }
+
+    /// The replicas on this pod, except those of new shards, which wait for the operator.
+    #[must_use]
+    pub fn replicas(&self) -> Vec<ShardHandle> {
+        let mut replicas = Vec::new();
+        for (stream, placed) in self.0.options.placements.placed_here() {
+            let is_replicated = |shard: &&Shard| {
+                shard.state != ShardState::Pending && stream.placements.contains_key(&shard.id)
+            };
+            let shards = placed.iter().filter_map(|id| stream.shards.get(*id));
+            let keys = shards
+                .filter(is_replicated)
+                .map(|it| ShardKey { stream: stream.uid, shard: it.id });
+            replicas.extend(keys.filter_map(|key| self.manager().get(key)));
+        }
+        replicas
+    }
+
     fn manager(&self) -> &ShardManager {
         &self.0.options.manager
     }
@@ -82,8 +129,14 @@ impl Node {
     /// Opens and configures the shards that the catalog places on this pod, and removes expired ones.
     async fn reconcile(&self) {
         let manager = self.manager();
-        for (stream, placed) in self.0.options.placements.placed_here() {
+        let streams = self.0.options.placements.placed_here();
+        self.0.removed.lock().await.retain(|uid| streams.iter().any(|(it, _)| it.uid == *uid));
+        for (stream, placed) in streams {
             let guard = self.0.opening.lock().await;
+            let is_deleted = stream.phase == Phase::Deleting && !stream.placements.is_empty();
+            if is_deleted || self.0.removed.lock().await.contains(&stream.uid) {
+                continue;
+            }
             let missing = placed.iter().filter_map(|shard| stream.shards.get(*shard));
             let missing = missing.filter(|shard| {
                 let key = ShardKey { stream: stream.uid, shard: shard.id };
@@ -222,6 +275,9 @@ impl Host for Node {
         let node = self.clone();
         run_to_completion(async move {
             let (stream, shards) = (StreamUid(shard.stream), [shard.shard]);
+            let guard = node.0.opening.lock().await;
+            node.0.removed.lock().await.insert(stream);
+            drop(guard);
             let removed = node.manager().remove(stream, &shards).await;
             removed.map_err(|error| Refusal::Failed(error.to_string()))
         })

@@ -10,7 +10,7 @@ use wire::{Call, Refusal, Reply};
 
 use crate::api_server::shard_ref;
 use crate::cluster::{Cluster, FAILOVER_MAX, RECOVERY_MAX, SHARD, Setup};
-use crate::network::{GATEWAYS, OPERATOR};
+use crate::network::{GATEWAYS, OPERATOR, pod_name};
 use crate::pod::{Pod, healthy_disk, log_directory};
 use crate::run::{self, below, ensure, millis, per_mille, pick, seconds, until, up_to};
 
@@ -127,7 +127,7 @@ pub(super) async fn moved_away_and_back() {
     cluster.until_placed().await;
     let snapshots = cluster.api_server.snapshots.borrow().clone();
     let releasing = snapshots.into_iter().find(|snapshot| {
-        snapshot.stream.placements.get(&SHARD).is_some_and(|it| it.releases("pod-0"))
+        snapshot.stream.placements.get(&SHARD).is_some_and(|it| it.releases(&pod_name(0)))
     });
     cluster.api_server.replicate_on(&[0]);
     cluster.until_placed().await;

@@ -54,6 +54,37 @@ pub(super) async fn random_moves() {
     cluster.verify().await;
 }
 
+/// The same faults, while a user changes `replicas` and the operator chooses the pods. Pods that it removes lose their volumes.
+pub(super) async fn random_replica_counts() {
+    let cluster = start(Setup { pods: 5, ..Setup::busy(1) }).await;
+    let set_replicas = |replicas: u32| {
+        trace(("replicas", replicas));
+        // Up to three shards of five replicas must fit on the five pods.
+        let shards_per_pod = Some(pick(&[replicas / 2 + 1, 16]));
+        cluster
+            .api_server
+            .edit(|spec| (spec.replicas, spec.shards_per_pod) = (Some(replicas), shards_per_pod));
+    };
+    let faults = spawn_local(inject_all(cluster.clone()));
+    while !faults.is_finished() {
+        match below(4) {
+            0 => cluster.reshard(),
+            _ => set_replicas(pick(&[1, 3, 3, 5])),
+        }
+        sleep(up_to(seconds(4))).await;
+    }
+    let replicas = three_or_five();
+    set_replicas(replicas as u32);
+    let are_working = || {
+        let resource = cluster.api_server.resource.borrow();
+        resource.status.as_ref().and_then(|it| it.working_replicas.clone())
+            == Some(format!("{replicas}/{replicas}"))
+    };
+    run::until(RECOVERY_MAX * 2, "all replicas", are_working).await;
+    cluster.api_server.replicate_on(&cluster.hosts()[..replicas]);
+    cluster.verify().await;
+}
+
 async fn start(setup: Setup) -> Rc<Cluster> {
     let cluster = Cluster::start(Setup {
         shards: pick(&[1, 2]),

@@ -28,6 +28,7 @@ fn groups_survive_random_faults() {
 #[test]
 fn groups_survive_random_moves() {
     check(scenario("random_moves"), 6);
+    check(scenario("random_replica_counts"), 4);
 }
 
 #[test]

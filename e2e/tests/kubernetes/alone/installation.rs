@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use e2e::cluster::leat::{self, NAMESPACE};
 use e2e::cluster::wait;
+use e2e::destinations::python_bin;
 use e2e::manual::Page;
 
 use super::helm::helm_4;
@@ -105,6 +106,49 @@ async fn values_of_the_chart_reach_streams_of_the_api_and_never_shrink_the_endpo
     helm(&["rollback", "leat", "--wait"]);
     assert_eq!((&*scaled, &*replicas), ("", "2"));
     assert!(directory.path().join("seccomp/leat.json").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_api_creates_resources_with_the_default_number_of_replicas() {
+    upgrade(&["defaultReplicas=3"]);
+    // The previous gateways serve until they have stopped.
+    wait("two gateways", READY_MAX, || {
+        let gateways =
+            kubectl(&["get", "pods", "-l", "app.kubernetes.io/component=gateway", "-o", "name"]);
+        Ok((gateways.lines().count() == 2).then_some(()))
+    })
+    .unwrap();
+    let fixture = Fixture::new("default");
+    let aws = |arguments: &str| {
+        let mut command = std::process::Command::new(python_bin("aws"));
+        command
+            .args(["--endpoint-url", &installed().endpoint, "--region=us-east-1"])
+            .args(arguments.split(' '));
+        command
+            .env("AWS_ACCESS_KEY_ID", &fixture.key.id)
+            .env("AWS_SECRET_ACCESS_KEY", &fixture.key.secret);
+        // The gateways need a moment to learn the access key.
+        wait(arguments, Duration::from_secs(60), || {
+            let output = command.output()?;
+            anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            Ok(Some(()))
+        })
+    };
+    let created = [
+        "kinesis create-stream --stream-name a --shard-count 1",
+        "kinesisvideo create-stream --stream-name b",
+        "firehose create-delivery-stream --delivery-stream-name c --extended-s3-destination-configuration \
+         RoleARN=arn:aws:iam::000000000000:role/any,BucketARN=arn:aws:s3:::lake",
+    ]
+    .map(aws);
+    helm(&["rollback", "leat", "--wait"]);
+    created.into_iter().for_each(Result::unwrap);
+    wait("three streams with three replicas", READY_MAX, || {
+        let replicas =
+            fixture.kubectl(&["get", "streams", "-o", "jsonpath={.items[*].spec.replicas}"]);
+        Ok((replicas == "3 3 3").then_some(()))
+    })
+    .unwrap();
 }
 
 mod releases {

@@ -14,7 +14,7 @@ use super::{NodeSet, Settings, metadata};
 use crate::labels::{self, PodRole};
 
 /// Headless, so that every pod has its own DNS name. Names of unready pods are published too,
-/// because only one pod has a shard: another pod cannot answer for it.
+/// because another pod cannot answer for a shard, and replicas catch up before their pod is ready.
 pub(super) fn service(set: &NodeSet) -> Service {
     let port = |name: &str, port: u16| ServicePort {
         name: Some(name.to_owned()),
@@ -34,8 +34,8 @@ pub(super) fn service(set: &NodeSet) -> Service {
     }
 }
 
-/// The port for records is open only to the operator, the gateway, and the delivery, analytics
-/// and video pods in the same namespace, which also need a certificate. The port for metrics is open to all.
+/// The port for records is open only to the operator, the gateway, the set's own pods, and the delivery,
+/// analytics and video pods in the same namespace, which also need a certificate. The port for metrics is open to all.
 /// Only stream pods store records; the others have only the latter port.
 pub(super) fn network_policy(set: &NodeSet, settings: &Settings) -> NetworkPolicy {
     let port = |port: u16| {
@@ -55,7 +55,9 @@ pub(super) fn network_policy(set: &NodeSet, settings: &Settings) -> NetworkPolic
         pods.match_labels.get_or_insert_default().extend([leat]);
         NetworkPolicyPeer { pod_selector: Some(pods), ..NetworkPolicyPeer::default() }
     });
-    let from = Some([operator_and_gateway].into_iter().chain(readers).collect());
+    let replicas =
+        NetworkPolicyPeer { pod_selector: Some(pods(set)), ..NetworkPolicyPeer::default() };
+    let from = Some([operator_and_gateway].into_iter().chain(readers).chain([replicas]).collect());
     let records = NetworkPolicyIngressRule { from, ports: port(WIRE_PORT) };
     let metrics = NetworkPolicyIngressRule { from: None, ports: port(ADMIN_PORT) };
     let ingress = match set.role {
@@ -73,8 +75,8 @@ pub(super) fn network_policy(set: &NodeSet, settings: &Settings) -> NetworkPolic
     }
 }
 
-/// One pod at a time: each record is stored on one pod only, so the shards of an evicted pod are
-/// unavailable.
+/// One pod at a time: the shards of an evicted pod are unavailable, or lack one of their replicas. A
+/// pod is ready only once its replicas have caught up, so each shard keeps its majority.
 pub(super) fn disruption_budget(set: &NodeSet) -> PodDisruptionBudget {
     PodDisruptionBudget {
         metadata: metadata(set),

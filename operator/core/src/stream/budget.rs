@@ -1,13 +1,17 @@
 //! Checks before a reshard that the status of the stream has room for the result: the new shards,
-//! and the closed ones, which stay until their records expire.
+//! and the closed ones, which stay until their records expire. The same goes for the placements of
+//! replicated shards.
 //!
 //! Without this check, a reshard could begin and then not be recorded to its end, and records would
 //! wait forever.
 
+use membership::Placement;
 use model::{Boundaries, Offset, ShardState, UnixMillis};
 use resource_rules::{Topology, encode_boundaries, names};
 use resources::{Stream, StreamStatus};
 use serde::Serialize;
+
+use super::placement::Target;
 
 /// The maximum size of a stream as JSON, in bytes. etcd accepts objects of 1.5 MiB. The rest is
 /// reserved for managed fields and for additions during a reshard, such as consumers, data keys and
@@ -17,6 +21,8 @@ const STREAM_BYTES_MAX: usize = 1280 << 10;
 const CONDITIONS_BYTES: usize = 16 << 10;
 /// No pod has an ordinal with more digits.
 const ORDINAL_MAX: u32 = 99_999;
+/// More changes than the replicas of a shard are expected to have.
+const COUNT_MAX: u64 = 999;
 
 /// The size of the stream after the reshard to `desired`, which is its maximum during the reshard.
 /// Unknown values, such as the end offsets of shards, count with their maximum length.
@@ -25,7 +31,7 @@ fn bytes_when_done(
     status: &StreamStatus,
     topology: &Topology,
     desired: &Boundaries,
-    set_name: &str,
+    target: &Target<'_>,
 ) -> usize {
     let mut done = topology.clone();
     loop {
@@ -39,9 +45,19 @@ fn bytes_when_done(
         let closed: Vec<_> = closing.map(end).collect();
         done.shards.finish(&closed);
     }
+    let pod = names::pod(target.stateful_set, ORDINAL_MAX);
+    let placement = Placement {
+        log: Some(0),
+        generation: COUNT_MAX,
+        wanted: vec![pod.clone(); target.replicas as usize],
+        confirmed_version: COUNT_MAX,
+        ..Placement::default()
+    };
     for shard in done.shards.shards() {
-        let pod = || names::pod(set_name, ORDINAL_MAX);
-        done.pods.entry(shard.id).or_insert_with(pod);
+        done.pods.entry(shard.id).or_insert_with(|| pod.clone());
+        if target.replicas != 1 {
+            done.placements.entry(shard.id).or_insert_with(|| placement.clone());
+        }
     }
     let mut after =
         StreamStatus { desired_boundaries: encode_boundaries(desired), ..status.clone() };
@@ -60,15 +76,15 @@ pub(super) fn no_room(
     status: &StreamStatus,
     topology: &Topology,
     desired: &Boundaries,
-    set_name: &str,
+    target: &Target<'_>,
 ) -> Option<String> {
-    let bytes = bytes_when_done(stream, status, topology, desired, set_name);
+    let bytes = bytes_when_done(stream, status, topology, desired, target);
     if bytes <= STREAM_BYTES_MAX {
         return None;
     }
     let mut fresh = topology.clone();
     fresh.shards.forget_closed_before(UnixMillis(u64::MAX));
-    let fits_later = bytes_when_done(stream, status, &fresh, desired, set_name) <= STREAM_BYTES_MAX;
+    let fits_later = bytes_when_done(stream, status, &fresh, desired, target) <= STREAM_BYTES_MAX;
     let advice = match fits_later {
         true => {
             "It starts when enough closed shards have expired (retentionPeriodHours). To start now"
@@ -82,4 +98,25 @@ pub(super) fn no_room(
          that it closes; the limit is {max} KiB. {advice}: split or merge fewer shards at a time \
          (shardBoundaries, SplitShard, MergeShards), or use several Streams"
     ))
+}
+
+/// The reason why the shards that are not replicated cannot become so; `None` when the status has room.
+pub(super) fn no_room_for_replicas(
+    stream: &Stream,
+    status: &StreamStatus,
+    topology: &Topology,
+    target: &Target<'_>,
+) -> Option<String> {
+    if target.replicas == 1 || topology.placements.len() == topology.pods.len() {
+        return None;
+    }
+    let bytes = bytes_when_done(stream, status, topology, &topology.shards.boundaries()?, target);
+    let (shards, max) = (topology.pods.len(), STREAM_BYTES_MAX / 1024);
+    (STREAM_BYTES_MAX < bytes).then(|| {
+        format!(
+            "replicas of {shards} shards, with the closed ones, need {} KiB in the resource; the limit is \
+             {max} KiB. They are added when enough closed shards have expired (retentionPeriodHours)",
+            bytes.div_ceil(1024)
+        )
+    })
 }

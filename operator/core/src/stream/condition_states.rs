@@ -8,7 +8,7 @@ use resources::conditions::{ConditionState, reasons, types};
 use resources::{Stream, StreamDataKey};
 
 use super::plan::Plan;
-use super::{Observed, ShardFailure, lost_shards};
+use super::{Observed, lost_shards};
 use crate::manifests::NodeSet;
 use crate::pod_states::{Pods, low_memory};
 use crate::status::{self, healthy, not_ready, state, unconfirmed};
@@ -91,8 +91,8 @@ pub(super) fn outage(
     observed: &Observed,
 ) -> Option<ConditionState> {
     let shards = writable(topology);
-    let pods = pods_of(topology, &shards, observed);
-    if pods.ready < pods.wanted {
+    if !shards.iter().all(|shard| observed.has_majority(topology, *shard)) {
+        let pods = pods_of(topology, &shards, observed);
         return Some(not_ready(reasons::PODS_NOT_READY, pods.message()));
     }
     let has_failed = shards.iter().any(|shard| observed.failure(*shard).is_some());
@@ -105,11 +105,15 @@ fn failures(stream: &Stream, topology: &Topology, observed: &Observed) -> Option
     let shards = topology.pods.iter();
     let failed: Vec<_> =
         shards.filter_map(|(id, pod)| Some((*id, pod, observed.failure(*id)?))).collect();
-    let (id, pod, ShardFailure::Log(why) | ShardFailure::Other(why)) = failed.first()?;
-    let (count, all) = (failed.len(), topology.pods.len());
-    let message = format!("{count} of {all} shards are unavailable; {id} on pod {pod}: {why}");
-    let lost = failed.iter().filter(|(.., failure)| matches!(failure, ShardFailure::Log(_)));
-    let lost: Vec<ShardId> = lost.map(|(id, ..)| *id).collect();
+    let (id, pod, failure) = failed.first()?;
+    let place = match topology.placements.get(id) {
+        Some(placement) => format!("pods {}", placement.wanted.join(", ")),
+        None => format!("pod {pod}"),
+    };
+    let (count, all, why) = (failed.len(), topology.pods.len(), failure.why());
+    let message = format!("{count} of {all} shards are unavailable; {id} on {place}: {why}");
+    let ids = failed.iter().map(|(id, ..)| *id);
+    let lost: Vec<_> = ids.filter(|id| lost_shards::is_lost(*id, topology, observed)).collect();
     Some(match lost.is_empty() {
         true => message,
         false => format!("{message}. {}", lost_shards::advice(stream, &lost)),
@@ -138,6 +142,16 @@ fn progressing(
         return state(types::PROGRESSING, true, reasons::RESHARDING, why);
     }
     let pods = all_pods(set, observed);
+    let shards = plan.topology.shards.shards();
+    let has_replicas = |shard: &&model::Shard| {
+        plan.topology.wanted_pods(shard.id).len() == plan.valid.replicas as usize
+            && plan.topology.placements.get(&shard.id).is_none_or(|it| it.is_complete)
+    };
+    let (done, all) = (shards.iter().filter(has_replicas).count(), shards.len());
+    if done < all && plan.phase != "CREATING" {
+        let why = format!("{done} of {all} shards have their replicas; {}", pods.message());
+        return state(types::PROGRESSING, true, reasons::REPLICATING, why);
+    }
     let is_starting = plan.phase == "CREATING" || pods.ready < pods.wanted && !is_pod_missing;
     if is_applying || !observed.is_rolled_out || is_starting {
         return state(types::PROGRESSING, true, reasons::ROLLING_OUT, pods.message());
@@ -161,6 +175,9 @@ fn degraded(
     if let Some(failures) = failures(stream, topology, observed) {
         return status::degraded(reasons::SHARDS_UNAVAILABLE, failures);
     }
+    if let Some(failed) = failed_replicas(topology, observed) {
+        return status::degraded(reasons::REPLICAS_MISSING, failed);
+    }
     if all.obstacle.is_some() {
         return status::degraded(reasons::PODS_MISSING, all.message());
     }
@@ -171,7 +188,30 @@ fn degraded(
         );
         state(types::DEGRADED, false, reasons::IO_URING_REFUSED, message)
     });
+    let note = shared_nodes(topology, observed).or(note);
     low_memory(set.role, &set.settings).or(note).unwrap_or_else(healthy)
+}
+
+/// The number of replicas that have failed, with one cause. Replicas that are being added do not count.
+fn failed_replicas(topology: &Topology, observed: &Observed) -> Option<String> {
+    let complete = topology.placements.iter().filter(|(_, placement)| placement.is_complete);
+    let replicas = complete.flat_map(|(id, it)| it.wanted.iter().map(move |pod| (*id, pod)));
+    let all = replicas.clone().count();
+    let mut failed =
+        replicas.filter_map(|(id, pod)| Some((id, pod, observed.replica_failure(id, pod)?)));
+    let (id, pod, why) = failed.next()?;
+    Some(format!("{} of {all} replicas do not work; {id} on pod {pod}: {why}", 1 + failed.count()))
+}
+
+/// A note if a node has a majority of a shard's replicas.
+fn shared_nodes(topology: &Topology, observed: &Observed) -> Option<ConditionState> {
+    let replicated = topology.placements.values().map(|it| &it.wanted).filter(|it| 1 < it.len());
+    let count = replicated.filter(|pods| pods.len() / 2 < observed.most_on_a_node(pods)).count();
+    let message = format!(
+        "{count} shards have most of their replicas on one node, and stop with it; add nodes, and delete a pod \
+         together with its volume claim so that it moves"
+    );
+    (0 < count).then(|| state(types::DEGRADED, false, reasons::REPLICAS_SHARE_NODE, message))
 }
 
 /// The shards that take records. For a new stream, those that will take them.
@@ -186,7 +226,7 @@ fn shards_in(topology: &Topology, is_relevant: impl Fn(ShardState) -> bool) -> V
 }
 
 fn pods_of<'a>(topology: &Topology, shards: &[ShardId], observed: &'a Observed) -> Pods<'a> {
-    let pods: BTreeSet<&String> = shards.iter().filter_map(|id| topology.pods.get(id)).collect();
+    let pods: BTreeSet<&String> = shards.iter().flat_map(|id| topology.wanted_pods(*id)).collect();
     let ready = pods.iter().filter(|pod| observed.pods_ready.contains(**pod)).count();
     let obstacle = pods.iter().find_map(|pod| observed.obstacles.get(*pod));
     Pods { ready: count(ready), wanted: count(pods.len()), obstacle }

@@ -25,6 +25,12 @@ fn stores_video(stream: &Stream) -> bool {
     stream.metadata.owner_references.iter().flatten().any(|owner| owner.kind == "VideoStream")
 }
 
+/// True when the shard's log has failed. A replica on a pod that is not ready may still have the records.
+pub(super) fn is_lost(shard: ShardId, topology: &Topology, observed: &Observed) -> bool {
+    matches!(observed.failure(shard), Some(ShardFailure::Log(_)))
+        && topology.pods_of(shard).all(|pod| observed.pods_ready.contains(pod))
+}
+
 /// The shards that are given up: those in the annotation whose log has failed, and those whose replacement has begun.
 pub(super) fn abandoned(
     stream: &Stream,
@@ -32,7 +38,7 @@ pub(super) fn abandoned(
     observed: &Observed,
 ) -> BTreeSet<ShardId> {
     let named = annotated(stream).into_iter().flatten();
-    let failed = named.filter(|id| matches!(observed.failure(*id), Some(ShardFailure::Log(_))));
+    let failed = named.filter(|id| is_lost(*id, topology, observed));
     let shards = &topology.shards;
     failed.filter(|id| shards.get(*id).is_some()).chain(shards.being_replaced()).collect()
 }
@@ -44,10 +50,8 @@ pub(super) fn is_annotation_done(
     observed: &Observed,
 ) -> bool {
     let is_done = |id: &ShardId| {
-        topology.pods.get(id).is_none_or(|pod| {
-            let is_checked = observed.check.is_some() && observed.pods_ready.contains(pod);
-            is_checked && observed.failure(*id).is_none()
-        })
+        let is_checked = observed.check.is_some() && observed.has_majority(topology, *id);
+        !topology.pods.contains_key(id) || is_checked && observed.failure(*id).is_none()
     };
     annotated(stream).is_some_and(|named| named.iter().all(is_done))
 }

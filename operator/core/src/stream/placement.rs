@@ -1,12 +1,12 @@
 //! Assigns shards to pods and computes the number of pods.
 //!
-//! A shard stays on the pod that has its log. New shards go to the pods with the fewest open
-//! shards, so added pods fill up with the next reshards. A pod can be removed when it stores no
-//! readable shard.
+//! A shard that is not replicated stays on the pod that has its log. New shards go to the pods with
+//! the fewest open shards, so added pods fill up with the next reshards. A pod can be removed when
+//! it stores no readable shard. Each replica counts as a shard.
 
 use std::collections::BTreeMap;
 
-use model::ShardState;
+use model::{Shard, ShardState};
 use resource_rules::{Topology, names};
 
 /// The number of shards on each pod, by the pod's ordinal.
@@ -14,6 +14,19 @@ use resource_rules::{Topology, names};
 pub(crate) struct ShardCounts {
     open: BTreeMap<u32, u32>,
     readable: BTreeMap<u32, u32>,
+}
+
+/// A pod that could get a log of a shard.
+pub(crate) struct Candidate<'a> {
+    pub(crate) ordinal: u32,
+    /// Unknown until the pod is ready.
+    pub(crate) node: Option<&'a String>,
+    pub(crate) has_log: bool,
+}
+
+/// False for a closing shard, which will be replaced by its children.
+pub(crate) fn is_open(shard: &Shard) -> bool {
+    matches!(shard.state, ShardState::Pending | ShardState::Open)
 }
 
 impl ShardCounts {
@@ -24,51 +37,116 @@ impl ShardCounts {
         }
     }
 
-    /// The number of pods for `open` shards with `per_pod` on each. It includes the last pod that
-    /// stores a readable shard.
-    #[must_use]
-    pub(crate) fn pods(&self, open: u32, per_pod: u32) -> u32 {
-        let last = self.readable.keys().next_back().map_or(0, |ordinal| ordinal + 1);
-        pods_for(open, per_pod).max(last)
+    pub(crate) fn remove(&mut self, ordinal: u32, is_open: bool) {
+        self.readable.entry(ordinal).and_modify(|count| *count -= 1);
+        self.open.entry(ordinal).and_modify(|count| *count -= u32::from(is_open));
     }
 
-    /// Adds an open shard to one of the first `pods` pods, the one with the fewest open shards.
-    /// Returns its ordinal.
-    pub(crate) fn place(&mut self, pods: u32) -> u32 {
-        let fewest = |ordinal: &u32| self.open.get(ordinal).copied().unwrap_or_default();
-        let ordinal = (0..pods.max(1)).min_by_key(fewest).unwrap_or_default();
-        self.add(ordinal, true);
-        ordinal
+    /// The number of pods up to the last one that stores a readable shard.
+    #[must_use]
+    pub(crate) fn pods_in_use(&self) -> u32 {
+        self.readable.keys().next_back().map_or(0, |ordinal| ordinal + 1)
+    }
+
+    /// Adds the logs of a shard to `count` of the candidates, and returns their ordinals. It prefers
+    /// different nodes, then pods that have the log, then those with the fewest shards.
+    pub(crate) fn place(
+        &mut self,
+        candidates: &[Candidate<'_>],
+        count: u32,
+        is_open: bool,
+    ) -> Vec<u32> {
+        let mut chosen: Vec<&Candidate<'_>> = Vec::new();
+        for _ in 0..count {
+            let shards = if is_open { &self.open } else { &self.readable };
+            let rank = |pod: &&Candidate<'_>| {
+                let on_node = chosen.iter().filter(|it| it.node.is_some() && it.node == pod.node);
+                (
+                    on_node.count(),
+                    !pod.has_log,
+                    shards.get(&pod.ordinal).copied().unwrap_or_default(),
+                )
+            };
+            let is_free = |pod: &&Candidate<'_>| chosen.iter().all(|it| it.ordinal != pod.ordinal);
+            let best = candidates.iter().filter(is_free).min_by_key(rank);
+            chosen.extend(best);
+        }
+        chosen.iter().for_each(|pod| self.add(pod.ordinal, is_open));
+        chosen.iter().map(|pod| pod.ordinal).collect()
     }
 
     /// Counts the shards of a stream that are on pods of this StatefulSet.
     pub(crate) fn add_shards(&mut self, topology: &Topology, stateful_set: &str) {
+        let ordinal = |pod: &String| names::ordinal(stateful_set, pod);
         for shard in topology.shards.shards() {
-            let pod = topology.pods.get(&shard.id);
-            if let Some(ordinal) = pod.and_then(|pod| names::ordinal(stateful_set, pod)) {
-                // A closing shard will be replaced by its children.
-                let is_open = matches!(shard.state, ShardState::Pending | ShardState::Open);
-                self.add(ordinal, is_open);
-            }
+            let wanted = topology.wanted_pods(shard.id).iter().filter_map(ordinal);
+            wanted.for_each(|ordinal| self.add(ordinal, is_open(shard)));
         }
+        // A group needs its former replicas until the change is complete.
+        let changing = topology.placements.values().filter(|it| !it.is_complete);
+        let leaving = changing.flat_map(|it| &it.leaving).filter_map(ordinal);
+        leaving.for_each(|ordinal| self.add(ordinal, false));
     }
 
-    /// Assigns every shard that has no pod yet to one of the first `pods` pods of the StatefulSet, and
-    /// drops the assignments of deleted shards.
-    pub(crate) fn place_shards(&mut self, topology: &mut Topology, stateful_set: &str, pods: u32) {
-        let Topology { shards, pods: assignments } = topology;
-        assignments.retain(|id, _| shards.get(*id).is_some());
-        for shard in shards.shards() {
-            let pod = || names::pod(stateful_set, self.place(pods));
-            assignments.entry(shard.id).or_insert_with(pod);
+    /// Assigns every shard that has no pod yet to `replicas` of the first `pods` pods of the
+    /// StatefulSet, and drops the assignments of deleted shards.
+    pub(crate) fn place_shards(
+        &mut self,
+        topology: &mut Topology,
+        &Target { replicas, stateful_set, pods }: &Target<'_>,
+        nodes: &BTreeMap<String, String>,
+    ) {
+        topology.drop_removed();
+        let name = |ordinal| names::pod(stateful_set, ordinal);
+        let candidate =
+            |ordinal| Candidate { ordinal, node: nodes.get(&name(ordinal)), has_log: false };
+        let candidates: Vec<_> = (0..pods).map(candidate).collect();
+        let mut first_logs: BTreeMap<String, u32> = BTreeMap::new();
+        for shard in topology.shards.shards() {
+            if topology.pods.contains_key(&shard.id) {
+                continue;
+            }
+            let chosen: Vec<_> =
+                self.place(&candidates, replicas, true).into_iter().map(name).collect();
+            // This pod gets the first log, and so the first leadership.
+            let first = chosen.iter().min_by_key(|pod| first_logs.get(*pod).copied());
+            let first = first.expect("there are enough pods").clone();
+            *first_logs.entry(first.clone()).or_default() += 1;
+            topology.pods.insert(shard.id, first);
+            if replicas != 1 {
+                topology.placements.entry(shard.id).or_default().want(chosen);
+            }
         }
     }
 }
 
-/// The number of pods for `open` shards with `per_pod` on each.
-#[must_use]
-pub(crate) fn pods_for(open: u32, per_pod: u32) -> u32 {
-    open.div_ceil(per_pod.max(1)).max(1)
+/// The replicas that each shard should have.
+pub(crate) struct Target<'a> {
+    pub(crate) replicas: u32,
+    pub(crate) stateful_set: &'a str,
+    /// The number of pods that the open shards need.
+    pub(crate) pods: u32,
+}
+
+/// What the streams of a set need.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Demand {
+    /// The logs of all open shards.
+    logs: u32,
+    replicas_max: u32,
+}
+
+impl Demand {
+    pub(crate) fn add(&mut self, open_shards: usize, replicas: u32) {
+        let logs = u32::try_from(open_shards).unwrap_or(u32::MAX).saturating_mul(replicas);
+        self.logs = self.logs.saturating_add(logs);
+        self.replicas_max = self.replicas_max.max(replicas);
+    }
+
+    /// The number of pods with `per_pod` logs on each.
+    pub(crate) fn pods(self, per_pod: u32) -> u32 {
+        self.logs.div_ceil(per_pod.max(1)).max(self.replicas_max).max(1)
+    }
 }
 
 #[cfg(test)]
@@ -81,22 +159,31 @@ mod tests {
         held
     }
 
+    fn pods(streams: &[(usize, u32)], per_pod: u32) -> u32 {
+        let mut demand = Demand::default();
+        streams.iter().for_each(|(open, replicas)| demand.add(*open, *replicas));
+        demand.pods(per_pod)
+    }
+
     #[test]
-    fn all_open_shards_have_a_pod() {
-        assert_eq!(held(&[]).pods(0, 16), 1);
-        assert_eq!(held(&[]).pods(33, 16), 3);
-        assert_eq!(pods_for(3, 2), 2);
+    fn all_replicas_of_open_shards_have_a_pod() {
+        assert_eq!(pods(&[], 16), 1);
+        assert_eq!(pods(&[(33, 1)], 16), 3);
+        assert_eq!(pods(&[(3, 1)], 2), 2);
+        assert_eq!(pods(&[(1, 5), (2, 1)], 16), 5);
+        assert_eq!(pods(&[(17, 3)], 16), 4);
     }
 
     #[test]
     fn a_pod_with_readable_shards_is_kept() {
-        assert_eq!(held(&[(0, true), (4, false)]).pods(0, 16), 5);
+        assert_eq!(held(&[(0, true), (4, false)]).pods_in_use(), 5);
     }
 
     #[test]
     fn new_shards_go_to_the_pods_with_the_fewest() {
         let mut held = held(&[(0, true), (0, true), (1, true), (2, false)]);
-        let placed: Vec<u32> = (0..5).map(|_| held.place(3)).collect();
+        let pods = [0, 1, 2].map(|ordinal| Candidate { ordinal, node: None, has_log: false });
+        let placed: Vec<u32> = (0..5).flat_map(|_| held.place(&pods, 1, true)).collect();
         assert_eq!(placed, [2, 1, 2, 0, 1]);
     }
 }

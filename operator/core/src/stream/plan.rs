@@ -1,6 +1,6 @@
 //! The shards of a stream: their desired state, and the next step towards it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::{
@@ -9,9 +9,9 @@ use model::{
 use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
 use resources::{Stream, StreamStatus};
 
-use super::{Observed, PodReply, ShardAction, ShardRequest, budget, lost_shards};
+use super::{Observed, PodReply, ShardAction, ShardRequest, budget, lost_shards, replicas};
 use crate::manifests::Settings;
-use crate::stream::placement::{ShardCounts, pods_for};
+use crate::stream::placement::{Demand, ShardCounts, Target};
 
 /// The shards of a stream and their desired state.
 pub(super) struct Plan<'a> {
@@ -21,13 +21,12 @@ pub(super) struct Plan<'a> {
     pub(super) topology: Topology,
     /// The shards of other streams on the pods of the set.
     pub(super) others: ShardCounts,
-    /// The number of open shards that these other streams should have.
-    pub(super) others_open: u32,
+    pub(super) others_demand: Demand,
     pub(super) per_pod: u32,
     pub(super) pending: PendingRequests,
     pub(super) phase: &'static str,
     pub(super) failures: Vec<String>,
-    /// The reason why a wanted reshard cannot begin.
+    /// The reason why a wanted reshard or replication cannot begin.
     pub(super) no_room: Option<String>,
 }
 
@@ -39,11 +38,17 @@ pub(super) struct PendingRequests {
 }
 
 impl PendingRequests {
-    /// Holds all requests back until every pod concerned is ready. If a shard were closed while the
-    /// pod of its child is down, its records would have no place to go. Besides, the name of a pod
-    /// that is starting is not in DNS yet, and the failed lookup would be cached, usually for 30 s.
-    fn new(requests: Vec<ShardRequest>, observed: &Observed) -> PendingRequests {
-        let pods = requests.iter().map(|request| &request.pod);
+    /// Holds all requests back until every shard concerned has enough ready pods. If a shard were
+    /// closed while the pods of its child are down, its records would have no place to go. Besides,
+    /// the name of a pod that is starting is not in DNS yet, and the failed lookup would be cached,
+    /// usually for 30 s.
+    fn new(
+        requests: Vec<ShardRequest>,
+        topology: &Topology,
+        observed: &Observed,
+    ) -> PendingRequests {
+        let waiting = requests.iter().filter(|it| !observed.has_majority(topology, it.shard));
+        let pods = waiting.flat_map(|request| topology.wanted_pods(request.shard));
         let unready_pods: BTreeSet<String> =
             pods.filter(|pod| !observed.pods_ready.contains(*pod)).cloned().collect();
         PendingRequests {
@@ -77,19 +82,17 @@ impl<'a> Plan<'a> {
             (ValidMode::Provisioned, Some(boundaries)) => boundaries.clone(),
             (ValidMode::Provisioned, None) => was_desired.unwrap_or_else(|| uniform(1)),
         };
-        let (others, others_open) = others(&observed.neighbours, set_name);
+        let (others, others_demand) = others(&observed.neighbours, set_name);
         let is_new = topology.is_none();
-        let topology = topology.unwrap_or_else(|| Topology {
-            shards: model::ShardMap::new(&desired, UnixMillis(0)),
-            pods: BTreeMap::new(),
-        });
+        let topology = topology
+            .unwrap_or_else(|| Topology::new(model::ShardMap::new(&desired, UnixMillis(0))));
         Plan {
             valid,
             set_name,
             desired,
             topology,
             others,
-            others_open,
+            others_demand,
             per_pod: if valid.pool { settings.pool_shards_per_pod } else { valid.shards_per_pod },
             pending: PendingRequests::default(),
             phase: if is_new { "CREATING" } else { phase_before(status) },
@@ -108,17 +111,32 @@ impl<'a> Plan<'a> {
     ) {
         if self.topology.pods.is_empty() {
             self.topology.shards = model::ShardMap::new(&self.desired, now);
-            self.place();
+            self.place(observed);
             return;
         }
         self.remove_expired(now.saturating_sub(observed.clock_jump));
+        replicas::confirm(&mut self.topology, observed);
+        self.target().reduce_new_placements(&mut self.topology);
+        self.change_shards(stream, status, observed, now);
+        let pods = self.pods();
+        replicas::forget_removed_pods(&mut self.topology, self.set_name, pods);
+        replicas::add_inspections(&mut self.pending.requests, &self.topology, observed);
+    }
+
+    fn change_shards(
+        &mut self,
+        stream: &Stream,
+        status: &StreamStatus,
+        observed: &Observed,
+        now: UnixMillis,
+    ) {
         let abandoned = lost_shards::abandoned(stream, &self.topology, observed);
         if self.topology.shards.is_changing() {
             self.continue_reshard(&abandoned, observed);
             return;
         }
         if !abandoned.is_empty() {
-            self.abandon(&abandoned, now);
+            self.abandon(&abandoned, observed, now);
             return;
         }
         let wave = model::plan(&self.topology.shards, &self.desired);
@@ -127,14 +145,26 @@ impl<'a> Plan<'a> {
         wave.iter().for_each(|reshard| self.topology.shards.begin(reshard, now));
         if wave.is_empty() {
             self.phase = "ACTIVE";
+            self.change_replicas(stream, status, observed);
         } else {
             self.phase = "UPDATING";
-            self.place();
+            self.place(observed);
+        }
+    }
+
+    fn change_replicas(&mut self, stream: &Stream, status: &StreamStatus, observed: &Observed) {
+        let target = self.target();
+        if let Some(why) = budget::no_room_for_replicas(stream, status, &self.topology, &target) {
+            self.no_room = Some(why);
+        // Pods of an earlier version would not take part.
+        } else if observed.is_rolled_out {
+            let held = self.held();
+            self.pending.requests = target.change_placements(&mut self.topology, held, observed);
         }
     }
 
     /// Removes the closed ones of these shards, and begins to replace the others.
-    fn abandon(&mut self, shards: &BTreeSet<ShardId>, now: UnixMillis) {
+    fn abandon(&mut self, shards: &BTreeSet<ShardId>, observed: &Observed, now: UnixMillis) {
         forget_lost(&mut self.topology, shards);
         for id in self.topology.shards.in_state(ShardState::Open) {
             if shards.contains(&id) {
@@ -142,14 +172,14 @@ impl<'a> Plan<'a> {
                 self.phase = "UPDATING";
             }
         }
-        self.place();
+        self.place(observed);
     }
 
     /// Returns true when the status has room for the result of the reshard. If not, the current
     /// shards become the desired ones.
     fn check_room(&mut self, stream: &Stream, status: &StreamStatus) -> bool {
         let (topology, desired) = (&self.topology, &self.desired);
-        self.no_room = budget::no_room(stream, status, topology, desired, self.set_name);
+        self.no_room = budget::no_room(stream, status, topology, desired, &self.target());
         if self.no_room.is_some() {
             self.desired =
                 topology.shards.boundaries().expect("shards that do not change are open");
@@ -175,16 +205,15 @@ impl<'a> Plan<'a> {
     fn remove_expired(&mut self, now: UnixMillis) {
         let hours = u64::from(self.valid.retention_hours);
         let horizon = now.saturating_sub(Duration::from_secs(hours * 3600));
-        let expired = self.topology.shards.forget_closed_before(horizon);
+        self.topology.shards.forget_closed_before(horizon);
         // The pods delete the logs when they next compare them with the status.
-        self.topology.pods.retain(|shard, _| !expired.contains(shard));
+        self.topology.drop_removed();
     }
 
-    /// Assigns new shards to pods, out of the number of pods that the desired shards need.
-    fn place(&mut self) {
-        let pods = pods_for(self.desired_open(), self.per_pod);
-        let mut held = self.held();
-        held.place_shards(&mut self.topology, self.set_name, pods);
+    /// Assigns new shards to pods.
+    fn place(&mut self, observed: &Observed) {
+        let target = self.target();
+        self.held().place_shards(&mut self.topology, &target, &observed.nodes);
     }
 
     fn held(&self) -> ShardCounts {
@@ -193,11 +222,12 @@ impl<'a> Plan<'a> {
         held
     }
 
-    /// The number of open shards that all streams of the set should have. During a reshard, there
-    /// can be more for a moment, but no pods are added for them.
-    fn desired_open(&self) -> u32 {
-        let own = u32::try_from(self.desired.starting().len()).unwrap_or(u32::MAX);
-        self.others_open.saturating_add(own)
+    /// During a reshard, there can be more open shards than the desired ones, but no pods are added
+    /// for them.
+    fn target(&self) -> Target<'a> {
+        let (mut demand, replicas) = (self.others_demand, self.valid.replicas);
+        demand.add(self.desired.starting().len(), replicas);
+        Target { replicas, stateful_set: self.set_name, pods: demand.pods(self.per_pod) }
     }
 
     /// The open shards of an on-demand stream, with their pods. Their load counts only while no
@@ -212,7 +242,7 @@ impl<'a> Plan<'a> {
     }
 
     pub(super) fn pods(&self) -> u32 {
-        self.held().pods(self.desired_open(), self.per_pod)
+        self.target().pods.max(self.held().pods_in_use())
     }
 
     pub(super) fn write_to(&self, status: &mut StreamStatus) {
@@ -222,11 +252,11 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// The shards of other streams on the pods of a set, and the number of open shards that these
+/// The shards of other streams on the pods of a set, and the demand of the shards that these
 /// streams should have. With the current number of open shards, the set would grow and shrink again
 /// while one of the streams is resharded.
-fn others(neighbours: &[Stream], set_name: &str) -> (ShardCounts, u32) {
-    let (mut held, mut wanted) = (ShardCounts::default(), 0);
+fn others(neighbours: &[Stream], set_name: &str) -> (ShardCounts, Demand) {
+    let (mut held, mut wanted) = (ShardCounts::default(), Demand::default());
     for neighbour in neighbours {
         let Some(status) = &neighbour.status else { continue };
         let mut own = status.desired_boundaries.len();
@@ -237,7 +267,7 @@ fn others(neighbours: &[Stream], set_name: &str) -> (ShardCounts, u32) {
                 own = topology.shards.owners().len();
             }
         }
-        wanted += u32::try_from(own).unwrap_or(u32::MAX);
+        wanted.add(own, neighbour.spec.replicas.unwrap_or(1));
     }
     (held, wanted)
 }
@@ -251,6 +281,10 @@ pub(super) fn continue_reshard(
     let log_state = |(shard, reply): (&ShardId, &PodReply)| match reply {
         PodReply::Opened => Some((*shard, LogState::Open)),
         PodReply::Closed { end, at } => Some((*shard, LogState::Closed { end: *end, at: *at })),
+        PodReply::Logs(_) => {
+            let members = replicas::members(topology, *shard, observed)?;
+            members.has_wanted_majority().then_some((*shard, LogState::Open))
+        }
         PodReply::Removed | PodReply::Failed(_) => None,
     };
     // No pod can close a log that is lost.
@@ -258,14 +292,12 @@ pub(super) fn continue_reshard(
         abandoned.iter().map(|id| (*id, LogState::Closed { end: Offset(0), at: UnixMillis(0) }));
     let logs = observed.replies.iter().filter_map(log_state).chain(lost).collect();
     let requests = |shards: &[ShardId], action: ShardAction| -> Vec<ShardRequest> {
-        let pod = |shard: &ShardId| topology.pods.get(shard).cloned();
-        let request =
-            |shard: &ShardId| Some(ShardRequest { pod: pod(shard)?, shard: *shard, action });
-        shards.iter().filter(|shard| !abandoned.contains(shard)).filter_map(request).collect()
+        let request = |shard: &ShardId| reshard_request(*shard, action, topology, observed);
+        shards.iter().filter(|shard| !abandoned.contains(shard)).map(request).collect()
     };
     match topology.shards.next_step(&logs) {
         ReshardStep::OpenChildren(children) => {
-            PendingRequests::new(requests(&children, ShardAction::Open), observed)
+            PendingRequests::new(requests(&children, ShardAction::Open), topology, observed)
         }
         ReshardStep::CloseParents(parents) => {
             // The pods open the children again: one may have lost its volume since its reply.
@@ -273,7 +305,7 @@ pub(super) fn continue_reshard(
             let requests =
                 [requests(&children, ShardAction::Open), requests(&parents, ShardAction::Close)]
                     .concat();
-            PendingRequests::new(requests, observed)
+            PendingRequests::new(requests, topology, observed)
         }
         ReshardStep::Finish(shards) => {
             topology.shards = shards;
@@ -283,10 +315,32 @@ pub(super) fn continue_reshard(
     }
 }
 
+/// The request that opens or closes a shard. A replicated shard is open once its first log has enough other members.
+fn reshard_request(
+    shard: ShardId,
+    action: ShardAction,
+    topology: &Topology,
+    observed: &Observed,
+) -> ShardRequest {
+    let mut pods = observed.ready_pods(topology, shard);
+    let action = match topology.placements.get(&shard).filter(|_| action == ShardAction::Open) {
+        Some(placement) if placement.log.is_none() => {
+            // If that pod cannot create a log, another one may. Logs that the placement does not name are deleted.
+            if !matches!(observed.replies.get(&shard), Some(PodReply::Failed(_))) {
+                pods.truncate(1);
+            }
+            ShardAction::OpenAndInspect
+        }
+        Some(_) => ShardAction::Inspect,
+        None => action,
+    };
+    ShardRequest { pods, shard, action }
+}
+
 /// Removes the closed ones of these shards.
 fn forget_lost(topology: &mut Topology, shards: &BTreeSet<ShardId>) {
     shards.iter().for_each(|id| topology.shards.forget_lost(*id));
-    topology.pods.retain(|id, _| topology.shards.get(*id).is_some());
+    topology.drop_removed();
 }
 
 /// The number of shards of a new stream in mode OnDemand, as on AWS.

@@ -98,16 +98,20 @@ fn remaining_work(
             RemainingWork::Wait(format!("StatefulSet {name} and its pods"))
         }
         Some(_) if stream.spec.pool.is_some() && has_neighbours => {
-            let shards = topology.filter(|_| !retains).map(|topology| topology.pods);
+            let Some(topology) = topology.filter(|_| !retains) else {
+                return RemainingWork::Nothing;
+            };
             let has_log = |shard: &ShardId| observed.replies.get(shard) != Some(&PodReply::Removed);
-            let remaining = shards.into_iter().flatten().filter(|(shard, _)| has_log(shard));
-            let requests: Vec<ShardRequest> = remaining
-                .map(|(shard, pod)| ShardRequest { pod, shard, action: ShardAction::Remove })
-                .collect();
-            if requests.is_empty() {
-                RemainingWork::Nothing
-            } else {
-                RemainingWork::Requests(requests)
+            let request = |shard| {
+                let pods = topology.pods_of(shard).cloned().collect();
+                ShardRequest { pods, shard, action: ShardAction::Remove }
+            };
+            // Each round of replies replaces the previous one, so all shards are asked again.
+            match topology.pods.keys().any(has_log) {
+                true => {
+                    RemainingWork::Requests(topology.pods.keys().copied().map(request).collect())
+                }
+                false => RemainingWork::Nothing,
             }
         }
         Some(set) => {

@@ -35,7 +35,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   annotations:
-    leat.dev/applied: 58fa1597
+    leat.dev/applied: a1b0cb85
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: orders-stream
@@ -70,6 +70,11 @@ spec:
     - podSelector:
         matchLabels:
           app.kubernetes.io/component: video
+          app.kubernetes.io/name: leat
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/component: stream
+          app.kubernetes.io/instance: orders-stream
           app.kubernetes.io/name: leat
     ports:
     - port: 7400

@@ -35,7 +35,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   annotations:
-    leat.dev/applied: a6a31544
+    leat.dev/applied: ae6ecb59
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: clicks-stream
@@ -70,6 +70,11 @@ spec:
     - podSelector:
         matchLabels:
           app.kubernetes.io/component: video
+          app.kubernetes.io/name: leat
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/component: stream
+          app.kubernetes.io/instance: clicks-stream
           app.kubernetes.io/name: leat
     ports:
     - port: 7400

@@ -35,7 +35,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   annotations:
-    leat.dev/applied: d861e7c0
+    leat.dev/applied: 6b051ef5
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: small-pool
@@ -70,6 +70,11 @@ spec:
     - podSelector:
         matchLabels:
           app.kubernetes.io/component: video
+          app.kubernetes.io/name: leat
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/component: stream
+          app.kubernetes.io/instance: small-pool
           app.kubernetes.io/name: leat
     ports:
     - port: 7400

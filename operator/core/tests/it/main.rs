@@ -8,6 +8,7 @@
 
 mod kinds;
 mod outages;
+mod replicas;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -55,6 +56,10 @@ struct Cluster {
     /// `None` while the pods have not been checked.
     check: Option<PodCheck>,
     claims: VolumeClaims,
+    /// The node of each pod, by its ordinal.
+    nodes: Vec<&'static str>,
+    /// The members of the replicated shards.
+    members: BTreeMap<ShardId, membership::Members>,
     /// The end offset of closed shards.
     ends: Offset,
     /// All deletions, in order.
@@ -82,6 +87,8 @@ impl Cluster {
             away: BTreeSet::new(),
             check: Some(PodCheck::default()),
             claims: VolumeClaims::default(),
+            nodes: Vec::new(),
+            members: BTreeMap::new(),
             ends: Offset(7),
             removed: Vec::new(),
             requested: Vec::new(),
@@ -100,6 +107,7 @@ impl Cluster {
         }
         Observed {
             children,
+            nodes: pods.clone().zip(self.nodes.iter().map(ToString::to_string)).collect(),
             pods_ready: pods.filter(|pod| !self.away.contains(pod)).collect(),
             is_rolled_out: true,
             claims: self.claims,
@@ -149,6 +157,7 @@ impl Cluster {
                 ShardAction::Open => PodReply::Opened,
                 ShardAction::Close => PodReply::Closed { end: self.ends, at: self.now },
                 ShardAction::Remove => PodReply::Removed,
+                ShardAction::Inspect | ShardAction::OpenAndInspect => self.inspect(request),
             };
             self.replies.insert(request.shard, reply);
         }
@@ -300,7 +309,7 @@ fn a_new_stream_is_ready_when_its_pods_have_created_its_shards() {
     assert_eq!(cluster.stream.status.as_ref().unwrap().phase.as_deref(), Some("ACTIVE"));
     assert_eq!(cluster.open(), 2);
     let requested: Vec<_> =
-        cluster.requested.iter().map(|it| (it.pod.as_str(), it.action)).collect();
+        cluster.requested.iter().map(|it| (it.pods[0].as_str(), it.action)).collect();
     assert_eq!(requested, [("clicks-stream-0", ShardAction::Open); 2]);
     assert_eq!(cluster.condition("Ready"), "True Serving: 2 shards; 1 of 1 pods are ready");
     let again = cluster.reconcile();
@@ -515,7 +524,7 @@ fn an_invalid_spec_changes_nothing_and_all_errors_are_reported() {
     let before = cluster.children.clone();
     cluster.edit(|spec| {
         spec.retention_period_hours = Some(1);
-        spec.replicas = Some(3);
+        spec.replicas = Some(2);
     });
     let decision = cluster.reconcile();
     assert!(decision.changes.is_empty() && decision.requests.is_empty());
@@ -523,7 +532,7 @@ fn an_invalid_spec_changes_nothing_and_all_errors_are_reported() {
     assert_eq!(
         cluster.condition("Accepted"),
         "False Invalid: spec.retentionPeriodHours: 1 hours; set 24 to 8760; \
-         spec.replicas: 3; this version keeps each record in one pod: set 1"
+         spec.replicas: 2; set 1, 3 or 5, because a majority must store each record"
     );
     assert_eq!(cluster.open(), 2, "the stream is still in service");
 }
@@ -617,7 +626,7 @@ fn a_reshard_in_progress_ends_although_the_spec_becomes_invalid() {
     while !cluster.topology().shards.is_changing() {
         cluster.reconcile();
     }
-    cluster.edit(|spec| spec.replicas = Some(3));
+    cluster.edit(|spec| spec.replicas = Some(2));
     for _ in 0..5 {
         cluster.reconcile();
     }

@@ -122,7 +122,10 @@ fn a_pod_that_returns_counts_only_after_a_check() {
     cluster.away = ["clicks-stream-0".to_owned()].into();
     assert_eq!(cluster.reconcile().checked_shards, []);
     cluster.away.clear();
-    assert_eq!(cluster.reconcile().checked_shards, [(ShardId(0), "clicks-stream-0".to_owned())]);
+    assert_eq!(
+        cluster.reconcile().checked_shards,
+        [(ShardId(0), vec!["clicks-stream-0".to_owned()])]
+    );
     assert!(cluster.condition("Ready").starts_with("False Unconfirmed"));
 }
 

@@ -143,6 +143,7 @@ impl Fixture {
             tail_bytes_max: 1 << 20,
             read_bytes_max: 16 << 20,
             log: shard_log::Options::standard(),
+            replication: None,
         };
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let metrics = shard::Metrics::register(&mut Registry::default());

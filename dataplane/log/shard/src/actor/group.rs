@@ -270,6 +270,7 @@ impl<S: Storage> Actor<S> {
         self.published_index = applied.map_or(self.published_index, |applied| applied.index);
         let leader = group.replica.leader();
         self.state.progress.send_if_modified(|progress| {
+            progress.has_caught_up = progress.has_caught_up || group.replica.is_caught_up();
             let known = progress.leader.as_ref().map(|leader| (leader.term, leader.pod.as_str()));
             let is_changed = has_applied || known != leader || progress.unavailable != refusal;
             if is_changed {

@@ -93,9 +93,10 @@ fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
             segment_bytes_max: 64 << 10,
             tail_bytes_max: 0,
         },
+        replication: None,
     };
     let (clock, metrics) = (Arc::clone(clock) as Arc<dyn Clock>, Metrics::register(registry));
-    Engine::start_on_this_thread(sim.storage(), &options, &clock, &metrics, None)
+    Engine::start_on_this_thread(sim.storage(), &options, &clock, &metrics)
 }
 
 /// Runs a test like a log thread, but in simulated time, which advances when all tasks wait.

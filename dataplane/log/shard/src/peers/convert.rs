@@ -139,6 +139,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
         missing_key: None,
         log: None,
         leader: progress.leader,
+        has_caught_up: false,
     }
 }
 

@@ -112,6 +112,7 @@ impl Node {
             tail_bytes_max: 1 << 20,
             read_bytes_max: 16 << 20,
             log: shard_log::Options::standard(),
+            replication: None,
         };
         let metrics = Metrics::register(&mut Registry::default());
         let engine = Engine::start(&options, &(Arc::new(SystemClock) as _), &metrics).unwrap();

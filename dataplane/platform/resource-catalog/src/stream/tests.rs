@@ -125,7 +125,7 @@ fn the_phase_is_the_operators_until_the_spec_changes() {
     let mut shards = ShardMap::new(&wanted.desired, NOW);
     shards.finish(&[]);
     let pods = shards.shards().iter().map(|s| (s.id, "clicks-stream-0".to_owned())).collect();
-    let topology = Topology { shards, pods };
+    let topology = Topology { pods, ..Topology::new(shards) };
     let status = resource.status.get_or_insert_default();
     topology.write_to(status);
     status.phase = Some("ACTIVE".to_owned());

@@ -102,6 +102,8 @@ fn check_name(stream: &DeliveryStream, refusals: &mut Refusals) {
 
 fn check_source(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
     let Some(Source { direct_put, stream }) = &spec.source else { return };
+    refusals
+        .replicas("spec.source.directPut.replicas", direct_put.as_ref().and_then(|it| it.replicas));
     refusals.refuse_if(
         direct_put.is_some() && stream.is_some(),
         "spec.source",

@@ -63,6 +63,16 @@ impl Refusals {
         }
     }
 
+    /// Checks the number of pods that store each record.
+    pub(super) fn replicas(&mut self, field: &'static str, replicas: Option<u32>) {
+        if let Some(count) = replicas.filter(|count| ![1, 3, 5].contains(count)) {
+            self.refuse(
+                field,
+                format!("{count}; set 1, 3 or 5, because a majority must store each record"),
+            );
+        }
+    }
+
     pub(super) fn count(&self) -> usize {
         self.errors.len()
     }

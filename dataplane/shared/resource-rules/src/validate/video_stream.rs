@@ -23,6 +23,7 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
     refusals.stream_name("metadata.name", name);
     let spec = &stream.spec;
     bounds::check::<VideoStream>(spec, &mut refusals);
+    refusals.replicas("spec.replicas", spec.replicas);
     refusals.refuse_if(
         spec.retention_size_mib.is_some() && spec.retention_hours.unwrap_or(0) == 0,
         "spec.retentionSizeMiB",

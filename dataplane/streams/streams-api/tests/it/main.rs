@@ -140,6 +140,7 @@ impl Fixture {
             tail_bytes_max: 1 << 20,
             read_bytes_max: 64 << 20,
             log: shard_log::Options::standard(),
+            replication: None,
         };
         let clock = Arc::clone(&self.clock) as Arc<dyn Clock>;
         let metrics = shard::Metrics::register(&mut Registry::default());
