@@ -1,7 +1,7 @@
 //! Carries the messages of replicas between pods. All groups share two connections from each pod to each other pod, so that
 //! votes and heartbeats never wait behind records.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -24,7 +24,8 @@ pub struct Links<F> {
     from: String,
     connect: F,
     runtime: Handle,
-    pods: Mutex<HashMap<String, PodLinks>>,
+    /// Ordered, so that the links end in the same order in each simulation.
+    pods: Mutex<BTreeMap<String, PodLinks>>,
 }
 
 struct PodLinks {
