@@ -12,7 +12,6 @@ use operator_core::{
 };
 use peer::Peer;
 use resource_rules::names;
-use resources::{Stream, StreamSpec};
 use storage::sim::Sim;
 use tokio::time::{Instant, sleep, timeout};
 use wire::{Call, Reply};
@@ -22,6 +21,8 @@ use crate::network::{Host, Network, OPERATOR, pod_name, pod_number};
 use crate::pod::Pod;
 use crate::run::{self, millis, seconds, trace};
 
+/// The most pods that a scenario has.
+const PODS_MAX: u32 = 5;
 const REPLY_MAX: Duration = seconds(2);
 const RETRY_PAUSE: Duration = millis(500);
 /// The pause after replies without news.
@@ -77,9 +78,9 @@ impl Operator {
         // While a scenario chooses the pods, the operator must neither move replicas nor remove pods.
         let is_chosen = !self.api_server.wanted.borrow().is_empty();
         observed.is_rolled_out = !is_chosen;
-        let spec = StreamSpec { replicas: Some(self.pods.len() as u32), ..StreamSpec::default() };
-        let keeps_pods = Stream { status: Some(Default::default()), ..Stream::new("other", spec) };
-        observed.neighbours = is_chosen.then_some(keeps_pods).into_iter().collect();
+        if is_chosen {
+            resource.spec.replicas = Some(PODS_MAX);
+        }
 
         let settings = Settings { image: "leat".into(), ..Settings::default() };
         let mut decision = decide(&resource, &settings, observed, run::true_time());
