@@ -13,6 +13,7 @@ mod metrics;
 mod observe;
 mod pki;
 mod pod_requests;
+mod replica_metrics;
 mod run;
 mod savepoints;
 mod server;

@@ -7,6 +7,8 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
 
+use crate::replica_metrics::ReplicaMetrics;
+
 /// Clones share the same values.
 #[derive(Clone, Debug)]
 pub(crate) struct Metrics {
@@ -15,6 +17,7 @@ pub(crate) struct Metrics {
     pub(crate) writes: Family<KindLabels, Counter>,
     pub(crate) leader: Gauge,
     pub(crate) asks: Family<RequestLabels, Counter>,
+    pub(crate) replicas: ReplicaMetrics,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]
@@ -82,6 +85,7 @@ impl Metrics {
             writes: Family::default(),
             leader: Gauge::default(),
             asks: Family::default(),
+            replicas: ReplicaMetrics::default(),
         };
         let registry = registry.sub_registry_with_prefix("leat_operator");
         let m = metrics.clone();
@@ -91,6 +95,7 @@ impl Metrics {
         registry.register("writes", "Objects written, by the kind they are for", m.writes);
         registry.register("is_leader", "1 when this operator is the leader, else 0", m.leader);
         registry.register("asks", "Requests to pods about shards, by action and outcome", m.asks);
+        registry.register_collector(Box::new(m.replicas));
         metrics
     }
 }

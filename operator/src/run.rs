@@ -89,6 +89,7 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         Reporter { controller: FIELD_MANAGER.to_owned(), instance: Some(args.identity.clone()) };
     let recorder = Recorder::new(client.clone(), reporter);
     let (caches, watches) = observe::start(&client);
+    metrics.replicas.follow(&caches.streams);
     let parts =
         ControllerParts { client, caches, settings: args.settings(), trust, metrics, recorder };
     tokio::select! {
