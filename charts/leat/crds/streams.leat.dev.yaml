@@ -606,7 +606,7 @@ spec:
                       - pods
                       type: object
                     pod:
-                      description: The pod that stores the shard, or one of those that do.
+                      description: The pod that stores the shard, or the preferred leader among those that do.
                       type: string
                     shardId:
                       description: The id of the shard in the AWS API.

@@ -21,7 +21,7 @@ use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host};
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
 use shard::peers::{Links, ServeOptions, serve, serve_replicas};
-use shard::{Replication, Shards};
+use shard::{Pacing, Replication, Shards};
 use shard_manager::{
     EngineSettings, Node, NodeOptions, Placements, RetentionClock, ShardManager, start_engine,
 };
@@ -58,6 +58,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let budgets = Budgets::of_pod();
     let (pod, namespace) = (args.pod.pod, args.pod.namespace);
     let replication = replication(&pod, &config.stateful_set, &namespace, &tls);
+    tokio::spawn(Arc::clone(&replication).send_heartbeats(Arc::clone(&clock)));
     let settings = EngineSettings {
         backend: args.backend,
         log_threads: args.log_threads,
@@ -133,7 +134,7 @@ fn replication(
         host: pod_host(other, &stateful_set, &namespace),
         tls: Arc::clone(&tls),
     });
-    Arc::new(Replication::new(pod.to_owned(), links, rand::random))
+    Arc::new(Replication::new(pod.to_owned(), links, Pacing::default(), rand::random))
 }
 
 /// Serves other pods. The name in the certificate of a caller decides what it may do.

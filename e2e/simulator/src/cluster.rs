@@ -18,7 +18,8 @@ use crate::gateway::Gateway;
 use crate::network::{GATEWAYS, Host, Network, pod_name};
 use crate::operator::Operator;
 use crate::pod::Pod;
-use crate::run::{self, millis, seconds, trace, until, up_to, within};
+use crate::run::{self, ensure, millis, seconds, trace, until, up_to, within};
+use crate::setup::{SHARDS_MAX, Setup};
 
 /// The only shard of most scenarios.
 pub(crate) const SHARD: ShardId = ShardId(0);
@@ -26,44 +27,6 @@ pub(crate) const SHARD: ShardId = ShardId(0);
 pub(crate) const FAILOVER_MAX: Duration = seconds(6);
 /// The time for which a cluster without faults may be unavailable. A failed log is reopened after up to 30 seconds.
 pub(crate) const RECOVERY_MAX: Duration = seconds(60);
-/// The most shards in a scenario that reshards. Shards with one replica get a pod each.
-const SHARDS_MAX: usize = 3;
-
-#[derive(Clone, Copy)]
-pub(crate) struct Setup {
-    /// At the start, on the first pods.
-    pub(crate) replicas: usize,
-    pub(crate) pods: usize,
-    pub(crate) shards: u32,
-    /// The mean pause of the writer on each gateway, if there is one.
-    pub(crate) writes: Option<Duration>,
-    /// The same for the clients that probe for outdated answers, and compete for a lease.
-    pub(crate) probes: Option<Duration>,
-    pub(crate) has_consumers: bool,
-    /// True if replicas use the product's connections.
-    pub(crate) uses_links: bool,
-}
-
-impl Setup {
-    /// One shard without clients, except for a subscriber.
-    pub(crate) const fn idle(replicas: usize) -> Setup {
-        let pods = if replicas == 1 { SHARDS_MAX } else { replicas };
-        Setup {
-            replicas,
-            pods,
-            shards: 1,
-            writes: None,
-            probes: None,
-            has_consumers: false,
-            uses_links: false,
-        }
-    }
-
-    /// One shard with writers and probes.
-    pub(crate) const fn busy(replicas: usize) -> Setup {
-        Setup { writes: Some(millis(150)), probes: Some(millis(400)), ..Setup::idle(replicas) }
-    }
-}
 
 pub(crate) fn three_or_five() -> usize {
     run::pick(&[3, 5])
@@ -95,13 +58,7 @@ impl Cluster {
         let (network, api_server) = (Network::default(), Rc::new(ApiServer::new(spec, wanted)));
         let pods = (0..pods).map(|host| {
             let catalog = api_server.copies[host].clone();
-            Pod::new(
-                host,
-                network.clone(),
-                setup.uses_links,
-                catalog,
-                api_server.master_keys.clone(),
-            )
+            Pod::new(host, network.clone(), setup, catalog, api_server.master_keys.clone())
         });
         let pods: Rc<[Pod]> = pods.collect();
         pods.iter().for_each(Pod::start);
@@ -168,6 +125,26 @@ impl Cluster {
         let are_placed = || self.api_server.latest().pods.keys().all(is_placed);
         until(RECOVERY_MAX * 2, "the wanted replicas", are_placed).await;
         self.clients.set_replicated();
+    }
+
+    /// Waits until no group has sent a message for longer than an election takes.
+    pub(crate) async fn until_asleep(&self) {
+        let silence = async {
+            let mut sent = None;
+            while sent.replace(self.network.group_messages()) != Some(self.network.group_messages())
+            {
+                sleep(seconds(2)).await;
+            }
+        };
+        within(RECOVERY_MAX, "all groups to sleep", silence).await;
+    }
+
+    /// Writes records of this total size to [`SHARD`], about one for each segment.
+    pub(crate) async fn fill(&self, bytes: usize) {
+        const RECORD_BYTES: usize = 40 << 10;
+        for _ in 0..bytes.div_ceil(RECORD_BYTES) {
+            self.clients.clone().append(SHARD, self.gateways[1].handle(SHARD), RECORD_BYTES).await;
+        }
     }
 
     /// Splits or merges shards.
@@ -263,6 +240,22 @@ impl Cluster {
             }
         });
         within(limit, "acknowledged writes", join_all(writes)).await;
+    }
+
+    /// Writes to [`SHARD`] during a change that clients must not notice.
+    pub(crate) async fn expect_no_failed_write(&self, change: impl Future) {
+        let write = async {
+            loop {
+                let id = self.clients.clone().append(SHARD, self.gateways[1].handle(SHARD), 8);
+                let id = within(seconds(2), "a write during a change", id).await;
+                ensure!(self.clients.history().is_stored(id), "a write has failed");
+                sleep(millis(30)).await;
+            }
+        };
+        tokio::select! {
+            () = write => {}
+            _ = change => {}
+        }
     }
 
     /// Removes all faults but damage.

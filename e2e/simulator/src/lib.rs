@@ -22,6 +22,7 @@ mod pod;
 mod process;
 mod run;
 mod scenarios;
+mod setup;
 mod verify;
 
 pub use run::{Outcome, RunOptions, elapsed};

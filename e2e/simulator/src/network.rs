@@ -77,6 +77,7 @@ struct NetworkState {
     outdated: BTreeSet<Host>,
     only_candidate: Option<Host>,
     leaders: BTreeMap<(LogId, u64), Host>,
+    group_messages: u64,
 }
 
 impl Network {
@@ -127,6 +128,11 @@ impl Network {
     pub(crate) fn set_only_candidate(&self, pod: Host) {
         trace(("only candidate", pod));
         self.state().only_candidate = Some(pod);
+    }
+
+    /// The number of messages that replicas have sent, without the heartbeats of pods.
+    pub(crate) fn group_messages(&self) -> u64 {
+        self.state().group_messages
     }
 
     pub(crate) fn listen(
@@ -239,6 +245,7 @@ impl Transport for PodTransport {
         let MessageSummary { kind, term } =
             MessageSummary::of(&bytes).expect("a replica sends valid messages");
         trace((kind, from, to, term, log.0 % 1_000, bytes.len()));
+        self.network.state().group_messages += u64::from(kind != MessageKind::PodHeartbeat);
         if kind.is_from_leader() {
             let leader = *self.network.state().leaders.entry((log, term)).or_insert(from);
             ensure!(leader == from, "pods {leader} and {from} both lead term {term}");

@@ -21,6 +21,7 @@ use crate::api_server::{CatalogCopy, shard_key, shard_ref};
 use crate::network::{GATEWAYS, Host, Network, pod_name};
 use crate::process::Process;
 use crate::run::{self, millis, pick, trace};
+use crate::setup::Setup;
 
 const SHARDS_DIRECTORY: &str = "/shards";
 /// Small segments, so that a few entries fill them.
@@ -52,7 +53,7 @@ impl Clock for WallClock {
 pub(crate) struct Pod {
     pub(crate) host: Host,
     network: Network,
-    uses_links: bool,
+    setup: Setup,
     catalog: Arc<CatalogCopy>,
     master_keys: Arc<MasterKeys>,
     clock: Arc<WallClock>,
@@ -68,14 +69,14 @@ impl Pod {
     pub(crate) fn new(
         host: Host,
         network: Network,
-        uses_links: bool,
+        setup: Setup,
         catalog: Arc<CatalogCopy>,
         master_keys: Arc<MasterKeys>,
     ) -> Pod {
         let pod = Pod {
             host,
             network,
-            uses_links,
+            setup,
             catalog,
             master_keys,
             clock: Arc::default(),
@@ -128,8 +129,10 @@ impl Pod {
             return;
         }
         trace(("start", self.host));
-        let transport = self.network.transport(self.host, self.uses_links);
-        let replication = Arc::new(Replication::new(pod_name(self.host), transport, run::number));
+        let transport = self.network.transport(self.host, self.setup.uses_links);
+        let pacing = self.setup.pacing;
+        let replication =
+            Arc::new(Replication::new(pod_name(self.host), transport, pacing, run::number));
         let mut incoming = self.network.listen(self.host, Arc::clone(&replication));
         let options = EngineOptions {
             backend: Backend::Blocking,
@@ -143,6 +146,7 @@ impl Pod {
         let (placements, keys) = (Arc::clone(&self.catalog), Arc::clone(&self.master_keys));
         let started = Rc::clone(&self.started);
         self.process.replace(Some(Process::start(async move {
+            spawn_local(Arc::clone(&replication).send_heartbeats(Arc::clone(&clock)));
             let metrics = Metrics::register(&mut Registry::default());
             let engine = Engine::start_on_this_thread(storage, &options, &clock, &metrics);
             let manager =

@@ -5,11 +5,13 @@ use planted::Bug;
 
 use crate::run::{self, Outcome, RunOptions};
 
+mod background;
 mod disks;
 mod elections;
 mod members;
 mod random;
 mod settings;
+mod sleep;
 
 pub struct Scenario {
     pub name: &'static str,
@@ -39,6 +41,7 @@ scenarios! {
     random::random_faults;
     random::random_moves;
     random::random_replica_counts;
+    random::random_idle_faults;
     random::single_replica;
     disks::power_cuts finds AcknowledgeBeforeSync;
     disks::damaged_replica finds IgnoreWitness;
@@ -58,6 +61,12 @@ scenarios! {
     elections::idle_leader_cut_off;
     elections::many_groups;
     elections::cut_links finds LeadWithoutMajority;
+    sleep::sleeping_groups;
+    sleep::failed_sleeping_leader finds IgnoreEpochs;
+    sleep::sleeping_retention;
+    background::scrubbed_damage finds RepairAtAnyTime;
+    background::limited_catch_up;
+    background::balanced_leaders;
     members::growing_and_shrinking finds ForgetMembers;
     members::unnoticed_changes finds ForgetLeasesAtFounding;
     members::replaced_in_turn;

@@ -55,6 +55,10 @@ pub enum Bug {
     TrustAnyLeader,
     /// The leases of a single replica end when it founds a group.
     ForgetLeasesAtFounding,
+    /// A sleeping replica does not notice that another pod has restarted.
+    IgnoreEpochs,
+    /// A damaged replica is deleted although the group cannot do without it.
+    RepairAtAnyTime,
 }
 
 thread_local! {

@@ -103,6 +103,16 @@ impl<S: Storage> Disk<S> {
         self.operation.is_none() && self.unsaved.is_none()
     }
 
+    pub(crate) fn has_changes(&self) -> bool {
+        self.saving_since.is_some() || self.unsaved.is_some()
+    }
+
+    /// The time from which [`start`](Self::start) writes a durable mark, if the log lacks one.
+    pub(crate) fn mark_due(&self) -> Option<Instant> {
+        let writer = self.writer.as_ref().filter(|_| self.unsaved.is_none())?;
+        (!writer.is_marked()).then(|| self.last_write + IDLE_BEFORE_MARK)
+    }
+
     pub(crate) fn is_full(&self) -> bool {
         self.retry_at.is_some()
     }
@@ -133,13 +143,13 @@ impl<S: Storage> Disk<S> {
 
     /// Starts the next operation, if one is due and none is running.
     pub(crate) fn start(&mut self) {
+        let mark_due = self.mark_due();
         let Some(mut writer) = self.writer.take() else { return };
         if let Some(bytes_max) = self.tail_bytes_max.take() {
             writer.set_tail_bytes_max(bytes_max);
         }
         let now = Instant::now();
         let is_paused = self.retry_at.is_some_and(|at| now < at);
-        let is_idle = self.unsaved.is_none() && self.last_write + IDLE_BEFORE_MARK <= now;
         if let Some(limits) = self.trim.take() {
             self.operation = Some(Box::pin(async move {
                 trim(&mut writer, limits).await;
@@ -154,7 +164,7 @@ impl<S: Storage> Disk<S> {
                 let saved = save(&mut writer, &mut changes).await;
                 (writer, (Some(changes), saved))
             }));
-        } else if is_idle && !writer.is_marked() {
+        } else if mark_due.is_some_and(|due| due <= now) {
             self.last_write = now;
             self.operation = Some(Box::pin(async move {
                 let marked = writer.mark_durable().await;

@@ -10,6 +10,7 @@
 //! - The caller sends the messages, and applies the commands. Messages may be lost, repeated and reordered.
 //! - Entries are the same on all replicas, but batches and segments are not.
 //! - Members change by commands, which the leader gets from [`Replica::next_members`]. They count once they are applied.
+//! - The replicas of a process share a [`Pod`], with rate limits and with the heartbeats that let idle groups sleep.
 
 mod clocks;
 mod disk;
@@ -17,12 +18,18 @@ mod entry;
 mod hard_state;
 mod members;
 mod message;
+mod pod;
+mod pod_heartbeats;
+mod rate_limit;
 mod replica;
 mod reset;
+mod scrub;
 mod store;
 
 pub use disk::Trim;
 pub use hard_state::HardState;
 pub use members::MembersFormat;
 pub use message::{MessageKind, MessageSummary};
-pub use replica::{Replica, ReplicaError, ReplicaEvent, ReplicaOptions};
+pub use pod::{Pacing, Pod};
+pub use pod_heartbeats::PodHeartbeats;
+pub use replica::{FollowerFault, Replica, ReplicaError, ReplicaEvent, ReplicaOptions};

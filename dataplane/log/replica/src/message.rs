@@ -46,15 +46,21 @@ pub enum MessageKind {
     Invitation,
     /// The answer to an invitation, and to a leader's message for an earlier replica on the same pod.
     Introduction,
+    /// The preferred leader asks the current one to step down.
+    LeadershipRequest,
+    /// Belongs to no group. Its term is the epoch of the sender's pod.
+    PodHeartbeat,
 }
 
-// The library does not get these three messages. They borrow types that it never sends.
+// The library does not get these messages. They borrow types that it never sends.
 pub(crate) const CLOCK: MessageType = MessageType::MsgBeat;
 pub(crate) const INVITATION: MessageType = MessageType::MsgCheckQuorum;
 pub(crate) const INTRODUCTION: MessageType = MessageType::MsgHup;
+pub(crate) const LEADERSHIP_REQUEST: MessageType = MessageType::MsgTransferLeader;
+pub(crate) const POD_HEARTBEAT: MessageType = MessageType::MsgUnreachable;
 
 /// The position in this list is the number of a kind.
-const KINDS: [(MessageKind, MessageType); 13] = [
+const KINDS: [(MessageKind, MessageType); 15] = [
     (MessageKind::Clock, CLOCK),
     (MessageKind::PreVote, MessageType::MsgRequestPreVote),
     (MessageKind::PreVoteReply, MessageType::MsgRequestPreVoteResponse),
@@ -68,6 +74,8 @@ const KINDS: [(MessageKind, MessageType); 13] = [
     (MessageKind::TimeoutNow, MessageType::MsgTimeoutNow),
     (MessageKind::Invitation, INVITATION),
     (MessageKind::Introduction, INTRODUCTION),
+    (MessageKind::LeadershipRequest, LEADERSHIP_REQUEST),
+    (MessageKind::PodHeartbeat, POD_HEARTBEAT),
 ];
 
 impl MessageKind {
@@ -92,6 +100,41 @@ impl MessageSummary {
     pub fn of(bytes: &[u8]) -> Option<MessageSummary> {
         let (kind, _) = *KINDS.get(usize::from(*bytes.get(4)?))?;
         Some(MessageSummary { kind, term: bytes.get(6..)?.try_get_u64_le().ok()? })
+    }
+}
+
+/// What a heartbeat or its reply tells beyond Raft. The library leaves `index` and `log_term` empty in both.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct HeartbeatExtras {
+    /// These two are the library's.
+    pub(crate) term: u64,
+    pub(crate) commit: u64,
+    /// The epoch of the sender's pod, if the receiver may sleep.
+    pub(crate) epoch: Option<u64>,
+    /// True when the group can do without the receiver.
+    pub(crate) are_others_in_sync: bool,
+    /// True when the sender should lead only if no other replica can.
+    pub(crate) is_suspect: bool,
+}
+
+impl HeartbeatExtras {
+    /// Returns the default for other messages.
+    pub(crate) fn of(message: &Message) -> HeartbeatExtras {
+        match message.msg_type {
+            MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse => HeartbeatExtras {
+                term: message.term,
+                commit: message.commit,
+                epoch: Some(message.index).filter(|epoch| *epoch != 0),
+                are_others_in_sync: message.log_term & 1 != 0,
+                is_suspect: message.log_term & 2 != 0,
+            },
+            _ => HeartbeatExtras::default(),
+        }
+    }
+
+    pub(crate) fn add_to(self, message: &mut Message) {
+        message.index = self.epoch.unwrap_or(0);
+        message.log_term = u64::from(self.are_others_in_sync) | u64::from(self.is_suspect) << 1;
     }
 }
 

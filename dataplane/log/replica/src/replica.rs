@@ -1,43 +1,41 @@
 //! Drives the library: passes it messages, ticks and proposals, and carries out what it decides.
 
-use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::StreamExt;
-use futures_util::future::LocalBoxFuture;
-use futures_util::stream::FuturesUnordered;
-use membership::{MemberId, Members, Role};
+use membership::{MemberId, Members};
 use model::{Clock, UnixMillis};
 use planted::{Bug, is_planted};
 use raft::eraftpb::{Entry, Message, MessageType};
 use raft::{RawNode, SnapshotStatus, StateRole};
-use shard_log::{
-    AppendedEntry, Batch, EntryKind, LogId, Opened, Position, ReadError, TruncateError, Writer,
-};
+use shard_log::{AppendedEntry, EntryKind, LogId, Opened, Position, TruncateError, Writer};
 use storage::Storage;
-use tokio::time::{Instant, Interval, MissedTickBehavior};
+use tokio::time::{Instant, Interval, MissedTickBehavior, sleep_until};
 
 use crate::clocks::Clocks;
 use crate::disk::{Disk, LogChanges, Trim};
-use crate::entry::{self, EntryHeader};
+use crate::entry::EntryHeader;
 use crate::hard_state::HardState;
 use crate::members::MembersFormat;
-use crate::message::{self, MessageKind, Received};
+use crate::message::{self, HeartbeatExtras, MessageKind, Received};
+use crate::pod::Pod;
+use crate::pod_heartbeats::TICK;
 use crate::reset::Reset;
 use crate::store::Store;
 
+mod balance;
+mod catch_up;
 mod changes;
 mod election;
+mod lag;
+mod repair;
+mod sleep;
 
-/// The interval of heartbeats.
-const TICK: Duration = Duration::from_millis(100);
+pub use lag::FollowerFault;
+
 /// A follower begins an election after one to two times this number of ticks without a leader.
 const ELECTION_TICKS: usize = 7;
-/// The ticks within which a leader sends entries to a follower that lacks them.
-const PROBE_TICKS: u64 = 3;
 /// The size of the entries in one message, except for a single larger entry.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// The number of messages with entries that a follower has not acknowledged.
@@ -46,8 +44,7 @@ const UNACKNOWLEDGED_MAX: usize = 16;
 pub struct ReplicaOptions {
     pub format: MembersFormat,
     pub clock: Arc<dyn Clock>,
-    /// For the times of elections.
-    pub random: fn() -> u64,
+    pub pod: Arc<Pod>,
 }
 
 /// What the caller has to do, in the order of the events.
@@ -80,17 +77,13 @@ pub enum ReplicaError {
         "this replica lacks entries that it has acknowledged, as after the restore of an old volume, and must be replaced"
     )]
     LostEntries,
+    /// The group has worked without this replica, so the caller can delete its log.
+    #[error("the log of this replica is damaged")]
+    Damaged,
     #[error("the replica's state was written by another version")]
     UnknownHardState,
     #[error("the log has members that cannot follow the previous ones: {0}")]
     InvalidMembers(String),
-}
-
-/// The entries from an index on, which were read for the leader of a term.
-struct Fetched {
-    index: u64,
-    term: u64,
-    batches: Result<Vec<Batch>, ReadError>,
 }
 
 /// After any call that changes it, the caller has to call [`advance`](Self::advance).
@@ -100,19 +93,18 @@ pub struct Replica<S: Storage> {
     disk: Disk<S>,
     clocks: Clocks,
     changes: changes::MemberChanges,
-    random: fn() -> u64,
+    pod: Arc<Pod>,
     ticks: Interval,
     tick_count: u64,
+    was_asleep: bool,
     election_ticks: usize,
-    fetches: FuturesUnordered<LocalBoxFuture<'static, Fetched>>,
-    /// The first indexes of `fetches`.
-    fetching: BTreeSet<u64>,
+    fetches: catch_up::Fetches,
+    watches: sleep::Watches,
+    lag: lag::Lag,
+    repair: repair::Repair,
+    balance: balance::Balance,
     /// The context of the last confirmation of the leadership, and the commit index once a majority has answered.
     confirmation: (u64, Option<u64>),
-    /// The tick of the first message from a leader, and the highest commit index in such messages.
-    announced: Option<(u64, u64)>,
-    /// The time of the last failed read of the log.
-    damage_seen: Option<Instant>,
     events: Vec<ReplicaEvent>,
     failure: Option<ReplicaError>,
 }
@@ -143,12 +135,13 @@ impl<S: Storage> Replica<S> {
             skip_bcast_commit: true,
             ..raft::Config::default()
         };
+        let pod = options.pod;
+        let repair = repair::Repair::new(reader.clone(), &pod);
         let store = Store::new(reader, recovered, hard_state, options.format);
         let changes = changes::MemberChanges::new(&store.members, store.image.index);
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         // Replicas that tick at the same time would more often begin their elections at the same time.
-        let first_tick = TICK.mul_f64(((options.random)() % 100) as f64 / 100.0);
-        let mut ticks = tokio::time::interval_at(Instant::now() + first_tick, TICK);
+        let mut ticks = tokio::time::interval_at(Instant::now() + pod.time_below(TICK), TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Ok(Replica {
             node: RawNode::new(&config, store, &logger).expect("the configuration is valid"),
@@ -156,15 +149,17 @@ impl<S: Storage> Replica<S> {
             disk: Disk::new(writer),
             clocks: Clocks::new(options.clock),
             changes,
-            random: options.random,
             ticks,
             tick_count: 0,
+            was_asleep: false,
             election_ticks: ELECTION_TICKS,
-            fetches: FuturesUnordered::new(),
-            fetching: BTreeSet::new(),
+            fetches: catch_up::Fetches::default(),
+            watches: sleep::Watches::default(),
+            lag: lag::Lag::default(),
+            repair,
+            balance: balance::Balance::new(&pod),
+            pod,
             confirmation: (0, None),
-            announced: None,
-            damage_seen: None,
             events: Vec::new(),
             failure: None,
         })
@@ -188,18 +183,6 @@ impl<S: Storage> Replica<S> {
         let term = self.node.raft.term;
         let is_current = self.store().applied.term == term || is_planted(Bug::AnswerTooEarly);
         (self.is_leader() && is_current).then_some(term)
-    }
-
-    /// True when this replica votes, and has applied what its leader has committed. A heartbeat names no index beyond the
-    /// follower's log, so the first ones prove nothing.
-    #[must_use]
-    pub fn is_caught_up(&self) -> bool {
-        let votes = self.members().get(self.member()).is_some_and(|it| it.role == Role::Voter);
-        let has_applied = |(since, commit): (u64, u64)| {
-            since + PROBE_TICKS <= self.tick_count && commit <= self.store().applied.index
-        };
-        let follows = self.leader().is_some() && self.announced.is_some_and(has_applied);
-        votes && (follows || self.serving_term().is_some())
     }
 
     /// The position of the state machine. `None` after a reset, until the log has all entries that the image includes.
@@ -234,6 +217,9 @@ impl<S: Storage> Replica<S> {
                 entry
             });
         let mut entries: Vec<Entry> = entries.collect();
+        let bytes: usize = entries.iter().map(|entry| entry.data.len()).sum();
+        self.fetches.add_credit(bytes * (self.members().list().len() - 1));
+        self.watches.clear();
         // A message with a proposal would make the library parse the members.
         assert!(self.node.raft.append_entry(&mut entries), "uncommitted entries have no limit");
         self.node.raft.bcast_append();
@@ -299,9 +285,18 @@ impl<S: Storage> Replica<S> {
         }
         self.remember_sender(message.from, pod);
         self.clocks.record(message.from, clock, kind.is_from_leader());
+        let (sender, extras) = (message.from, HeartbeatExtras::of(&message));
+        self.watches.remove(sender);
+        if kind == MessageKind::HeartbeatReply {
+            self.set_suspect(sender, extras.is_suspect);
+        }
+        if self.stays_absent(kind, extras) {
+            return;
+        }
         let raft = &self.node.raft;
         let is_ignored = match kind {
-            MessageKind::Clock | MessageKind::Invitation => true,
+            MessageKind::Clock | MessageKind::Invitation | MessageKind::PodHeartbeat => true,
+            MessageKind::LeadershipRequest => return self.on_leadership_request(sender, pod),
             MessageKind::Introduction => return self.on_introduction(message.from, pod),
             MessageKind::TimeoutNow => !self.may_campaign(),
             MessageKind::PreVote | MessageKind::Vote => !self.clocks.agrees_with(clock),
@@ -318,26 +313,36 @@ impl<S: Storage> Replica<S> {
             return;
         }
         if kind.is_from_leader() {
-            let (_, commit) = self.announced.get_or_insert((self.tick_count, 0));
-            *commit = message.commit.max(*commit);
+            self.lag.announce(message.commit, self.tick_count);
         }
         // The library refuses the replies of replicas that are no members.
         let _ = self.node.step(message);
+        self.watch(sender, extras);
     }
 
-    /// Waits for the next tick, or for the end of a disk operation.
+    /// Waits for the next tick, the end of a disk operation, or a reason to wake.
     ///
     /// # Cancel safety
     /// Nothing is lost.
     pub async fn wait(&mut self) {
+        let is_asleep = self.is_asleep();
+        if mem::replace(&mut self.was_asleep, is_asleep) && !is_asleep {
+            self.ticks.reset_after(self.pod.time_below(TICK));
+        }
+        let mark_due = self.disk.mark_due().filter(|_| is_asleep);
+        let request_due = self.leadership_request_due();
         tokio::select! {
             finished = self.disk.finish() => match finished {
                 Ok(Some(saved)) => self.on_saved(saved),
                 Ok(None) => {}
                 Err(error) => self.failure = Some(error.into()),
             },
-            Some(fetched) = self.fetches.next() => self.on_fetched(fetched),
-            _ = self.ticks.tick() => self.tick(),
+            fetched = self.fetches.next() => self.on_fetched(fetched),
+            _ = self.ticks.tick(), if !is_asleep => self.tick(),
+            is_silent = self.watches.ended() => self.on_watch_ended(is_silent),
+            damage = self.repair.damage() => self.on_damage(&damage),
+            () = until(request_due) => self.request_leadership(),
+            () = until(mark_due) => {}
         }
     }
 
@@ -352,6 +357,7 @@ impl<S: Storage> Replica<S> {
             self.handle_ready();
         }
         self.take_failure()?;
+        self.drop_old_watches();
         self.start_fetches();
         let store = self.node.store();
         // With the image of a reset, a restart would take the obsolete entries for committed.
@@ -364,7 +370,12 @@ impl<S: Storage> Replica<S> {
 
     /// Stops the replica, and returns its log.
     pub async fn into_writer(self) -> Writer<S> {
+        if self.watches.has_sent_epoch {
+            self.pod.heartbeats.change_epoch();
+        }
         let hard_state = self.store().hard_state;
+        // Their turns in the pod's rate limits end now.
+        drop((self.fetches, self.repair));
         let mut writer = self.disk.into_writer().await;
         // After a failure here, the leader's next message reveals the loss again.
         if hard_state.is_lost && writer.append_hard_state(&hard_state.encode()).await.is_ok() {
@@ -500,6 +511,15 @@ impl<S: Storage> Replica<S> {
             }
             _ => {}
         }
+        if let MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse = message.msg_type {
+            let extras = HeartbeatExtras {
+                epoch: self.epoch_for(message.to),
+                are_others_in_sync: self.is_leader() && self.are_others_in_sync(message.to),
+                is_suspect: self.repair.is_suspect(),
+                ..HeartbeatExtras::default()
+            };
+            extras.add_to(&mut message);
+        }
         if let Some(pod) = self.changes.pod_of(message.to) {
             self.send_to(Arc::clone(pod), &message);
         }
@@ -509,39 +529,11 @@ impl<S: Storage> Replica<S> {
         let message = message::encode(message, self.log, self.clocks.now());
         self.events.push(ReplicaEvent::Send { pod, message });
     }
+}
 
-    fn start_fetches(&mut self) {
-        let term = self.node.raft.term;
-        for index in self.store().missed.take() {
-            if self.fetching.insert(index) {
-                let reader = self.store().reader.clone();
-                self.fetches.push(Box::pin(async move {
-                    Fetched { index, term, batches: reader.entries(index, MESSAGE_BYTES_MAX).await }
-                }));
-            }
-        }
-    }
-
-    fn on_fetched(&mut self, Fetched { index, term, batches }: Fetched) {
-        self.fetching.remove(&index);
-        // Only a leader's entries are never replaced.
-        if !self.is_leader() || self.node.raft.term != term {
-            return;
-        }
-        let batches = match batches {
-            Ok(batches) if batches.is_empty() => return,
-            Ok(batches) => batches,
-            Err(ReadError::Trimmed { .. }) => return,
-            Err(error) => return self.report_damage(&error.to_string()),
-        };
-        let entry = |batch: &Batch| entry::from_batch(batch.header(), batch.payload().clone());
-        self.node.mut_store().fetched = batches.iter().map(entry).collect();
-        let raft = &mut self.node.raft;
-        let waiting =
-            raft.prs().iter().filter(|(member, it)| **member != raft.id && it.next_idx == index);
-        for member in waiting.map(|(member, _)| *member).collect::<Vec<_>>() {
-            raft.send_append(member);
-        }
-        self.node.mut_store().fetched.clear();
+async fn until(time: Option<Instant>) {
+    match time {
+        Some(time) => sleep_until(time).await,
+        None => std::future::pending().await,
     }
 }

@@ -242,6 +242,46 @@ impl<S: Storage> Reader<S> {
         Ok(offset)
     }
 
+    /// The number of the oldest segment whose number is at least `number`.
+    #[must_use]
+    pub fn first_segment_from(&self, number: u64) -> Option<u64> {
+        let segments = &self.shared.state.borrow().segments;
+        segments.get(segments.partition_point(|it| it.number < number)).map(|it| it.number)
+    }
+
+    /// The number of the segment that is closest to a record.
+    #[must_use]
+    pub fn segment_of_record(&self, offset: Offset) -> u64 {
+        self.shared.state.borrow().segment_of(offset).number
+    }
+
+    /// The number of the segment with an entry.
+    #[must_use]
+    pub fn segment_of_entry(&self, index: u64) -> Option<u64> {
+        self.shared.state.borrow().segment_of_entry(index).map(|segment| segment.number)
+    }
+
+    /// Reads all batches of a segment from the disk, and awaits `pace` with the size of each.
+    ///
+    /// # Errors
+    /// See [`ReadError`]. A truncation during the call can look like damage.
+    ///
+    /// # Cancel safety
+    /// Dropping the future changes nothing.
+    pub async fn verify_segment(
+        &self,
+        segment: u64,
+        mut pace: impl AsyncFnMut(usize),
+    ) -> Result<(), ReadError> {
+        let start = ResumePoint { offset: Offset::FIRST, segment, position: 0 };
+        if let Some(mut scan) = self.scan_segment(start, CHUNK_BYTES_MAX).await? {
+            while let Some((batch, _)) = scan.next().await? {
+                pace(batch.header().padded_bytes()).await;
+            }
+        }
+        Ok(())
+    }
+
     /// Adds batches from the tail, beginning at `partial.next`. Returns false if the tail begins later.
     fn take_from_tail(&self, partial: &mut PartialRead) -> bool {
         let state = self.shared.state.borrow();

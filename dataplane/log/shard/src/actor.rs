@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use encryption::Sealer;
 use model::Offset;
-use shard_log::Writer;
+use shard_log::{Reader, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -260,14 +260,13 @@ impl<S: Storage> Actor<S> {
             Some(writer) if !writer.is_marked() => self.last_append + IDLE_BEFORE_MARK,
             _ => far,
         };
-        [self.trim_due(), self.founding_due()].into_iter().flatten().fold(mark, Instant::min)
+        let trim = self.state.reader.borrow().as_ref().and_then(|reader| self.trim_due(reader));
+        [trim, self.founding_due()].into_iter().flatten().fold(mark, Instant::min)
     }
 
     /// Returns the time at which the oldest sealed segment can be deleted, because of its age or the size of the
     /// log.
-    fn trim_due(&self) -> Option<Instant> {
-        let reader = self.state.reader.borrow();
-        let reader = reader.as_ref()?;
+    fn trim_due(&self, reader: &Reader<S>) -> Option<Instant> {
         let oldest = reader.oldest_sealed_timestamp()?;
         let bytes_max = self.state.options.borrow().retention.bytes_max;
         let is_too_large = bytes_max.is_some_and(|bytes_max| bytes_max < reader.size_bytes());

@@ -263,6 +263,10 @@ fn pin(number: usize) {
 
 /// Opens, closes and deletes the shards of one thread until the engine is dropped.
 async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receiver<Job>) {
+    #[cfg(feature = "replication")]
+    if let Some(replication) = context.replication.clone() {
+        tokio::task::spawn_local(replication.answer_probes());
+    }
     let mut thread = Thread { storage, context, shards: BTreeMap::new(), tail_share: 0 };
     let mut next = None;
     while let Some(job) = if next.is_some() { next.take() } else { jobs.recv().await } {

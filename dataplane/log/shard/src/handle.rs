@@ -93,6 +93,8 @@ pub struct Progress {
     pub leader: Option<Leader>,
     /// True once this replica has been a voter with all committed entries. Only its own process knows this, and has to poll.
     pub has_caught_up: bool,
+    /// Why a replica that follows a leader is no full copy. Other processes get it as the reason in `unavailable`.
+    pub follower_fault: Option<&'static str>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -53,5 +53,7 @@ pub use handle::{
 pub use leases::{Claim, Lease};
 pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, StateMachine};
 pub use metrics::Metrics;
+#[cfg(feature = "replication")]
+pub use replica::Pacing;
 pub use replication::{Replication, Transport};
 pub use wire::{LEASE, Leader};

@@ -26,19 +26,44 @@ pub struct Replication {
     /// The name of this pod.
     pub(crate) pod: String,
     pub(crate) transport: Box<dyn Transport>,
-    /// For member ids, and the times of elections.
-    pub(crate) random: fn() -> u64,
+    random: fn() -> u64,
+    #[cfg(feature = "replication")]
+    pub(crate) shared: Arc<replica::Pod>,
     inboxes: Mutex<HashMap<LogId, mpsc::Sender<Incoming>>>,
 }
 
 impl Replication {
     #[cfg(feature = "replication")]
-    pub fn new(pod: String, transport: impl Transport, random: fn() -> u64) -> Replication {
-        Replication { pod, transport: Box::new(transport), random, inboxes: Mutex::default() }
+    pub fn new(
+        pod: String,
+        transport: impl Transport,
+        pacing: replica::Pacing,
+        random: fn() -> u64,
+    ) -> Replication {
+        let (transport, shared) =
+            (Box::new(transport), Arc::new(replica::Pod::new(pacing, random)));
+        Replication { pod, transport, random, shared, inboxes: Mutex::default() }
+    }
+
+    /// Sends this pod's heartbeats, on which sleeping groups rely. Never ends.
+    #[cfg(feature = "replication")]
+    pub async fn send_heartbeats(self: Arc<Self>, clock: Arc<dyn model::Clock>) {
+        let send = |pod: &str, heartbeat| self.transport.send(pod, LogId(0), heartbeat);
+        self.shared.heartbeats.run(&*clock, send).await;
+    }
+
+    /// Stops the heartbeats from vouching for the calling thread while it hangs. Never ends.
+    #[cfg(feature = "replication")]
+    pub(crate) async fn answer_probes(self: Arc<Self>) {
+        self.shared.heartbeats.answer_probes().await;
     }
 
     /// Passes a message from a pod to the replica of a log, if it runs and is not far behind with its messages.
     pub fn deliver(&self, from: Arc<str>, log: LogId, message: Bytes) {
+        #[cfg(feature = "replication")]
+        if self.shared.heartbeats.receive(&from, &message) {
+            return;
+        }
         if let Some(inbox) = self.inboxes().get(&log) {
             let _ = inbox.try_send((from, message));
         }

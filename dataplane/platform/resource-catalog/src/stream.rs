@@ -24,8 +24,9 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
     let data_keys = status.data_keys.iter().map(decode_data_key).collect::<Result<Vec<_>, _>>()?;
     let desired = desired(resource, &status);
     let topology = Topology::of(&status).map_err(|error| error.to_string())?;
-    let Topology { shards, placements, .. } =
+    let Topology { shards, mut pods, mut placements } =
         topology.unwrap_or_else(|| Topology::new(ShardMap::new(&desired, created)));
+    placements.iter_mut().for_each(|(shard, it)| it.preferred_leader = pods.remove(shard));
     let settings = settings(&resource.spec, &data_keys);
     Ok(CatalogStream {
         name,

@@ -14,6 +14,8 @@ pub struct Placement {
     pub is_complete: bool,
     /// A version of the members that is known to be committed. It reveals an old volume of the founder.
     pub confirmed_version: u64,
+    /// The pod that should lead. Only catalogs have it here: the status of a resource has it as the pod of the shard.
+    pub preferred_leader: Option<String>,
 }
 
 impl Placement {

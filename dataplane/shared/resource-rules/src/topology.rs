@@ -14,7 +14,7 @@ use crate::names;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topology {
     pub shards: ShardMap,
-    /// The pod that stores each shard. For a shard with a placement, it is one of the placement's pods.
+    /// The pod that stores each shard. For a shard with a placement, it is the preferred leader among the placement's pods.
     pub pods: BTreeMap<ShardId, String>,
     /// The placements of the shards that are replicated, or have been.
     pub placements: BTreeMap<ShardId, Placement>,
@@ -154,6 +154,7 @@ fn decode_placement(stored: &StreamShardPlacement, pod: &str) -> Result<Placemen
         leaving: stored.leaving.iter().map(name).collect(),
         is_complete: stored.complete,
         confirmed_version: stored.confirmed_version,
+        preferred_leader: None,
     })
 }
 

@@ -82,6 +82,8 @@ pub mod reasons {
     pub const IO_URING_REFUSED: &str = "IoUringRefused";
     /// Degraded is False, with a note: the loss of one node would stop a replicated shard.
     pub const REPLICAS_SHARE_NODE: &str = "ReplicasShareNode";
+    /// The same for a zone.
+    pub const REPLICAS_SHARE_ZONE: &str = "ReplicasShareZone";
     /// Degraded is True: a replica does not work, although its pod is ready.
     pub const REPLICAS_MISSING: &str = "ReplicasMissing";
     /// Degraded is True: the memory limit of the pods is too low for their budgets.

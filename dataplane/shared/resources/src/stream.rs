@@ -350,7 +350,7 @@ pub struct StreamShard {
     pub ending_hash_key: String,
     /// The state of the shard.
     pub state: StreamShardState,
-    /// The pod that stores the shard, or one of those that do.
+    /// The pod that stores the shard, or the preferred leader among those that do.
     pub pod: String,
     /// The pods of a shard that is replicated, or has been.
     #[serde(skip_serializing_if = "Option::is_none")]

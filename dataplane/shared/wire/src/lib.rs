@@ -32,6 +32,11 @@ pub const FRAME_BYTES_MAX: usize = 40 << 20;
 /// How long a claimed lease lasts unless it is renewed.
 pub const LEASE: Duration = Duration::from_secs(10);
 
+/// The reasons in the progress of a follower that is no full copy. Its shard is not at fault.
+pub const FOLLOWER_BEHIND: &str = "it lacks records, and has to catch up";
+pub const FOLLOWER_DAMAGED: &str =
+    "its log is damaged, and is replaced once all other replicas work";
+
 const LENGTH_BYTES: usize = 4;
 const HEAD_BYTES: usize = LENGTH_BYTES + 8 + 1;
 

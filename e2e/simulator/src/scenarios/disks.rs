@@ -5,9 +5,10 @@ use storage::BLOCK_BYTES;
 use storage::sim::{Faults, Sim};
 use tokio::time::sleep;
 
-use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, Setup, three_or_five};
+use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, three_or_five};
 use crate::pod::{Pod, healthy_disk, log_directory};
 use crate::run::{self, below, ensure, millis, per_mille, pick, seconds, trace, until, up_to};
+use crate::setup::Setup;
 
 /// NATS 2.12.1 acknowledged writes before their flush.
 pub(super) async fn power_cuts() {

@@ -7,10 +7,11 @@ use storage::sim::Faults;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
-use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, Setup, three_or_five};
+use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, three_or_five};
 use crate::network::{GATEWAYS, pod_name};
 use crate::pod::{Pod, healthy_disk};
 use crate::run::{self, below, ensure, millis, per_mille, seconds, until, up_to};
+use crate::setup::Setup;
 
 /// Kafka's KIP-101 and KIP-279: logs were truncated to an outdated mark, and diverged. Here each leader leaves
 /// uncommitted entries in several segments, and may lose its power while it truncates them.

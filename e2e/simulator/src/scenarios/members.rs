@@ -9,10 +9,11 @@ use tokio::time::sleep;
 use wire::{Call, Refusal, Reply};
 
 use crate::api_server::shard_ref;
-use crate::cluster::{Cluster, FAILOVER_MAX, RECOVERY_MAX, SHARD, Setup};
+use crate::cluster::{Cluster, FAILOVER_MAX, RECOVERY_MAX, SHARD};
 use crate::network::{GATEWAYS, OPERATOR, pod_name};
 use crate::pod::{Pod, healthy_disk, log_directory};
 use crate::run::{self, below, ensure, millis, per_mille, pick, seconds, until, up_to};
+use crate::setup::Setup;
 
 /// etcd #7625 and Camunda #55856: members were forgotten at a restart. Here the power fails at any step from one replica
 /// to three, to five and back to one. As soon as a change is complete, the removed pods are gone and the others restart.
@@ -49,18 +50,7 @@ pub(super) async fn unnoticed_changes() {
     for count in [3, 5, 3, 1] {
         ensure!(matches!(claim(1).await, Ok(Claim::Granted { .. })), "the holder lost its lease");
         cluster.api_server.replicate_on(&cluster.some_pods(count));
-        let write = async {
-            loop {
-                let id = cluster.clients.clone().append(SHARD, handle.clone(), 8);
-                let id = run::within(seconds(2), "a write during a change", id).await;
-                ensure!(cluster.clients.history().is_stored(id), "a write has failed");
-                sleep(millis(30)).await;
-            }
-        };
-        tokio::select! {
-            () = write => {}
-            () = cluster.until_placed() => {}
-        }
+        cluster.expect_no_failed_write(cluster.until_placed()).await;
         ensure!(claim(2).await == Ok(Claim::Held), "two processes have the lease");
     }
     cluster.verify().await;

@@ -4,14 +4,17 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use model::ShardId;
+use shard::Pacing;
 use storage::sim::{Faults, Sim};
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
-use crate::cluster::{Cluster, RECOVERY_MAX, Setup, three_or_five};
+use crate::cluster::{Cluster, RECOVERY_MAX, three_or_five};
 use crate::network::{GATEWAYS, HOSTS, OPERATOR};
 use crate::pod::{Pod, healthy_disk};
 use crate::run::{self, below, millis, per_mille, pick, seconds, trace, up_to};
+use crate::setup::Setup;
 
 const FAULTS: usize = 12;
 const FAULT_DURATION_MAX: Duration = seconds(3);
@@ -24,6 +27,23 @@ pub(super) async fn random_faults() {
     let minority = cluster.others(below(cluster.pods.len()));
     minority[..cluster.pods.len() / 2].iter().for_each(|pod| cluster.pods[*pod].cut_power());
     cluster.expect_writes(RECOVERY_MAX).await;
+    cluster.verify().await;
+}
+
+/// The same faults, while groups mostly sleep. Afterwards, all must have their replicas and sleep again, without a write.
+pub(super) async fn random_idle_faults() {
+    let setup = random_setup(Setup::idle(three_or_five()));
+    let cluster = Cluster::start(Setup { shards: 3, has_consumers: false, ..setup }).await;
+    cluster.network.set_noise(pick(&[0, 0, 10, 100]));
+    let faults = spawn_local(inject_all(cluster.clone()));
+    while !faults.is_finished() {
+        let shard = ShardId(below(3) as u32);
+        spawn_local(cluster.clients.clone().append(shard, cluster.gateways[1].handle(shard), 8));
+        sleep(up_to(seconds(4))).await;
+    }
+    cluster.until_placed().await;
+    cluster.until_asleep().await;
+    cluster.expect_writes(seconds(2)).await;
     cluster.verify().await;
 }
 
@@ -85,14 +105,25 @@ pub(super) async fn random_replica_counts() {
     cluster.verify().await;
 }
 
-async fn start(setup: Setup) -> Rc<Cluster> {
-    let cluster = Cluster::start(Setup {
+fn random_setup(setup: Setup) -> Setup {
+    let busy = Pacing {
+        catch_up_bytes_per_second: 100 << 10,
+        scrub_interval: seconds(10),
+        balance_delay: seconds(2),
+        ..Pacing::default()
+    };
+    let pacing = pick(&[busy, Pacing::default()]);
+    Setup {
         shards: pick(&[1, 2]),
         has_consumers: true,
         uses_links: per_mille(300),
+        pacing,
         ..setup
-    })
-    .await;
+    }
+}
+
+async fn start(setup: Setup) -> Rc<Cluster> {
+    let cluster = Cluster::start(random_setup(setup)).await;
     cluster.network.set_noise(pick(&[0, 0, 10, 100]));
     if per_mille(250) {
         cluster.clients.history().may_expire = true;

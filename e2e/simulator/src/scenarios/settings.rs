@@ -8,10 +8,11 @@ use storage::sim::Faults;
 use tokio::time::sleep;
 
 use super::random::YEAR;
-use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, Setup, three_or_five};
+use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, three_or_five};
 use crate::network::GATEWAYS;
 use crate::pod::{Pod, healthy_disk};
 use crate::run::{self, below, ensure, millis, per_mille, seconds, until};
+use crate::setup::Setup;
 
 const HOURS_30: Duration = seconds(30 * 3600);
 

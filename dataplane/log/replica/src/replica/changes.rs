@@ -15,7 +15,7 @@ use super::{Replica, ReplicaError};
 use crate::members::conf_changes;
 use crate::message;
 
-/// A member is caught up if it has answered within this time and with the right clock, and has the entries that were
+/// A member is in sync if it has answered within this time and with the right clock, and has the entries that were
 /// committed about as long ago.
 const LAG_MAX: Duration = Duration::from_millis(500);
 const LAG_TICKS: u64 = 5;
@@ -29,7 +29,7 @@ pub(super) struct MemberChanges {
     pods: BTreeMap<MemberId, Arc<str>>,
     /// The replica that has last introduced itself on each wanted pod.
     introduced: BTreeMap<String, MemberId>,
-    /// The entry that a member needs to count as caught up. It is at least that of the last configuration.
+    /// The entry that a member needs to count as in sync. It is at least that of the last configuration.
     recent_commit: u64,
 }
 
@@ -47,6 +47,10 @@ impl MemberChanges {
     pub(super) fn pod_of(&self, member: MemberId) -> Option<&Arc<str>> {
         self.pods.get(&member)
     }
+
+    pub(super) fn preferred_leader(&self) -> Option<&str> {
+        self.placement.as_ref()?.preferred_leader.as_deref()
+    }
 }
 
 impl<S: Storage> Replica<S> {
@@ -59,6 +63,7 @@ impl<S: Storage> Replica<S> {
             self.failure = Some(ReplicaError::LostEntries);
         }
         self.changes.placement = placement;
+        self.delay_balance();
     }
 
     /// The newest members in the log, committed or not.
@@ -71,14 +76,17 @@ impl<S: Storage> Replica<S> {
     /// Returns the members that the leader should propose next. All its earlier proposals must have been applied.
     #[must_use]
     pub fn next_members(&self) -> Option<Members> {
-        let MemberChanges { placement, introduced, recent_commit, .. } = &self.changes;
-        let is_caught_up = |id| {
-            let progress = self.node.raft.prs().get(id);
-            let has_entries = progress.is_some_and(|it| *recent_commit <= it.matched);
-            id == self.member() || has_entries && self.clocks.has_agreed_within(id, LAG_MAX)
-        };
+        let MemberChanges { placement, introduced, .. } = &self.changes;
         let has_records = Offset::FIRST < self.store().applied.offset;
-        self.members().next_step(placement.as_deref(), introduced, has_records, is_caught_up)
+        let is_in_sync = |member| self.is_in_sync(member);
+        self.members().next_step(placement.as_deref(), introduced, has_records, is_in_sync)
+    }
+
+    /// Only the leader knows that.
+    pub(super) fn is_in_sync(&self, member: MemberId) -> bool {
+        let progress = self.node.raft.prs().get(member);
+        let has_entries = progress.is_some_and(|it| self.changes.recent_commit <= it.matched);
+        member == self.member() || has_entries && self.clocks.has_agreed_within(member, LAG_MAX)
     }
 
     pub(super) fn tick_changes(&mut self) {

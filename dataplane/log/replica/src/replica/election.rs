@@ -1,45 +1,26 @@
 //! Decides when a replica begins an election, and when a leader steps down.
 
-use std::time::Duration;
-
 use membership::MemberId;
 use raft::INVALID_ID;
 use raft::eraftpb::{Message, MessageType};
 use storage::Storage;
-use tokio::time::Instant;
 
 use super::{ELECTION_TICKS, Replica};
 use crate::message;
 
 /// The interval of [`MessageKind::Clock`](crate::MessageKind::Clock).
 const CLOCK_TICKS: u64 = 10;
-/// For this time after a failed read, a replica lets others be elected first.
-const DAMAGE_MEMORY: Duration = Duration::from_secs(600);
 
 /// The order of the fields is that of their importance.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Successor {
-    is_active: bool,
+pub(super) struct Successor {
+    pub(super) is_active: bool,
+    pub(super) is_intact: bool,
     last_index: u64,
     member: MemberId,
 }
 
 impl<S: Storage> Replica<S> {
-    /// Passes the leadership on after a failed read, if another replica can take it.
-    pub fn report_damage(&mut self, reason: &str) {
-        if !self.is_damaged() {
-            tracing::error!(
-                log = self.log.0,
-                reason,
-                "cannot read the log of a replica, which leads only if no other can"
-            );
-        }
-        self.damage_seen = Some(Instant::now());
-        if self.is_leader() && self.successor().is_some_and(|successor| successor.is_active) {
-            self.step_down("its log cannot be read");
-        }
-    }
-
     /// Passes the leadership on, if this replica has it, so that the group need not wait for an election timeout.
     pub fn hand_over(&mut self) {
         if self.is_leader() && self.successor().is_some() {
@@ -49,7 +30,15 @@ impl<S: Storage> Replica<S> {
 
     pub(super) fn tick(&mut self) {
         self.tick_count += 1;
+        self.tick_lag();
+        self.tick_repair();
+        if self.repair.is_absent() {
+            return;
+        }
         let is_suspended = self.is_suspended();
+        if is_suspended || self.leader().is_none() || self.follower_fault().is_some() {
+            self.delay_balance();
+        }
         if (is_suspended || self.leader().is_none()) && self.tick_count.is_multiple_of(CLOCK_TICKS)
         {
             let others = self.members().list().iter().filter(|it| it.id != self.member());
@@ -61,18 +50,24 @@ impl<S: Storage> Replica<S> {
             return;
         }
         self.tick_changes();
+        let log = &self.node.raft.raft_log;
+        self.fetches.tick(log.committed, log.last_index());
         if !self.is_leader() && !self.may_campaign() {
             // The time counts nevertheless: a follower refuses to vote while it has recently heard from a leader.
             self.node.raft.election_elapsed += 1;
             return;
         }
         if self.node.raft.election_elapsed == 0 {
-            let least = if self.is_damaged() { 3 * ELECTION_TICKS } else { ELECTION_TICKS };
-            self.election_ticks = least + ((self.random)() % ELECTION_TICKS as u64) as usize;
+            self.choose_election_ticks();
         }
         // The library's own choice does not depend on the simulator's seed.
         self.node.raft.set_randomized_election_timeout(self.election_ticks);
         self.node.tick();
+    }
+
+    pub(super) fn choose_election_ticks(&mut self) {
+        let least = if self.repair.is_suspect() { 3 * ELECTION_TICKS } else { ELECTION_TICKS };
+        self.election_ticks = least + ((self.pod.random)() % ELECTION_TICKS as u64) as usize;
     }
 
     pub(super) fn may_campaign(&self) -> bool {
@@ -104,15 +99,13 @@ impl<S: Storage> Replica<S> {
             self.step_down("its disk is full or slow");
         } else if !self.clocks.agrees_with_majority(self.members(), self.member()) {
             self.step_down("its clock differs from the majority's");
+        } else {
+            self.follow_leadership_request();
         }
     }
 
-    fn is_damaged(&self) -> bool {
-        self.damage_seen.is_some_and(|seen| seen.elapsed() < DAMAGE_MEMORY)
-    }
-
     /// The best voter that has all committed entries.
-    fn successor(&self) -> Option<Successor> {
+    pub(super) fn successor(&self) -> Option<Successor> {
         let raft = &self.node.raft;
         let voters = self.members().list().iter().filter(|it| it.role.is_new_voter());
         let successor = |member: MemberId| {
@@ -120,6 +113,7 @@ impl<S: Storage> Replica<S> {
             let (is_active, last_index) = (progress.recent_active, progress.matched);
             (member != raft.id && raft.raft_log.committed <= last_index).then_some(Successor {
                 is_active,
+                is_intact: !self.repair.suspects.contains(&member),
                 last_index,
                 member,
             })
@@ -128,7 +122,7 @@ impl<S: Storage> Replica<S> {
     }
 
     /// Resigns because of a fault.
-    fn step_down(&mut self, reason: &str) {
+    pub(super) fn step_down(&mut self, reason: &str) {
         let (log, term) = (self.log.0, self.node.raft.term);
         tracing::warn!(log, term, "the leader of a shard steps down, because {reason}");
         // If the clock is the reason, no message may carry it as a leader's, which followers trust.
@@ -136,12 +130,17 @@ impl<S: Storage> Replica<S> {
         self.resign();
     }
 
-    /// The library's transfer of the leadership would keep this replica the leader if the successor does not answer.
     pub(super) fn resign(&mut self) {
+        self.resign_for(self.successor().map(|successor| successor.member));
+    }
+
+    /// The library's transfer of the leadership would keep this replica the leader if the successor does not answer.
+    pub(super) fn resign_for(&mut self, successor: Option<MemberId>) {
         let term = self.node.raft.term;
-        if let Some(Successor { member, .. }) = self.successor() {
-            self.send(Message { term, ..self.message(MessageType::MsgTimeoutNow, member) });
+        if let Some(successor) = successor {
+            self.send(Message { term, ..self.message(MessageType::MsgTimeoutNow, successor) });
         }
+        self.delay_balance();
         self.node.raft.become_follower(term, INVALID_ID);
     }
 }

@@ -15,16 +15,17 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::OptionFuture;
 use membership::MemberId;
 use planted::{Bug, is_planted};
 use replica::{
-    HardState, MembersFormat, MessageSummary, Replica, ReplicaError, ReplicaEvent, ReplicaOptions,
-    Trim,
+    FollowerFault, HardState, MembersFormat, MessageSummary, Replica, ReplicaError, ReplicaEvent,
+    ReplicaOptions, Trim,
 };
 use shard_log::{LogId, Opened, Reader};
 use storage::Storage;
 use tokio::sync::oneshot;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 use wire::Leader;
 
 use super::{Actor, MESSAGES_MAX, ReopenError};
@@ -38,6 +39,8 @@ use crate::replication::{INBOX_MESSAGES_MAX, Inbox, Replication};
 mod leader;
 
 const TRIM_INTERVAL: Duration = Duration::from_secs(1);
+/// An expired segment can stay until the next one begins, and must not wake its replica every second.
+const SLEEPING_TRIM_INTERVAL: Duration = Duration::from_secs(60);
 const MEMBERS_FORMAT: MembersFormat = MembersFormat {
     in_command: |command| match Command::decode(command) {
         Ok(Command::Members(members)) => Some(members),
@@ -54,6 +57,8 @@ pub(super) struct Group<S: Storage> {
     inbox: Inbox,
     requests: leader::OpenRequests,
     disk_full: Option<UnwritableGuard>,
+    /// The earliest time at which a sleeping replica wakes to trim.
+    next_sleeping_trim: Instant,
 }
 
 /// Why the actor stops its replica.
@@ -62,6 +67,8 @@ enum Exit {
     Failed(String),
     /// The group no longer needs this replica.
     Released,
+    /// The group can do without this replica, until an empty one has caught up.
+    Damaged,
 }
 
 pub(super) fn first_hard_state(member: MemberId) -> Vec<u8> {
@@ -85,7 +92,7 @@ impl<S: Storage> Actor<S> {
         let options = ReplicaOptions {
             format: MEMBERS_FORMAT,
             clock: Arc::clone(&self.state.clock),
-            random: replication.random,
+            pod: Arc::clone(&replication.shared),
         };
         let (reader, log) = (opened.reader.clone(), opened.writer.log_id());
         let replica = Replica::start(opened, options).map_err(|error| match error {
@@ -104,7 +111,16 @@ impl<S: Storage> Actor<S> {
         self.state.confirmations.are_needed.set(true);
         let inbox = replication.open_inbox(log);
         let requests = leader::OpenRequests::default();
-        let group = Group { replica, reader, log, replication, inbox, requests, disk_full: None };
+        let group = Group {
+            replica,
+            reader,
+            log,
+            replication,
+            inbox,
+            requests,
+            disk_full: None,
+            next_sleeping_trim: Instant::now(),
+        };
         self.group = Some(Box::new(group));
         Ok(())
     }
@@ -133,6 +149,7 @@ impl<S: Storage> Actor<S> {
                 );
                 self.discard_and_reopen().await;
             }
+            Exit::Damaged => self.replace_lost().await,
         }
         ControlFlow::Continue(())
     }
@@ -153,24 +170,29 @@ impl<S: Storage> Actor<S> {
                 return exit;
             }
             let has_room = queue.len() < MESSAGES_MAX;
+            let trim_due = self.sleeping_trim_due(group);
             tokio::select! {
-                count = self.mailbox.recv_many(&mut writes, MESSAGES_MAX), if has_room => {
-                    if count == 0 {
-                        return Exit::Stop(None);
-                    }
-                    queue.extend(writes.drain(..));
-                }
-                _ = group.inbox.recv_many(&mut messages, INBOX_MESSAGES_MAX) => {
-                    messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
-                }
-                () = group.replica.wait() => {}
-                () = state.confirmations.requested.notified() => {}
-                () = state.read_failure.reported.notified() => {
-                    if let Some(reason) = state.read_failure.reason.take() {
-                        group.replica.report_damage(&reason);
-                    }
-                }
-            }
+                           count = self.mailbox.recv_many(&mut writes, MESSAGES_MAX), if has_room => {
+                               if count == 0 {
+                                   return Exit::Stop(None);
+                               }
+                               queue.extend(writes.drain(..));
+                           }
+                           _ = group.inbox.recv_many(&mut messages, INBOX_MESSAGES_MAX) => {
+                               messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
+                           }
+                           () = group.replica.wait() => {}
+                           Some(()) = OptionFuture::from(trim_due.map(sleep_until)) => {
+                               group.next_sleeping_trim = Instant::now() + SLEEPING_TRIM_INTERVAL;
+                           }
+                           () = state.confirmations.requested.notified() => {}
+                           () = state.read_failure.reported.notified() => {
+                               if let Some(reason) = state.read_failure.reason.take() {
+                                   let from = state.read_failure.at.get().unwrap_or_default();
+            group.replica.report_failed_read(&reason, from);
+                               }
+                           }
+                       }
         }
     }
 
@@ -181,7 +203,10 @@ impl<S: Storage> Actor<S> {
             if mem::take(&mut self.is_placement_new) {
                 self.follow_placement(group)?;
             }
-            let events = group.replica.advance().map_err(|error| Exit::Failed(chain(&error)))?;
+            let events = group.replica.advance().map_err(|error| match error {
+                ReplicaError::Damaged => Exit::Damaged,
+                _ => Exit::Failed(chain(&error)),
+            })?;
             for event in events {
                 self.handle(group, event)
                     .map_err(|error| Exit::Failed(chain(&ReopenError::StateMachine(error))))?;
@@ -269,13 +294,20 @@ impl<S: Storage> Actor<S> {
         let applied = group.replica.applied().filter(|it| self.published_index <= it.index);
         self.published_index = applied.map_or(self.published_index, |applied| applied.index);
         let leader = group.replica.leader();
+        let fault = group.replica.follower_fault().map(|fault| match fault {
+            FollowerFault::Behind => wire::FOLLOWER_BEHIND,
+            FollowerFault::Damaged => wire::FOLLOWER_DAMAGED,
+        });
         self.state.progress.send_if_modified(|progress| {
             progress.has_caught_up = progress.has_caught_up || group.replica.is_caught_up();
             let known = progress.leader.as_ref().map(|leader| (leader.term, leader.pod.as_str()));
-            let is_changed = has_applied || known != leader || progress.unavailable != refusal;
+            let is_changed = has_applied
+                || known != leader
+                || progress.unavailable != refusal
+                || progress.follower_fault != fault;
             if is_changed {
                 progress.leader = leader.map(|(term, pod)| Leader { term, pod: pod.to_owned() });
-                progress.unavailable = refusal;
+                (progress.unavailable, progress.follower_fault) = (refusal, fault);
                 if let Some(applied) = applied {
                     (progress.commit_end, progress.tip_timestamp) =
                         (applied.offset, applied.timestamp);
@@ -284,6 +316,11 @@ impl<S: Storage> Actor<S> {
             }
             is_changed
         });
+    }
+
+    fn sleeping_trim_due(&self, group: &Group<S>) -> Option<Instant> {
+        let due = group.replica.is_asleep().then(|| self.trim_due(&group.reader))??;
+        Some(due.max(group.next_sleeping_trim))
     }
 
     /// Each replica trims by itself, because nothing commits on full disks. Commands that are not applied yet count too:

@@ -154,13 +154,13 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    /// Deletes a lost replica, now that its group works without it.
+    /// Deletes a lost or damaged replica, now that its group works without it.
     pub(super) async fn replace_lost(&mut self) {
         self.lost = None;
         tracing::warn!(
             directory = %self.location.directory.display(),
             reason = self.failure.as_ref().map(|failure| &*failure.reason),
-            "deleting a lost replica, the shard's leader sends its records again"
+            "deleting a lost or damaged replica, the shard's leader sends its records again"
         );
         self.discard_and_reopen().await;
     }

@@ -116,15 +116,15 @@ pub(super) fn unavailable(refusal: Refusal) -> Unavailable {
 }
 
 pub(super) fn progress_to_wire(progress: &Progress) -> wire::Progress {
+    let unavailable = match (progress.unavailable.clone(), progress.follower_fault) {
+        (Some(Unavailable::NotLeader), Some(fault)) => Some(Refusal::Failed(fault.to_owned())),
+        (unavailable, _) => unavailable.map(refusal),
+    };
     wire::Progress {
         commit_end: progress.commit_end,
         tip_timestamp: progress.tip_timestamp,
         closed_at: progress.machine.closed_at(),
-        unavailable: progress
-            .unavailable
-            .clone()
-            .map(refusal)
-            .or(progress.missing_key.map(Refusal::NoKey)),
+        unavailable: unavailable.or(progress.missing_key.map(Refusal::NoKey)),
         leader: progress.leader.clone(),
     }
 }
@@ -140,6 +140,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
         log: None,
         leader: progress.leader,
         has_caught_up: false,
+        follower_fault: None,
     }
 }
 

@@ -1,0 +1,70 @@
+//! Idle groups, which send no heartbeats of their own.
+
+use storage::sim::Faults;
+use tokio::task::spawn_local;
+use tokio::time::sleep;
+
+use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, three_or_five};
+use crate::pod::{Pod, healthy_disk, log_directory};
+use crate::run::{self, below, ensure, millis, seconds, within};
+use crate::setup::Setup;
+
+/// Nobody writes, but a leader that is gone is replaced as early as in a busy group.
+pub(super) async fn sleeping_groups() {
+    let cluster = Cluster::start(Setup { shards: 4, ..Setup::idle(three_or_five()) }).await;
+    for _ in 0..2 {
+        cluster.expect_writes(FAILOVER_MAX).await;
+        cluster.until_asleep().await;
+        let leader = cluster.leader().await;
+        let (others, term) = (cluster.others(leader), cluster.leading_term(leader));
+        cluster.pods[leader].set_paused(true);
+        sleep(millis(400)).await;
+        cluster.pods[leader].set_paused(false);
+        cluster.until_asleep().await;
+        ensure!(cluster.leading_term(leader) == term, "a short pause has ended the leadership");
+        match below(4) {
+            0 => cluster.pods[leader].kill(),
+            1 => cluster.pods[leader].set_paused(true),
+            2 => cluster.network.cut(&[leader], &others),
+            _ => cluster.network.cut(&others, &[leader]),
+        }
+        within(FAILOVER_MAX, "an election", cluster.leader_among(&others)).await;
+        cluster.heal();
+    }
+    cluster.verify().await;
+}
+
+/// A leader's log fails before its followers have heard of the write. The pod goes on, with its other groups.
+pub(super) async fn failed_sleeping_leader() {
+    let cluster = Cluster::start(Setup { shards: 9, ..Setup::idle(3) }).await;
+    // The durable marks have to be written, or the other logs would fail too.
+    sleep(seconds(7)).await;
+    cluster.until_asleep().await;
+    let leader = cluster.leader().await;
+    let faults =
+        Faults { write_errors_per_mille: 1_000, read_errors_per_mille: 1_000, ..healthy_disk() };
+    cluster.pods[leader].disk().set_faults(faults);
+    cluster.network.set_filter(|packet| packet.kind != replica::MessageKind::Append);
+    spawn_local(cluster.clients.clone().append(SHARD, cluster.local(leader), 8));
+    sleep(millis(50)).await;
+    cluster.network.heal();
+    within(FAILOVER_MAX, "an election", cluster.leader_among(&cluster.others(leader))).await;
+    cluster.verify().await;
+}
+
+/// All replicas of a sleeping group delete their expired segments, and sleep on.
+pub(super) async fn sleeping_retention() {
+    let cluster = Cluster::start(Setup::idle(3)).await;
+    cluster.fill(400 << 10).await;
+    cluster.until_asleep().await;
+    cluster.clients.history().may_expire = true;
+    // The records expire ten seconds later, when the group sleeps again.
+    run::skip_time(seconds(24 * 3600 - 10) - run::elapsed());
+    let segments = |pod: &Pod| pod.disk().files(&log_directory(SHARD)).len();
+    sleep(seconds(5)).await;
+    ensure!(cluster.pods.iter().all(|pod| 8 < segments(pod)), "records are deleted early");
+    sleep(seconds(70)).await;
+    ensure!(cluster.pods.iter().all(|pod| segments(pod) <= 5), "expired segments remain");
+    cluster.until_asleep().await;
+    cluster.verify().await;
+}

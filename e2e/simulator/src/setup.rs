@@ -1,0 +1,48 @@
+//! The size of a scenario's cluster, its clients and its settings.
+
+use std::time::Duration;
+
+use shard::Pacing;
+
+use crate::run::millis;
+
+/// The most shards in a scenario that reshards. Shards with one replica get a pod each.
+pub(crate) const SHARDS_MAX: usize = 3;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Setup {
+    /// At the start, on the first pods.
+    pub(crate) replicas: usize,
+    pub(crate) pods: usize,
+    pub(crate) shards: u32,
+    /// The mean pause of the writer on each gateway, if there is one.
+    pub(crate) writes: Option<Duration>,
+    /// The same for the clients that probe for outdated answers, and compete for a lease.
+    pub(crate) probes: Option<Duration>,
+    pub(crate) has_consumers: bool,
+    /// True if replicas use the product's connections.
+    pub(crate) uses_links: bool,
+    pub(crate) pacing: Pacing,
+}
+
+impl Setup {
+    /// One shard without clients, except for a subscriber.
+    pub(crate) fn idle(replicas: usize) -> Setup {
+        let pods = if replicas == 1 { SHARDS_MAX } else { replicas };
+        Setup {
+            replicas,
+            pods,
+            shards: 1,
+            writes: None,
+            probes: None,
+            has_consumers: false,
+            uses_links: false,
+            pacing: Pacing::default(),
+        }
+    }
+
+    /// One shard with writers and probes.
+    pub(crate) fn busy(replicas: usize) -> Setup {
+        Setup { writes: Some(millis(150)), probes: Some(millis(400)), ..Setup::idle(replicas) }
+    }
+}
