@@ -73,6 +73,9 @@ operator:
     shardsPerPod: 100
     # The size of the volume of each pod.
     volumeSize: 20Gi
+  # The time after which a pod with replicas gets an empty volume if no node can reach its own, as after
+  # the deletion of its node. 0 for never.
+  lostVolumeDelaySeconds: 600
   # Streams in mode OnDemand.
   onDemand:
     # The interval of load checks. A shard is split if it received more than half of an AWS shard's

@@ -89,6 +89,10 @@ pub(crate) struct RunArgs {
     #[arg(long, default_value = "10Gi", value_name = "SIZE")]
     pool_volume_size: String,
 
+    /// Seconds after which a pod with replicas gets an empty volume if no node can reach its own. 0 for never.
+    #[arg(long, default_value_t = 600, value_name = "SECONDS")]
+    lost_volume_delay: u64,
+
     /// The region in the ARNs of delivery streams.
     #[arg(long, default_value = "us-east-1")]
     region: String,
@@ -192,6 +196,8 @@ impl RunArgs {
             namespace: self.namespace.clone(),
             pool_shards_per_pod: self.pool_shards_per_pod,
             pool_volume_size: self.pool_volume_size.clone(),
+            lost_volume_delay: Some(Duration::from_secs(self.lost_volume_delay))
+                .filter(|it| !it.is_zero()),
             region: self.region.clone(),
             endpoint: self.endpoint.clone(),
             endpoint_ca: self

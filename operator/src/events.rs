@@ -3,7 +3,7 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType, Recorder};
-use operator_core::ObjectChange;
+use operator_core::{ObjectChange, PodRestart, RestartKind};
 use resources::conditions::{reasons, types};
 
 /// The API server accepts notes of up to 1 KiB.
@@ -36,6 +36,20 @@ pub(crate) fn of_changes(changes: &[ObjectChange]) -> Option<Note> {
     let texts: Vec<&str> = changes.iter().map(|change| change.reason.as_str()).collect();
     let text = texts.join("; ");
     (!texts.is_empty()).then_some(Note { is_warning: false, reason: reasons::ROLLING_OUT, text })
+}
+
+pub(crate) fn of_restart(PodRestart { pod, kind, .. }: &PodRestart) -> Note {
+    match kind {
+        RestartKind::Evict | RestartKind::Delete => {
+            let text = format!("pod {pod} restarts with the new template");
+            Note { is_warning: false, reason: reasons::ROLLING_OUT, text }
+        }
+        RestartKind::ReplaceVolume { .. } => {
+            let text =
+                format!("no node can reach the volume of pod {pod}, which gets an empty one");
+            Note { is_warning: true, reason: reasons::REPLICATING, text }
+        }
+    }
 }
 
 /// The conditions that have changed.

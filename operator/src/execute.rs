@@ -1,10 +1,11 @@
 //! Writes to the API server: server-side apply for objects, compare-and-swap for a stream's status and spec.
 
 use std::fmt::Debug;
+use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams,
     Preconditions,
@@ -13,15 +14,20 @@ use kube::core::{DeserializeGuard, Status};
 use kube::runtime::events::Recorder;
 use kube::{Client, Resource, ResourceExt};
 use model::UnixMillis;
-use operator_core::{ObjectChange, Removal, SpecEdit, first_difference, labels, unreadable};
+use operator_core::{
+    ObjectChange, PodRestart, Removal, RestartKind, SpecEdit, first_difference, labels, unreadable,
+};
 use resource_rules::names;
 use resources::{Stream, StreamStatus};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::events::{self, Note};
-use crate::observe::api_of;
+use crate::observe::{api_of, claim_name};
 use crate::pki::PkiError;
+
+/// The client repeats a refused eviction for minutes, but the decision for it does not hold that long.
+const RESTART_MAX: Duration = Duration::from_secs(3);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ExecuteError {
@@ -172,6 +178,42 @@ pub(crate) async fn remove(
             }
             Ok(())
         }
+    }
+}
+
+/// Returns false if the pod is another one by now, or if the disruption budget has no room.
+pub(crate) async fn restart(
+    client: &Client,
+    namespace: &str,
+    PodRestart { pod, uid, kind }: &PodRestart,
+) -> Result<bool, ExecuteError> {
+    let only = |uid: &String| {
+        let meant = Preconditions { uid: Some(uid.clone()), ..Preconditions::default() };
+        DeleteParams { preconditions: Some(meant), ..DeleteParams::default() }
+    };
+    let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
+    let restart = async {
+        if let RestartKind::ReplaceVolume { claim_uid } = kind {
+            let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), namespace);
+            claims.delete(&claim_name(pod), &only(claim_uid)).await?;
+        }
+        if *kind != RestartKind::Evict {
+            return pods.delete(pod, &only(uid)).await.map(drop);
+        }
+        let eviction = json!({
+            "apiVersion": "policy/v1",
+            "kind": "Eviction",
+            "metadata": {"name": pod},
+            "deleteOptions": only(uid),
+        });
+        pods.create_subresource::<_, Value>("eviction", pod, &post_params(), &eviction)
+            .await
+            .map(drop)
+    };
+    match tokio::time::timeout(RESTART_MAX, restart).await {
+        Err(_) => Ok(false),
+        Ok(Err(kube::Error::Api(status))) if matches!(status.code, 404 | 409 | 429) => Ok(false),
+        Ok(restarted) => restarted.map(|()| true).map_err(ExecuteError::Remove),
     }
 }
 

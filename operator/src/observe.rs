@@ -4,14 +4,16 @@
 mod pods;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use futures_util::future::{BoxFuture, Shared, try_join_all};
 use futures_util::stream::BoxStream;
 use futures_util::{FutureExt, StreamExt, TryStreamExt};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{
-    ConfigMap, Event as KubeEvent, PersistentVolumeClaim, Pod, Secret, Service, ServiceAccount,
+    ConfigMap, Event as KubeEvent, Node, PersistentVolume, PersistentVolumeClaim, Pod, Secret,
+    Service, ServiceAccount,
 };
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
@@ -32,6 +34,7 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use crate::memory::ReconcileMemory;
+pub(crate) use pods::claim_name;
 use pods::{is_ready, rollout};
 
 /// A Stream, or the error if this version cannot parse it.
@@ -49,6 +52,11 @@ const POD: &str = "Pod";
 const CLAIM: &str = "PersistentVolumeClaim";
 /// Only events of type Warning tell why a pod cannot be created or has no volume.
 const EVENT: &str = "Event";
+/// For zones, and for volumes that no node can reach.
+const NODE: &str = "Node";
+const VOLUME: &str = "PersistentVolume";
+/// The operator works without these kinds, and their changes trigger no reconcile.
+const OPTIONAL: [&str; 3] = [EVENT, NODE, VOLUME];
 
 /// The kinds of objects that the operator creates, as `operator-core` names them.
 const KINDS: [&str; 9] = [
@@ -110,6 +118,8 @@ pub(crate) struct Caches {
     /// Completes when all copies are filled. The future is shared, because kube wakes only the last
     /// of several waiters for a copy, and the others would never reconcile.
     filled: Shared<BoxFuture<'static, ()>>,
+    /// When a volume was first found lost, by the uids of its StatefulSet and its claim.
+    lost_since: Mutex<BTreeMap<String, BTreeMap<String, Instant>>>,
 }
 
 /// The watches that update the copies and trigger reconciles.
@@ -133,6 +143,8 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
         (POD, ApiResource::erase::<Pod>(&())),
         (CLAIM, ApiResource::erase::<PersistentVolumeClaim>(&())),
         (EVENT, ApiResource::erase::<KubeEvent>(&())),
+        (NODE, ApiResource::erase::<Node>(&())),
+        (VOLUME, ApiResource::erase::<PersistentVolume>(&())),
     ];
     for (name, resource) in KINDS.into_iter().zip(kinds()).chain(of_sets) {
         let writer = Writer::new(resource.clone());
@@ -145,14 +157,13 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
     let filled = async move {
         // Waiting fails only when the watch has ended, and then the process ends too.
         let _ = all.wait_until_ready().await;
-        // Events only add to messages.
-        for (_, _, children) in readers.iter().filter(|(kind, ..)| *kind != EVENT) {
+        for (_, _, children) in readers.iter().filter(|(kind, ..)| !OPTIONAL.contains(kind)) {
             let _ = children.wait_until_ready().await;
         }
     };
     let filled = filled.boxed().shared();
     let watches = Watches { memory, touched: touched.boxed(), pumps, triggers, triggered };
-    (Arc::new(Caches { streams, children, filled }), watches)
+    (Arc::new(Caches { streams, children, filled, lost_since: Mutex::default() }), watches)
 }
 
 impl Caches {
@@ -161,9 +172,11 @@ impl Caches {
         self.filled.clone()
     }
 
+    /// The namespace is empty for objects of the whole cluster.
     fn object(&self, kind: &str, namespace: &str, name: &str) -> Option<Arc<DynamicObject>> {
         let (_, resource, children) = self.children.iter().find(|(known, ..)| *known == kind)?;
-        children.get(&ObjectRef::new_with(name, resource.clone()).within(namespace))
+        let reference = ObjectRef::new_with(name, resource.clone());
+        children.get(&if namespace.is_empty() { reference } else { reference.within(namespace) })
     }
 
     pub(crate) fn child(&self, kind: &str, namespace: &str, name: &str) -> Option<Value> {
@@ -195,8 +208,9 @@ impl Caches {
 
     fn in_namespace(&self, kind: &str, namespace: &str) -> Vec<Arc<DynamicObject>> {
         let copy = self.children.iter().find(|(known, ..)| *known == kind);
-        let is_here =
-            |object: &DynamicObject| object.meta().namespace.as_deref() == Some(namespace);
+        let is_here = |object: &DynamicObject| {
+            object.meta().namespace.as_deref().unwrap_or_default() == namespace
+        };
         copy.map(|(.., objects)| objects.state_filter(is_here)).unwrap_or_default()
     }
 
@@ -233,17 +247,25 @@ impl Caches {
     ) -> Observed {
         let namespace = stream.namespace().unwrap_or_default();
         let set = names::stateful_set(stream);
-        let is_child = |kind: &&'static str| !["Secret", POD, CLAIM, EVENT].contains(kind);
-        let kinds = self.children.iter().map(|(kind, ..)| *kind).filter(is_child);
+        let kinds = KINDS.into_iter().filter(|kind| *kind != "Secret");
         let children: BTreeMap<&'static str, Value> =
             kinds.filter_map(|kind| Some((kind, self.child(kind, &namespace, &set)?))).collect();
         let (pods, is_rolled_out) = children.get("StatefulSet").map(rollout).unwrap_or_default();
         let pods = (0..pods).map(|ordinal| names::pod(&set, ordinal));
         let pods_ready = pods.filter(|pod| self.ready_pod(&namespace, pod).is_some()).collect();
+        let incarnation = self.incarnation(&namespace, &pods_ready);
+        let outdated_pods = self.outdated_pods(children.get("StatefulSet"));
+        let lost_volumes = self.lost_volumes(children.get("StatefulSet"));
+        let may_restart = !outdated_pods.is_empty() || !lost_volumes.is_empty();
+        let check = |other: &Stream| Some((other.name_any(), memory.check(other, &incarnation)?));
         Observed {
-            check: memory.check(stream, &self.incarnation(&namespace, &pods_ready)),
+            check: memory.check(stream, &incarnation),
+            neighbour_checks: neighbours.iter().filter(|_| may_restart).filter_map(check).collect(),
             nodes: self.nodes(&namespace, &pods_ready),
+            zones: self.zones(),
             pods_ready,
+            outdated_pods,
+            lost_volumes,
             obstacles: self.obstacles(children.get("StatefulSet")),
             unlabelled: Children::new(),
             children,
@@ -303,7 +325,12 @@ fn shorten(kind: &str, object: &mut DynamicObject) {
             json!({"spec": spec, "status": {"conditions": status["conditions"]}})
         }
         POD => json!({"status": status}),
-        CLAIM => json!({"status": {"phase": status["phase"]}}),
+        CLAIM => {
+            let spec = json!({"volumeName": data["spec"]["volumeName"]});
+            json!({"spec": spec, "status": {"phase": status["phase"]}})
+        }
+        VOLUME => json!({"spec": {"nodeAffinity": data["spec"]["nodeAffinity"]}}),
+        NODE => json!({}),
         EVENT => {
             let about = json!({"uid": data["involvedObject"]["uid"]});
             json!({"involvedObject": about, "reason": data["reason"], "message": data["message"]})
@@ -352,6 +379,7 @@ async fn pump(
     let config = match kind {
         CLAIM => watcher::Config::default().labels(OURS),
         EVENT => watcher::Config::default().fields("type=Warning"),
+        NODE | VOLUME => watcher::Config::default(),
         _ => watcher::Config::default().labels(MANAGED),
     };
     let events = watcher(api, config).modify(move |object| shorten(kind, object));
@@ -361,7 +389,7 @@ async fn pump(
     while let Some(event) = events.next().await {
         let object = match event {
             // A resource with missing pods is reconciled every few seconds anyway.
-            Ok(_) if kind == EVENT => continue,
+            Ok(_) if OPTIONAL.contains(&kind) => continue,
             Ok(Event::Apply(object)) if kind == POD => {
                 let is = is_ready(&object);
                 if ready.insert((object.namespace(), object.name_any()), is) == Some(is) {

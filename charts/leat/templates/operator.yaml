@@ -66,6 +66,9 @@ spec:
         {{- end }}
         - --pool-shards-per-pod={{ .Values.operator.pools.shardsPerPod }}
         - --pool-volume-size={{ .Values.operator.pools.volumeSize }}
+        {{- if hasKey .Values.operator "lostVolumeDelaySeconds" }}
+        - --lost-volume-delay={{ int .Values.operator.lostVolumeDelaySeconds }}
+        {{- end }}
         - --region={{ .Values.region }}
         - --endpoint={{ include "leat.endpoint" . }}
         {{- if ne .Values.tls.mode "none" }}

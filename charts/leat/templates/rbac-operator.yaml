@@ -74,11 +74,18 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings]
   verbs: [get, list, watch, create, patch]
-# To see which pods are ready.
+# To see which pods are ready, and to restart pods with replicas in a safe order.
 - apiGroups: [""]
   resources: [pods]
-  verbs: [get, list, watch]
-# To delete the volumes of deleted streams.
+  verbs: [get, list, watch, delete]
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
+# To place replicas in different zones, and to find volumes that no node can reach.
+- apiGroups: [""]
+  resources: [nodes, persistentvolumes]
+  verbs: [list, watch]
+# To delete those volumes, and the volumes of deleted streams.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, delete]

@@ -56,6 +56,7 @@ fn install(cluster: &Cluster) -> anyhow::Result<()> {
         &format!("operator.pools.shardsPerPod={}", pool_streams().div_ceil(3)),
         "operator.onDemand.intervalSeconds=2",
         "operator.onDemand.quietSeconds=10",
+        "operator.lostVolumeDelaySeconds=15",
         &format!("flink.image={}", e2e::cluster::flink::IMAGE),
         // For the chart's own test.
         "tests.accessKey.create=true",

@@ -131,6 +131,65 @@ async fn clients_notice_neither_changes_of_replicas_nor_a_rolling_update() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_update_waits_for_a_pod_that_is_down_and_stops_at_a_faulty_template() {
+    let fixture = Fixture::with_clicks("updates", 3, "{shardCount: 3, replicas: 3}").await;
+    fixture.wait_for_replicas("clicks", 3);
+    let (cluster, namespace) = (&installed().cluster, fixture.namespace.name());
+    let load = Load::start(&fixture.client, "clicks", 3);
+    let uids =
+        || PODS.map(|pod| fixture.kubectl(&["get", "pod", pod, "-o", "jsonpath={.metadata.uid}"]));
+    let set_pods = |pods: &str| {
+        fixture.kubectl(&[
+            "patch",
+            CLICKS,
+            "--type=merge",
+            &format!(r#"-p={{"spec": {{"pods": {pods}}}}}"#),
+        ]);
+    };
+    let before = uids();
+
+    cluster.set_frozen(namespace, PODS[0], true).unwrap();
+    fixture.wait_for_condition(CLICKS, "Degraded", &["PodsMissing"]);
+    set_pods(r#"{"image": "leat.dev/missing:1"}"#);
+    fixture.wait_for_condition(CLICKS, "Progressing", &["RollingOut"]);
+    tokio::time::sleep(Duration::from_secs(5)).await;
+    assert_eq!(uids(), before);
+
+    cluster.set_frozen(namespace, PODS[0], false).unwrap();
+    fixture.wait_for_condition(CLICKS, "Degraded", &[PODS[2], "cannot start"]);
+    fixture.wait_for_all_shards().await;
+    set_pods("null");
+    fixture.wait_for_replicas("clicks", 3);
+    assert_eq!(uids()[..2], before[..2]);
+    load.finish().await.check(&fixture.client, "clicks").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pod_whose_node_and_volume_are_gone_is_replaced() {
+    let fixture = Fixture::with_clicks("vanished", 3, "{shardCount: 3, replicas: 3}").await;
+    fixture.wait_for_replicas("clicks", 3);
+    let load = Load::start(&fixture.client, "clicks", 3);
+    let (namespace, claim) = (fixture.namespace.name(), format!("data-{}", PODS[0]));
+    let class = fixture.kubectl(&["get", "pvc", &claim, "-o", "jsonpath={.spec.storageClassName}"]);
+    // The next claim of the pod gets this volume. That is what the deletion of a node leaves behind.
+    let volume = format!(
+        "{{apiVersion: v1, kind: PersistentVolume, metadata: {{name: {namespace}}}, spec: {{
+          storageClassName: {class}, capacity: {{storage: 1Ti}}, accessModes: [ReadWriteOnce],
+          claimRef: {{namespace: {namespace}, name: {claim}}}, local: {{path: /gone}},
+          nodeAffinity: {{required: {{nodeSelectorTerms: [{{matchExpressions: [
+            {{key: kubernetes.io/hostname, operator: In, values: [gone]}}]}}]}}}}}}}}"
+    );
+    fixture.namespace.apply(&volume).unwrap();
+    fixture.lose_volume(PODS[0]);
+    fixture.wait_for_condition(CLICKS, "Degraded", &["PodsMissing", "cannot be scheduled"]);
+    fixture.wait_for_replicas("clicks", 3);
+    let events = fixture.kubectl(&["events", "--for", CLICKS]);
+    assert!(events.contains("no node can reach the volume of pod clicks-stream-0"), "{events}");
+    fixture.kubectl(&["delete", "pv", namespace]);
+    load.finish().await.check(&fixture.client, "clicks").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_deleted_stream_of_a_pool_leaves_no_replica() {
     let fixture = Fixture::with_clicks("shared", 1, "{pool: small, replicas: 3}").await;
     fixture.apply("stays", "{pool: small, replicas: 3}");

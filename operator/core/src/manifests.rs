@@ -7,6 +7,7 @@ pub(crate) mod scheduling;
 mod stateful_set;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use k8s_openapi::Resource;
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -43,6 +44,8 @@ pub struct Settings {
     pub pool_shards_per_pod: u32,
     /// The size of the volumes of a pool's pods, as in "10Gi".
     pub pool_volume_size: String,
+    /// The time after which a pod with replicas gets a new volume if no node can reach its own. `None` for never.
+    pub lost_volume_delay: Option<Duration>,
     /// The region in ARNs.
     pub region: String,
     /// The URL of the AWS API, for the programs of users.
@@ -75,6 +78,8 @@ pub struct NodeSet {
     pub owners: Vec<OwnerReference>,
     /// The number of pods.
     pub pods: u32,
+    /// True if the pods have replicas of shards. The operator then restarts them for a new template.
+    pub has_replicas: bool,
     /// The StorageClass of the volumes; the cluster's default when `None`.
     pub class_name: Option<String>,
     /// The size of each volume, as in "10Gi".

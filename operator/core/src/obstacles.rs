@@ -43,8 +43,7 @@ impl UnreadyPod<'_> {
 
     fn of_pod(&self, pod: &Value) -> Option<String> {
         let status = &pod["status"];
-        let is_unscheduled = |it: &&Value| it["type"] == "PodScheduled" && it["status"] == "False";
-        if let Some(condition) = items(&status["conditions"]).find(is_unscheduled) {
+        if let Some(condition) = unscheduled(pod) {
             return Some(format!("cannot be scheduled: {}", text(&condition["message"])));
         }
         if status["reason"].is_string() {
@@ -109,11 +108,17 @@ impl UnreadyPod<'_> {
     }
 }
 
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
+/// The condition of a pod that cannot be scheduled.
+pub(crate) fn unscheduled(pod: &Value) -> Option<&Value> {
+    let is_unscheduled = |it: &&Value| it["type"] == "PodScheduled" && it["status"] == "False";
+    items(&pod["status"]["conditions"]).find(is_unscheduled)
+}
+
+pub(crate) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-fn text(value: &Value) -> &str {
+pub(crate) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 

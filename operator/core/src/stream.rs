@@ -19,6 +19,7 @@ mod plan;
 mod removal;
 mod replicas;
 mod requests;
+mod restarts;
 mod shard_count;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,6 +33,7 @@ use resources::{DeletionPolicy, Stream, StreamSpec, StreamStatus};
 
 use crate::changes::{ObjectChange, differing};
 use crate::labels::{PodRole, autoscaler_selector};
+use crate::lost_volumes::LostVolume;
 use crate::manifests::{NodeSet, Settings, manifests, scheduling};
 use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, is_owned_by, owner};
@@ -42,6 +44,7 @@ use plan::{Plan, continue_reshard};
 pub use removal::Removal;
 use removal::{delete, former_objects};
 pub use requests::{PodAnswer, PodLogs, PodReply, ShardAction, ShardRequest, failure_reason};
+pub use restarts::{PodRestart, RestartKind};
 pub use shard_count::{SHARDS_FIELDS, SpecEdit, is_owner};
 
 /// The interval between checks of a stream without changes, which remove expired shards.
@@ -63,8 +66,14 @@ pub struct Observed {
     pub pods_ready: BTreeSet<String>,
     /// The node of each pod that is ready.
     pub nodes: BTreeMap<String, String>,
+    /// The zone of each node of the cluster that has one.
+    pub zones: BTreeMap<String, String>,
     /// True when all pods of the set have its newest template.
     pub is_rolled_out: bool,
+    /// The uid of each pod that has an older template, and is not being deleted.
+    pub outdated_pods: BTreeMap<String, String>,
+    /// The pods that wait for a volume which no node can reach.
+    pub lost_volumes: BTreeMap<String, LostVolume>,
     /// The claims of the set's volumes. They can exist without the set.
     pub claims: VolumeClaims,
     /// The other streams of the same pool.
@@ -79,6 +88,8 @@ pub struct Observed {
     pub loads: BTreeMap<ShardId, ShardLoad>,
     /// The last check of the pods that are ready; `None` if they have changed since.
     pub check: Option<PodCheck>,
+    /// The same for the other streams of the pool, by their names. Only restarts of pods need them.
+    pub neighbour_checks: BTreeMap<String, PodCheck>,
     /// A recent jump of the operator's clock, which does not make closed shards expire yet.
     pub clock_jump: Duration,
 }
@@ -117,12 +128,24 @@ impl Observed {
         wanted.len() / 2 < wanted.iter().filter(|pod| self.pods_ready.contains(*pod)).count()
     }
 
-    /// The largest number of these pods on one node.
-    fn most_on_a_node(&self, pods: &[String]) -> usize {
-        let nodes = || pods.iter().filter_map(|pod| self.nodes.get(pod));
-        nodes().map(|node| nodes().filter(|other| *other == node).count()).max().unwrap_or_default()
+    /// The failure domains of a pod that is ready: its node and its zone.
+    fn domains(&self, pod: &str) -> Domains<'_> {
+        let node = self.nodes.get(pod);
+        [node, node.and_then(|node| self.zones.get(node))]
+    }
+
+    /// The largest number of these pods on one node, and in one zone.
+    fn most_in_a_domain(&self, pods: &[String]) -> [usize; 2] {
+        std::array::from_fn(|level| {
+            let domains = || pods.iter().filter_map(|pod| self.domains(pod)[level]);
+            let count = |domain| domains().filter(|other| *other == domain).count();
+            domains().map(count).max().unwrap_or_default()
+        })
     }
 }
+
+/// A node and a zone, as far as they are known.
+type Domains<'a> = [Option<&'a String>; 2];
 
 /// The volume claims of a set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -152,6 +175,7 @@ pub struct Decision {
     pub finalizer: Finalizer,
     /// Objects to delete.
     pub removal: Option<Removal>,
+    pub restart: Option<PodRestart>,
     /// The time until the next check, unless a change triggers one before.
     pub next: Option<Duration>,
 }
@@ -232,7 +256,7 @@ pub fn decide(
         former.as_ref().map(|_| Observed { pods_ready: [].into(), ..observed.clone() });
     let observed = without_pods.as_ref().unwrap_or(observed);
     let set_name = names::stateful_set(stream);
-    let mut plan = Plan::new(&valid, &status, topology, observed, &set_name, settings);
+    let mut plan = Plan::new(stream, &valid, &status, topology, observed, &set_name, settings);
     plan.advance(stream, &status, observed, now);
     let set = node_set(stream, &valid, &plan, observed, settings, set_name.clone());
     let mut changes = missing(&set, settings, observed);
@@ -260,8 +284,13 @@ pub fn decide(
     let is_done = lost_shards::is_annotation_done(stream, &plan.topology, observed);
     let edit = edit.or(is_done.then_some(SpecEdit::ClearAbandonedShards));
     let checked_shards = checked_shards(&plan.topology, observed);
+    let restart = restarts::next(&plan.topology, observed, settings).filter(|_| former.is_none());
     let requests = plan.pending.requests;
-    let settled = requests.is_empty() && is_status_current && changes.is_empty() && all_ready;
+    let settled = requests.is_empty()
+        && is_status_current
+        && changes.is_empty()
+        && all_ready
+        && restart.is_none();
     Decision {
         changes,
         requests,
@@ -271,6 +300,7 @@ pub fn decide(
         finalizer: Finalizer::Keep,
         edit: edit.filter(|_| is_status_current),
         removal: None,
+        restart,
         next: Some(if settled { EXPIRY_PAUSE } else { RETRY_PAUSE }),
     }
 }
@@ -296,6 +326,7 @@ fn node_set(
         namespace: stream.metadata.namespace.clone().unwrap_or_default(),
         owners: owners(stream, observed),
         pods: plan.pods(),
+        has_replicas: restarts::has_replicas(stream, observed),
         class_name: if valid.pool { None } else { storage.class_name },
         volume_size: match (valid.pool, storage.size) {
             (true, _) => settings.pool_volume_size.clone(),

@@ -157,6 +157,7 @@ impl<K: Workload> WorkloadObserved<K> {
             namespace: resource.namespace().unwrap_or_default(),
             owners: owners.iter().map(|it| owner(&K::kind(&()), it.meta(), is_own)).collect(),
             pods,
+            has_replicas: false,
             class_name: None,
             volume_size: String::new(),
             retains_volumes: false,

@@ -13,8 +13,8 @@ use model::{Clock, ShardId, SystemClock, UnixMillis};
 use operator_core::labels::PodRole;
 use operator_core::manifests::secret_name;
 use operator_core::{
-    Decision, Finalizer, ObjectChange, Observed, PodReply, ShardRequest, decide, owners,
-    report_rejection,
+    Decision, Finalizer, ObjectChange, Observed, PodReply, RestartKind, ShardRequest, decide,
+    owners, report_rejection,
 };
 use resource_rules::{names, stream_uid};
 use resources::Stream;
@@ -132,7 +132,11 @@ async fn reconcile_stream(cached: &Stream, ctx: &Arc<Context>) -> Reconciled {
     let live = observed.children.get("StatefulSet");
     let removes_pods = decision.changes.iter().any(|change| execute::is_scale_down(change, live));
     let is_last = decision.finalizer == Finalizer::Remove && live.is_none();
-    if !removes_pods && decision.removal.is_none() && !is_last {
+    let replaces_volume = decision
+        .restart
+        .as_ref()
+        .is_some_and(|it| matches!(it.kind, RestartKind::ReplaceVolume { .. }));
+    if !removes_pods && !replaces_volume && decision.removal.is_none() && !is_last {
         return carry_out(&stream, &observed, decision, now, ctx).await;
     }
     // Volumes may be deleted with the pods. So the decision is made again with data from the API
@@ -176,6 +180,7 @@ async fn carry_out(
         edit,
         finalizer,
         removal,
+        restart,
         next,
     } = decision;
     if let Some(removal) = &removal {
@@ -238,6 +243,13 @@ async fn carry_out(
     }
     if refused.is_none() {
         ctx.memory.succeeded(stream);
+    }
+    if let Some(restart) = &restart
+        && execute::restart(&ctx.parts.client, &stream.namespace().unwrap_or_default(), restart)
+            .await?
+    {
+        ctx.parts.count_write(Stream::LABEL);
+        notes.push(events::of_restart(restart));
     }
     events::publish(&ctx.parts.recorder, stream, notes).await;
     if requests.is_empty() {

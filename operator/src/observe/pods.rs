@@ -1,15 +1,19 @@
 //! The pods of a StatefulSet in the local copies: which are ready, and why the others are not.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
+use std::time::Instant;
 
 use kube::api::DynamicObject;
 use kube::{Resource, ResourceExt};
-use operator_core::{Obstacles, UnreadyPod};
+use operator_core::{LostVolume, Obstacles, UnreadyPod, is_volume_lost};
 use resource_rules::names;
 use serde_json::{Value, json};
 
-use super::{CLAIM, Caches, EVENT, POD};
+use super::{CLAIM, Caches, EVENT, NODE, POD, VOLUME};
+
+const ZONE: &str = "topology.kubernetes.io/zone";
+const REVISION: &str = "controller-revision-hash";
 
 impl Caches {
     /// Why pods of a StatefulSet do not run.
@@ -23,7 +27,7 @@ impl Caches {
             self.in_namespace(EVENT, namespace).iter().map(|it| json!(**it)).collect();
         let obstacle = |name: String| {
             let pod = self.child(POD, namespace, &name);
-            let claim = self.child(CLAIM, namespace, &format!("data-{name}"));
+            let claim = self.child(CLAIM, namespace, &claim_name(&name));
             let (pod, claim, warnings) = (pod.as_ref(), claim.as_ref(), &warnings[..]);
             let obstacle = UnreadyPod { name: &name, set, pod, claim, warnings }.obstacle()?;
             Some((name, obstacle))
@@ -45,10 +49,55 @@ impl Caches {
 
     /// The namespace of a StatefulSet, and the names of its pods that are not ready.
     fn unready_pods<'a>(&self, set: &'a Value) -> (&'a str, Vec<String>) {
-        let [namespace, name] =
-            ["namespace", "name"].map(|field| set["metadata"][field].as_str().unwrap_or_default());
-        let names = (0..rollout(set).0).map(|ordinal| names::pod(name, ordinal));
+        let (namespace, names) = pods_of(set);
         (namespace, names.filter(|pod| self.ready_pod(namespace, pod).is_none()).collect())
+    }
+
+    pub(super) fn outdated_pods(&self, set: Option<&Value>) -> BTreeMap<String, String> {
+        let Some(set) = set.filter(|set| is_seen(set)) else { return BTreeMap::new() };
+        let (namespace, names) = pods_of(set);
+        let outdated = |name: String| {
+            let pod = self.object(POD, namespace, &name)?;
+            let is_outdated =
+                pod.labels().get(REVISION)? != set["status"]["updateRevision"].as_str()?;
+            (is_outdated && pod.meta().deletion_timestamp.is_none()).then_some((name, pod.uid()?))
+        };
+        names.filter_map(outdated).collect()
+    }
+
+    pub(super) fn lost_volumes(&self, set: Option<&Value>) -> BTreeMap<String, LostVolume> {
+        let Some(set) = set else { return BTreeMap::new() };
+        let uid =
+            |object: &Value| object["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
+        let (namespace, unready) = self.unready_pods(set);
+        let mut lost_since = self.lost_since.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = lost_since.remove(&uid(set)).unwrap_or_default();
+        let lost = |name: String| {
+            let pod = self.child(POD, namespace, &name)?;
+            let claim = self.child(CLAIM, namespace, &claim_name(&name))?;
+            let volume = self.child(VOLUME, "", claim["spec"]["volumeName"].as_str()?)?;
+            let nodes = self.in_namespace(NODE, "");
+            let labels: Vec<_> = nodes.iter().map(|node| node.labels()).collect();
+            is_volume_lost(&pod, &volume, &labels).then(|| {
+                let since = before.get(&uid(&claim)).copied().unwrap_or_else(Instant::now);
+                lost_since.entry(uid(set)).or_default().insert(uid(&claim), since);
+                (
+                    name,
+                    LostVolume {
+                        lost_for: since.elapsed(),
+                        pod_uid: uid(&pod),
+                        claim_uid: uid(&claim),
+                    },
+                )
+            })
+        };
+        unready.into_iter().filter_map(lost).collect()
+    }
+
+    pub(super) fn zones(&self) -> BTreeMap<String, String> {
+        let zone =
+            |node: &Arc<DynamicObject>| Some((node.name_any(), node.labels().get(ZONE)?.clone()));
+        self.in_namespace(NODE, "").iter().filter_map(zone).collect()
     }
 
     pub(super) fn ready_pod(&self, namespace: &str, name: &str) -> Option<Arc<DynamicObject>> {
@@ -76,14 +125,36 @@ impl Caches {
     }
 }
 
+pub(crate) fn claim_name(pod: &str) -> String {
+    format!("data-{pod}")
+}
+
+/// The namespace of a StatefulSet, and the names of the pods that it wants.
+fn pods_of(set: &Value) -> (&str, impl Iterator<Item = String>) {
+    let [namespace, name] =
+        ["namespace", "name"].map(|field| set["metadata"][field].as_str().unwrap_or_default());
+    (namespace, (0..rollout(set).0).map(move |ordinal| names::pod(name, ordinal)))
+}
+
 /// The number of pods that a StatefulSet wants, and whether all have its newest template.
 pub(super) fn rollout(set: &Value) -> (u32, bool) {
-    let number = |path: &str| set.pointer(path).and_then(Value::as_u64).unwrap_or_default();
     let revision = |name: &str| set["status"][name].as_str();
-    let is_seen = number("/metadata/generation") <= number("/status/observedGeneration");
-    let is_newest = revision("updateRevision") == revision("currentRevision");
-    let pods = u32::try_from(number("/spec/replicas")).unwrap_or(u32::MAX);
-    (pods, is_seen && is_newest && revision("updateRevision").is_some())
+    // With this strategy, Kubernetes may never advance the current revision.
+    let is_newest = match set["spec"]["updateStrategy"]["type"] == "OnDelete" {
+        true => number(set, "/status/replicas") == number(set, "/status/updatedReplicas"),
+        false => revision("updateRevision") == revision("currentRevision"),
+    };
+    let pods = u32::try_from(number(set, "/spec/replicas")).unwrap_or(u32::MAX);
+    (pods, is_seen(set) && is_newest && revision("updateRevision").is_some())
+}
+
+/// True when the status of a StatefulSet is about its newest spec.
+fn is_seen(set: &Value) -> bool {
+    number(set, "/metadata/generation") <= number(set, "/status/observedGeneration")
+}
+
+fn number(set: &Value, path: &str) -> u64 {
+    set.pointer(path).and_then(Value::as_u64).unwrap_or_default()
 }
 
 /// True when a pod is ready and not being deleted.

@@ -52,8 +52,8 @@ pub(super) fn stateful_set(set: &NodeSet, settings: &Settings) -> StatefulSet {
                 }
             }),
             update_strategy: Some(StatefulSetUpdateStrategy {
-                type_: Some("RollingUpdate".to_owned()),
-                rolling_update: Some(RollingUpdateStatefulSetStrategy::default()),
+                type_: Some(if set.has_replicas { "OnDelete" } else { "RollingUpdate" }.to_owned()),
+                rolling_update: (!set.has_replicas).then(RollingUpdateStatefulSetStrategy::default),
             }),
             volume_claim_templates: set.role.has_volume().then(|| vec![volume_claim(set)]),
             template: PodTemplateSpec {

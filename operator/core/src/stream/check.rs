@@ -1,9 +1,9 @@
 //! What the pods of a stream report about its shards when the operator asks them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::ShardId;
-use wire::{Refusal, Reply};
+use wire::{FOLLOWER_BEHIND, FOLLOWER_DAMAGED, Refusal, Reply};
 
 use super::requests::{PodAnswer, UNEXPECTED};
 
@@ -11,9 +11,12 @@ use super::requests::{PodAnswer, UNEXPECTED};
 pub struct PodCheck {
     /// The pods that cannot use io_uring.
     pub io_uring_refused: Vec<String>,
+    /// The shards that would take records. A shard can be neither here nor in `failures`, if its replicas name a leader
+    /// on a pod that is not ready.
+    pub working: BTreeSet<ShardId>,
     /// The shards that would refuse records.
     pub failures: BTreeMap<ShardId, ShardFailure>,
-    /// The pods that neither lead a shard nor follow its leader, while another pod leads it. Each has a reason.
+    /// The pods that neither lead a shard nor keep up with its leader, while another pod leads it. Each has a reason.
     pub failed_replicas: BTreeMap<ShardId, BTreeMap<String, String>>,
 }
 
@@ -40,11 +43,17 @@ impl PodCheck {
     /// Adds the first progress that each of a shard's pods has sent.
     pub fn add(&mut self, shard: ShardId, answers: &[(String, PodAnswer)]) {
         let failed = answers.iter().filter_map(|(pod, answer)| Some((pod, failure(answer)?)));
-        let failed: Vec<_> = failed.collect();
+        let mut failed: Vec<_> = failed.collect();
         if !answers.iter().any(|(_, answer)| leads(answer)) {
             // If all follow, their leader is on a pod that is not ready.
+            failed.retain(|(_, it)| {
+                ![FOLLOWER_BEHIND, FOLLOWER_DAMAGED].contains(&it.why().as_str())
+            });
             self.failures.extend(cause(failed).map(|cause| (shard, cause)));
-        } else if !failed.is_empty() {
+            return;
+        }
+        self.working.insert(shard);
+        if !failed.is_empty() {
             let why = |(pod, failure): (&String, ShardFailure)| match failure.why().as_str() {
                 NO_LEADER => (pod.clone(), "it does not hear from the leader".to_owned()),
                 why => (pod.clone(), why.to_owned()),
@@ -132,6 +141,11 @@ mod tests {
         let degraded = check([leader(), follower(), full()]);
         assert!(degraded.failures.is_empty());
         assert_eq!(degraded.failed_replicas[&ShardId(0)]["2"], "the disk is full");
+
+        let behind = || progress(Some(Refusal::Failed(FOLLOWER_BEHIND.into())), true);
+        let degraded = check([leader(), behind(), follower()]);
+        assert_eq!(degraded.failed_replicas[&ShardId(0)]["1"], FOLLOWER_BEHIND);
+        assert!(!check([behind(), follower()]).has_failures());
 
         let cause = |check: PodCheck| check.failures[&ShardId(0)].clone();
         assert_eq!(cause(check([alone(), alone(), alone()])), ShardFailure::Log(NO_LEADER.into()));

@@ -188,7 +188,7 @@ fn degraded(
         );
         state(types::DEGRADED, false, reasons::IO_URING_REFUSED, message)
     });
-    let note = shared_nodes(topology, observed).or(note);
+    let note = shared_domains(topology, observed).or(note);
     low_memory(set.role, &set.settings).or(note).unwrap_or_else(healthy)
 }
 
@@ -203,15 +203,22 @@ fn failed_replicas(topology: &Topology, observed: &Observed) -> Option<String> {
     Some(format!("{} of {all} replicas do not work; {id} on pod {pod}: {why}", 1 + failed.count()))
 }
 
-/// A note if a node has a majority of a shard's replicas.
-fn shared_nodes(topology: &Topology, observed: &Observed) -> Option<ConditionState> {
-    let replicated = topology.placements.values().map(|it| &it.wanted).filter(|it| 1 < it.len());
-    let count = replicated.filter(|pods| pods.len() / 2 < observed.most_on_a_node(pods)).count();
-    let message = format!(
-        "{count} shards have most of their replicas on one node, and stop with it; add nodes, and delete a pod \
-         together with its volume claim so that it moves"
-    );
-    (0 < count).then(|| state(types::DEGRADED, false, reasons::REPLICAS_SHARE_NODE, message))
+/// A note if a node has a majority of a shard's replicas, or a zone although the cluster has enough zones.
+fn shared_domains(topology: &Topology, observed: &Observed) -> Option<ConditionState> {
+    let note = |level: usize, reason, domain: &str, advice: &str| {
+        let wanted = topology.placements.values().map(|it| &it.wanted).filter(|it| 1 < it.len());
+        let count = wanted.filter(|it| it.len() / 2 < observed.most_in_a_domain(it)[level]).count();
+        let message = format!(
+            "{count} shards have most of their replicas {domain}, and stop with it; {advice}, and delete a pod \
+             together with its volume claim so that it moves"
+        );
+        (0 < count).then(|| state(types::DEGRADED, false, reason, message))
+    };
+    let has_zones = 3 <= observed.zones.values().collect::<BTreeSet<_>>().len();
+    let zone =
+        || note(1, reasons::REPLICAS_SHARE_ZONE, "in one zone", "make room in the other zones");
+    note(0, reasons::REPLICAS_SHARE_NODE, "on one node", "add nodes")
+        .or_else(|| has_zones.then(zone)?)
 }
 
 /// The shards that take records. For a new stream, those that will take them.

@@ -9,18 +9,22 @@ use std::collections::BTreeMap;
 use model::{Shard, ShardState};
 use resource_rules::{Topology, names};
 
+use super::{Domains, Observed};
+
 /// The number of shards on each pod, by the pod's ordinal.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ShardCounts {
     open: BTreeMap<u32, u32>,
     readable: BTreeMap<u32, u32>,
+    /// The open shards that the pod should lead.
+    led: BTreeMap<u32, u32>,
 }
 
 /// A pod that could get a log of a shard.
 pub(crate) struct Candidate<'a> {
     pub(crate) ordinal: u32,
     /// Unknown until the pod is ready.
-    pub(crate) node: Option<&'a String>,
+    pub(crate) domains: Domains<'a>,
     pub(crate) has_log: bool,
 }
 
@@ -49,7 +53,7 @@ impl ShardCounts {
     }
 
     /// Adds the logs of a shard to `count` of the candidates, and returns their ordinals. It prefers
-    /// different nodes, then pods that have the log, then those with the fewest shards.
+    /// different nodes, then different zones, then pods that have the log, then those with the fewest shards.
     pub(crate) fn place(
         &mut self,
         candidates: &[Candidate<'_>],
@@ -60,12 +64,14 @@ impl ShardCounts {
         for _ in 0..count {
             let shards = if is_open { &self.open } else { &self.readable };
             let rank = |pod: &&Candidate<'_>| {
-                let on_node = chosen.iter().filter(|it| it.node.is_some() && it.node == pod.node);
-                (
-                    on_node.count(),
-                    !pod.has_log,
-                    shards.get(&pod.ordinal).copied().unwrap_or_default(),
-                )
+                let sharing = [0, 1].map(|level| {
+                    let domain = pod.domains[level];
+                    chosen
+                        .iter()
+                        .filter(|it| domain.is_some() && it.domains[level] == domain)
+                        .count()
+                });
+                (sharing, !pod.has_log, shards.get(&pod.ordinal).copied().unwrap_or_default())
             };
             let is_free = |pod: &&Candidate<'_>| chosen.iter().all(|it| it.ordinal != pod.ordinal);
             let best = candidates.iter().filter(is_free).min_by_key(rank);
@@ -88,35 +94,65 @@ impl ShardCounts {
         leaving.for_each(|ordinal| self.add(ordinal, false));
     }
 
+    /// Counts the preferred leaders of a stream's open shards.
+    pub(crate) fn add_leaders(&mut self, topology: &Topology, stateful_set: &str) {
+        let open = topology.shards.shards().iter().filter(|shard| is_open(shard));
+        let leader = |shard: &Shard| names::ordinal(stateful_set, topology.pods.get(&shard.id)?);
+        open.filter_map(leader).for_each(|pod| *self.led.entry(pod).or_default() += 1);
+    }
+
     /// Assigns every shard that has no pod yet to `replicas` of the first `pods` pods of the
     /// StatefulSet, and drops the assignments of deleted shards.
     pub(crate) fn place_shards(
         &mut self,
         topology: &mut Topology,
         &Target { replicas, stateful_set, pods }: &Target<'_>,
-        nodes: &BTreeMap<String, String>,
+        observed: &Observed,
     ) {
         topology.drop_removed();
         let name = |ordinal| names::pod(stateful_set, ordinal);
-        let candidate =
-            |ordinal| Candidate { ordinal, node: nodes.get(&name(ordinal)), has_log: false };
+        let candidate = |ordinal| Candidate {
+            ordinal,
+            domains: observed.domains(&name(ordinal)),
+            has_log: false,
+        };
         let candidates: Vec<_> = (0..pods).map(candidate).collect();
-        let mut first_logs: BTreeMap<String, u32> = BTreeMap::new();
         for shard in topology.shards.shards() {
             if topology.pods.contains_key(&shard.id) {
                 continue;
             }
-            let chosen: Vec<_> =
-                self.place(&candidates, replicas, true).into_iter().map(name).collect();
+            let chosen = self.place(&candidates, replicas, true);
             // This pod gets the first log, and so the first leadership.
-            let first = chosen.iter().min_by_key(|pod| first_logs.get(*pod).copied());
-            let first = first.expect("there are enough pods").clone();
-            *first_logs.entry(first.clone()).or_default() += 1;
-            topology.pods.insert(shard.id, first);
+            topology.pods.insert(shard.id, name(self.add_leader(chosen.iter().copied())));
             if replicas != 1 {
-                topology.placements.entry(shard.id).or_default().want(chosen);
+                topology
+                    .placements
+                    .entry(shard.id)
+                    .or_default()
+                    .want(chosen.into_iter().map(name).collect());
             }
         }
+    }
+
+    /// Prefers other leaders for the open shards of pods that lead more than their share.
+    pub(crate) fn balance_leaders(&mut self, topology: &mut Topology, stateful_set: &str) {
+        let ordinal = |pod: &String| names::ordinal(stateful_set, pod);
+        for shard in topology.shards.shards().iter().filter(|shard| is_open(shard)) {
+            let placement = topology.placements.get(&shard.id).filter(|it| it.is_complete);
+            let current = topology.pods.get(&shard.id).and_then(ordinal);
+            let (Some(placement), Some(current)) = (placement, current) else { continue };
+            self.led.entry(current).and_modify(|count| *count -= 1);
+            let pods = [current].into_iter().chain(placement.wanted.iter().filter_map(ordinal));
+            topology.pods.insert(shard.id, names::pod(stateful_set, self.add_leader(pods)));
+        }
+    }
+
+    /// Gives a leadership to the first of the pods that lead the fewest shards.
+    fn add_leader(&mut self, pods: impl Iterator<Item = u32>) -> u32 {
+        let leader = pods.min_by_key(|pod| self.led.get(pod).copied().unwrap_or_default());
+        let leader = leader.expect("a shard has a pod");
+        *self.led.entry(leader).or_default() += 1;
+        leader
     }
 }
 
@@ -182,7 +218,8 @@ mod tests {
     #[test]
     fn new_shards_go_to_the_pods_with_the_fewest() {
         let mut held = held(&[(0, true), (0, true), (1, true), (2, false)]);
-        let pods = [0, 1, 2].map(|ordinal| Candidate { ordinal, node: None, has_log: false });
+        let pods =
+            [0, 1, 2].map(|ordinal| Candidate { ordinal, domains: [None; 2], has_log: false });
         let placed: Vec<u32> = (0..5).flat_map(|_| held.place(&pods, 1, true)).collect();
         assert_eq!(placed, [2, 1, 2, 0, 1]);
     }

@@ -64,6 +64,7 @@ impl PendingRequests {
 
 impl<'a> Plan<'a> {
     pub(super) fn new(
+        stream: &Stream,
         valid: &'a ValidStream,
         status: &StreamStatus,
         topology: Option<Topology>,
@@ -82,7 +83,7 @@ impl<'a> Plan<'a> {
             (ValidMode::Provisioned, Some(boundaries)) => boundaries.clone(),
             (ValidMode::Provisioned, None) => was_desired.unwrap_or_else(|| uniform(1)),
         };
-        let (others, others_demand) = others(&observed.neighbours, set_name);
+        let (others, others_demand) = others(stream, &observed.neighbours, set_name);
         let is_new = topology.is_none();
         let topology = topology
             .unwrap_or_else(|| Topology::new(model::ShardMap::new(&desired, UnixMillis(0))));
@@ -158,7 +159,8 @@ impl<'a> Plan<'a> {
             self.no_room = Some(why);
         // Pods of an earlier version would not take part.
         } else if observed.is_rolled_out {
-            let held = self.held();
+            let mut held = self.held();
+            held.balance_leaders(&mut self.topology, self.set_name);
             self.pending.requests = target.change_placements(&mut self.topology, held, observed);
         }
     }
@@ -213,12 +215,13 @@ impl<'a> Plan<'a> {
     /// Assigns new shards to pods.
     fn place(&mut self, observed: &Observed) {
         let target = self.target();
-        self.held().place_shards(&mut self.topology, &target, &observed.nodes);
+        self.held().place_shards(&mut self.topology, &target, observed);
     }
 
     fn held(&self) -> ShardCounts {
         let mut held = self.others.clone();
         held.add_shards(&self.topology, self.set_name);
+        held.add_leaders(&self.topology, self.set_name);
         held
     }
 
@@ -255,7 +258,8 @@ impl<'a> Plan<'a> {
 /// The shards of other streams on the pods of a set, and the demand of the shards that these
 /// streams should have. With the current number of open shards, the set would grow and shrink again
 /// while one of the streams is resharded.
-fn others(neighbours: &[Stream], set_name: &str) -> (ShardCounts, Demand) {
+fn others(stream: &Stream, neighbours: &[Stream], set_name: &str) -> (ShardCounts, Demand) {
+    let age = |it: &Stream| (it.metadata.creation_timestamp.clone(), it.metadata.name.clone());
     let (mut held, mut wanted) = (ShardCounts::default(), Demand::default());
     for neighbour in neighbours {
         let Some(status) = &neighbour.status else { continue };
@@ -263,6 +267,10 @@ fn others(neighbours: &[Stream], set_name: &str) -> (ShardCounts, Demand) {
         // The reconcile of that stream reports an inconsistent status.
         if let Ok(Some(topology)) = Topology::of(status) {
             held.add_shards(&topology, set_name);
+            // Two streams that avoid each other's leaders could keep moving theirs to the same pod.
+            if age(neighbour) < age(stream) {
+                held.add_leaders(&topology, set_name);
+            }
             if own == 0 {
                 own = topology.shards.owners().len();
             }

@@ -12,9 +12,9 @@ use membership::{Members, Placement};
 use model::{Shard, ShardId, ShardState};
 use resource_rules::{Topology, names};
 
-use super::Observed;
 use super::placement::{Candidate, ShardCounts, Target, is_open};
 use super::requests::{PodLogs, PodReply, ShardAction, ShardRequest};
+use super::{Domains, Observed};
 
 /// The most shards of a stream whose replicas change at a time. Each new replica copies all records of its shard.
 const CHANGES_MAX: usize = 16;
@@ -81,12 +81,12 @@ pub(super) fn forget_removed_pods(topology: &mut Topology, stateful_set: &str, p
     }
 }
 
-/// The node of each pod that is ready, by the ordinal of the pod.
-type ReadyPods<'a> = BTreeMap<u32, Option<&'a String>>;
+/// The node and the zone of each pod that is ready, by the ordinal of the pod.
+type ReadyPods<'a> = BTreeMap<u32, Domains<'a>>;
 
 impl Target<'_> {
     /// Changes the wanted pods of shards that have another number of replicas, that keep an unneeded pod, or that can be on
-    /// more nodes. Returns the requests for the ids of single logs, without which these cannot get a placement.
+    /// more nodes or zones. Returns the requests for the ids of single logs, without which these cannot get a placement.
     pub(super) fn change_placements(
         &self,
         topology: &mut Topology,
@@ -96,7 +96,7 @@ impl Target<'_> {
         let changing = topology.placements.values().filter(|it| !it.is_complete).count();
         let (mut room, mut requests) = (CHANGES_MAX.saturating_sub(changing), Vec::new());
         let ordinal =
-            |pod: &String| Some((names::ordinal(self.stateful_set, pod)?, observed.nodes.get(pod)));
+            |pod: &String| Some((names::ordinal(self.stateful_set, pod)?, observed.domains(pod)));
         let ready: ReadyPods<'_> = observed.pods_ready.iter().filter_map(ordinal).collect();
         for shard in topology.shards.shards() {
             let is_changing = topology.placements.get(&shard.id).is_some_and(|it| !it.is_complete);
@@ -151,7 +151,7 @@ impl Target<'_> {
         let is_unneeded = |pod: &String| Some(self.pods) <= names::ordinal(self.stateful_set, pod);
         wanted.len() != self.replicas as usize
             || is_open(shard) && wanted.iter().any(is_unneeded)
-            || 1 < observed.most_on_a_node(wanted)
+            || observed.most_in_a_domain(wanted).iter().any(|most| 1 < *most)
     }
 
     /// Returns `None` while too few pods are ready.
@@ -170,8 +170,11 @@ impl Target<'_> {
         let needs_copy =
             current.iter().filter(|it| **it < self.pods).count() < self.replicas as usize;
         let may_stay = !may_add || !is_open(shard) && needs_copy;
-        let candidate =
-            |(&ordinal, &node)| Candidate { ordinal, node, has_log: current.contains(&ordinal) };
+        let candidate = |(&ordinal, &domains)| Candidate {
+            ordinal,
+            domains,
+            has_log: current.contains(&ordinal),
+        };
         let is_allowed =
             |pod: &Candidate<'_>| may_add && pod.ordinal < self.pods || may_stay && pod.has_log;
         let candidates: Vec<_> = ready.iter().map(candidate).filter(is_allowed).collect();

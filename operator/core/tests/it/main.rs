@@ -9,6 +9,7 @@
 mod kinds;
 mod outages;
 mod replicas;
+mod restarts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -33,6 +34,7 @@ fn settings() -> Settings {
         namespace: "leat-system".into(),
         pool_shards_per_pod: 100,
         pool_volume_size: "20Gi".into(),
+        lost_volume_delay: Some(Duration::from_secs(600)),
         region: "us-east-1".into(),
         endpoint: "http://leat.leat-system:4567".into(),
         endpoint_ca: None,
@@ -58,6 +60,8 @@ struct Cluster {
     claims: VolumeClaims,
     /// The node of each pod, by its ordinal.
     nodes: Vec<&'static str>,
+    /// The zone of each node.
+    zones: BTreeMap<String, String>,
     /// The members of the replicated shards.
     members: BTreeMap<ShardId, membership::Members>,
     /// The end offset of closed shards.
@@ -88,6 +92,7 @@ impl Cluster {
             check: Some(PodCheck::default()),
             claims: VolumeClaims::default(),
             nodes: Vec::new(),
+            zones: BTreeMap::new(),
             members: BTreeMap::new(),
             ends: Offset(7),
             removed: Vec::new(),
@@ -109,6 +114,7 @@ impl Cluster {
             children,
             nodes: pods.clone().zip(self.nodes.iter().map(ToString::to_string)).collect(),
             pods_ready: pods.filter(|pod| !self.away.contains(pod)).collect(),
+            zones: self.zones.clone(),
             is_rolled_out: true,
             claims: self.claims,
             neighbours: self.neighbours.clone(),

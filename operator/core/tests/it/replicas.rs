@@ -10,7 +10,8 @@ impl Cluster {
     /// Lets the shard's leader take one step, with the replicas on the pods that are ready, and reports the logs.
     pub(super) fn inspect(&mut self, request: &ShardRequest) -> PodReply {
         let (shard, topology) = (request.shard, self.topology());
-        let id = |pod: &String| names::ordinal("clicks-stream", pod).map_or(99, u64::from) + 1;
+        let set = names::stateful_set(&self.stream);
+        let id = |pod: &String| names::ordinal(&set, pod).map_or(99, u64::from) + 1;
         let placement = topology.placements.get(&shard);
         if let Some(placement) = placement.filter(|it| it.log.is_some()) {
             let founder = &request.pods[0];
@@ -51,17 +52,17 @@ impl Cluster {
     }
 }
 
-fn replicated(count: u32, replicas: u32) -> StreamSpec {
+pub(super) fn replicated(count: u32, replicas: u32) -> StreamSpec {
     StreamSpec { replicas: Some(replicas), ..shards(count) }
 }
 
-fn settled(spec: StreamSpec) -> Cluster {
+pub(super) fn settled(spec: StreamSpec) -> Cluster {
     let mut cluster = Cluster::new(spec);
     cluster.settle();
     cluster
 }
 
-fn pods<const N: usize>(ordinals: [u32; N]) -> BTreeSet<String> {
+pub(super) fn pods<const N: usize>(ordinals: [u32; N]) -> BTreeSet<String> {
     ordinals.map(|ordinal| names::pod("clicks-stream", ordinal)).into()
 }
 
@@ -92,6 +93,18 @@ fn replicas_go_from_one_to_three_to_five_and_back() {
         assert_eq!(cluster.working(), format!("{replicas}/{replicas}"));
         assert!(cluster.topology().placements.values().all(|it| it.leaving.is_empty()));
     }
+}
+
+#[test]
+fn the_preferred_leaders_spread_over_added_pods() {
+    let mut cluster = settled(shards(7));
+    cluster.edit(|spec| spec.replicas = Some(3));
+    cluster.settle();
+    let leaders = cluster.topology().pods;
+    let led = |pod: &String| leaders.values().filter(|it| *it == pod).count();
+    assert!(pods([0, 1, 2]).iter().all(|pod| (2..=3).contains(&led(pod))), "{leaders:?}");
+    cluster.reconcile_often();
+    assert_eq!(cluster.topology().pods, leaders);
 }
 
 #[test]
@@ -151,6 +164,20 @@ fn replicas_move_to_different_nodes_or_a_condition_tells_why_not() {
     let degraded = cluster.condition("Degraded");
     assert!(degraded.starts_with("False ReplicasShareNode: 2 shards"), "{degraded}");
     cluster.edit(|spec| spec.shard_count = Some(4));
+    cluster.edit(|spec| spec.shards_per_pod = Some(3));
+    cluster.settle();
+    assert!(cluster.wanted().split(' ').all(|pods| pods.ends_with("23")), "{}", cluster.wanted());
+    assert_eq!(cluster.condition("Degraded"), "False Healthy: ");
+}
+
+#[test]
+fn replicas_move_to_different_zones_or_a_condition_tells_why_not() {
+    let mut cluster = settled(replicated(4, 3));
+    cluster.nodes = vec!["a1", "a2", "b1", "c1"];
+    cluster.zones = cluster.nodes.iter().map(|it| ((*it).into(), it[..1].into())).collect();
+    cluster.settle();
+    let degraded = cluster.condition("Degraded");
+    assert!(degraded.starts_with("False ReplicasShareZone: 4 shards"), "{degraded}");
     cluster.edit(|spec| spec.shards_per_pod = Some(3));
     cluster.settle();
     assert!(cluster.wanted().split(' ').all(|pods| pods.ends_with("23")), "{}", cluster.wanted());
