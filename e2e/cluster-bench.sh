@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures Leat on a local Kubernetes cluster, which it starts if necessary: the time to the first record, resharding
-# under load, memory, and the throughput through the gateway compared with standalone mode.
+# under load, memory, throughput and failover. `--help` lists the parts.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

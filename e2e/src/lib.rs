@@ -10,6 +10,7 @@ pub mod manual;
 mod ports;
 pub mod power_cut_fs;
 mod put_script;
+pub mod raw_http;
 mod signaling;
 pub mod small_disk;
 mod video_producer;

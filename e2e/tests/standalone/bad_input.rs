@@ -3,58 +3,19 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use auth::{RequestParts, SignedRequest, Signer, body_sha256, timestamp};
-use e2e::{Leat, Start};
-use model_clock::now;
-
-mod model_clock {
-    use std::time::{SystemTime, UNIX_EPOCH};
-
-    /// The current time, for signatures.
-    #[expect(clippy::disallowed_methods, reason = "a client outside the system under test")]
-    pub(super) fn now() -> model::UnixMillis {
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-        model::UnixMillis(since_epoch.as_millis() as u64)
-    }
-}
+use auth::timestamp;
+use e2e::cluster::leat::AccessKey;
+use e2e::{Leat, Start, raw_http};
+use model::{Clock, SystemClock};
 
 /// Sends a signed request with this body. Returns status and body of the response.
 fn send(leat: &Leat, operation: &str, body: &[u8]) -> (u16, String) {
-    let time = now();
-    let date = timestamp(time);
-    let target = format!("Kinesis_20131202.{operation}");
-    let headers = [
-        ("content-type", "application/x-amz-json-1.1"),
-        ("host", leat.address()),
-        ("x-amz-date", &date),
-        ("x-amz-target", &target),
-    ];
-    let parts = RequestParts { method: "POST", path: "/", query: "", headers: &headers };
-    let signer =
-        Signer { access_key: "AK", secret_key: "secret", region: "us-east-1", service: "kinesis" };
-    let authorization = SignedRequest::sign(parts, &signer, body_sha256(body), time);
-    let mut head = String::from("POST / HTTP/1.1\r\nconnection: close\r\n");
-    for (name, value) in headers {
-        head.push_str(&format!("{name}: {value}\r\n"));
-    }
-    head.push_str(&format!(
-        "authorization: {authorization}\r\ncontent-length: {}\r\n\r\n",
-        body.len()
-    ));
-    exchange(leat, head.as_bytes(), body)
+    let key = AccessKey { id: "AK".to_owned(), secret: "secret".to_owned() };
+    exchange(leat, raw_http::signed_head(leat.address(), &key, operation, body).as_bytes(), body)
 }
 
 fn exchange(leat: &Leat, head: &[u8], body: &[u8]) -> (u16, String) {
-    let mut socket = TcpStream::connect(leat.address()).unwrap();
-    socket.write_all(head).unwrap();
-    // The server may refuse a request before it has read the body.
-    let _ = socket.write_all(body);
-    let mut response = Vec::new();
-    let _ = socket.read_to_end(&mut response);
-    let response = String::from_utf8_lossy(&response).into_owned();
-    let status = response.split(' ').nth(1).and_then(|code| code.parse().ok()).unwrap_or(0);
-    let body = response.split_once("\r\n\r\n").map(|(_, body)| body.to_owned());
-    (status, body.unwrap_or_default())
+    raw_http::exchange(leat.address(), head, body).unwrap()
 }
 
 /// Invalid requests, as operation, body, expected status and start of the response.
@@ -361,7 +322,7 @@ fn large_nested_and_malformed_bodies_are_refused() {
         "POST / HTTP/1.1\r\nhost: {}\r\nconnection: close\r\ncontent-length: 99999999999\r\n",
         leat.address()
     );
-    let date = timestamp(now());
+    let date = timestamp(SystemClock.now());
     let signed = format!(
         "{head}content-type: application/x-amz-json-1.1\r\nx-amz-target: Kinesis_20131202.PutRecord\r\n\
          x-amz-date: {date}\r\nauthorization: AWS4-HMAC-SHA256 Credential=AK/{}/us-east-1/kinesis/aws4_request, \
@@ -376,7 +337,7 @@ fn large_nested_and_malformed_bodies_are_refused() {
 #[test]
 fn invalid_signatures_get_the_errors_of_aws() {
     let (_directory, leat) = start_leat();
-    let date = timestamp(now());
+    let date = timestamp(SystemClock.now());
     let scope = format!("AK/{}/us-east-1/kinesis/aws4_request", &date[..8]);
     let with = |authorization: &str| {
         let authorization = match authorization {

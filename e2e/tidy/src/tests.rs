@@ -178,7 +178,7 @@ fn every_file_is_part_of_a_module() {
         let tests = fs::read_dir(folder.join("tests")).into_iter().flatten().flatten();
         open.extend(tests.map(|entry| entry.path().join("main.rs")));
         let programs = fs::read_dir(folder.join("src/bin")).into_iter().flatten().flatten();
-        open.extend(programs.map(|entry| entry.path()));
+        open.extend(programs.flat_map(|entry| [entry.path(), entry.path().join("main.rs")]));
         while let Some(file) = open.pop() {
             let Ok(text) = fs::read_to_string(&file) else { continue };
             let stem = file.file_stem().unwrap().to_string_lossy().into_owned();

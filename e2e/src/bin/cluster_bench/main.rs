@@ -7,17 +7,19 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use e2e::cluster::leat::{self, AccessKey};
 use e2e::cluster::{Cluster, Namespace, wait};
 use e2e::{Leat, Start};
 use serde_json::Value;
 
-/// Measures Leat on this cluster: the time from a new stream to its first record, the time of a
-/// reshard under load, and the throughput of the gateway compared with standalone. Takes a few
-/// minutes.
+mod replicas;
+
+/// Measures Leat on this cluster. Each part takes a few minutes.
 #[derive(Parser)]
 struct Args {
+    /// The parts to measure [default: all]
+    parts: Vec<Part>,
     /// The number of rounds of each repeated measurement.
     #[arg(long, default_value_t = 3)]
     rounds: u32,
@@ -27,6 +29,16 @@ struct Args {
     /// Records a second during the reshard.
     #[arg(long, default_value_t = 5_000)]
     rate: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
+enum Part {
+    /// The time until the first record, a reshard under load, and the gateway's throughput beside standalone
+    Streams,
+    /// The time without writes after a leader's death, and the processor time of idle replicas
+    Failover,
+    /// The throughput of three replicas beside one
+    Replicas,
 }
 
 /// The time limit for each operation on the cluster.
@@ -54,23 +66,33 @@ fn main() -> anyhow::Result<()> {
     // The first record also makes the access key known to all gateways, as it is for users with an
     // existing stream.
     bench.first_record("warm-up")?;
-
-    for round in 0..args.rounds {
-        let took = bench.first_record(&format!("first-{round}"))?;
-        print_line(&format!(
-            "from kubectl apply to the first acknowledged record: {:.2} s",
-            secs(took)
-        ))?;
-    }
-    for round in 0..args.rounds {
-        bench.reshard(&format!("reshard-{round}"), args.rate)?;
-    }
-    bench.memory()?;
-    bench.throughput(&args)?;
-    bench.memory()
+    let parts = if args.parts.is_empty() { Part::value_variants() } else { &args.parts };
+    parts.iter().try_for_each(|part| match part {
+        Part::Streams => bench.streams(&args),
+        Part::Failover => {
+            [10, 1_000].into_iter().try_for_each(|it| bench.failover(it, args.rounds))
+        }
+        Part::Replicas => bench.replicated_throughput(&args),
+    })
 }
 
 impl Bench {
+    fn streams(&self, args: &Args) -> anyhow::Result<()> {
+        for round in 0..args.rounds {
+            let took = self.first_record(&format!("first-{round}"))?;
+            print_line(&format!(
+                "from kubectl apply to the first acknowledged record: {:.2} s",
+                secs(took)
+            ))?;
+        }
+        for round in 0..args.rounds {
+            self.reshard(&format!("reshard-{round}"), args.rate)?;
+        }
+        self.memory()?;
+        self.throughput(args)?;
+        self.memory()
+    }
+
     fn apply(&self, stream: &str, spec: &str) -> anyhow::Result<()> {
         self.namespace.apply(&format!(
             "{{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {{name: {stream}}}, spec: {spec}}}"
@@ -141,26 +163,30 @@ impl Bench {
         Ok(())
     }
 
-    /// Prints the resident memory of Leat's pods, as measured by the kubelets.
-    fn memory(&self) -> anyhow::Result<()> {
+    /// What the kubelets have measured of all pods.
+    fn pod_statistics(&self) -> anyhow::Result<Vec<Value>> {
         let nodes =
             self.cluster.kubectl(&["get", "nodes", "-o", "jsonpath={.items[*].metadata.name}"])?;
+        let mut pods = Vec::new();
         for node in nodes.split_whitespace() {
             let path = format!("/api/v1/nodes/{node}/proxy/stats/summary");
-            let summary: Value =
+            let mut summary: Value =
                 serde_json::from_str(&self.cluster.kubectl(&["get", "--raw", &path])?)?;
-            for pod in summary["pods"].as_array().context("a summary without pods")? {
-                let (name, home) = (&pod["podRef"]["name"], &pod["podRef"]["namespace"]);
-                let containers = pod["containers"].as_array().into_iter().flatten();
-                let bytes: u64 =
-                    containers.filter_map(|one| one["memory"]["rssBytes"].as_u64()).sum();
-                if *home == leat::NAMESPACE || *home == self.namespace.name() {
-                    let mib = bytes as f64 / f64::from(1 << 20);
-                    print_line(&format!(
-                        "resident in {}: {mib:.0} MiB",
-                        name.as_str().unwrap_or_default()
-                    ))?;
-                }
+            pods.append(summary["pods"].as_array_mut().context("a summary without pods")?);
+        }
+        Ok(pods)
+    }
+
+    /// Prints the resident memory of Leat's pods.
+    fn memory(&self) -> anyhow::Result<()> {
+        for pod in self.pod_statistics()? {
+            let (name, home) = (&pod["podRef"]["name"], &pod["podRef"]["namespace"]);
+            let containers = pod["containers"].as_array().into_iter().flatten();
+            let bytes: u64 = containers.filter_map(|one| one["memory"]["rssBytes"].as_u64()).sum();
+            if *home == leat::NAMESPACE || *home == self.namespace.name() {
+                let mib = bytes as f64 / f64::from(1 << 20);
+                let name = name.as_str().unwrap_or_default();
+                print_line(&format!("resident in {name}: {mib:.0} MiB"))?;
             }
         }
         Ok(())
@@ -188,11 +214,7 @@ impl Bench {
             let create = ["--create", "--keep", "--records", "1000"];
             put(&standalone.endpoint(), &self.key, stream, &create)?;
         }
-        let records = args.records.to_string();
-        let measure = |endpoint: &str| {
-            let outcome = put(endpoint, &self.key, stream, &["--records", &records])?;
-            outcome["megabytes_per_second"].as_f64().context("no rate")
-        };
+        let measure = |endpoint: &str| megabytes_per_second(endpoint, &self.key, stream, args);
         measure(&self.endpoint)?;
         let mut shares = Vec::new();
         for _ in 0..args.rounds {
@@ -228,6 +250,16 @@ fn put(endpoint: &str, key: &AccessKey, stream: &str, further: &[&str]) -> anyho
         bail!("leat bench: {}", String::from_utf8_lossy(&output.stderr));
     }
     Ok(serde_json::from_slice(&output.stdout)?)
+}
+
+fn megabytes_per_second(
+    endpoint: &str,
+    key: &AccessKey,
+    stream: &str,
+    args: &Args,
+) -> anyhow::Result<f64> {
+    let outcome = put(endpoint, key, stream, &["--records", &args.records.to_string()])?;
+    outcome["megabytes_per_second"].as_f64().context("no rate")
 }
 
 fn secs(duration: Duration) -> f64 {

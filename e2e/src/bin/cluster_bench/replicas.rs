@@ -1,0 +1,194 @@
+//! Measures streams with three replicas on three pods.
+
+use std::sync::Barrier;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail};
+use e2e::cluster::wait;
+use e2e::raw_http::{exchange, signed_head};
+
+use crate::{Args, Bench, WAIT_MAX, megabytes_per_second, print_line, secs};
+
+const PODS: u32 = 3;
+const CREATION_MAX: Duration = Duration::from_secs(600);
+/// Long enough for the leaders to balance, and for the durable marks.
+const SETTLING: Duration = Duration::from_secs(130);
+const IDLE_MEASUREMENT: Duration = Duration::from_secs(60);
+const RETRY_PAUSE: Duration = Duration::from_millis(25);
+/// No election is faster, so a shard that takes a record earlier has not lost its leader.
+const FAILOVER_MIN: Duration = Duration::from_millis(500);
+
+#[derive(Clone, Copy, Debug)]
+enum Death {
+    Killed,
+    /// Like the loss of a node: no connection is closed.
+    Frozen,
+}
+
+struct ReplicatedStream<'a> {
+    bench: &'a Bench,
+    name: String,
+    shards: u32,
+    /// Of the pods. They stay when a container restarts.
+    addresses: Vec<String>,
+}
+
+impl Bench {
+    pub(crate) fn failover(&self, shards: u32, rounds: u32) -> anyhow::Result<()> {
+        let stream = self.replicated_stream(format!("failover-{shards}"), shards)?;
+        stream.write_to_all(|| Ok(()))?;
+        if 100 < shards {
+            thread::sleep(SETTLING);
+            stream.idle_load()?;
+            self.memory()?;
+        }
+        stream.deaths("up", rounds)?;
+        self.cluster.stop_api_server()?;
+        let measured = stream.deaths("down", rounds);
+        self.cluster.start_api_server()?;
+        measured?;
+        self.namespace.kubectl(&["delete", "stream", &stream.name]).map(drop)
+    }
+
+    /// The rounds alternate. All replicas share this machine's processors and its disk.
+    pub(crate) fn replicated_throughput(&self, args: &Args) -> anyhow::Result<()> {
+        self.apply("one", "{shardCount: 4}")?;
+        self.wait_for_shards("one", 4)?;
+        self.replicated_stream("three".to_owned(), 4)?;
+        let measure = |stream| megabytes_per_second(&self.endpoint, &self.key, stream, args);
+        let latency = |stream| {
+            let outcome =
+                self.put(stream, &["--records", "2000", "--batch", "1", "--connections", "1"])?;
+            outcome["put_records_milliseconds"]["p50"].as_f64().context("no latency")
+        };
+        for _ in 0..args.rounds {
+            let (one, three) = (measure("one")?, measure("three")?);
+            print_line(&format!(
+                "PutRecords, 500 x 1 KiB, 4 shards: one replica {one:.0} MB/s, three {three:.0} MB/s; \
+                 p50 of single records {:.2} and {:.2} ms",
+                latency("one")?,
+                latency("three")?
+            ))?;
+        }
+        self.namespace.kubectl(&["delete", "stream", "one", "three"]).map(drop)
+    }
+
+    fn replicated_stream(&self, name: String, shards: u32) -> anyhow::Result<ReplicatedStream<'_>> {
+        self.apply(
+            &name,
+            &format!("{{shardCount: {shards}, shardsPerPod: {shards}, replicas: 3}}"),
+        )?;
+        let get = |kind, name: &str, path| self.namespace.kubectl(&["get", kind, name, "-o", path]);
+        wait("all replicas", CREATION_MAX, || {
+            let found = get("stream", &name, "jsonpath={.status.phase} {.status.workingReplicas}")?;
+            Ok((found == "ACTIVE 3/3").then_some(()))
+        })?;
+        let address = |pod| get("pod", &format!("{name}-stream-{pod}"), "jsonpath={.status.podIP}");
+        let addresses = (0..PODS).map(address).collect::<Result<_, _>>()?;
+        Ok(ReplicatedStream { bench: self, name, shards, addresses })
+    }
+}
+
+impl ReplicatedStream<'_> {
+    /// Prints the processor time of each pod while no client uses the stream.
+    fn idle_load(&self) -> anyhow::Result<()> {
+        let used = || {
+            let mut pods = self.bench.pod_statistics()?;
+            pods.retain(|pod| {
+                pod["podRef"]["name"].as_str().is_some_and(|it| it.starts_with(&self.name))
+            });
+            let nanoseconds = pods.iter().map(|pod| pod["cpu"]["usageCoreNanoSeconds"].as_f64());
+            nanoseconds.collect::<Option<Vec<_>>>().context("no processor time")
+        };
+        let (before, started) = (used()?, Instant::now());
+        thread::sleep(IDLE_MEASUREMENT);
+        let (after, nanoseconds) = (used()?, started.elapsed().as_nanos() as f64);
+        let (before, after): (f64, f64) = (before.iter().sum(), after.iter().sum());
+        let percent = 100.0 * (after - before) / nanoseconds / f64::from(PODS);
+        print_line(&format!(
+            "{} idle shards: {percent:.2} % of a processor in each pod",
+            self.shards
+        ))
+    }
+
+    /// Lets the pods die in turn, and prints how long their shards took no records.
+    fn deaths(&self, api_server: &str, rounds: u32) -> anyhow::Result<()> {
+        let (cluster, namespace) = (&self.bench.cluster, self.bench.namespace.name());
+        for death in [Death::Killed, Death::Frozen] {
+            let mut times = Vec::new();
+            for ordinal in (0..PODS).cycle().take(rounds as usize) {
+                let pod = format!("{}-stream-{ordinal}", self.name);
+                self.write_to_all(|| Ok(()))?;
+                times.extend(self.write_to_all(|| match death {
+                    Death::Killed => cluster.kill_pod(namespace, &pod),
+                    Death::Frozen => cluster.set_frozen(namespace, &pod, true),
+                })?);
+                if let Death::Frozen = death {
+                    cluster.set_frozen(namespace, &pod, false)?;
+                }
+                self.wait_until_ready(ordinal)?;
+            }
+            times.retain(|time| FAILOVER_MIN <= *time);
+            times.sort();
+            let last = times.len().checked_sub(1).context("no shard has lost its leader")?;
+            let [p50, p99, max] = [50, 99, 100].map(|it| secs(times[(last * it).div_ceil(100)]));
+            print_line(&format!(
+                "{} shards, {death:?}, API server {api_server}: no writes for p50 {p50:.2} s, p99 {p99:.2} s, \
+                 max {max:.2} s in {} failovers",
+                self.shards,
+                times.len()
+            ))?;
+        }
+        Ok(())
+    }
+
+    /// Does without the API server.
+    fn wait_until_ready(&self, ordinal: u32) -> anyhow::Result<()> {
+        let address = format!("{}:8080", self.addresses[ordinal as usize]);
+        let request = b"GET /readyz HTTP/1.1\r\nhost: pod\r\nconnection: close\r\n\r\n";
+        wait("the pod", WAIT_MAX, || {
+            Ok((exchange(&address, request, b"")?.0 == 200).then_some(()))
+        })?;
+        // Gateways connect again, and a pod that was frozen catches up.
+        thread::sleep(Duration::from_secs(5));
+        Ok(())
+    }
+
+    /// After `fault`, writes a record to all shards at once. Returns the time until each was acknowledged.
+    fn write_to_all(
+        &self,
+        fault: impl FnOnce() -> anyhow::Result<()>,
+    ) -> anyhow::Result<Vec<Duration>> {
+        let barrier = || Barrier::new(self.shards as usize + 1);
+        let (prepared, released) = (barrier(), barrier());
+        let address = self.bench.endpoint.trim_start_matches("http://");
+        let write = |shard: u32| {
+            let hash_key = u128::MAX / u128::from(2 * self.shards) * u128::from(2 * shard + 1);
+            let body = format!(
+                r#"{{"StreamName":"{}","PartitionKey":"k","ExplicitHashKey":"{hash_key}","Data":"AA=="}}"#,
+                self.name
+            );
+            let head = signed_head(address, &self.bench.key, "PutRecord", body.as_bytes());
+            prepared.wait();
+            released.wait();
+            let deadline = Instant::now() + WAIT_MAX;
+            loop {
+                match exchange(address, head.as_bytes(), body.as_bytes()) {
+                    Ok((200, _)) => return Ok(Instant::now()),
+                    answer if deadline < Instant::now() => bail!("shard {shard}: {answer:?}"),
+                    _ => thread::sleep(RETRY_PAUSE),
+                }
+            }
+        };
+        thread::scope(|scope| {
+            let writers: Vec<_> =
+                (0..self.shards).map(|it| scope.spawn(move || write(it))).collect();
+            prepared.wait();
+            let (injected, started) = (fault(), Instant::now());
+            released.wait();
+            let ends = writers.into_iter().map(|it| it.join().expect("a writer does not panic"));
+            injected.and(ends.map(|end| Ok(end? - started)).collect())
+        })
+    }
+}
