@@ -26,6 +26,11 @@ impl SmallDisk {
         Ok(SmallDisk { at: at.to_owned() })
     }
 
+    /// Where the disk is mounted.
+    pub fn path(&self) -> &Path {
+        &self.at
+    }
+
     /// Writes until the disk is full.
     ///
     /// # Errors

@@ -13,9 +13,9 @@ use crate::{CREDENTIALS, Site, s3};
 /// one, it is killed.
 fn to_s3(prefix: &str, reader: &str, seed: u64, spec: &str) {
     let site = Site::new();
-    let directory = site.directory.path().join("far");
-    let disk = SmallDisk::mount(&directory, 512).unwrap();
-    let mut server = Server::s3(&directory).unwrap();
+    let directory = site.directory.path();
+    let disk = SmallDisk::mount(&directory.join("disk"), 512).unwrap();
+    let mut server = Server::s3_on(&directory.join("far"), &disk).unwrap();
     server.create_bucket("lake");
     let proxy = FaultProxy::start(server.port(), Protocol::Http, seed).unwrap();
     let destination = format!(

@@ -135,8 +135,8 @@ fn faults_lose_no_flights_to_snowflake_by_sql() {
 fn faults_neither_lose_nor_repeat_flights_to_iceberg() {
     let site = Site::new();
     let directory = site.directory.path();
-    let disk = SmallDisk::mount(&directory.join("far"), 512).unwrap();
-    let mut s3 = Server::s3(&directory.join("far")).unwrap();
+    let disk = SmallDisk::mount(&directory.join("disk"), 512).unwrap();
+    let mut s3 = Server::s3_on(&directory.join("far"), &disk).unwrap();
     s3.create_bucket("lake");
     let mut catalog = Server::iceberg(&directory.join("iceberg"), &s3).unwrap();
     let proxies = vec![
