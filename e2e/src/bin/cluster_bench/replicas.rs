@@ -43,6 +43,10 @@ impl Bench {
             stream.idle_load()?;
             self.memory()?;
         }
+        stream.write_to_all(|| Ok(()))?;
+        thread::sleep(Duration::from_secs(5));
+        let times = stream.write_to_all(|| Ok(()))?;
+        print_line(&format!("{shards} shards, without a fault: {}", percentiles(times)?))?;
         stream.deaths("up", rounds)?;
         self.cluster.stop_api_server()?;
         let measured = stream.deaths("down", rounds);
@@ -130,14 +134,10 @@ impl ReplicatedStream<'_> {
                 self.wait_until_ready(ordinal)?;
             }
             times.retain(|time| FAILOVER_MIN <= *time);
-            times.sort();
-            let last = times.len().checked_sub(1).context("no shard has lost its leader")?;
-            let [p50, p99, max] = [50, 99, 100].map(|it| secs(times[(last * it).div_ceil(100)]));
             print_line(&format!(
-                "{} shards, {death:?}, API server {api_server}: no writes for p50 {p50:.2} s, p99 {p99:.2} s, \
-                 max {max:.2} s in {} failovers",
+                "{} shards, {death:?}, API server {api_server}: {}",
                 self.shards,
-                times.len()
+                percentiles(times).context("no shard has lost its leader")?
             ))?;
         }
         Ok(())
@@ -191,4 +191,11 @@ impl ReplicatedStream<'_> {
             injected.and(ends.map(|end| Ok(end? - started)).collect())
         })
     }
+}
+
+fn percentiles(mut times: Vec<Duration>) -> anyhow::Result<String> {
+    times.sort();
+    let last = times.len().checked_sub(1).context("no write")?;
+    let [p50, p99, max] = [50, 99, 100].map(|it| secs(times[(last * it).div_ceil(100)]));
+    Ok(format!("{} writes took p50 {p50:.2} s, p99 {p99:.2} s, max {max:.2} s", times.len()))
 }

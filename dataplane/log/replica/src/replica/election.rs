@@ -1,6 +1,6 @@
 //! Decides when a replica begins an election, and when a leader steps down.
 
-use membership::MemberId;
+use membership::{MemberId, Role};
 use raft::INVALID_ID;
 use raft::eraftpb::{Message, MessageType};
 use storage::Storage;
@@ -10,6 +10,8 @@ use crate::message;
 
 /// The interval of [`MessageKind::Clock`](crate::MessageKind::Clock).
 const CLOCK_TICKS: u64 = 10;
+/// The time that a follower has for its election, before the next one begins another.
+const TURN_TICKS: usize = 4;
 
 /// The order of the fields is that of their importance.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -65,9 +67,21 @@ impl<S: Storage> Replica<S> {
         self.node.tick();
     }
 
+    /// The followers of a leader take turns, in the order of their random ids. When hundreds of groups lose their leader at
+    /// once, an election takes several ticks, and random timeouts would often split the vote.
     pub(super) fn choose_election_ticks(&mut self) {
-        let least = if self.repair.is_suspect() { 3 * ELECTION_TICKS } else { ELECTION_TICKS };
-        self.election_ticks = least + ((self.pod.random)() % ELECTION_TICKS as u64) as usize;
+        let (own, leader) = (self.member(), self.node.raft.leader_id);
+        let random = ((self.pod.random)() % ELECTION_TICKS as u64) as usize;
+        let voters = self.members().list().iter().filter(|it| it.role == Role::Voter);
+        let turn = voters.filter(|it| it.id < own && it.id != leader).count();
+        self.election_ticks = if self.repair.is_suspect() {
+            3 * ELECTION_TICKS + random
+        } else if leader == INVALID_ID {
+            ELECTION_TICKS + random
+        } else {
+            // The first one waits a tick longer than the others refuse votes after a heartbeat.
+            (ELECTION_TICKS + 1 + turn * TURN_TICKS).min(3 * ELECTION_TICKS)
+        };
     }
 
     pub(super) fn may_campaign(&self) -> bool {
