@@ -258,8 +258,8 @@ pub(crate) async fn edit_spec(
 
 fn add_edit(patch: &mut Value, edit: &SpecEdit) {
     patch["spec"] = match edit {
-        SpecEdit::ClearAbandonedShards => {
-            patch["metadata"]["annotations"] = json!({names::ABANDON_SHARDS: null});
+        SpecEdit::RemoveAnnotation(name) => {
+            patch["metadata"]["annotations"] = json!({*name: null});
             json!({})
         }
         SpecEdit::Write { shard_count, shard_boundaries: None } => {

@@ -577,7 +577,7 @@ spec:
                           minimum: 0.0
                           type: integer
                         generation:
-                          description: The number of changes of the wanted pods.
+                          description: The number of changes of the wanted pods, and of forced recoveries.
                           format: uint64
                           minimum: 0.0
                           type: integer
@@ -599,6 +599,10 @@ spec:
                             minimum: 0.0
                             type: integer
                           type: array
+                        survivor:
+                          description: 'After a forced recovery: the id of the remaining replica, in hexadecimal digits.'
+                          nullable: true
+                          type: string
                       required:
                       - complete
                       - confirmedVersion

@@ -11,7 +11,7 @@ use encryption::MasterKeys;
 use membership::Placement;
 use model::{ShardId, ShardState, StreamName, StreamUid, UnixMillis};
 use resource_catalog::{CatalogResource, Header};
-use resource_rules::Topology;
+use resource_rules::{Topology, names};
 use resources::{Stream, StreamSpec};
 use shard::ShardKey;
 use shard_manager::Placements;
@@ -94,6 +94,14 @@ impl ApiServer {
     pub(crate) fn reshard(&self, shards: u32) {
         trace(("reshard", shards));
         self.edit(|spec| spec.shard_count = Some(shards));
+    }
+
+    /// Sets or removes the annotation that forces the recovery of the first shard.
+    pub(crate) fn set_recovery(&self, is_forced: bool) {
+        trace(("forced recovery", is_forced));
+        let annotations = || [(names::RECOVER_SHARDS.to_owned(), "0".to_owned())].into();
+        self.resource.borrow_mut().metadata.annotations = is_forced.then(annotations);
+        self.edit(|_| {});
     }
 
     /// Asks for a replica of each shard on exactly these pods.

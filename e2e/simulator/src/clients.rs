@@ -264,7 +264,7 @@ impl Clients {
             let (handle, next) = (gateway.handle(shard), self.subscribed(shard));
             let progress = handle.progress();
             if progress.machine.closed_at().is_some() && progress.commit_end <= next {
-                return self.history().close(shard, next);
+                return self.history().close(shard, progress.commit_end);
             }
             match self.read(shard, &handle, next, SUBSCRIBER_WAIT).await {
                 Ok(next) => drop(self.0.subscribed.borrow_mut().insert(shard, next)),

@@ -54,6 +54,8 @@ struct ShardHistory {
     /// The ids of the records.
     records: BTreeMap<Offset, usize>,
     closed_end: Option<Offset>,
+    /// The offset from which on a scenario has destroyed all copies of the records.
+    lost_from: Option<Offset>,
     /// The latest acknowledged value of each checkpoint.
     checkpoints: BTreeMap<String, usize>,
     /// The time until which each process relies on its lease.
@@ -153,6 +155,13 @@ impl History {
         ensure!(known_end <= end, "{shard} reports the end {end}, but had reached {known_end}");
     }
 
+    /// Allows a forced recovery to close the shard at `end`, and nowhere else.
+    pub(crate) fn lose_from(&mut self, shard: ShardId, end: Offset) {
+        let history = self.shard(shard);
+        history.records.retain(|offset, _| *offset < end);
+        (history.closed_end, history.lost_from) = (Some(end), Some(end));
+    }
+
     pub(crate) fn close(&mut self, shard: ShardId, end: Offset) {
         History::check_end(shard, end, self.known_end(shard));
         let first = *self.shard(shard).closed_end.get_or_insert(end);
@@ -186,7 +195,8 @@ impl History {
             next = next.advance(1);
         }
         if next == from {
-            History::check_end(shard, from, known_end);
+            let lost_from = self.shard(shard).lost_from;
+            History::check_end(shard, from, lost_from.map_or(known_end, |end| end.min(known_end)));
         }
         if reply.progress.machine.closed_at().is_some() {
             self.close(shard, reply.progress.commit_end);

@@ -8,7 +8,8 @@ use futures_util::future::join_all;
 use model::{ShardId, ShardState};
 use operator_core::manifests::Settings;
 use operator_core::{
-    Decision, Finalizer, Observed, PodAnswer, PodCheck, PodReply, ShardAction, ShardRequest, decide,
+    Decision, Finalizer, Observed, PodAnswer, PodCheck, PodReply, ShardAction, ShardFailure,
+    ShardRequest, decide,
 };
 use peer::Peer;
 use resource_rules::names;
@@ -43,7 +44,7 @@ impl Operator {
     }
 
     pub(crate) async fn run(self: Rc<Self>) {
-        let mut observed = Observed { check: Some(PodCheck::default()), ..Observed::default() };
+        let mut observed = Observed::default();
         loop {
             let before = self.api_server.resource.borrow().status.clone();
             let Decision { mut requests, next, .. } = self.reconcile(&mut observed);
@@ -81,6 +82,12 @@ impl Operator {
         if is_chosen {
             resource.spec.replicas = Some(PODS_MAX);
         }
+
+        // This is the worst case: the check is out of date for as long as a scenario keeps its annotation.
+        let failure =
+            resource.metadata.annotations.iter().map(|_| ShardFailure::Log(String::new()));
+        let failures = failure.map(|failure| (ShardId(0), failure)).collect();
+        observed.check = Some(PodCheck { failures, ..PodCheck::default() });
 
         let settings = Settings { image: "leat".into(), ..Settings::default() };
         let mut decision = decide(&resource, &settings, observed, run::true_time());

@@ -10,6 +10,7 @@ mod disks;
 mod elections;
 mod members;
 mod random;
+mod recovery;
 mod settings;
 mod sleep;
 
@@ -77,6 +78,8 @@ scenarios! {
     members::founding_on_a_full_disk;
     members::mixed_versions;
     members::rolling_restart;
+    recovery::forced_recovery finds IgnoreRecovery;
+    recovery::wiped_during_reshard;
     settings::late_requests finds AppendAfterClose;
     settings::many_leases;
     settings::full_disks;

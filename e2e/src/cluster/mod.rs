@@ -11,6 +11,7 @@ pub mod leat;
 mod local;
 mod locks;
 mod namespace;
+mod pod_faults;
 pub mod provisioner;
 
 use std::fs;
@@ -27,6 +28,7 @@ use self::local::Local;
 pub use self::command::wait;
 pub use self::locks::FileLock;
 pub use self::namespace::Namespace;
+pub use self::pod_faults::{Direction, PodFault};
 
 /// The default namespace of the chart.
 pub const NAMESPACE: &str = "leat-system";

@@ -2,12 +2,13 @@
 //! chose for the first pod, and is bound to that node. The provisioner runs beside the cluster as
 //! the process `cluster provisioner`, and uses `kubectl`.
 //!
-//! Size limits, resizing and snapshots are not supported.
+//! A volume of the class `disks` is a file system of its own instead, so that tests can fill and freeze it. Requested sizes,
+//! resizing and snapshots are not supported.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -19,6 +20,9 @@ use serde_json::{Value, json};
 use super::command::{output_of, with_input};
 
 const NAME: &str = "leat.dev/directories";
+const DISKS: &str = "disks";
+/// The image of a disk is a sparse file.
+const DISK_BYTES: u64 = 4 << 30;
 /// The maximum time between two checks, in case a watch misses a change.
 const LOOK_EVERY_MAX: Duration = Duration::from_secs(30);
 /// The pause before a check. Pods change several objects at about the same time, and one check handles all.
@@ -36,6 +40,11 @@ provisioner: leat.dev/directories
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
 ";
+
+/// The same for volumes with a file system. Of several default classes, Kubernetes takes the newest.
+pub(crate) fn disk_class() -> String {
+    STORAGE_CLASS.replace("name: directories", &format!("name: {DISKS}"))
+}
 
 /// Creates and deletes volumes until the process is killed.
 ///
@@ -125,6 +134,9 @@ fn folder(state: &Path, node: &str, name: &str) -> PathBuf {
 fn create(state: &Path, wanted: &Wanted, claim: &Value) -> anyhow::Result<()> {
     let folder = folder(state, &wanted.node, &wanted.name);
     fs::create_dir_all(&folder)?;
+    if claim["spec"]["storageClassName"] == DISKS && !is_mounted(&folder)? {
+        mount_disk(&folder)?;
+    }
     // The directory belongs to root, but pods run as other users.
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o777))?;
     let metadata = &claim["metadata"];
@@ -160,6 +172,19 @@ fn create(state: &Path, wanted: &Wanted, claim: &Value) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn mount_disk(folder: &Path) -> anyhow::Result<()> {
+    let image = folder.with_extension("image");
+    fs::File::create(&image)?.set_len(DISK_BYTES)?;
+    output_of(Command::new("mkfs.ext4").args(["-q", "-m", "0"]).arg(&image))?;
+    output_of(Command::new("mount").args(["-o", "loop,noinit_itable"]).arg(&image).arg(folder))?;
+    // The loop device keeps the image until the disk is unmounted.
+    Ok(fs::remove_file(image)?)
+}
+
+pub(crate) fn is_mounted(folder: &Path) -> anyhow::Result<bool> {
+    Ok(fs::metadata(folder)?.dev() != fs::metadata(folder.join(".."))?.dev())
+}
+
 fn is_released(volume: &Value) -> bool {
     volume["metadata"]["annotations"]["pv.kubernetes.io/provisioned-by"] == NAME
         && volume["metadata"]["deletionTimestamp"].is_null()
@@ -174,6 +199,9 @@ fn remove(state: &Path, volume: &Value) -> anyhow::Result<()> {
         path.starts_with(state) && path.components().any(|part| part.as_os_str() == "volumes");
     anyhow::ensure!(ours, "{} is not a volume of this provisioner", path.display());
     if path.exists() {
+        if is_mounted(path)? {
+            output_of(Command::new("umount").arg(path))?;
+        }
         fs::remove_dir_all(path).with_context(|| format!("remove {}", path.display()))?;
     }
     let name = volume["metadata"]["name"].as_str().context("no name")?;

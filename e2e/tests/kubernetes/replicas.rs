@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use aws_sdk_kinesis::Client;
 use aws_sdk_kinesis::config::retry::RetryConfig;
 use aws_sdk_kinesis::primitives::Blob;
-use e2e::cluster::wait;
+use aws_sdk_kinesis::types::ShardIteratorType;
+use e2e::cluster::{Direction, wait};
 use e2e::manual::Page;
 
 use crate::load::{Load, Reader, read_all};
@@ -44,6 +45,14 @@ impl Fixture {
     /// Gives a pod an empty volume, and waits until its replicas have caught up.
     pub(crate) fn replace_volume(&self, pod: &str) {
         self.lose_volume(pod);
+        self.wait_for_pod(pod);
+    }
+
+    pub(crate) fn address(&self, pod: &str) -> String {
+        self.kubectl(&["get", "pod", pod, "-o", "jsonpath={.status.podIP}"])
+    }
+
+    pub(crate) fn wait_for_pod(&self, pod: &str) {
         let ready = ["wait", "--for=condition=Ready", "pod", pod, "--timeout=300s"];
         wait(pod, READY_MAX, || self.namespace.kubectl(&ready).map(Some)).unwrap();
     }
@@ -187,6 +196,62 @@ async fn a_pod_whose_node_and_volume_are_gone_is_replaced() {
     assert!(events.contains("no node can reach the volume of pod clicks-stream-0"), "{events}");
     fixture.kubectl(&["delete", "pv", namespace]);
     load.finish().await.check(&fixture.client, "clicks").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shard_that_has_lost_its_majority_goes_on_by_the_command_of_the_manual() {
+    let fixture = Fixture::with_clicks("forced", 2, "{shardCount: 2, replicas: 3}").await;
+    fixture.wait_for_replicas("clicks", 3);
+    let (load, reader) =
+        (Load::start(&fixture.client, "clicks", 4), Reader::start(&fixture.client, "clicks"));
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let before = load.finish().await;
+    // The remaining replica gets these records, but not the next one, and the new replicas cannot copy any.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let others: Vec<_> = PODS[1..].iter().map(|pod| fixture.address(pod)).collect();
+    let directions = [Direction::Incoming, Direction::Outgoing];
+    let cut = fixture.namespace.cut_links(PODS[0], &others, &directions).unwrap();
+    fixture.wait_for_all_shards().await;
+    let put = fixture.client.put_record().stream_name("clicks").partition_key("k");
+    let lost = put.data(Blob::new("probe:lost")).send().await.unwrap();
+    let (cluster, namespace) = (&installed().cluster, fixture.namespace.name());
+    cluster.set_frozen(namespace, PODS[0], true).unwrap();
+    PODS[1..].iter().for_each(|pod| fixture.lose_volume(pod));
+    cluster.set_frozen(namespace, PODS[0], false).unwrap();
+    drop(cut);
+    fixture.wait_for_condition(CLICKS, "Ready", &["False", "leat.dev/recover-shards=0,1"]);
+
+    manual::run(
+        &fixture.namespace,
+        "",
+        &[&Page::read("docs/replicas.md").section("Most replicas are lost")],
+    );
+    fixture.wait_for_condition(CLICKS, "Ready", &["True"]);
+    fixture.wait_for_shards("clicks", 2);
+    fixture.wait_for_replicas("clicks", 3);
+    let load = Load::start_writers(&fixture.client, "clicks", 4..8);
+    fixture.replace_volume(PODS[0]);
+    let after = load.finish().await;
+    for records in [reader.finish().await, read_all(&fixture.client, "clicks").await] {
+        before.check_read(&records);
+        after.check_read(&records);
+    }
+    let annotations = fixture.kubectl(&["get", CLICKS, "-o", "jsonpath={.metadata.annotations}"]);
+    assert!(!annotations.contains("recover-shards"), "{annotations}");
+
+    // A consumer whose checkpoint is a lost record goes on with the children.
+    let iterator =
+        fixture.client.get_shard_iterator().stream_name("clicks").shard_id(lost.shard_id);
+    let iterator = iterator.shard_iterator_type(ShardIteratorType::AfterSequenceNumber);
+    let iterator = iterator.starting_sequence_number(lost.sequence_number).send().await.unwrap();
+    let end = fixture
+        .client
+        .get_records()
+        .set_shard_iterator(iterator.shard_iterator)
+        .send()
+        .await
+        .unwrap();
+    assert_eq!((end.records.len(), end.child_shards().len()), (0, 2));
 }
 
 #[tokio::test(flavor = "multi_thread")]

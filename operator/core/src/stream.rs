@@ -16,6 +16,7 @@ mod condition_states;
 mod lost_shards;
 mod placement;
 mod plan;
+mod recovery;
 mod removal;
 mod replicas;
 mod requests;
@@ -281,8 +282,8 @@ pub fn decide(
         true => Some(shard_count::release(stream)),
         false => shard_count::missing(stream, &plan),
     };
-    let is_done = lost_shards::is_annotation_done(stream, &plan.topology, observed);
-    let edit = edit.or(is_done.then_some(SpecEdit::ClearAbandonedShards));
+    let finished = lost_shards::finished_annotation(stream, &plan.topology, observed);
+    let edit = edit.or(finished.map(SpecEdit::RemoveAnnotation));
     let checked_shards = checked_shards(&plan.topology, observed);
     let restart = restarts::next(&plan.topology, observed, settings).filter(|_| former.is_none());
     let requests = plan.pending.requests;
@@ -387,7 +388,7 @@ fn refuse(
         replicas::confirm(topology, observed);
         if topology.shards.is_changing() {
             let abandoned = lost_shards::abandoned(stream, topology, observed);
-            decision.requests = continue_reshard(topology, &abandoned, observed).requests;
+            decision.requests = continue_reshard(topology, &abandoned, observed, now).requests;
             decision.next = Some(RETRY_PAUSE);
         }
         replicas::add_inspections(&mut decision.requests, topology, observed);

@@ -1,9 +1,10 @@
 //! Bugs that the simulator plants, to prove that it finds them. Most of them have occurred in other replicated logs.
 //!
-//! A bug exists only on the thread of a simulation, and only in builds with debug assertions. In a release build,
-//! [`is_planted`] is the constant `false`.
+//! A bug exists only in builds with debug assertions: on the thread of a simulation, or in a process with its name in
+//! `LEAT_PLANTED_BUG`. In a release build, [`is_planted`] is the constant `false`.
 
 use std::cell::Cell;
+use std::sync::LazyLock;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
@@ -59,6 +60,8 @@ pub enum Bug {
     IgnoreEpochs,
     /// A damaged replica is deleted although the group cannot do without it.
     RepairAtAnyTime,
+    /// A replica from before a forced recovery joins the group again.
+    IgnoreRecovery,
 }
 
 thread_local! {
@@ -81,5 +84,11 @@ pub fn is_simulation() -> bool {
 #[must_use]
 #[inline]
 pub fn is_planted(bug: Bug) -> bool {
-    cfg!(debug_assertions) && PLANTED.get() == Some(bug)
+    cfg!(debug_assertions) && (PLANTED.get() == Some(bug) || is_in_environment(bug))
+}
+
+fn is_in_environment(bug: Bug) -> bool {
+    static NAME: LazyLock<Option<String>> =
+        LazyLock::new(|| std::env::var("LEAT_PLANTED_BUG").ok());
+    NAME.as_ref().is_some_and(|name| *name == format!("{bug:?}"))
 }

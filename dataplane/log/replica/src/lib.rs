@@ -32,4 +32,6 @@ pub use members::MembersFormat;
 pub use message::{MessageKind, MessageSummary};
 pub use pod::{Pacing, Pod};
 pub use pod_heartbeats::PodHeartbeats;
-pub use replica::{FollowerFault, Replica, ReplicaError, ReplicaEvent, ReplicaOptions};
+pub use replica::{
+    FollowerFault, ForcedRecovery, Replica, ReplicaError, ReplicaEvent, ReplicaOptions,
+};

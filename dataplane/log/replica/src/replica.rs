@@ -29,12 +29,14 @@ mod catch_up;
 mod changes;
 mod election;
 mod lag;
+mod recovery;
 mod repair;
 mod sleep;
 
 pub use lag::FollowerFault;
+pub use recovery::ForcedRecovery;
 
-/// A follower begins an election after one to two times this number of ticks without a leader.
+/// The least number of ticks without a leader, after which a follower votes or begins an election.
 const ELECTION_TICKS: usize = 7;
 /// The size of the entries in one message, except for a single larger entry.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -74,9 +76,9 @@ pub enum ReplicaError {
     #[error(transparent)]
     Log(#[from] TruncateError),
     #[error(
-        "this replica lacks entries that it has acknowledged, as after the restore of an old volume, and must be replaced"
+        "this replica is outdated, as after the restore of an old volume or a forced recovery, and must be replaced"
     )]
-    LostEntries,
+    Outdated,
     /// The group has worked without this replica, so the caller can delete its log.
     #[error("the log of this replica is damaged")]
     Damaged,
@@ -113,13 +115,13 @@ impl<S: Storage> Replica<S> {
     /// Starts as a follower, which has applied the entries up to its image.
     ///
     /// # Errors
-    /// `LostEntries` and `UnknownHardState`.
+    /// `Outdated` and `UnknownHardState`.
     pub fn start(opened: Opened<S>, options: ReplicaOptions) -> Result<Replica<S>, ReplicaError> {
         let Opened { writer, reader, recovered } = opened;
         let hard_state =
             HardState::decode(&recovered.hard_state).ok_or(ReplicaError::UnknownHardState)?;
         if hard_state.is_lost {
-            return Err(ReplicaError::LostEntries);
+            return Err(ReplicaError::Outdated);
         }
         let config = raft::Config {
             id: hard_state.member,
@@ -209,14 +211,7 @@ impl<S: Storage> Replica<S> {
     pub fn propose(&mut self, entries: Vec<shard_log::Entry>) -> u64 {
         assert!(self.is_leader(), "only the leader proposes");
         let first = self.node.raft.raft_log.last_index() + 1;
-        let entries =
-            entries.into_iter().map(|shard_log::Entry { kind, timestamp, payload, .. }| {
-                let mut entry =
-                    EntryHeader { kind, timestamp }.with_data(0, 0, payload.into_bytes());
-                self.store().format.mark(&mut entry);
-                entry
-            });
-        let mut entries: Vec<Entry> = entries.collect();
+        let mut entries = self.to_raft(entries);
         let bytes: usize = entries.iter().map(|entry| entry.data.len()).sum();
         self.fetches.add_credit(bytes * (self.members().list().len() - 1));
         self.watches.clear();
@@ -273,7 +268,8 @@ impl<S: Storage> Replica<S> {
             return tracing::warn!(log = self.log.0, "dropped an invalid message for a replica");
         };
         let Received { kind, log, clock, message } = received;
-        if log != self.log || message.from == self.member() {
+        if log != self.log || message.from == self.member() || !self.admit_term(kind, message.term)
+        {
             return;
         }
         if message.to != self.member() {
@@ -309,7 +305,7 @@ impl<S: Storage> Replica<S> {
             return;
         }
         if kind.is_from_leader() && self.lacks_acknowledged(&message) {
-            self.failure = Some(ReplicaError::LostEntries);
+            self.failure = Some(ReplicaError::Outdated);
             return;
         }
         if kind.is_from_leader() {
@@ -384,9 +380,19 @@ impl<S: Storage> Replica<S> {
         writer
     }
 
+    /// The entries have no terms and indexes yet.
+    fn to_raft(&self, entries: Vec<shard_log::Entry>) -> Vec<Entry> {
+        let convert = |shard_log::Entry { kind, timestamp, payload, .. }| {
+            let mut entry = EntryHeader { kind, timestamp }.with_data(0, 0, payload.into_bytes());
+            self.store().format.mark(&mut entry);
+            entry
+        };
+        entries.into_iter().map(convert).collect()
+    }
+
     fn take_failure(&mut self) -> Result<(), ReplicaError> {
         let Some(failure) = self.failure.take() else { return Ok(()) };
-        self.node.mut_store().hard_state.is_lost = matches!(failure, ReplicaError::LostEntries);
+        self.node.mut_store().hard_state.is_lost = matches!(failure, ReplicaError::Outdated);
         Err(failure)
     }
 

@@ -95,6 +95,8 @@ pub struct Progress {
     pub has_caught_up: bool,
     /// Why a replica that follows a leader is no full copy. Other processes get it as the reason in `unavailable`.
     pub follower_fault: Option<&'static str>,
+    /// Only the replica's own process knows this, and has to poll.
+    pub replica: wire::ReplicaState,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

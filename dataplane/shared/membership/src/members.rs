@@ -154,7 +154,7 @@ impl Members {
     /// Records in the placement that a replica of its log has applied these members.
     pub fn confirm(&self, placement: &mut Placement) {
         // The founder has its first members before its log is a replica, which would then count as outdated.
-        if self.generation != 0 {
+        if self.generation != 0 && !placement.is_before_recovery(self.generation) {
             placement.confirmed_version = placement.confirmed_version.max(self.version);
         }
         placement.is_complete |= self.generation == placement.generation && self.is_complete();
@@ -190,6 +190,41 @@ impl Members {
         }
         next.is_settled = !self.is_joint() && !next.is_joint();
         (next != *self).then(|| Members { version: self.version + 1, ..next })
+    }
+
+    /// The steps of a forced recovery, which leave the survivor on this pod as the only member. They are ordinary steps, so
+    /// that later replicas can apply them, but no majority commits them.
+    #[must_use]
+    pub fn forced_steps(
+        &self,
+        survivor: MemberId,
+        pod: &str,
+        placement: &Placement,
+    ) -> Vec<Members> {
+        let mut steps: Vec<Members> = Vec::new();
+        let mut step = |change: &dyn Fn(&mut Members)| {
+            let last = steps.last().unwrap_or(self);
+            let mut next = Members { version: last.version + 1, is_settled: false, ..last.clone() };
+            change(&mut next);
+            steps.push(next);
+        };
+        if self.is_joint() {
+            step(&Members::leave_joint);
+        }
+        step(&|next| {
+            next.list.retain(|member| member.role == Role::Voter);
+            let others = next.list.iter_mut().filter(|member| member.id != survivor);
+            others.for_each(|member| member.role = Role::Outgoing);
+            if next.get(survivor).is_none() {
+                next.list.push(Member { id: survivor, pod: pod.to_owned(), role: Role::Incoming });
+            }
+        });
+        step(&Members::leave_joint);
+        step(&|next| {
+            (next.generation, next.wanted) = (placement.generation, placement.wanted.clone());
+            next.is_settled = true;
+        });
+        steps
     }
 
     fn has_new_voter_on(&self, pod: &str) -> bool {

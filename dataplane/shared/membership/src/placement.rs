@@ -1,11 +1,13 @@
 //! The pods that should have a replica of a shard.
 
+use crate::MemberId;
+
 /// A shard that has never been replicated has no placement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
     /// The id of the shard's log. Until it is known, no pod serves the shard. The pod with this log founds the group.
     pub log: Option<u64>,
-    /// Increases with each change of `wanted`, so that an outdated catalog cannot undo one.
+    /// Increases with each change of `wanted` and each forced recovery, so that an outdated catalog cannot undo one.
     pub generation: u64,
     pub wanted: Vec<String>,
     /// The pods that are no longer wanted, and have not deleted their replicas yet.
@@ -14,6 +16,8 @@ pub struct Placement {
     pub is_complete: bool,
     /// A version of the members that is known to be committed. It reveals an old volume of the founder.
     pub confirmed_version: u64,
+    /// The replica that goes on alone in this generation, because most others are lost.
+    pub survivor: Option<MemberId>,
     /// The pod that should lead. Only catalogs have it here: the status of a resource has it as the pod of the shard.
     pub preferred_leader: Option<String>,
 }
@@ -37,8 +41,22 @@ impl Placement {
             self.leaving = self.pods().filter(|pod| !pods.contains(pod)).cloned().collect();
             self.wanted = pods;
             self.generation += 1;
-            self.is_complete = false;
+            (self.is_complete, self.survivor) = (false, None);
         }
+    }
+
+    /// Begins a forced recovery: the survivor closes the shard and becomes its only voter. Then it fills the wanted pods.
+    pub fn recover_from(&mut self, survivor: MemberId) {
+        self.generation += 1;
+        (self.is_complete, self.survivor) = (false, Some(survivor));
+        // The survivor may lack members that were confirmed. It has those of the founder.
+        self.confirmed_version = 1;
+    }
+
+    /// True when members of this generation are from before a forced recovery.
+    #[must_use]
+    pub fn is_before_recovery(&self, generation: u64) -> bool {
+        self.survivor.is_some() && generation < self.generation
     }
 
     /// All pods that may have a replica.

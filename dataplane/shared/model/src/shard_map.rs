@@ -226,11 +226,43 @@ impl ShardMap {
         self.index_owners();
     }
 
+    /// Begins to split an open shard in the middle. A shard with a single hash key is replaced instead.
+    ///
+    /// # Panics
+    /// The shard is not open.
+    pub fn begin_halving(&mut self, parent: ShardId, now: UnixMillis) {
+        let range = self.get(parent).expect("the shard is open").range;
+        match range.starting() < range.ending() {
+            true => {
+                let at = HashKey(range.starting().0.midpoint(range.ending().0) + 1);
+                self.begin(&Reshard::Split { parent, at }, now);
+            }
+            false => self.begin_replacement(parent, now),
+        }
+    }
+
     /// The shards whose replacement has begun and not finished.
     pub fn being_replaced(&self) -> impl Iterator<Item = ShardId> {
         let pending = self.shards.iter().filter(|shard| shard.state == ShardState::Pending);
         let parents = pending.filter_map(|child| Some((self.get(child.parent?)?, child)));
         parents.filter(|(parent, child)| parent.range == child.range).map(|(parent, _)| parent.id)
+    }
+
+    /// Gives a pending shard a new id, so that it gets new logs. It has no records yet.
+    pub fn renumber_pending(&mut self, id: ShardId) {
+        let is_it = |shard: &Shard| shard.id == id && shard.state == ShardState::Pending;
+        let Some(at) = self.shards.iter().position(is_it) else { return };
+        let Shard { range, parent, adjacent_parent, created, .. } = self.shards.remove(at);
+        self.add(range, parent, adjacent_parent, created);
+        self.index_owners();
+    }
+
+    /// Moves the end of a closed shard whose last records are lost.
+    pub fn shorten(&mut self, id: ShardId, remaining_end: Offset) {
+        let shard = self.shards.iter_mut().find(|shard| shard.id == id);
+        if let Some(Shard { state: ShardState::Closed { end, .. }, .. }) = shard {
+            *end = remaining_end.min(*end);
+        }
     }
 
     /// Removes a closed shard whose log is lost. Its replacement becomes the child of its parents.

@@ -14,6 +14,8 @@ pub const APPLICATION_VERSION: &str = "leat.dev/application-version";
 pub const FINALIZER: &str = "leat.dev/finalizer";
 /// The annotation of a Stream with the numbers of shards whose records a user gives up.
 pub const ABANDON_SHARDS: &str = "leat.dev/abandon-shards";
+/// The annotation of a Stream with the numbers of shards that go on from one replica, because most others are lost.
+pub const RECOVER_SHARDS: &str = "leat.dev/recover-shards";
 
 /// The maximum length of a StatefulSet's name. Kubernetes appends a hash to the name and stores the
 /// result in a label of the pods, which can have 63 characters.

@@ -131,13 +131,15 @@ fn stateful_set_of(pod: &str) -> &str {
 /// Ordinals take less room than names. `pod` is any pod of their StatefulSet.
 fn encode_placement(placement: &Placement, pod: &str) -> StreamShardPlacement {
     let ordinal = |name: &String| names::ordinal(stateful_set_of(pod), name);
+    let id = |id: u64| format!("{id:016x}");
     StreamShardPlacement {
-        log_id: placement.log.map(|id| format!("{id:016x}")),
+        log_id: placement.log.map(id),
         generation: placement.generation,
         pods: placement.wanted.iter().filter_map(ordinal).collect(),
         leaving: placement.leaving.iter().filter_map(ordinal).collect(),
         complete: placement.is_complete,
         confirmed_version: placement.confirmed_version,
+        survivor: placement.survivor.map(id),
     }
 }
 
@@ -146,14 +148,16 @@ fn decode_placement(stored: &StreamShardPlacement, pod: &str) -> Result<Placemen
         return Err("placement.pods is empty");
     }
     let name = |ordinal: &u32| names::pod(stateful_set_of(pod), *ordinal);
-    let log = stored.log_id.as_deref().map(|id| u64::from_str_radix(id, 16)).transpose();
+    let id = |id: &Option<String>| id.as_deref().map(|id| u64::from_str_radix(id, 16)).transpose();
     Ok(Placement {
-        log: log.map_err(|_| "placement.logId is not a hexadecimal number")?,
+        log: id(&stored.log_id).map_err(|_| "placement.logId is not a hexadecimal number")?,
         generation: stored.generation,
         wanted: stored.pods.iter().map(name).collect(),
         leaving: stored.leaving.iter().map(name).collect(),
         is_complete: stored.complete,
         confirmed_version: stored.confirmed_version,
+        survivor: id(&stored.survivor)
+            .map_err(|_| "placement.survivor is not a hexadecimal number")?,
         preferred_leader: None,
     })
 }

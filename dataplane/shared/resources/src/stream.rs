@@ -379,7 +379,7 @@ pub struct StreamShardPlacement {
     /// The id that the logs of all replicas have, in hexadecimal digits. A new shard has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log_id: Option<String>,
-    /// The number of changes of the wanted pods.
+    /// The number of changes of the wanted pods, and of forced recoveries.
     pub generation: u64,
     /// The ordinals of the wanted pods.
     pub pods: Vec<u32>,
@@ -390,6 +390,9 @@ pub struct StreamShardPlacement {
     pub complete: bool,
     /// The newest version of the shard's members that the operator has seen.
     pub confirmed_version: u64,
+    /// After a forced recovery: the id of the remaining replica, in hexadecimal digits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub survivor: Option<String>,
 }
 
 /// The state of a shard.

@@ -20,7 +20,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 pub use body::{Leader, Progress, ReceivedBatch, Refusal, ShardRef};
 pub use call::{Call, Read, SAMPLES_MAX};
-pub use reply::{LogInfo, Records, Reply};
+pub use reply::{LogInfo, Records, ReplicaInfo, ReplicaState, Reply};
 
 /// The protocol versions that this program supports.
 pub const VERSIONS: RangeInclusive<u16> = 1..=REPLICATION_VERSION;

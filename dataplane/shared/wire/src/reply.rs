@@ -1,7 +1,7 @@
 //! Replies of a node.
 
 use bytes::{BufMut, Bytes};
-use membership::Members;
+use membership::{MemberId, Members};
 use model::{Offset, ShardLoad, UnixMillis};
 
 use crate::body::{
@@ -58,6 +58,39 @@ pub struct LogInfo {
     pub id: u64,
     /// `None` for a log that is not replicated, and for a new replica. In the frame, they are JSON, as in the log.
     pub members: Option<Members>,
+    pub replica: ReplicaState,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ReplicaState {
+    /// The log is no replica, or is being opened again.
+    #[default]
+    Stopped,
+    /// The log is damaged or outdated, and never takes part in its group again.
+    Lost,
+    Running(ReplicaInfo),
+}
+
+impl ReplicaState {
+    #[must_use]
+    pub fn running(self) -> Option<ReplicaInfo> {
+        match self {
+            ReplicaState::Running(replica) => Some(replica),
+            ReplicaState::Stopped | ReplicaState::Lost => None,
+        }
+    }
+}
+
+/// A replica and the end of its log, committed or not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReplicaInfo {
+    pub member: MemberId,
+    pub last_term: u64,
+    pub last_index: u64,
+    /// The offset after the last record.
+    pub end: Offset,
+    /// False while the replica is being filled.
+    pub can_survive: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -173,13 +206,14 @@ impl Reply {
                 }
                 body
             }
-            Reply::Log(LogInfo { id, members }) => {
+            Reply::Log(LogInfo { id, members, replica }) => {
                 let mut body = frame(kind::LOG);
                 body.put_u64_le(*id);
                 put_bytes(
                     &mut body,
                     &serde_json::to_vec(members).expect("members have a JSON form"),
                 );
+                encode_replica(&mut body, *replica);
                 body
             }
             Reply::Done => frame(kind::DONE),
@@ -190,6 +224,18 @@ impl Reply {
             }
         };
         end(body, 0)
+    }
+}
+
+fn encode_replica(body: &mut bytes::BytesMut, replica: ReplicaState) {
+    match replica {
+        ReplicaState::Stopped => {}
+        ReplicaState::Lost => body.put_u8(0),
+        ReplicaState::Running(ReplicaInfo { member, last_term, last_index, end, can_survive }) => {
+            body.put_u8(1);
+            [member, last_term, last_index, end.0].into_iter().for_each(|it| body.put_u64_le(it));
+            body.put_u8(u8::from(can_survive));
+        }
     }
 }
 
@@ -231,7 +277,8 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::LOG => {
             let id = get_u64(body)?;
             let json = get_bytes(body).filter(|json| json.len() <= MEMBERS_BYTES_MAX)?;
-            Reply::Log(LogInfo { id, members: serde_json::from_slice(&json).ok()? })
+            let replica = decode_replica(body)?;
+            Reply::Log(LogInfo { id, members: serde_json::from_slice(&json).ok()?, replica })
         }
         kind::DONE => Reply::Done,
         kind::NODE => Reply::Node { is_io_uring_refused: get_u8(body)? != 0 },
@@ -248,6 +295,21 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         })),
         _ => return None,
     })
+}
+
+fn decode_replica(body: &mut Bytes) -> Option<ReplicaState> {
+    match get_u8(body) {
+        None => Some(ReplicaState::Stopped),
+        Some(0) => Some(ReplicaState::Lost),
+        Some(1) => Some(ReplicaState::Running(ReplicaInfo {
+            member: get_u64(body)?,
+            last_term: get_u64(body)?,
+            last_index: get_u64(body)?,
+            end: get_offset(body)?,
+            can_survive: get_u8(body)? != 0,
+        })),
+        Some(_) => None,
+    }
 }
 
 fn decode_records(body: &mut Bytes) -> Option<Records> {

@@ -119,6 +119,17 @@ fn batch() -> impl Strategy<Value = ReceivedBatch> {
     })
 }
 
+fn replica() -> impl Strategy<Value = ReplicaState> {
+    let running = |([member, last_term, last_index], end, can_survive): ([u64; 3], _, _)| {
+        ReplicaState::Running(ReplicaInfo { member, last_term, last_index, end, can_survive })
+    };
+    prop_oneof![
+        Just(ReplicaState::Stopped),
+        Just(ReplicaState::Lost),
+        (any::<[u64; 3]>(), offset(), any::<bool>()).prop_map(running),
+    ]
+}
+
 fn reply() -> impl Strategy<Value = Reply> {
     let records = (offset(), offset(), progress(), proptest::collection::vec(batch(), 0..5));
     prop_oneof![
@@ -132,9 +143,9 @@ fn reply() -> impl Strategy<Value = Reply> {
         progress().prop_map(Reply::Progress),
         (offset(), any::<u64>()).prop_map(|(end, at)| Reply::Closed { end, at: UnixMillis(at) }),
         Just(Reply::Done),
-        any::<(u64, Option<u64>)>().prop_map(|(id, founder)| {
+        (any::<(u64, Option<u64>)>(), replica()).prop_map(|((id, founder), replica)| {
             let members = founder.map(|founder| Members::founded_by(founder, "pod".into()));
-            Reply::Log(LogInfo { id, members })
+            Reply::Log(LogInfo { id, members, replica })
         }),
         any::<bool>().prop_map(|is_wanted| Reply::Claimed { is_wanted }),
         proptest::option::of(offset()).prop_map(Reply::Checkpoint),

@@ -214,6 +214,11 @@ pub(crate) async fn resolve_offset(
         && let ShardPosition::Record(offset) | ShardPosition::After(offset) = number.position()
         && !is_stored(handle, offset).await.map_err(failed)?
     {
+        // A forced recovery can have lost the record. It closes the log before the catalog has the children.
+        let is_closed = handle.progress().machine.closed_at().is_some();
+        if is_closed || matches!(shard.state, ShardState::Closed { .. }) {
+            return end().await;
+        }
         return Err(invalid_argument(format!(
             "The sequence number {number} is invalid: shard {} has no such record yet.",
             shard.id

@@ -110,7 +110,7 @@ pub(super) async fn old_volume() {
     for _ in 0..2 {
         restored.start();
         let reason = || restored.progress(SHARD)?.unavailable.map(|reason| reason.to_string());
-        let is_lost = || reason().is_some_and(|reason| reason.contains("lacks entries"));
+        let is_lost = || reason().is_some_and(|reason| reason.contains("is outdated"));
         until(seconds(2), "the report of the loss", is_lost).await;
         restored.cut_power();
         cluster.isolate(restored.host);

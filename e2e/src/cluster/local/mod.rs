@@ -293,12 +293,16 @@ impl Local {
         self.binaries.helm.clone()
     }
 
-    /// Sends a signal to the processes of a Leat pod, which have its name and namespace in their
-    /// environment.
-    pub(crate) fn signal_pod(namespace: &str, pod: &str, signal: Signal) -> anyhow::Result<()> {
+    /// The processes of a Leat pod, which have its name and namespace in their environment.
+    pub(crate) fn pod_processes(namespace: &str, pod: &str) -> anyhow::Result<Vec<u32>> {
         let (name, home) = (format!("POD_NAME={pod}"), format!("POD_NAMESPACE={namespace}"));
         let pids = process::with_environment(&[&name, &home]);
         ensure!(!pids.is_empty(), "no process of pod {namespace}/{pod}");
+        Ok(pids)
+    }
+
+    pub(crate) fn signal_pod(namespace: &str, pod: &str, signal: Signal) -> anyhow::Result<()> {
+        let pids = Local::pod_processes(namespace, pod)?;
         pids.into_iter().for_each(|pid| process::send_signal(pid, signal));
         Ok(())
     }

@@ -18,6 +18,7 @@ use super::network::{self, DNS_SERVICE, PODS};
 use super::pki::{Pki, Subject};
 use super::process::{self, Daemon, Processes};
 use crate::cluster::command::{output_of, wait};
+use crate::cluster::provisioner::is_mounted;
 
 const CONTAINERD_START_MAX: Duration = Duration::from_secs(60);
 /// The kernel's limit for the path of a socket, which is 108 bytes with the final zero.
@@ -250,6 +251,11 @@ nodeStatusReportFrequency: 5m
         // These programs would start pods again, so they are killed first.
         for program in ["kubelet", "kube-proxy", "containerd"] {
             processes.end(&format!("{program}.{}", self.name))?;
+        }
+        // A process that writes to a frozen disk cannot end. The command fails for disks that are not frozen.
+        let volumes = fs::read_dir(self.folder.join("volumes")).into_iter().flatten().flatten();
+        for disk in volumes.map(|it| it.path()).filter(|it| is_mounted(it).unwrap_or(false)) {
+            let _ = output_of(Command::new("fsfreeze").arg("--unfreeze").arg(disk));
         }
         // The command line of a containerd shim contains the socket of its containerd.
         wait("the pods' processes to end", Duration::from_secs(20), || {

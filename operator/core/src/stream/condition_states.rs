@@ -116,7 +116,7 @@ fn failures(stream: &Stream, topology: &Topology, observed: &Observed) -> Option
     let lost: Vec<_> = ids.filter(|id| lost_shards::is_lost(*id, topology, observed)).collect();
     Some(match lost.is_empty() {
         true => message,
-        false => format!("{message}. {}", lost_shards::advice(stream, &lost)),
+        false => format!("{message}. {}", lost_shards::advice(stream, topology, &lost)),
     })
 }
 

@@ -1,7 +1,8 @@
 //! Shards whose logs are lost, as with their volume.
 //!
 //! Only a user can tell a lost volume from one that will return, so nothing happens until an annotation names the shards.
-//! Open ones are replaced by new shards, and all are then removed like expired ones.
+//! Abandoned shards are replaced by new ones if they are open, and then removed like expired ones. Shards with a remaining
+//! replica can be recovered instead (`recovery.rs`).
 
 use std::collections::BTreeSet;
 
@@ -14,14 +15,14 @@ use super::{Observed, ShardFailure};
 /// The most shards that the command in a message names.
 const NAMED_MAX: usize = 200;
 
-/// The shards in the annotation. The shards of a video stream have fixed numbers, so they cannot be replaced.
-fn annotated(stream: &Stream) -> Option<Vec<ShardId>> {
-    let numbers = stream.metadata.annotations.as_ref()?.get(names::ABANDON_SHARDS)?;
+/// The shards in an annotation. The shards of a video stream have fixed numbers, so they cannot be replaced.
+fn annotated(stream: &Stream, annotation: &str) -> Option<Vec<ShardId>> {
+    let numbers = stream.metadata.annotations.as_ref()?.get(annotation)?;
     let numbers = numbers.split(',').filter(|_| !stores_video(stream));
     Some(numbers.filter_map(|number| number.trim().parse().ok().map(ShardId)).collect())
 }
 
-fn stores_video(stream: &Stream) -> bool {
+pub(super) fn stores_video(stream: &Stream) -> bool {
     stream.metadata.owner_references.iter().flatten().any(|owner| owner.kind == "VideoStream")
 }
 
@@ -31,42 +32,67 @@ pub(super) fn is_lost(shard: ShardId, topology: &Topology, observed: &Observed) 
         && topology.pods_of(shard).all(|pod| observed.pods_ready.contains(pod))
 }
 
-/// The shards that are given up: those in the annotation whose log has failed, and those whose replacement has begun.
+pub(super) fn has_survivor(shard: ShardId, topology: &Topology) -> bool {
+    topology.placements.get(&shard).is_some_and(|placement| placement.survivor.is_some())
+}
+
+/// The shards in an annotation whose logs have failed.
+pub(super) fn annotated_and_lost(
+    stream: &Stream,
+    annotation: &str,
+    topology: &Topology,
+    observed: &Observed,
+) -> BTreeSet<ShardId> {
+    let named = annotated(stream, annotation).into_iter().flatten();
+    named
+        .filter(|id| topology.shards.get(*id).is_some() && is_lost(*id, topology, observed))
+        .collect()
+}
+
+/// The shards that are given up: those in the annotation, and those whose replacement has begun without a survivor.
 pub(super) fn abandoned(
     stream: &Stream,
     topology: &Topology,
     observed: &Observed,
 ) -> BTreeSet<ShardId> {
-    let named = annotated(stream).into_iter().flatten();
-    let failed = named.filter(|id| is_lost(*id, topology, observed));
-    let shards = &topology.shards;
-    failed.filter(|id| shards.get(*id).is_some()).chain(shards.being_replaced()).collect()
+    let mut shards = annotated_and_lost(stream, names::ABANDON_SHARDS, topology, observed);
+    shards.extend(topology.shards.being_replaced().filter(|id| !has_survivor(*id, topology)));
+    shards
 }
 
-/// True when all shards in the annotation are gone or work. It is removed then, so that it cannot apply to a later failure.
-pub(super) fn is_annotation_done(
+/// An annotation whose shards are all gone or work. It is removed, so that it cannot apply to a later failure.
+pub(super) fn finished_annotation(
     stream: &Stream,
     topology: &Topology,
     observed: &Observed,
-) -> bool {
+) -> Option<&'static str> {
     let is_done = |id: &ShardId| {
         let is_checked = observed.check.is_some() && observed.has_majority(topology, *id);
         !topology.pods.contains_key(id) || is_checked && observed.failure(*id).is_none()
     };
-    annotated(stream).is_some_and(|named| named.iter().all(is_done))
+    [names::ABANDON_SHARDS, names::RECOVER_SHARDS].into_iter().find(|annotation| {
+        annotated(stream, annotation).is_some_and(|named| named.iter().all(is_done))
+    })
 }
 
 /// What a user can do about these shards, whose logs have failed.
-pub(super) fn advice(stream: &Stream, shards: &[ShardId]) -> String {
+pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -> String {
     let name = stream.metadata.name.as_deref().unwrap_or_default();
     let namespace = stream.metadata.namespace.as_deref().unwrap_or_default();
     let numbers: Vec<String> = shards.iter().take(NAMED_MAX).map(|id| id.0.to_string()).collect();
-    let (annotation, numbers) = (names::ABANDON_SHARDS, numbers.join(","));
-    let command = match stores_video(stream) {
-        true => format!("delete stream {name} -n {namespace}"),
-        false => {
-            format!("annotate stream {name} -n {namespace} --overwrite {annotation}={numbers}")
-        }
+    let annotate = |annotation| {
+        let numbers = numbers.join(",");
+        format!("kubectl annotate stream {name} -n {namespace} --overwrite {annotation}={numbers}")
     };
-    format!("Restore the volume. If it is gone for good, give up its records: kubectl {command}")
+    let give_up = "Restore the volume. If it is gone for good, give up its records";
+    if stores_video(stream) {
+        format!("{give_up}: kubectl delete stream {name} -n {namespace}")
+    } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
+        format!("{give_up}: {}", annotate(names::ABANDON_SHARDS))
+    } else {
+        format!(
+            "Restore the volumes. If they are gone for good, give up the records that no remaining replica has: {}",
+            annotate(names::RECOVER_SHARDS)
+        )
+    }
 }

@@ -9,7 +9,9 @@ use model::{
 use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
 use resources::{Stream, StreamStatus};
 
-use super::{Observed, PodReply, ShardAction, ShardRequest, budget, lost_shards, replicas};
+use super::{
+    Observed, PodReply, ShardAction, ShardRequest, budget, lost_shards, recovery, replicas,
+};
 use crate::manifests::Settings;
 use crate::stream::placement::{Demand, ShardCounts, Target};
 
@@ -117,8 +119,18 @@ impl<'a> Plan<'a> {
         }
         self.remove_expired(now.saturating_sub(observed.clock_jump));
         replicas::confirm(&mut self.topology, observed);
+        let lost = replicas::lost_before_opening(&self.topology, observed);
+        if !lost.is_empty() && !lost_shards::stores_video(stream) {
+            lost.into_iter().for_each(|shard| self.topology.shards.renumber_pending(shard));
+            self.topology.drop_removed();
+            return self.place(observed);
+        }
         self.target().reduce_new_placements(&mut self.topology);
         self.change_shards(stream, status, observed, now);
+        // The shard gets its children with the next reconcile, once the API server has stored its survivor.
+        let inspections = recovery::choose_survivors(stream, &mut self.topology, observed);
+        self.pending.requests.retain(|it| inspections.iter().all(|other| other.shard != it.shard));
+        self.pending.requests.extend(inspections);
         let pods = self.pods();
         replicas::forget_removed_pods(&mut self.topology, self.set_name, pods);
         replicas::add_inspections(&mut self.pending.requests, &self.topology, observed);
@@ -133,11 +145,11 @@ impl<'a> Plan<'a> {
     ) {
         let abandoned = lost_shards::abandoned(stream, &self.topology, observed);
         if self.topology.shards.is_changing() {
-            self.continue_reshard(&abandoned, observed);
+            self.continue_reshard(&abandoned, observed, now);
             return;
         }
-        if !abandoned.is_empty() {
-            self.abandon(&abandoned, observed, now);
+        if !abandoned.is_empty() || recovery::needs_replacement(&self.topology) {
+            self.replace_lost(&abandoned, observed, now);
             return;
         }
         let wave = model::plan(&self.topology.shards, &self.desired);
@@ -165,12 +177,21 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Removes the closed ones of these shards, and begins to replace the others.
-    fn abandon(&mut self, shards: &BTreeSet<ShardId>, observed: &Observed, now: UnixMillis) {
-        forget_lost(&mut self.topology, shards);
+    /// Removes the abandoned shards that are closed. Begins to replace the others, and those with a survivor.
+    fn replace_lost(
+        &mut self,
+        abandoned: &BTreeSet<ShardId>,
+        observed: &Observed,
+        now: UnixMillis,
+    ) {
+        forget_lost(&mut self.topology, abandoned);
         for id in self.topology.shards.in_state(ShardState::Open) {
-            if shards.contains(&id) {
+            if abandoned.contains(&id) {
                 self.topology.shards.begin_replacement(id, now);
+                self.phase = "UPDATING";
+            } else if lost_shards::has_survivor(id, &self.topology) {
+                // The KCL takes an only child for that of a merge, and would wait for its other parent.
+                self.topology.shards.begin_halving(id, now);
                 self.phase = "UPDATING";
             }
         }
@@ -190,13 +211,18 @@ impl<'a> Plan<'a> {
     }
 
     /// Continues a reshard in progress.
-    fn continue_reshard(&mut self, abandoned: &BTreeSet<ShardId>, observed: &Observed) {
+    fn continue_reshard(
+        &mut self,
+        abandoned: &BTreeSet<ShardId>,
+        observed: &Observed,
+        now: UnixMillis,
+    ) {
         let failed = observed.replies.iter().filter_map(|(shard, reply)| match reply {
             PodReply::Failed(why) => Some(format!("{shard}: {why}")),
             _ => None,
         });
         self.failures.extend(failed);
-        self.pending = continue_reshard(&mut self.topology, abandoned, observed);
+        self.pending = continue_reshard(&mut self.topology, abandoned, observed, now);
         if !self.pending.is_done() {
             return;
         }
@@ -285,13 +311,13 @@ pub(super) fn continue_reshard(
     topology: &mut Topology,
     abandoned: &BTreeSet<ShardId>,
     observed: &Observed,
+    now: UnixMillis,
 ) -> PendingRequests {
     let log_state = |(shard, reply): (&ShardId, &PodReply)| match reply {
         PodReply::Opened => Some((*shard, LogState::Open)),
         PodReply::Closed { end, at } => Some((*shard, LogState::Closed { end: *end, at: *at })),
         PodReply::Logs(_) => {
-            let members = replicas::members(topology, *shard, observed)?;
-            members.has_wanted_majority().then_some((*shard, LogState::Open))
+            replicas::can_open(topology, *shard, observed, now).then_some((*shard, LogState::Open))
         }
         PodReply::Removed | PodReply::Failed(_) => None,
     };

@@ -7,10 +7,12 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use membership::{Members, Placement};
-use model::{Shard, ShardId, ShardState};
+use membership::{Member, Members, Placement};
+use model::{Shard, ShardId, ShardState, UnixMillis};
 use resource_rules::{Topology, names};
+use wire::{LogInfo, ReplicaInfo, ReplicaState};
 
 use super::placement::{Candidate, ShardCounts, Target, is_open};
 use super::requests::{PodLogs, PodReply, ShardAction, ShardRequest};
@@ -18,6 +20,9 @@ use super::{Domains, Observed};
 
 /// The most shards of a stream whose replicas change at a time. Each new replica copies all records of its shard.
 const CHANGES_MAX: usize = 16;
+const ALL_VOTERS_WAIT: Duration = Duration::from_secs(5);
+
+pub(super) type RunningReplica<'a> = (ReplicaInfo, Option<&'a Members>);
 
 /// Records in the placements what the pods have reported about their logs.
 pub(super) fn confirm(topology: &mut Topology, observed: &Observed) {
@@ -45,7 +50,7 @@ fn logs(shard: ShardId, observed: &Observed) -> Option<&PodLogs> {
 
 fn newest_members<'a>(placement: &Placement, logs: &'a PodLogs) -> Option<&'a Members> {
     let own = logs.values().flatten().filter(|log| Some(log.id) == placement.log);
-    own.filter_map(|log| log.members.as_ref()).max_by_key(|members| members.version())
+    own.filter_map(|log| log.members.as_ref()).max_by_key(|it| (it.generation(), it.version()))
 }
 
 /// The members of a shard, if the last replies have them.
@@ -55,6 +60,72 @@ pub(super) fn members<'a>(
     observed: &'a Observed,
 ) -> Option<&'a Members> {
     newest_members(topology.placements.get(&shard)?, logs(shard, observed)?)
+}
+
+/// True when a new shard has enough voters to take records. With two of three, the loss of either would stop it, so it first
+/// waits a while for a third pod that is ready.
+pub(super) fn can_open(
+    topology: &Topology,
+    id: ShardId,
+    observed: &Observed,
+    now: UnixMillis,
+) -> bool {
+    let members = members(topology, id, observed).filter(|it| it.has_wanted_majority());
+    let (Some(members), Some(logs)) = (members, logs(id, observed)) else { return false };
+    let is_late = topology.shards.get(id).is_some_and(|it| ALL_VOTERS_WAIT < now.since(it.created));
+    let is_ready = |pod: &String| observed.pods_ready.contains(pod);
+    let runs = |member: &Member| {
+        let replica = logs.get(&member.pod).and_then(|log| log.as_ref()?.replica.running());
+        is_ready(&member.pod) && replica.is_some_and(|it| it.member == member.id)
+    };
+    members.is_complete()
+        || (is_late || !members.wanted().iter().all(is_ready))
+            && members.is_quorum(|id| members.get(id).is_some_and(runs))
+}
+
+/// The new shards that can never open, because a volume was lost before enough other pods had voters.
+pub(super) fn lost_before_opening(topology: &Topology, observed: &Observed) -> Vec<ShardId> {
+    let is_lost = |shard: &ShardId| {
+        let placement = topology.placements.get(shard).filter(|it| it.log.is_some())?;
+        if placement.confirmed_version != 0 {
+            let replicas = remaining(*shard, placement, observed)?;
+            let members = members(topology, *shard, observed);
+            return Some(members.is_none_or(|members| !has_quorum(members, &replicas)));
+        }
+        // Only the founder has a log so far.
+        let logs = logs(*shard, observed)?;
+        let is_intact =
+            |log: &LogInfo| Some(log.id) == placement.log && log.replica != ReplicaState::Lost;
+        let lacks_log = |pod| logs.get(pod).is_some_and(|log| !log.iter().any(is_intact));
+        Some(placement.pods().all(lacks_log))
+    };
+    let mut pending = topology.shards.in_state(ShardState::Pending);
+    pending.retain(|shard| is_lost(shard) == Some(true));
+    pending
+}
+
+/// The running replicas of a shard, each with its members. `None` while some pod may have another replica that is intact.
+pub(super) fn remaining<'a>(
+    shard: ShardId,
+    placement: &Placement,
+    observed: &'a Observed,
+) -> Option<Vec<RunningReplica<'a>>> {
+    let (logs, mut replicas) = (logs(shard, observed)?, Vec::new());
+    for pod in placement.pods() {
+        match logs.get(pod)? {
+            Some(log) if Some(log.id) != placement.log || log.replica == ReplicaState::Lost => {}
+            Some(log) => replicas.push((log.replica.running()?, log.members.as_ref())),
+            // A wanted pod with an empty volume creates a replica, so this one is still starting.
+            None if placement.wants(pod) => return None,
+            None => {}
+        }
+    }
+    Some(replicas)
+}
+
+/// True when these replicas can elect a leader.
+pub(super) fn has_quorum(members: &Members, replicas: &[RunningReplica<'_>]) -> bool {
+    members.is_quorum(|id| replicas.iter().any(|(replica, _)| replica.member == id))
 }
 
 /// Adds a request for each shard whose replicas are changing, unless it has another one.

@@ -28,8 +28,8 @@ pub enum SpecEdit {
         /// True to remove `spec.shardBoundaries` as well.
         shard_boundaries: bool,
     },
-    /// Remove the annotation that names abandoned shards.
-    ClearAbandonedShards,
+    /// Remove an annotation that names lost shards.
+    RemoveAnnotation(&'static str),
 }
 
 /// True when a number that the operator wrote contradicts later settings of a user.

@@ -8,6 +8,7 @@
 
 mod kinds;
 mod outages;
+mod recovery;
 mod replicas;
 mod restarts;
 
@@ -64,6 +65,8 @@ struct Cluster {
     zones: BTreeMap<String, String>,
     /// The members of the replicated shards.
     members: BTreeMap<ShardId, membership::Members>,
+    /// The replicas of the first shard on its pods, while it has lost some.
+    remaining: Vec<wire::ReplicaState>,
     /// The end offset of closed shards.
     ends: Offset,
     /// All deletions, in order.
@@ -94,6 +97,7 @@ impl Cluster {
             nodes: Vec::new(),
             zones: BTreeMap::new(),
             members: BTreeMap::new(),
+            remaining: Vec::new(),
             ends: Offset(7),
             removed: Vec::new(),
             requested: Vec::new(),
@@ -190,7 +194,7 @@ impl Cluster {
         let Some(edit) = edit else { return };
         let written = self.stream.status.clone();
         let (count, boundaries, fields) = match edit.clone() {
-            SpecEdit::ClearAbandonedShards => {
+            SpecEdit::RemoveAnnotation(_) => {
                 self.stream.metadata.annotations = None;
                 return;
             }

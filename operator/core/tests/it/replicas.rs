@@ -2,9 +2,14 @@
 
 use membership::Members;
 use operator_core::ShardFailure;
-use wire::LogInfo;
+use wire::{LogInfo, ReplicaInfo, ReplicaState};
 
 use super::*;
+
+pub(super) fn running(member: u64, records: u64) -> ReplicaState {
+    let (last_index, end) = (records, Offset(records));
+    ReplicaState::Running(ReplicaInfo { member, last_term: 2, last_index, end, can_survive: true })
+}
 
 impl Cluster {
     /// Lets the shard's leader take one step, with the replicas on the pods that are ready, and reports the logs.
@@ -13,7 +18,9 @@ impl Cluster {
         let set = names::stateful_set(&self.stream);
         let id = |pod: &String| names::ordinal(&set, pod).map_or(99, u64::from) + 1;
         let placement = topology.placements.get(&shard);
-        if let Some(placement) = placement.filter(|it| it.log.is_some()) {
+        let remaining =
+            Some(self.remaining.clone()).filter(|it| shard == ShardId(0) && !it.is_empty());
+        if let Some(placement) = placement.filter(|it| it.log.is_some() && remaining.is_none()) {
             let founder = &request.pods[0];
             let members = self.members.entry(shard);
             let members =
@@ -28,7 +35,9 @@ impl Cluster {
         let members = self.members.get(&shard);
         let log = |pod: &String| {
             let is_released = placement.is_some_and(|it| it.releases(pod));
-            (!is_released).then(|| LogInfo { id: 7, members: members.cloned() })
+            let replica =
+                remaining.as_ref().map_or(running(id(pod), 0), |it| it[id(pod) as usize - 1]);
+            (!is_released).then(|| LogInfo { id: 7, members: members.cloned(), replica })
         };
         PodReply::Logs(request.pods.iter().map(|pod| (pod.clone(), log(pod))).collect())
     }

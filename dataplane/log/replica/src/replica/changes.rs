@@ -48,6 +48,10 @@ impl MemberChanges {
         self.pods.get(&member)
     }
 
+    pub(super) fn placement(&self) -> Option<&Placement> {
+        self.placement.as_deref()
+    }
+
     pub(super) fn preferred_leader(&self) -> Option<&str> {
         self.placement.as_ref()?.preferred_leader.as_deref()
     }
@@ -56,11 +60,13 @@ impl MemberChanges {
 impl<S: Storage> Replica<S> {
     pub fn set_placement(&mut self, placement: Option<Arc<Placement>>) {
         // Nothing commits without the only voter, so it must have all members that the operator has seen.
-        let (latest, confirmed) =
-            (self.latest_members(), placement.as_ref().map(|it| it.confirmed_version));
+        let latest = self.latest_members();
+        // A placement from before a forced recovery can have a higher version.
+        let current = placement.as_ref().filter(|it| latest.generation() <= it.generation);
+        let confirmed = current.map(|placement| placement.confirmed_version);
         let is_outdated = latest.is_only_voter(self.member()) && Some(latest.version()) < confirmed;
         if is_outdated && !is_planted(Bug::TrustOldMembers) {
-            self.failure = Some(ReplicaError::LostEntries);
+            self.failure = Some(ReplicaError::Outdated);
         }
         self.changes.placement = placement;
         self.delay_balance();

@@ -9,6 +9,7 @@
 //! requests (`leader.rs`). The actor never waits for the disk here, because it has to handle messages meanwhile.
 
 use std::collections::VecDeque;
+use std::iter::once;
 use std::mem;
 use std::ops::ControlFlow;
 use std::rc::Rc;
@@ -19,15 +20,16 @@ use futures_util::future::OptionFuture;
 use membership::MemberId;
 use planted::{Bug, is_planted};
 use replica::{
-    FollowerFault, HardState, MembersFormat, MessageSummary, Replica, ReplicaError, ReplicaEvent,
-    ReplicaOptions, Trim,
+    FollowerFault, ForcedRecovery, HardState, MembersFormat, MessageSummary, Replica, ReplicaError,
+    ReplicaEvent, ReplicaOptions, Trim,
 };
 use shard_log::{LogId, Opened, Reader};
 use storage::Storage;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep_until};
-use wire::Leader;
+use wire::{Leader, ReplicaInfo, ReplicaState};
 
+use super::round::PendingEntry;
 use super::{Actor, MESSAGES_MAX, ReopenError};
 use crate::error::{Unavailable, chain};
 use crate::handle::Write;
@@ -96,7 +98,7 @@ impl<S: Storage> Actor<S> {
         };
         let (reader, log) = (opened.reader.clone(), opened.writer.log_id());
         let replica = Replica::start(opened, options).map_err(|error| match error {
-            ReplicaError::LostEntries => ReopenError::Lost(chain(&error)),
+            ReplicaError::Outdated => ReopenError::Lost(chain(&error)),
             _ => ReopenError::Replica(chain(&error)),
         })?;
         if let Some(own) = replica.latest_members().get(replica.member())
@@ -136,6 +138,7 @@ impl<S: Storage> Actor<S> {
             self.hand_over(&mut group);
         }
         self.state.reader.replace(None);
+        self.state.progress.send_modify(|progress| progress.replica = ReplicaState::Stopped);
         self.abandon_requests(&mut group.requests);
         group.replication.close_inbox(group.log);
         self.writer = Some(group.replica.into_writer().await);
@@ -172,27 +175,27 @@ impl<S: Storage> Actor<S> {
             let has_room = queue.len() < MESSAGES_MAX;
             let trim_due = self.sleeping_trim_due(group);
             tokio::select! {
-                           count = self.mailbox.recv_many(&mut writes, MESSAGES_MAX), if has_room => {
-                               if count == 0 {
-                                   return Exit::Stop(None);
-                               }
-                               queue.extend(writes.drain(..));
-                           }
-                           _ = group.inbox.recv_many(&mut messages, INBOX_MESSAGES_MAX) => {
-                               messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
-                           }
-                           () = group.replica.wait() => {}
-                           Some(()) = OptionFuture::from(trim_due.map(sleep_until)) => {
-                               group.next_sleeping_trim = Instant::now() + SLEEPING_TRIM_INTERVAL;
-                           }
-                           () = state.confirmations.requested.notified() => {}
-                           () = state.read_failure.reported.notified() => {
-                               if let Some(reason) = state.read_failure.reason.take() {
-                                   let from = state.read_failure.at.get().unwrap_or_default();
-            group.replica.report_failed_read(&reason, from);
-                               }
-                           }
-                       }
+                count = self.mailbox.recv_many(&mut writes, MESSAGES_MAX), if has_room => {
+                    if count == 0 {
+                        return Exit::Stop(None);
+                    }
+                    queue.extend(writes.drain(..));
+                }
+                _ = group.inbox.recv_many(&mut messages, INBOX_MESSAGES_MAX) => {
+                    messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
+                }
+                () = group.replica.wait() => {}
+                Some(()) = OptionFuture::from(trim_due.map(sleep_until)) => {
+                    group.next_sleeping_trim = Instant::now() + SLEEPING_TRIM_INTERVAL;
+                }
+                () = state.confirmations.requested.notified() => {}
+                () = state.read_failure.reported.notified() => {
+                    if let Some(reason) = state.read_failure.reason.take() {
+                        let from = state.read_failure.at.get().unwrap_or_default();
+                        group.replica.report_failed_read(&reason, from);
+                    }
+                }
+            }
         }
     }
 
@@ -213,6 +216,10 @@ impl<S: Storage> Actor<S> {
             }
             self.publish_replica(group);
             self.answer_requests(group);
+            if let Some(recovery) = group.replica.due_recovery(&group.replication.pod) {
+                self.force_recovery(group, &recovery);
+                continue;
+            }
             if !self.serve_queue(group, queue)? && !self.is_placement_new {
                 return Ok(());
             }
@@ -232,6 +239,22 @@ impl<S: Storage> Actor<S> {
         }
         group.replica.set_placement(placement);
         Ok(())
+    }
+
+    /// Closes the shard, because lost replicas may have given its next offsets to records.
+    fn force_recovery(&mut self, group: &mut Group<S>, recovery: &ForcedRecovery) {
+        tracing::warn!(
+            directory = %self.location.directory.display(),
+            "a forced recovery closes a shard at offset {}; records that only other replicas had are lost",
+            group.reader.durable_end()
+        );
+        // No majority has checked this clock, and the shard expires by the time of its close.
+        let close =
+            Command::Close { at: self.state.clock.now().max(group.reader.last_timestamp()).0 };
+        let steps = recovery.steps.iter().cloned().map(Command::Members);
+        let mut entries: Vec<_> =
+            once(close).chain(steps).map(PendingEntry::without_reply).collect();
+        group.replica.recover(recovery, self.encode(&mut entries, group.log));
     }
 
     fn handle(
@@ -298,10 +321,17 @@ impl<S: Storage> Actor<S> {
             FollowerFault::Behind => wire::FOLLOWER_BEHIND,
             FollowerFault::Damaged => wire::FOLLOWER_DAMAGED,
         });
+        let (last_term, last_index) = replica.last_entry();
+        let end = group.reader.durable_end();
+        let (member, can_survive) = (replica.member(), replica.can_survive());
+        let info = ReplicaInfo { member, last_term, last_index, end, can_survive };
         self.state.progress.send_if_modified(|progress| {
+            let is_first = progress.replica.running().is_none();
+            progress.replica = ReplicaState::Running(info);
             progress.has_caught_up = progress.has_caught_up || group.replica.is_caught_up();
             let known = progress.leader.as_ref().map(|leader| (leader.term, leader.pod.as_str()));
-            let is_changed = has_applied
+            let is_changed = is_first
+                || has_applied
                 || known != leader
                 || progress.unavailable != refusal
                 || progress.follower_fault != fault;

@@ -165,7 +165,9 @@ impl<S: Storage> Actor<S> {
             read_one(&opened.reader, offset).await?;
         }
         let log = opened.writer.log_id();
-        self.state.progress.send_modify(|progress| progress.log = Some(log));
+        self.state.progress.send_modify(|progress| {
+            (progress.log, progress.replica) = (Some(log), wire::ReplicaState::Stopped);
+        });
         Ok(opened)
     }
 

@@ -14,8 +14,8 @@ use membership::{Members, Placement};
 use planted::{Bug, is_planted};
 use shard_log::{FirstHead, LogId, OpenMode, Opened};
 use storage::Storage;
-use tokio::sync::oneshot;
 use tokio::time::Instant;
+use wire::ReplicaState;
 
 use super::lost::LostReplica;
 use super::round::PendingEntry;
@@ -48,6 +48,9 @@ impl<S: Storage> Actor<S> {
             (true, Some(log)) => {
                 self.is_unreplicated = false;
                 self.state.reader.replace(None);
+                self.state.progress.send_modify(|progress| {
+                    (progress.log, progress.replica) = (Some(LogId(log)), ReplicaState::Lost);
+                });
                 self.lost
                     .get_or_insert_with(|| LostReplica::new(replication.open_inbox(LogId(log))));
             }
@@ -136,8 +139,8 @@ impl<S: Storage> Actor<S> {
                 Command::Lease { consumer: lease.consumer, holder: Some(lease.holder) }
             }),
         );
-        let entry = |command| PendingEntry::Command { command, reply: oneshot::channel().0 };
-        if !self.commit_round(commands.into_iter().map(entry).collect()).await {
+        if !self.commit_round(commands.into_iter().map(PendingEntry::without_reply).collect()).await
+        {
             return;
         }
         let (Some(members), Some(writer)) = (self.machine.members(), &mut self.writer) else {

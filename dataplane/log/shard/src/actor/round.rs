@@ -226,6 +226,10 @@ impl PendingEntry {
         Entry { kind, term: TERM, timestamp, payload }
     }
 
+    pub(super) fn without_reply(command: Command) -> PendingEntry {
+        PendingEntry::Command { command, reply: oneshot::channel().0 }
+    }
+
     /// Replies that the entry is committed. `machine` includes it.
     pub(super) fn succeed(self, appended: &AppendedEntry, machine: &StateMachine) {
         match self {

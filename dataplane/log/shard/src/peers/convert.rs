@@ -141,6 +141,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
         leader: progress.leader,
         has_caught_up: false,
         follower_fault: None,
+        replica: wire::ReplicaState::Stopped,
     }
 }
 

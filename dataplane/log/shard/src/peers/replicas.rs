@@ -37,8 +37,8 @@ struct KnownLeader {
 }
 
 impl Replicas {
-    /// Merges the report of one of the pods into the shard's progress, which never goes back. Returns true if that has
-    /// changed.
+    /// Merges the report of one of the pods into the shard's progress, which goes back only after a forced recovery.
+    /// Returns true if the progress has changed.
     pub(super) fn merge(
         &self,
         pods: &[Pod],
@@ -57,12 +57,18 @@ impl Replicas {
             self.leader.send_replace(Some(KnownLeader { term: leader.term, pod, peer }));
             (merged.leader, merged.unavailable) = (Some(leader), None);
         }
-        if self.leader.borrow().as_ref().is_some_and(|known| known.pod == from) {
-            merged.unavailable = report.unavailable.filter(|why| *why != Unavailable::NotLeader);
+        let is_leader = self.leader.borrow().as_ref().is_some_and(|known| known.pod == from);
+        let is_closed = |progress: &Progress| progress.machine.closed_at().is_some();
+        // A replica from before a forced recovery can have more records, so only the leader corrects the end.
+        let is_newer = match is_closed(merged) {
+            true => is_closed(&report) && is_leader && report.unavailable.is_none(),
+            false => is_closed(&report) || merged.commit_end < report.commit_end,
+        };
+        if is_leader {
+            merged.unavailable =
+                report.unavailable.clone().filter(|why| *why != Unavailable::NotLeader);
         }
-        if (merged.commit_end, merged.machine.closed_at())
-            < (report.commit_end, report.machine.closed_at())
-        {
+        if is_newer {
             (merged.commit_end, merged.tip_timestamp) = (report.commit_end, report.tip_timestamp);
             merged.machine = report.machine;
         }

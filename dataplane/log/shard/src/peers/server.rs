@@ -280,9 +280,9 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
 
 /// `NotHere` means that this node has no log of the shard.
 fn log_info(handle: &ShardHandle) -> Result<LogInfo, Refusal> {
-    let Progress { log, machine, unavailable, .. } = handle.progress();
+    let Progress { log, machine, unavailable, replica, .. } = handle.progress();
     let refusal = || convert::refusal(unavailable.unwrap_or(Unavailable::NotLeader));
-    Ok(LogInfo { id: log.ok_or_else(refusal)?.0, members: machine.members().cloned() })
+    Ok(LogInfo { id: log.ok_or_else(refusal)?.0, members: machine.members().cloned(), replica })
 }
 
 async fn append(handle: &ShardHandle, record_count: u32, records: Bytes) -> Reply {

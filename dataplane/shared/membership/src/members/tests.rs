@@ -35,7 +35,6 @@ impl Group {
         self
     }
 
-    /// Marks learners with `?`, incoming members with `+`, outgoing ones with `-`, and settled members with a final `.`.
     fn steps(&mut self, current: &str) -> Vec<String> {
         let is_caught_up = |id: MemberId| current.contains(&id.to_string());
         let mut steps = Vec::new();
@@ -45,15 +44,27 @@ impl Group {
             self.has_records,
             is_caught_up,
         ) {
-            assert!(next.is_valid() && next.version == self.members.version + 1, "{next:?}");
-            let text = |Member { id, pod, role }: &Member| {
-                format!("{pod}{id}{}", ["?", "+", "", "-"][*role as usize])
-            };
-            let list: Vec<_> = next.list.iter().map(text).collect();
-            steps.push(list.join(" ") + if next.is_settled { "." } else { "" });
-            self.members = next;
+            steps.push(self.apply(next));
         }
         steps
+    }
+
+    fn force(&mut self, pod: &str, survivor: MemberId) -> Vec<String> {
+        self.placement.recover_from(survivor);
+        self.introduced.clear();
+        let steps = self.members.forced_steps(survivor, pod, &self.placement);
+        steps.into_iter().map(|next| self.apply(next)).collect()
+    }
+
+    /// Marks learners with `?`, incoming members with `+`, outgoing ones with `-`, and settled members with a final `.`.
+    fn apply(&mut self, next: Members) -> String {
+        assert!(next.is_valid() && next.version == self.members.version + 1, "{next:?}");
+        self.members = next;
+        let text = |Member { id, pod, role }: &Member| {
+            format!("{pod}{id}{}", ["?", "+", "", "-"][*role as usize])
+        };
+        let list: Vec<_> = self.members.list.iter().map(text).collect();
+        list.join(" ") + if self.members.is_settled { "." } else { "" }
     }
 }
 
@@ -104,6 +115,29 @@ fn a_voter_stays_until_the_new_pod_has_caught_up() {
 #[test]
 fn a_group_does_not_shrink_to_a_voter_that_is_down() {
     assert_eq!(Group::of_three().want("c").steps("12"), ["a1 b2 c3."]);
+}
+
+#[test]
+fn a_survivor_becomes_the_only_voter_and_fills_the_other_pods() {
+    let mut group = Group::of_three();
+    let before = group.members.clone();
+    assert_eq!(group.force("b", 2), ["a1- b2 c3-", "b2", "b2."]);
+    before.confirm(&mut group.placement);
+    assert_eq!(group.placement.confirmed_version, 1, "a lost replica confirms nothing");
+    assert_eq!(group.find("a", 4).find("c", 5).steps("245").last().unwrap(), "b2 a4 c5.");
+}
+
+#[test]
+fn a_learner_and_an_outgoing_voter_can_be_the_survivor() {
+    let moving = || {
+        let mut group = Group::of_three();
+        group.want("abd").find("d", 4).steps("123");
+        group
+    };
+    assert_eq!(moving().force("d", 4), ["a1- b2- c3- d4+", "d4", "d4."]);
+    let mut group = moving();
+    group.members = group.members.next_step(None, &group.introduced, true, |_| true).unwrap();
+    assert_eq!(group.force("c", 3), ["a1 b2 d4", "a1- b2- d4- c3+", "c3", "c3."]);
 }
 
 #[test]

@@ -187,7 +187,7 @@ impl<S: Storage> Actor<S> {
                 matches!(queue.front(), Some(Write::Append { .. } | Write::Command { .. }));
             let mut entries = match term {
                 Some(_) if let Some(command) = self.own_command(group) => {
-                    vec![PendingEntry::Command { command, reply: oneshot::channel().0 }]
+                    vec![PendingEntry::without_reply(command)]
                 }
                 Some(_) if is_write => self.admit(queue),
                 _ => match queue.pop_front() {
