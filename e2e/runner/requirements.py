@@ -81,6 +81,11 @@ FUSE = Requirement(
     "install the package fuse3, and give this user access to /dev/fuse",
     has_fuse,
 )
+LOOP_DEVICES = Requirement(
+    "this user cannot mount a file as a disk",
+    "run the tests as root, outside a container or with --privileged",
+    lambda: os.access("/dev/loop-control", os.W_OK),
+)
 IO_URING = Requirement(
     "the kernel refuses io_uring",
     "set the sysctl kernel.io_uring_disabled to 0; in a container, allow io_uring in the seccomp profile",

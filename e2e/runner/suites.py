@@ -32,6 +32,8 @@ MODEL_SERVER = Setup("model-server", "e2e/destinations/install-model.sh")
 DEBHELPER = Setup("debhelper", "e2e/packages.sh debhelper iproute2 systemd")
 # Each suite gets a new cluster, because the operator's tests fail beside an installed Leat.
 CLUSTER = Setup("cluster", "e2e/cluster.sh up", teardown="target/debug/cluster down")
+THREE_NODES = Setup("three-nodes", "e2e/cluster.sh up --nodes 3", teardown=CLUSTER.teardown)
+CHECKER = Setup("checker", "cd e2e/checker && go build -o ../../target/checker .")
 KIND = Setup("kind", "e2e/cluster.sh up --provider kind", teardown=CLUSTER.teardown)
 
 RUST = [COMPILER, JQ, NEXTEST, BUILD]
@@ -45,6 +47,8 @@ SERVERS = [
 ]
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
+HISTORIES = [GO_AND_NODE, CHECKER, THREE_NODES]
+DISKS = [*NODES, needs.LOOP_DEVICES]
 
 LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers")
 CAMERAS = modules("standalone", "camera")
@@ -60,6 +64,8 @@ PRODUCER_SDK = modules("kubernetes", "video::java")
 ON_FLINK = modules("kubernetes", "flink")
 LOCAL_FLINK = modules("kubernetes", "flink::local")
 HELM = modules("kubernetes", "helm", "installation")
+REPLICATION = modules("kubernetes", "replication")
+PLANTED = modules("kubernetes", "replication::planted")
 PODS_WITH_S3 = named("deliveries::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
 SIMULATIONS = f"{SIMULATE} random_faults --seeds 10000 && {SIMULATE} --seeds 200"
@@ -120,10 +126,21 @@ SUITES = [
             Script("killed-cluster", "e2e/kubernetes/test-replacement.sh", [*RUST, CLUSTER], [needs.LONG_RUN, *NODES]),
             RustTests("nodes", f"binary_id(e2e::test-cluster) - {OPERATOR}", [CLUSTER], NODES),
             RustTests(
-                "pods", f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK}", [*BASE, CLUSTER], NODES
+                "pods",
+                f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION}",
+                [*BASE, CLUSTER],
+                NODES,
             ),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),
             RustTests("outages", f"{ALONE} - {ON_FLINK}", [*BASE, HELM_4, CLUSTER], NODES, threads=1),
+        ],
+    ),
+    Suite(
+        "replication",
+        "faults of replicas on three nodes, with a check of the histories",
+        [
+            RustTests("faults", f"{REPLICATION} - {PLANTED}", HISTORIES, DISKS),
+            RustTests("planted", PLANTED, HISTORIES, DISKS),
         ],
     ),
     Suite(

@@ -12,6 +12,7 @@ mod faults;
 mod load;
 mod manual;
 mod replicas;
+mod replication;
 mod rights;
 mod status;
 mod streams;
