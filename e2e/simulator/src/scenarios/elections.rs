@@ -51,7 +51,8 @@ pub(super) async fn uncommitted_commands() {
     leader.start();
     cluster.expect_writes(FAILOVER_MAX).await;
     cluster.network.heal();
-    for pod in cluster.others(leader.host) {
+    // Few segments begin at such a time, and a restart uses only the newest.
+    for pod in cluster.others(leader.host).repeat(4) {
         sleep(millis(500) + up_to(millis(500))).await;
         cluster.pods[pod].kill();
         cluster.pods[pod].start();
