@@ -507,7 +507,8 @@ fn active_file<F>(active: &Segment<F>) -> Rc<F> {
 }
 
 /// True for the errors of a full disk and of a used-up quota.
-pub(crate) fn is_full(error: &io::Error) -> bool {
+#[must_use]
+pub fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 

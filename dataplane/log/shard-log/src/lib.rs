@@ -43,7 +43,7 @@ mod terms;
 mod trim;
 mod witness;
 
-pub use append::{AppendedEntry, Entry, EntryKind, Writer};
+pub use append::{AppendedEntry, Entry, EntryKind, Writer, is_full};
 pub use batch::{Batch, Record, Records};
 pub use error::{Corruption, LogAppendError, OpenError, ReadError, TrimError};
 pub use format::{LogId, Payload};

@@ -38,6 +38,12 @@ impl ShardFailure {
 
 const NO_LEADER: &str = "the replicas have no leader. Check that these pods can reach each other. If they can, most replicas are lost";
 const NOT_OPENED: &str = "the pod has not opened the shard";
+const NOT_FOLLOWING: &str = "it does not hear from the leader";
+
+/// True for the failures that each new replica has until it has caught up.
+pub(super) fn is_normal_while_joining(why: &str) -> bool {
+    [NOT_OPENED, NOT_FOLLOWING, FOLLOWER_BEHIND].contains(&why)
+}
 
 impl PodCheck {
     /// Adds the first progress that each of a shard's pods has sent.
@@ -55,7 +61,7 @@ impl PodCheck {
         self.working.insert(shard);
         if !failed.is_empty() {
             let why = |(pod, failure): (&String, ShardFailure)| match failure.why().as_str() {
-                NO_LEADER => (pod.clone(), "it does not hear from the leader".to_owned()),
+                NO_LEADER => (pod.clone(), NOT_FOLLOWING.to_owned()),
                 why => (pod.clone(), why.to_owned()),
             };
             self.failed_replicas.insert(shard, failed.into_iter().map(why).collect());

@@ -7,6 +7,7 @@ use resource_rules::Topology;
 use resources::conditions::{ConditionState, reasons, types};
 use resources::{Stream, StreamDataKey};
 
+use super::check::is_normal_while_joining;
 use super::plan::Plan;
 use super::{Observed, lost_shards};
 use crate::manifests::NodeSet;
@@ -192,13 +193,15 @@ fn degraded(
     low_memory(set.role, &set.settings).or(note).unwrap_or_else(healthy)
 }
 
-/// The number of replicas that have failed, with one cause. Replicas that are being added do not count.
+/// The number of replicas that have failed, with one cause.
 fn failed_replicas(topology: &Topology, observed: &Observed) -> Option<String> {
-    let complete = topology.placements.iter().filter(|(_, placement)| placement.is_complete);
-    let replicas = complete.flat_map(|(id, it)| it.wanted.iter().map(move |pod| (*id, pod)));
+    let placements = topology.placements.iter();
+    let replicas = placements.flat_map(|(id, it)| it.wanted.iter().map(move |pod| (*id, it, pod)));
     let all = replicas.clone().count();
-    let mut failed =
-        replicas.filter_map(|(id, pod)| Some((id, pod, observed.replica_failure(id, pod)?)));
+    let mut failed = replicas.filter_map(|(id, placement, pod)| {
+        let why = observed.replica_failure(id, pod)?;
+        (placement.is_complete || !is_normal_while_joining(why)).then_some((id, pod, why))
+    });
     let (id, pod, why) = failed.next()?;
     Some(format!("{} of {all} replicas do not work; {id} on pod {pod}: {why}", 1 + failed.count()))
 }

@@ -208,6 +208,26 @@ fn a_replica_that_does_not_work_is_reported() {
 }
 
 #[test]
+fn a_joining_replica_is_reported_only_if_it_cannot_catch_up() {
+    for (why, expected) in [
+        (wire::FOLLOWER_BEHIND, "False Healthy"),
+        ("the disk is full", "True ReplicasMissing: 1 of 3"),
+    ] {
+        let mut cluster = settled(shards(1));
+        cluster.edit(|spec| spec.replicas = Some(3));
+        while cluster.topology().placements.is_empty() {
+            cluster.reconcile();
+        }
+        let failed = [("clicks-stream-1".to_owned(), why.to_owned())].into();
+        cluster.check.as_mut().unwrap().failed_replicas.insert(ShardId(0), failed);
+        cluster.reconcile();
+        assert!(!cluster.topology().placements[&ShardId(0)].is_complete);
+        let degraded = cluster.condition("Degraded");
+        assert!(degraded.starts_with(expected), "{degraded}");
+    }
+}
+
+#[test]
 fn a_shard_without_a_leader_is_given_up_only_if_all_its_pods_are_ready() {
     let mut cluster = settled(replicated(1, 3));
     let failure = ShardFailure::Log("no leader".to_owned());

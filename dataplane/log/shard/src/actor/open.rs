@@ -1,5 +1,6 @@
 //! Opens the actor's log, and opens it again after a failure. A log with a hard state is a replica.
 
+use std::error::Error;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,7 +38,7 @@ pub(super) struct Failure {
     unreadable: Option<Offset>,
     pub(super) next_attempt: Instant,
     pause: Duration,
-    _counted: UnwritableGuard,
+    counted: UnwritableGuard,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -59,6 +60,14 @@ pub(super) enum ReopenError {
     Lost(String),
     #[error("deleting the replica failed")]
     Discard(#[source] std::io::Error),
+}
+
+impl ReopenError {
+    fn metric_cause(&self) -> Cause {
+        let mut sources = std::iter::successors(self.source(), |error| (*error).source());
+        let is_full = sources.any(|error| error.downcast_ref().is_some_and(shard_log::is_full));
+        if is_full { Cause::DiskFull } else { Cause::LogFailed }
+    }
 }
 
 impl<S: Storage> Actor<S> {
@@ -83,10 +92,14 @@ impl<S: Storage> Actor<S> {
                 let is_replica = self.group.is_some();
                 self.publish(self.standby.clone().or(is_replica.then_some(Unavailable::NotLeader)));
             }
-            (Err(error), None) => self.fail(Cause::LogFailed, chain(&error).into(), None),
+            (Err(error), None) => self.fail(error.metric_cause(), chain(&error).into(), None),
             (Err(error), Some(failure)) => {
                 let reason: Arc<str> = chain(&error).into();
                 failure.reason = Arc::clone(&reason);
+                if failure.unreadable.is_none() {
+                    failure.counted =
+                        UnwritableGuard::new(&self.state.metrics, error.metric_cause());
+                }
                 failure.pause = (failure.pause * 2).min(REOPEN_PAUSE_MAX);
                 failure.next_attempt = Instant::now() + failure.pause;
                 self.publish(Some(Unavailable::Failed(reason)));
@@ -107,7 +120,7 @@ impl<S: Storage> Actor<S> {
             unreadable,
             next_attempt: Instant::now() + REOPEN_PAUSE_MIN,
             pause: REOPEN_PAUSE_MIN,
-            _counted: UnwritableGuard::new(&self.state.metrics, cause),
+            counted: UnwritableGuard::new(&self.state.metrics, cause),
         });
         self.publish(Some(Unavailable::Failed(reason)));
     }

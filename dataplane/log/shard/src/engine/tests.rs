@@ -248,6 +248,22 @@ fn a_full_disk_stops_one_shard_until_there_is_space() {
 
 /// On btrfs and ZFS, writes into existing files need space too.
 #[test]
+fn a_log_that_cannot_be_created_for_lack_of_space_counts_as_a_full_disk() {
+    test(async {
+        let fixture = Fixture::new();
+        fixture.sim.set_space(0);
+        let handle = fixture.open("a").await;
+        for _ in 0..2 {
+            assert!(fixture.metric(r#"leat_shard_unwritable{cause="DiskFull"} 1"#));
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        fixture.sim.set_space(u64::MAX);
+        append_until_accepted(&handle, "a").await;
+        assert!(fixture.metric(r#"leat_shard_unwritable{cause="DiskFull"} 0"#));
+    });
+}
+
+#[test]
 fn a_write_without_space_closes_no_log() {
     test(async {
         let mut fixture = Fixture::new();
