@@ -76,6 +76,7 @@ scenarios! {
     members::old_founder finds TrustOldMembers;
     members::late_open finds ServeUnconfirmedLog;
     members::founding_on_a_full_disk;
+    members::cut_off_during_reshard finds PromoteFirstLearner;
     members::mixed_versions;
     members::rolling_restart;
     recovery::forced_recovery finds IgnoreRecovery;

@@ -388,7 +388,7 @@ fn refuse(
         replicas::confirm(topology, observed);
         if topology.shards.is_changing() {
             let abandoned = lost_shards::abandoned(stream, topology, observed);
-            decision.requests = continue_reshard(topology, &abandoned, observed, now).requests;
+            decision.requests = continue_reshard(topology, &abandoned, observed).requests;
             decision.next = Some(RETRY_PAUSE);
         }
         replicas::add_inspections(&mut decision.requests, topology, observed);

@@ -62,6 +62,8 @@ pub enum Bug {
     RepairAtAnyTime,
     /// A replica from before a forced recovery joins the group again.
     IgnoreRecovery,
+    /// The founder of a new shard does not wait for its second learner.
+    PromoteFirstLearner,
 }
 
 thread_local! {

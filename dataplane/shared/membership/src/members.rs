@@ -105,6 +105,12 @@ impl Members {
         self.is_settled && self.list.len() == self.wanted.len() && self.covers_wanted()
     }
 
+    /// True when each wanted pod has a voter, or an incoming one.
+    #[must_use]
+    pub fn covers_wanted(&self) -> bool {
+        self.wanted.iter().all(|pod| self.has_new_voter_on(pod))
+    }
+
     /// True when a majority of the wanted pods have a settled voter, so that a new shard can take records.
     #[must_use]
     pub fn has_wanted_majority(&self) -> bool {
@@ -229,10 +235,6 @@ impl Members {
 
     fn has_new_voter_on(&self, pod: &str) -> bool {
         self.list.iter().any(|member| member.pod == pod && member.role.is_new_voter())
-    }
-
-    fn covers_wanted(&self) -> bool {
-        self.wanted.iter().all(|pod| self.has_new_voter_on(pod))
     }
 
     fn update_learners(&mut self, introduced: &BTreeMap<String, MemberId>) {

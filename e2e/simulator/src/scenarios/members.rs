@@ -219,3 +219,19 @@ pub(super) async fn rolling_restart() {
     }
     cluster.verify().await;
 }
+
+/// One pod is slow to join the new shards of a split, and then another one is cut off for good. Either the parent or its
+/// children must take records.
+pub(super) async fn cut_off_during_reshard() {
+    let cluster = Cluster::start(Setup::busy(3)).await;
+    let pods = cluster.some_pods(2);
+    cluster.reshard();
+    cluster.pods[pods[0]].disk().stall(up_to(seconds(2)));
+    sleep(up_to(seconds(2))).await;
+    cluster.isolate(pods[1]);
+    for _ in 0..12 {
+        cluster.expect_writes(FAILOVER_MAX).await;
+        sleep(seconds(1)).await;
+    }
+    cluster.verify().await;
+}

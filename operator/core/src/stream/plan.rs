@@ -145,7 +145,7 @@ impl<'a> Plan<'a> {
     ) {
         let abandoned = lost_shards::abandoned(stream, &self.topology, observed);
         if self.topology.shards.is_changing() {
-            self.continue_reshard(&abandoned, observed, now);
+            self.continue_reshard(&abandoned, observed);
             return;
         }
         if !abandoned.is_empty() || recovery::needs_replacement(&self.topology) {
@@ -211,18 +211,13 @@ impl<'a> Plan<'a> {
     }
 
     /// Continues a reshard in progress.
-    fn continue_reshard(
-        &mut self,
-        abandoned: &BTreeSet<ShardId>,
-        observed: &Observed,
-        now: UnixMillis,
-    ) {
+    fn continue_reshard(&mut self, abandoned: &BTreeSet<ShardId>, observed: &Observed) {
         let failed = observed.replies.iter().filter_map(|(shard, reply)| match reply {
             PodReply::Failed(why) => Some(format!("{shard}: {why}")),
             _ => None,
         });
         self.failures.extend(failed);
-        self.pending = continue_reshard(&mut self.topology, abandoned, observed, now);
+        self.pending = continue_reshard(&mut self.topology, abandoned, observed);
         if !self.pending.is_done() {
             return;
         }
@@ -311,13 +306,12 @@ pub(super) fn continue_reshard(
     topology: &mut Topology,
     abandoned: &BTreeSet<ShardId>,
     observed: &Observed,
-    now: UnixMillis,
 ) -> PendingRequests {
     let log_state = |(shard, reply): (&ShardId, &PodReply)| match reply {
         PodReply::Opened => Some((*shard, LogState::Open)),
         PodReply::Closed { end, at } => Some((*shard, LogState::Closed { end: *end, at: *at })),
         PodReply::Logs(_) => {
-            replicas::can_open(topology, *shard, observed, now).then_some((*shard, LogState::Open))
+            replicas::can_open(topology, *shard, observed).then_some((*shard, LogState::Open))
         }
         PodReply::Removed | PodReply::Failed(_) => None,
     };

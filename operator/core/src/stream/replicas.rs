@@ -7,10 +7,9 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use membership::{Member, Members, Placement};
-use model::{Shard, ShardId, ShardState, UnixMillis};
+use model::{Shard, ShardId, ShardState};
 use resource_rules::{Topology, names};
 use wire::{LogInfo, ReplicaInfo, ReplicaState};
 
@@ -20,7 +19,6 @@ use super::{Domains, Observed};
 
 /// The most shards of a stream whose replicas change at a time. Each new replica copies all records of its shard.
 const CHANGES_MAX: usize = 16;
-const ALL_VOTERS_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) type RunningReplica<'a> = (ReplicaInfo, Option<&'a Members>);
 
@@ -62,25 +60,16 @@ pub(super) fn members<'a>(
     newest_members(topology.placements.get(&shard)?, logs(shard, observed)?)
 }
 
-/// True when a new shard has enough voters to take records. With two of three, the loss of either would stop it, so it first
-/// waits a while for a third pod that is ready.
-pub(super) fn can_open(
-    topology: &Topology,
-    id: ShardId,
-    observed: &Observed,
-    now: UnixMillis,
-) -> bool {
+/// True when a new shard has enough voters to take records. Its founder has waited a while for those that are missing.
+pub(super) fn can_open(topology: &Topology, id: ShardId, observed: &Observed) -> bool {
     let members = members(topology, id, observed).filter(|it| it.has_wanted_majority());
     let (Some(members), Some(logs)) = (members, logs(id, observed)) else { return false };
-    let is_late = topology.shards.get(id).is_some_and(|it| ALL_VOTERS_WAIT < now.since(it.created));
-    let is_ready = |pod: &String| observed.pods_ready.contains(pod);
     let runs = |member: &Member| {
         let replica = logs.get(&member.pod).and_then(|log| log.as_ref()?.replica.running());
-        is_ready(&member.pod) && replica.is_some_and(|it| it.member == member.id)
+        observed.pods_ready.contains(&member.pod)
+            && replica.is_some_and(|it| it.member == member.id)
     };
-    members.is_complete()
-        || (is_late || !members.wanted().iter().all(is_ready))
-            && members.is_quorum(|id| members.get(id).is_some_and(runs))
+    members.is_complete() || members.is_quorum(|id| members.get(id).is_some_and(runs))
 }
 
 /// The new shards that can never open, because a volume was lost before enough other pods had voters.

@@ -19,6 +19,8 @@ use crate::message;
 /// committed about as long ago.
 const LAG_MAX: Duration = Duration::from_millis(500);
 const LAG_TICKS: u64 = 5;
+/// For this long after its last step, the founder of a new shard promotes all wanted learners or none.
+const ALL_LEARNERS_TICKS: u64 = 50;
 /// The number of replicas, members included, whose pods are remembered.
 const KNOWN_MAX: usize = 64;
 
@@ -31,6 +33,7 @@ pub(super) struct MemberChanges {
     introduced: BTreeMap<String, MemberId>,
     /// The entry that a member needs to count as in sync. It is at least that of the last configuration.
     recent_commit: u64,
+    last_step_tick: u64,
 }
 
 impl MemberChanges {
@@ -41,6 +44,7 @@ impl MemberChanges {
             pods,
             introduced: BTreeMap::new(),
             recent_commit: image_index,
+            last_step_tick: 0,
         }
     }
 
@@ -85,7 +89,14 @@ impl<S: Storage> Replica<S> {
         let MemberChanges { placement, introduced, .. } = &self.changes;
         let has_records = Offset::FIRST < self.store().applied.offset;
         let is_in_sync = |member| self.is_in_sync(member);
-        self.members().next_step(placement.as_deref(), introduced, has_records, is_in_sync)
+        let members = self.members();
+        let next = members.next_step(placement.as_deref(), introduced, has_records, is_in_sync)?;
+        // With two voters, the failure of either would stop the shard, although the third pod was only a little slower.
+        let waits_for_all = !has_records
+            && members.is_only_voter(self.member())
+            && self.tick_count < self.changes.last_step_tick + ALL_LEARNERS_TICKS
+            && !is_planted(Bug::PromoteFirstLearner);
+        (!waits_for_all || !next.is_joint() || next.covers_wanted()).then_some(next)
     }
 
     /// Only the leader knows that.
@@ -141,6 +152,7 @@ impl<S: Storage> Replica<S> {
     pub(super) fn on_new_members(&mut self) {
         let members = &self.node.store().members;
         self.changes.pods.extend(pods(members));
+        self.changes.last_step_tick = self.tick_count;
         self.changes.introduced.retain(|pod, _| members.wanted().contains(pod));
         self.changes.recent_commit = self.store().applied.index.max(self.store().image.index);
         if !self.is_leader() {
