@@ -51,6 +51,7 @@ scenarios! {
     disks::old_volume finds IgnoreLostEntries;
     disks::hung_disk finds LeadWithHungDisk, ForgetLeases;
     disks::slow_follower;
+    disks::slow_disks finds ResignWithSlowDisk, FixedElectionTimeout;
     disks::damaged_padding;
     elections::rapid_elections finds TruncateAtStart;
     elections::uncommitted_commands finds ApplyUncommitted, ImageAtWrittenIndex;

@@ -64,6 +64,10 @@ pub enum Bug {
     IgnoreRecovery,
     /// The founder of a new shard does not wait for its second learner.
     PromoteFirstLearner,
+    /// A replica with a slow disk stops to lead and to answer, although the other disks are as slow.
+    ResignWithSlowDisk,
+    /// The election timeout does not grow after failed elections.
+    FixedElectionTimeout,
 }
 
 thread_local! {

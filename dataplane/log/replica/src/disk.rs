@@ -18,8 +18,10 @@ use crate::entry;
 use crate::hard_state::HardState;
 use crate::reset::{Image, Reset};
 
-/// A replica whose changes wait longer than this for the disk stops to lead and to answer.
-const STALL_MIN: Duration = Duration::from_secs(1);
+/// A follower whose changes wait this long for the disk takes no further entries.
+pub(crate) const SLOW_MIN: Duration = Duration::from_secs(1);
+/// A replica whose changes wait this long stops to lead and to answer.
+const STALL_MIN: Duration = Duration::from_secs(10);
 const DISK_FULL_PAUSE: Duration = Duration::from_secs(1);
 /// After this time without changes, a durable mark is written.
 const IDLE_BEFORE_MARK: Duration = Duration::from_secs(5);
@@ -117,10 +119,19 @@ impl<S: Storage> Disk<S> {
         self.retry_at.is_some()
     }
 
+    pub(crate) fn is_slow(&self) -> bool {
+        SLOW_MIN < self.waited()
+    }
+
     pub(crate) fn is_stalled(&self) -> bool {
+        let is_wrong = is_planted(Bug::ResignWithSlowDisk) && self.is_slow();
+        self.is_full() || STALL_MIN < self.waited() || is_wrong
+    }
+
+    /// The age of the oldest change that is not durable.
+    fn waited(&self) -> Duration {
         let since = self.saving_since.or(self.unsaved.as_ref().map(|changes| changes.since));
-        let is_slow = since.is_some_and(|since| STALL_MIN < since.elapsed());
-        self.is_full() || is_slow && !is_planted(Bug::LeadWithHungDisk)
+        since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     pub(crate) fn push(&mut self, changes: LogChanges) {

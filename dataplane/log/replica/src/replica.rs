@@ -100,6 +100,8 @@ pub struct Replica<S: Storage> {
     tick_count: u64,
     was_asleep: bool,
     election_ticks: usize,
+    /// The time since which the followers have committed entries that this leader is still writing.
+    overtaken_since: Option<Instant>,
     fetches: catch_up::Fetches,
     watches: sleep::Watches,
     lag: lag::Lag,
@@ -128,7 +130,7 @@ impl<S: Storage> Replica<S> {
             applied: recovered.applied.index,
             heartbeat_tick: 1,
             election_tick: ELECTION_TICKS,
-            max_election_tick: 4 * ELECTION_TICKS,
+            max_election_tick: usize::MAX,
             pre_vote: true,
             check_quorum: !is_planted(Bug::LeadWithoutMajority),
             max_size_per_msg: MESSAGE_BYTES_MAX as u64,
@@ -155,6 +157,7 @@ impl<S: Storage> Replica<S> {
             tick_count: 0,
             was_asleep: false,
             election_ticks: ELECTION_TICKS,
+            overtaken_since: None,
             fetches: catch_up::Fetches::default(),
             watches: sleep::Watches::default(),
             lag: lag::Lag::default(),
@@ -301,7 +304,9 @@ impl<S: Storage> Replica<S> {
             }
             _ => false,
         };
-        if is_ignored || self.is_suspended() {
+        // Heartbeats keep a leader in office while all disks are slow.
+        let is_held_back = self.is_suspended() && kind != MessageKind::Heartbeat;
+        if is_ignored || is_held_back || self.is_silent() {
             return;
         }
         if kind.is_from_leader() && self.lacks_acknowledged(&message) {
@@ -408,9 +413,14 @@ impl<S: Storage> Replica<S> {
         self.node.raft.state == StateRole::Leader
     }
 
-    /// True while the replica gets neither messages nor ticks. Its replies would pile up behind a stalled disk, and the
-    /// library cannot begin an election during a reset.
+    /// True while the replica gets no ticks, and no messages but heartbeats. Entries would pile up behind a slow disk,
+    /// except for a leader, which proposes one round at a time.
     fn is_suspended(&self) -> bool {
+        self.is_silent() || self.disk.is_slow() && !self.is_leader()
+    }
+
+    /// True while the replica gets no heartbeats either. The library cannot begin an election during a reset.
+    fn is_silent(&self) -> bool {
         let is_resetting = self.store().is_resetting || self.node.snap().is_some();
         is_resetting || self.failure.is_some() || self.disk.is_stalled()
     }
@@ -440,11 +450,16 @@ impl<S: Storage> Replica<S> {
         if let Some(new) = ready.hs() {
             (store.hard_state.term, store.hard_state.vote) = (new.term, new.vote);
         }
+        // The library would hold these replies back too, but they promise nothing about the disk.
+        let mut messages = ready.take_persisted_messages();
+        let heartbeat_replies: Vec<_> = messages
+            .extract_if(.., |it| it.msg_type == MessageType::MsgHeartbeatResponse)
+            .collect();
         let changes = LogChanges {
             hard_state: Some(store.hard_state).filter(|new| *new != before),
             reset: Reset::decode(ready.snapshot().data.clone()),
             entries: ready.take_entries(),
-            messages: ready.take_persisted_messages(),
+            messages,
             ready: ready.number(),
             since: Instant::now(),
         };
@@ -462,6 +477,7 @@ impl<S: Storage> Replica<S> {
             false => self.on_saved(changes),
         }
         self.report_applied();
+        heartbeat_replies.into_iter().for_each(|reply| self.send(reply));
     }
 
     fn commit(&mut self, entry: &Entry) {

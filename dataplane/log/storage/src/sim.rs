@@ -60,7 +60,8 @@ pub struct Faults {
     /// Syncs succeed without an effect, as with a faulty disk or a program that does not sync. With this fault,
     /// tests must fail.
     pub syncs_do_nothing: bool,
-    /// Each operation takes a random time up to this.
+    /// Each operation takes a random time up to `latency_max`, but at least `latency_min`.
+    pub latency_min: Duration,
     pub latency_max: Duration,
 }
 
@@ -456,7 +457,8 @@ impl Disk {
     /// The time that an operation takes if it begins now.
     fn delay(&mut self) -> Duration {
         let stall = self.stalled_until.map(|until| until.saturating_duration_since(Instant::now()));
-        stall.unwrap_or_default() + self.random.duration(self.faults.latency_max)
+        let latency = self.random.duration(self.faults.latency_max).max(self.faults.latency_min);
+        stall.unwrap_or_default() + latency
     }
 
     fn fail_name_change(&mut self) -> io::Result<()> {

@@ -146,6 +146,20 @@ pub(super) async fn slow_follower() {
     cluster.verify().await;
 }
 
+/// All disks take longer than an election timeout, as when they are throttled, and then the leader dies.
+pub(super) async fn slow_disks() {
+    let cluster = Cluster::start(Setup::busy(3)).await;
+    let leader = cluster.leader().await;
+    let (latency_min, latency_max) = (millis(500), millis(900));
+    for pod in cluster.pods.iter() {
+        pod.disk().set_faults(Faults { latency_min, latency_max, ..healthy_disk() });
+    }
+    cluster.expect_writes(seconds(60)).await;
+    cluster.pods[leader].kill();
+    cluster.expect_writes(seconds(60)).await;
+    cluster.verify().await;
+}
+
 /// TigerBeetle #2681: damaged padding failed an assertion. Here it must not even cost the replica.
 pub(super) async fn damaged_padding() {
     let cluster = Cluster::start(Setup::busy(3)).await;

@@ -1,17 +1,22 @@
 //! Decides when a replica begins an election, and when a leader steps down.
 
 use membership::{MemberId, Role};
+use planted::{Bug, is_planted};
 use raft::INVALID_ID;
 use raft::eraftpb::{Message, MessageType};
 use storage::Storage;
+use tokio::time::Instant;
 
 use super::{ELECTION_TICKS, Replica};
+use crate::disk::SLOW_MIN;
 use crate::message;
 
 /// The interval of [`MessageKind::Clock`](crate::MessageKind::Clock).
 const CLOCK_TICKS: u64 = 10;
 /// The time that a follower has for its election, before the next one begins another.
 const TURN_TICKS: usize = 4;
+/// The election timeout doubles at most this often.
+const DOUBLINGS_MAX: u64 = 3;
 
 /// The order of the fields is that of their importance.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -75,13 +80,22 @@ impl<S: Storage> Replica<S> {
         let voters = self.members().list().iter().filter(|it| it.role == Role::Voter);
         let turn = voters.filter(|it| it.id < own && it.id != leader).count();
         self.election_ticks = if self.repair.is_suspect() {
-            3 * ELECTION_TICKS + random
+            (3 * ELECTION_TICKS + random) << self.doublings()
         } else if leader == INVALID_ID {
-            ELECTION_TICKS + random
+            (ELECTION_TICKS + random) << self.doublings()
         } else {
             // The first one waits a tick longer than the others refuse votes after a heartbeat.
             (ELECTION_TICKS + 1 + turn * TURN_TICKS).min(3 * ELECTION_TICKS)
         };
+    }
+
+    /// The timeout doubles with each failed election. Slow disks need longer for a vote, and each attempt adds to their load.
+    fn doublings(&self) -> u64 {
+        if is_planted(Bug::FixedElectionTimeout) {
+            return 0;
+        }
+        let raft = &self.node.raft;
+        raft.term.saturating_sub(raft.raft_log.last_term() + 1).min(DOUBLINGS_MAX)
     }
 
     pub(super) fn may_campaign(&self) -> bool {
@@ -106,10 +120,16 @@ impl<S: Storage> Replica<S> {
     }
 
     pub(super) fn check_leadership(&mut self) {
+        let log = &self.node.raft.raft_log;
+        let is_overtaken = self.is_leader() && log.persisted < log.committed;
+        self.overtaken_since =
+            is_overtaken.then(|| self.overtaken_since.unwrap_or_else(Instant::now));
         if !self.is_leader() {
             return;
         }
-        if self.disk.is_stalled() {
+        // If the other disks are as slow, an election would only add to their load.
+        let is_slowest = self.overtaken_since.is_some_and(|since| SLOW_MIN < since.elapsed());
+        if self.disk.is_stalled() || is_slowest && !is_planted(Bug::LeadWithHungDisk) {
             self.step_down("its disk is full or slow");
         } else if !self.clocks.agrees_with_majority(self.members(), self.member()) {
             self.step_down("its clock differs from the majority's");
