@@ -34,6 +34,7 @@ DEBHELPER = Setup("debhelper", "e2e/packages.sh debhelper iproute2 systemd")
 CLUSTER = Setup("cluster", "e2e/cluster.sh up", teardown="target/debug/cluster down")
 THREE_NODES = Setup("three-nodes", "e2e/cluster.sh up --nodes 3", teardown=CLUSTER.teardown)
 CHECKER = Setup("checker", "cd e2e/checker && go build -o ../../target/checker .")
+RELEASED = Setup("released", "e2e/released/build.sh 2d267fc8")
 KIND = Setup("kind", "e2e/cluster.sh up --provider kind", teardown=CLUSTER.teardown)
 
 RUST = [COMPILER, JQ, NEXTEST, BUILD]
@@ -66,7 +67,9 @@ LOCAL_FLINK = modules("kubernetes", "flink::local")
 HELM = modules("kubernetes", "helm", "installation")
 REPLICATION = modules("kubernetes", "replication")
 PLANTED = modules("kubernetes", "replication::planted")
-PODS_WITH_S3 = named("deliveries::", "in_warm_storage", "read_a_delivery_stream", "flink::")
+PRODUCTS = modules("kubernetes", "replication::products")
+UPGRADE = modules("kubernetes", "replication::upgrade")
+PODS_WITH_S3 = named("deliveries::", "products::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
 SIMULATIONS = f"{SIMULATE} random_faults --seeds 10000 && {SIMULATE} --seeds 200"
 
@@ -139,8 +142,10 @@ SUITES = [
         "replication",
         "faults of replicas on three nodes, with a check of the histories",
         [
-            RustTests("faults", f"{REPLICATION} - {PLANTED}", HISTORIES, DISKS),
+            RustTests("faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {UPGRADE}", HISTORIES, DISKS),
             RustTests("planted", PLANTED, HISTORIES, DISKS),
+            RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),
+            RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],
     ),
     Suite(

@@ -52,7 +52,7 @@ def wait(seconds: float, what: str, holds: Callable[[], object], details: Callab
         time.sleep(1)
 
 
-def put_until(stop: threading.Event, stream: str, acknowledged: dict[tuple[str, str], str]) -> None:
+def put_until(stop: threading.Event, stream: str, acknowledged: dict[tuple[str, str], str], pause: float = 0.05) -> None:
     """Puts numbered records until `stop` is set. Adds the stored ones to `acknowledged`: the data of each shard and
     sequence number."""
     number = 0
@@ -68,7 +68,7 @@ def put_until(stop: threading.Event, stream: str, acknowledged: dict[tuple[str, 
         for record, text in zip(stored, texts):
             if "SequenceNumber" in record:
                 acknowledged[record["ShardId"], record["SequenceNumber"]] = text
-        time.sleep(0.05)
+        time.sleep(pause)
 
 
 def restart_server() -> None:

@@ -1,8 +1,9 @@
-"""Tests the Kinesis Client Library with the server: kcl.py polling|fanout|kpl DYNAMODB_PORT
+"""Tests the Kinesis Client Library with the server: kcl.py polling|fanout|kpl|follow DYNAMODB_PORT
 
 polling, fanout: three workers share the shards of a stream while records are put, a shard is split, two shards are
 merged and one worker is killed. The workers must receive every acknowledged record at least once, in order per shard.
 kpl: the Kinesis Producer Library puts aggregated records, and a worker must receive the original records.
+follow: one worker reads the existing stream kcl-follow, to which records are put until the standard input ends.
 """
 
 import collections
@@ -73,7 +74,6 @@ def wait_for_reader(workers: list[Worker]) -> Worker:
 def share(mode, dynamodb, options):
     stream = f"kcl-{mode}"
     kinesis.create_stream(StreamName=stream, ShardCount=SHARDS)
-    started = time.monotonic()
     # The first worker creates the tables, because workers fail when several create them at the same time.
     workers = [Worker("w0", stream, mode, dynamodb, options)]
     wait(120, "a lease of the first worker", workers[0].started)
@@ -82,7 +82,6 @@ def share(mode, dynamodb, options):
     putting = threading.Thread(target=put_until, args=(stop, stream, acknowledged))
     putting.start()
     try:
-        seen = lambda: {(line[1], line[2]) for w in workers for line in list(w.lines) if line[0] == "record"}
         wait(150, "a lease of every worker", lambda: all(worker.started() for worker in workers))
         first = open_shards(stream)[0]
         middle = (int(first["HashKeyRange"]["StartingHashKey"]) + int(first["HashKeyRange"]["EndingHashKey"])) // 2
@@ -102,14 +101,34 @@ def share(mode, dynamodb, options):
     finally:
         stop.set()
         putting.join()
-    wait(300, "all acknowledged records", lambda: acknowledged.keys() <= seen(),
-         lambda: collections.Counter(shard for shard, _ in acknowledged.keys() - seen()))
+    check(workers, acknowledged)
+
+
+def follow(dynamodb: str, options: list[str]) -> None:
+    stream = "kcl-follow"
+    worker = Worker("w0", stream, "fanout", dynamodb, options)
+    wait(240, "a lease of the worker", worker.started)
+    acknowledged, stop = {}, threading.Event()
+    putting = threading.Thread(target=put_until, args=(stop, stream, acknowledged, 1))
+    putting.start()
+    print("started", flush=True)
+    sys.stdin.read()
+    assert putting.is_alive()
+    stop.set()
+    putting.join()
+    check([worker], acknowledged)
+
+
+def check(workers: list[Worker], acknowledged: dict[tuple[str, str], str]) -> None:
+    def times() -> collections.Counter[tuple[str, str]]:
+        return collections.Counter((line[1], line[2]) for w in workers for line in list(w.lines) if line[0] == "record")
+
+    wait(300, "all acknowledged records", lambda: acknowledged.keys() <= times().keys(),
+         lambda: collections.Counter(shard for shard, _ in acknowledged.keys() - times().keys()))
     for worker in workers:
         worker.check_order()
-    times = collections.Counter((line[1], line[2]) for w in workers for line in w.lines if line[0] == "record")
-    repeated = sum(count - 1 for count in times.values())
-    print(f"{len(acknowledged)} records acknowledged, all received, {repeated} of them more than once, "
-          f"{time.monotonic() - started:.0f} s")
+    repeated = sum(count - 1 for count in times().values())
+    print(f"{len(acknowledged)} records acknowledged, all received, {repeated} of them more than once")
 
 
 def produce(dynamodb, options):
@@ -146,6 +165,8 @@ def main(mode: str, dynamodb_port: int) -> None:
     dynamodb = start_dynamodb(dynamodb_port)
     if mode == "kpl":
         produce(dynamodb, options)
+    elif mode == "follow":
+        follow(dynamodb, options)
     else:
         share(mode, dynamodb, options)
     print(f"ok: kcl {mode}")

@@ -3,7 +3,7 @@
 mod deliveries;
 mod flink;
 mod helm;
-mod installation;
+pub(crate) mod installation;
 mod storage;
 
 use std::time::{Duration, Instant};

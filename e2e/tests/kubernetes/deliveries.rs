@@ -53,11 +53,16 @@ impl Site {
     /// Starts a script that puts flights through the gateway, reads them from the bucket and
     /// compares them row by row.
     fn deliver(&self, name: &str, prefix: &str) -> Child {
+        self.deliver_within(name, prefix, 30)
+    }
+
+    /// The same, with puts that take at least this time.
+    pub(crate) fn deliver_within(&self, name: &str, prefix: &str, seconds: u32) -> Child {
         let mut command = python(&self.fixture, "delivery/deliver_flights.py");
         command.arg(flights()).args([name, "json", "lake", prefix]);
         command.env("AWS_ENDPOINT_URL_S3", self.s3.endpoint());
         // The puts take longer than the faults.
-        command.env("PUT_SECONDS", "30");
+        command.env("PUT_SECONDS", seconds.to_string());
         if !e2e::is_long_run() {
             command.env("FLIGHTS", "12000");
         }

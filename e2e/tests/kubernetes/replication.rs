@@ -2,6 +2,8 @@
 
 mod faults;
 mod history;
+mod products;
+mod upgrade;
 
 use std::time::Duration;
 

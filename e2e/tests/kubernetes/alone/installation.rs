@@ -1,5 +1,6 @@
 //! Changes of the installation itself: its values, its removal, and upgrades from released charts.
 
+use std::path::Path;
 use std::time::Duration;
 
 use e2e::cluster::leat::{self, NAMESPACE};
@@ -33,10 +34,10 @@ pub(super) fn upgrade(values: &[&str]) {
 }
 
 /// The Service `leat` as it can be created again: all tests use its address.
-struct Endpoint(String);
+pub(crate) struct Endpoint(String);
 
 impl Endpoint {
-    fn keep() -> Endpoint {
+    pub(crate) fn keep() -> Endpoint {
         Endpoint(kubectl(&["get", "service", "leat", "-o", "json"]))
     }
 }
@@ -54,12 +55,12 @@ impl Drop for Endpoint {
 }
 
 /// Gives the fixture a client for the address that the Service has now.
-fn reconnect(fixture: &mut Fixture) {
+pub(crate) fn reconnect(fixture: &mut Fixture) {
     let endpoint = leat::endpoint(&installed().cluster).unwrap();
     fixture.client = aws_sdk_kinesis::Client::from_conf(config(&fixture.key, &endpoint).build());
 }
 
-fn image_tag() -> String {
+pub(crate) fn image_tag() -> String {
     let image = kubectl(&["get", "deployment", "leat-operator", "-o", "jsonpath={..image}"]);
     image.rsplit_once(':').unwrap().1.to_owned()
 }
@@ -151,6 +152,23 @@ async fn the_api_creates_resources_with_the_default_number_of_replicas() {
     .unwrap();
 }
 
+/// Replaces the installation by the chart of a released version.
+pub(crate) fn install_released(commit: &str, helm_program: &Path, values: &str) {
+    installed().cluster.kubectl(&["delete", "leat", "--all", "--all-namespaces"]).unwrap();
+    helm(&["uninstall", "leat", "--wait"]);
+    kubectl(&["delete", "-f", leat::chart().join("crds").to_str().unwrap()]);
+    let chart = tempfile::tempdir().unwrap();
+    let archive = format!("{}/released/{commit}/chart.tar.zst", env!("CARGO_MANIFEST_DIR"));
+    let archive = zstd::Decoder::new(std::fs::File::open(archive).unwrap()).unwrap();
+    tar::Archive::new(archive).unpack(chart.path()).unwrap();
+    let installed = std::process::Command::new(helm_program)
+        .args(["install", "leat", "-n", NAMESPACE, "--set", values])
+        .arg(chart.path().join("leat"))
+        .env("KUBECONFIG", installed().cluster.kubeconfig())
+        .status();
+    assert!(installed.unwrap().success());
+}
+
 mod releases {
     use super::*;
 
@@ -195,26 +213,7 @@ mod releases {
             .section("Upgrades")
             .replace("NEW", &format!("{tag} --wait"));
         for (commit, program) in [("9501694", leat::helm().unwrap()), ("2d267fc8", helm_4())] {
-            installed().cluster.kubectl(&["delete", "leat", "--all", "--all-namespaces"]).unwrap();
-            helm(&["uninstall", "leat", "--wait"]);
-            kubectl(&["delete", "-f", leat::chart().join("crds").to_str().unwrap()]);
-            let chart = tempfile::tempdir().unwrap();
-            let archive = format!("{}/released/{commit}/chart.tar.zst", env!("CARGO_MANIFEST_DIR"));
-            let archive = zstd::Decoder::new(std::fs::File::open(archive).unwrap()).unwrap();
-            tar::Archive::new(archive).unpack(chart.path()).unwrap();
-            let installed = std::process::Command::new(&program)
-                .args([
-                    "install",
-                    "leat",
-                    "-n",
-                    NAMESPACE,
-                    "--set",
-                    &format!("image.tag={tag},gateway.replicas=1"),
-                ])
-                .arg(chart.path().join("leat"))
-                .env("KUBECONFIG", installed().cluster.kubeconfig())
-                .status();
-            assert!(installed.unwrap().success());
+            install_released(commit, &program, &format!("image.tag={tag},gateway.replicas=1"));
             let mut fixture = Fixture::new("upgrade");
             fixture.apply("clicks", "{}");
 

@@ -11,6 +11,7 @@ use crate::{Fixture, READY_MAX, installed};
 
 /// Longer than an election, and than the time after which a disk counts as hung.
 const DURATION_MIN: Duration = Duration::from_secs(3);
+const FULL_DISKS: &str = r#"leat_shard_unwritable{cause="DiskFull"}"#;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Fault {
@@ -24,6 +25,16 @@ pub(super) enum Fault {
 }
 
 impl Fault {
+    pub(super) const ALL: [Fault; 7] = [
+        Fault::Kill,
+        Fault::Freeze,
+        Fault::Cut,
+        Fault::CutOneWay,
+        Fault::FullDisk,
+        Fault::HungDisk,
+        Fault::Wipe,
+    ];
+
     /// Injects the fault into pods of different sets, calls `meanwhile`, and waits until the pods are ready again. `variant`
     /// chooses among the links.
     pub(super) fn inject(
@@ -37,8 +48,7 @@ impl Fault {
             pods.iter().map(|pod| self.begin(fixture, pod, variant).unwrap()).collect();
         if let Fault::FullDisk = self {
             // The pod notices that with its next segment, or with the log of a new shard.
-            let has_noticed =
-                || Ok((0 < fixture.metric(&pods[0], "leat_shard_unwritable")?).then_some(()));
+            let has_noticed = || Ok((0 < fixture.metric(&pods[0], FULL_DISKS)?).then_some(()));
             wait("a full disk", READY_MAX, has_noticed).unwrap();
         }
         sleep(DURATION_MIN);
