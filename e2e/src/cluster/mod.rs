@@ -265,6 +265,19 @@ impl Cluster {
         Local::signal_pod(namespace, pod, if is_frozen { Signal::STOP } else { Signal::CONT })
     }
 
+    /// Runs `work` while the kubelets are frozen, so that no container restarts.
+    ///
+    /// # Errors
+    /// A node is down, or `work` fails.
+    pub fn without_restarts<T>(
+        &self,
+        work: impl FnOnce() -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let local = self.faults()?;
+        let result = local.signal_kubelets(Signal::STOP).and_then(|()| work());
+        local.signal_kubelets(Signal::CONT).and(result)
+    }
+
     /// Disconnects a node from the network. Its pods keep running.
     ///
     /// # Errors

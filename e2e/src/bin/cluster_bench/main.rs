@@ -29,6 +29,9 @@ struct Args {
     /// Records a second during the reshard.
     #[arg(long, default_value_t = 5_000)]
     rate: u64,
+    /// The sizes of the streams whose leaders die.
+    #[arg(long, value_delimiter = ',', default_values_t = [10, 1_000])]
+    shards: Vec<u32>,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
@@ -69,9 +72,7 @@ fn main() -> anyhow::Result<()> {
     let parts = if args.parts.is_empty() { Part::value_variants() } else { &args.parts };
     parts.iter().try_for_each(|part| match part {
         Part::Streams => bench.streams(&args),
-        Part::Failover => {
-            [10, 1_000].into_iter().try_for_each(|it| bench.failover(it, args.rounds))
-        }
+        Part::Failover => args.shards.iter().try_for_each(|it| bench.failover(*it, args.rounds)),
         Part::Replicas => bench.replicated_throughput(&args),
     })
 }

@@ -124,10 +124,12 @@ impl ReplicatedStream<'_> {
             for ordinal in (0..PODS).cycle().take(rounds as usize) {
                 let pod = format!("{}-stream-{ordinal}", self.name);
                 self.write_to_all(|| Ok(()))?;
-                times.extend(self.write_to_all(|| match death {
+                let die = || match death {
                     Death::Killed => cluster.kill_pod(namespace, &pod),
                     Death::Frozen => cluster.set_frozen(namespace, &pod, true),
-                })?);
+                };
+                // The recovery of its logs would take this machine's disk and processors from the other pods.
+                times.extend(cluster.without_restarts(|| self.write_to_all(die))?);
                 if let Death::Frozen = death {
                     cluster.set_frozen(namespace, &pod, false)?;
                 }

@@ -307,6 +307,14 @@ impl Local {
         Ok(())
     }
 
+    pub(crate) fn signal_kubelets(&self, signal: Signal) -> anyhow::Result<()> {
+        self.nodes.iter().try_for_each(|node| {
+            let pid = self.processes.pid(&format!("kubelet.{}", node.name()));
+            process::send_signal(pid.with_context(|| format!("{} is down", node.name()))?, signal);
+            Ok(())
+        })
+    }
+
     /// The path of `helm`. It exists after the first start of a cluster.
     pub(crate) fn helm_program() -> anyhow::Result<PathBuf> {
         Ok(Binaries::new()?.helm)
