@@ -32,6 +32,9 @@ type Build = fn(&Shared, &Account, &VideoService) -> Arc<dyn Service>;
 /// The services of Leat. Add new services here.
 const SERVICES: &[(&Declaration, Build)] = &[
     (&streams_api::DECLARATION, |_, account, _| Arc::new(account.streams.clone())),
+    (&streams_api::INSPECTION, |_, account, _| {
+        Arc::new(streams_api::InspectionService(account.streams.clone()))
+    }),
     (&firehose_api::DECLARATION, |shared, account, _| Arc::new(firehose(shared, account))),
     (&video_api::DECLARATION, |_, _, video| Arc::new(video.clone())),
     (&analytics_api::DECLARATION, |shared, account, _| {

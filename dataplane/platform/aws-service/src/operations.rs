@@ -1,16 +1,19 @@
 //! The table of a service's operations.
 
 /// Declares the operations of a service: `Name => module,`, or `Name => module at POST "/path",` for operations with
-/// their own path.
+/// their own path. With `Name as Other => module,` the operation has the action of `Other` in policies.
 ///
 /// Each module has `PERMISSION`, `check` and `run`; see the documentation of the crate. The macro generates
 /// `OPERATIONS` (the names), `PATHS` for the [`Declaration`](crate::Declaration), and `start` for
 /// [`Service::start`](crate::Service::start).
 #[macro_export]
 macro_rules! operations {
+    (@action $signing_name:literal $action:ident $($unused:ident)?) => {
+        concat!($signing_name, ":", stringify!($action))
+    };
     (
         $service:ident signed $signing_name:literal
-        $($name:ident => $module:ident $(at $method:ident $path:literal)?,)*
+        $($name:ident $(as $action:ident)? => $module:ident $(at $method:ident $path:literal)?,)*
     ) => {
         /// The names of the operations.
         pub const OPERATIONS: &[&str] = &[$(stringify!($name)),*];
@@ -31,7 +34,7 @@ macro_rules! operations {
         ) -> Option<$crate::RunningOperation<'a>> {
             match request.operation {
                 $(stringify!($name) => {
-                    let action = concat!($signing_name, ":", stringify!($name));
+                    let action = $crate::operations!(@action $signing_name $($action)? $name);
                     let call = $crate::Call::new(service, request, action, $module::PERMISSION);
                     let authorized = Box::pin(async move {
                         let (target, checked) = $module::check(&call)?;

@@ -13,6 +13,7 @@ mod encryption_ops;
 mod errors;
 mod event_memory;
 mod feed;
+mod inspection;
 mod load_counters;
 mod metrics;
 mod mode;
@@ -32,6 +33,7 @@ mod target;
 mod token;
 
 pub use data_keys::set_master_key;
+pub use inspection::{INSPECTION, InspectionService};
 pub use load_counters::LoadCounters;
 pub use metrics::Metrics;
 pub use ops::{OPERATIONS, UNSUPPORTED};

@@ -4,6 +4,7 @@
 //! distinguishes the stream from a later one with the same name. Tokens are not secret and grant no permissions, so a
 //! checksum against damage is sufficient.
 
+use catalog::Stream;
 use model::{Offset, ShardId, StreamName, StreamUid, UnixMillis};
 
 /// A shard iterator.
@@ -32,6 +33,10 @@ const CHECKSUM_BYTES: usize = 4;
 const CHARS_MAX: usize = 512;
 
 impl ShardIterator {
+    pub(crate) fn new(stream: &Stream, shard: ShardId, offset: Offset, issued: UnixMillis) -> Self {
+        ShardIterator { stream: stream.name.clone(), uid: stream.uid, shard, offset, issued }
+    }
+
     /// Converts the iterator to text.
     #[must_use]
     pub fn encode(&self) -> String {

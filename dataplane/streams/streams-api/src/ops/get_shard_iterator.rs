@@ -87,12 +87,7 @@ pub(crate) async fn run(
     let position = requested.position(service, &stream, shard, checked)?;
     check_dry_run(requested.operation, request.dry_run)?;
     let handle = service.handle(&stream, shard)?;
-    let iterator = token::ShardIterator {
-        stream: stream.name.clone(),
-        uid: stream.uid,
-        shard: shard.id,
-        offset: resolve_offset(&handle, shard, position).await?,
-        issued: service.now(),
-    };
+    let offset = resolve_offset(&handle, shard, position).await?;
+    let iterator = token::ShardIterator::new(&stream, shard.id, offset, service.now());
     Ok(Body(Output { shard_iterator: iterator.encode() }))
 }

@@ -6,6 +6,7 @@
 mod accepted;
 mod authorization;
 mod data_keys;
+mod inspection;
 mod refused;
 mod reshard;
 mod subscriptions;

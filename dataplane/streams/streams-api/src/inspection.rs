@@ -1,0 +1,56 @@
+//! Leat's own operations on streams, for the console. They have the protocol of Kinesis Data Streams with another target
+//! prefix. Each needs the permission of the AWS operation that it resembles.
+
+use std::time::Duration;
+
+use aws_protocol::{ApiError, Declaration, ErrorCode};
+use aws_service::{Authorizer, Identity, Refresh, Request, RunningOperation, Service, operations};
+
+use crate::resource::account_of_request;
+use crate::service::StreamsService;
+
+mod get_recent_shard_iterator;
+mod get_record_counts;
+
+/// The protocol of [`InspectionService`].
+pub static INSPECTION: Declaration = Declaration {
+    unavailable: ErrorCode::ServiceUnavailable,
+    has_resource_policies: true,
+    account_of_request,
+    ..Declaration::json("kinesis", "LeatStreams_v1")
+};
+
+operations! {
+    StreamsService signed "kinesis"
+    GetRecentShardIterator as GetShardIterator => get_recent_shard_iterator,
+    GetRecordCounts as ListShards => get_record_counts,
+}
+
+/// Leat's own operations on the streams of one account.
+pub struct InspectionService(pub StreamsService);
+
+impl Service for InspectionService {
+    fn declaration(&self) -> &'static Declaration {
+        &INSPECTION
+    }
+
+    fn identity(&self) -> &Identity {
+        self.0.identity()
+    }
+
+    fn authorizer(&self) -> Option<&dyn Authorizer> {
+        self.0.authorizer()
+    }
+
+    fn start<'a>(&'a self, request: Request<'a>) -> Option<RunningOperation<'a>> {
+        start(&self.0, request)
+    }
+
+    fn refresh(&self) -> Refresh<'_> {
+        self.0.refresh()
+    }
+
+    fn completed(&self, operation: &'static str, took: Duration, error: Option<&ApiError>) {
+        self.0.completed(operation, took, error);
+    }
+}
