@@ -92,6 +92,8 @@ operator:
   podAnnotations: {}
 
 gateway:
+  # Serves the web console at /console/. Its users sign in with access keys.
+  console: true
   # The URL at which producers and players of video streams reach the gateways, for GetDataEndpoint. When empty, the name
   # of the Service, which is known only within the cluster.
   videoEndpoint: ""

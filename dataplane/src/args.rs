@@ -195,6 +195,9 @@ pub(crate) struct StandaloneArgs {
     /// port. Such pages can read and delete everything. Repeatable.
     #[arg(long = "allow-host", value_name = "NAME", value_delimiter = ',', value_parser = parse_host, conflicts_with = "credentials_file")]
     pub(crate) allowed_hosts: Vec<String>,
+    /// Do not serve the web console at /console/.
+    #[arg(long)]
+    pub(crate) no_console: bool,
     /// Serve HTTPS with this certificate chain (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     pub(crate) tls_cert: Option<PathBuf>,
@@ -351,6 +354,9 @@ pub(crate) struct GatewayArgs {
     #[arg(long, value_name = "COUNT", default_value = "1",
         value_parser = PossibleValuesParser::new(["1", "3", "5"]).try_map(|count| count.parse::<u32>()))]
     pub(crate) default_replicas: u32,
+    /// Do not serve the web console at /console/.
+    #[arg(long)]
+    pub(crate) no_console: bool,
     /// The region in ARNs.
     #[arg(long, default_value = "us-east-1")]
     pub(crate) region: String,

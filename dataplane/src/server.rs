@@ -1,4 +1,4 @@
-//! The HTTP server: connections, TLS, health and metrics. Requests for AWS services go to [`endpoint`].
+//! The HTTP server: connections, TLS, health, metrics and the console. Requests for AWS services go to [`endpoint`].
 
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,6 +23,7 @@ use tokio::sync::{Notify, Semaphore, oneshot};
 use crate::accounts::Accounts;
 use crate::services;
 use crate::tls::EndpointTls;
+pub(crate) use console::{Console, PATH as CONSOLE_PATH};
 #[cfg(feature = "kubernetes")]
 pub(crate) use dashboard::Dashboards;
 use endpoint::Endpoint;
@@ -37,6 +38,7 @@ use unread_body::IncomingBody;
 use video::VideoEndpoint;
 
 mod body;
+mod console;
 #[cfg(feature = "kubernetes")]
 mod dashboard;
 mod endpoint;
@@ -74,6 +76,7 @@ pub(crate) struct ServerOptions {
     pub(crate) readiness: Readiness,
     pub(crate) registry: Arc<Registry>,
     pub(crate) channels: Channels,
+    pub(crate) console: Console,
     /// `None` if there are no applications on Apache Flink.
     #[cfg(feature = "kubernetes")]
     pub(crate) dashboards: Option<Dashboards>,
@@ -274,6 +277,7 @@ impl Server {
                 Some(dashboards) => dashboards.respond(request).await,
                 None => plain(StatusCode::NOT_FOUND, "There are no dashboards here.\n"),
             },
+            _ if self.options.console.serves(&request) => self.options.console.respond(&request),
             _ if VideoEndpoint::serves(&method, &path) => {
                 self.video.respond(request, connection).await
             }

@@ -18,10 +18,7 @@ maven() {
 (cd go && go build -o /dev/null .)
 # A server for tests of WebRTC.
 (cd turn && go build -o ../../../../target/turn/turn .)
-if ! cmp -s js/package-lock.json js/node_modules/installed; then
-    (cd js && npm ci --silent --no-audit --no-fund)
-    cp js/package-lock.json js/node_modules/installed
-fi
+../../npm.sh js
 maven java compile exec:exec -Dexec.skip=true
 maven kcl compile dependency:copy-dependencies
 maven kcl/dynamodb dependency:copy-dependencies

@@ -106,6 +106,12 @@ CHROMIUM = Requirement(
     "install Chromium as /usr/bin/chromium",
     lambda: Path("/usr/bin/chromium").exists() or platform.freedesktop_os_release()["ID"] == "debian",
 )
+NODE_20 = Requirement(
+    "the tools of the console need Node.js 20.19, 22.12 or later",
+    "put such a Node.js and npm into PATH (https://nodejs.org)",
+    # These are the versions that can require ES modules.
+    lambda: succeeds("command -v npm && node --print process.features.require_module | grep -Fx true"),
+)
 JQ_1_6 = Requirement(
     "jq 1.6 is not installed",
     "install this version; Debian 12 has it",

@@ -24,6 +24,7 @@ TOOLS = Setup("tools", "e2e/packages.sh curl faketime ffmpeg openssl && e2e/down
 JAVA = Setup("java", "e2e/packages.sh javac:default-jdk-headless mvn:maven")
 GO_AND_NODE = Setup("go-and-node", "e2e/packages.sh go:golang-go node:nodejs npm:npm")
 CHROMIUM = Setup("chromium", "e2e/packages.sh /usr/bin/chromium:chromium")
+CONSOLE_TOOLS = Setup("console-tools", "e2e/npm.sh dataplane/console")
 MEDIAMTX = Setup("mediamtx", "e2e/download.sh mediamtx")
 # Without micromamba, the tests that need this server are skipped, and the others of their steps run.
 S3_SERVER = Setup("s3-server", "! command -v micromamba >/dev/null || e2e/download.sh seaweedfs")
@@ -49,6 +50,7 @@ SERVERS = [
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
 HISTORIES = [GO_AND_NODE, CHECKER, THREE_NODES]
+BROWSER = [CONSOLE_TOOLS, CHROMIUM]
 DISKS = [*NODES, needs.LOOP_DEVICES]
 
 LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers")
@@ -60,6 +62,7 @@ MODEL = modules("delivery", "video::model")
 TO_S3 = f"({modules('delivery', 'smoke', 's3', 'stream', 'video')} - {MODEL})"
 OPERATOR = modules("test-cluster", "chart", "operator")
 SMOKE = modules("kubernetes", "smoke")
+CONSOLE = modules("kubernetes", "console")
 ALONE = modules("kubernetes", "alone")
 PRODUCER_SDK = modules("kubernetes", "video::java")
 ON_FLINK = modules("kubernetes", "flink")
@@ -88,6 +91,7 @@ CORE = Suite(
         Script("rustfmt", "cargo fmt --check"),
         Script("clippy", "e2e/lint.sh rust", RUST, [needs.NAMED_RUST]),
         Script("ruff-and-mypy", "e2e/lint.sh python", [PYTHON]),
+        Script("console", "dataplane/console/check.sh", [CONSOLE_TOOLS], [needs.NODE_20]),
         Script("licences", "e2e/deny.sh", [PYTHON]),
         Script("runner", "/usr/bin/python3 -m unittest e2e/runner/tests/test_*.py", RUST),
         RustTests("crates", "not (package(e2e) & kind(test))"),
@@ -123,6 +127,14 @@ SUITES = [
         ],
     ),
     Suite(
+        "console",
+        "every view in Chromium, and the sign-in at a gateway",
+        [
+            Script("views", "npm --prefix dataplane/console test", [*RUST, *BROWSER], [needs.NODE_20, needs.CHROMIUM]),
+            RustTests("gateway", CONSOLE, [*BROWSER, CLUSTER], [needs.NODE_20, needs.CHROMIUM, *NODES]),
+        ],
+    ),
+    Suite(
         "kubernetes",
         "scaling, upgrades, permissions, and faults of pods, nodes and the API server",
         [
@@ -130,7 +142,7 @@ SUITES = [
             RustTests("nodes", f"binary_id(e2e::test-cluster) - {OPERATOR}", [CLUSTER], NODES),
             RustTests(
                 "pods",
-                f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION}",
+                f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}",
                 [*BASE, CLUSTER],
                 NODES,
             ),

@@ -62,6 +62,9 @@ spec:
         {{- if gt (int .Values.defaultReplicas) 1 }}
         - --default-replicas={{ .Values.defaultReplicas }}
         {{- end }}
+        {{- if eq (toString .Values.gateway.console) "false" }}
+        - --no-console
+        {{- end }}
         - --video-endpoint={{ .Values.gateway.videoEndpoint | default (include "leat.endpoint" .) }}
         {{- range .Values.gateway.turn.servers }}
         - --turn-server={{ . }}

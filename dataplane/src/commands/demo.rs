@@ -16,6 +16,7 @@ use kinesis_client::{Client, LOCAL_ENDPOINT, Service};
 use super::output::{print, write};
 use crate::args::{DemoArgs, StandaloneArgs};
 use crate::roles::standalone::{self, StoppedServer};
+use crate::server::CONSOLE_PATH;
 use crate::services::manifests::ManifestFile;
 
 const MANIFEST: &str = include_str!("demo/shop.yaml");
@@ -61,6 +62,8 @@ async fn run_shop(address: SocketAddr, data_dir: &Path) -> anyhow::Result<()> {
     print(&format!(
         "The shop is open at {endpoint}\n\
          All data is made up: {} cash registers and a drawn visitor. Times are in UTC. Ctrl-C stops the shop.\n\n\
+         In a browser:\n  \
+           {endpoint}{CONSOLE_PATH}\n\n\
          In another terminal:\n  \
            leat get{options}\n  \
            leat tail sales{options}\n  \

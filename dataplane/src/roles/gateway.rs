@@ -24,7 +24,7 @@ use crate::cluster::route;
 use crate::host;
 use crate::kinds::Caches;
 use crate::roles::stream::read_keys;
-use crate::server::{Channels, Dashboards, Gateways, Server, ServerOptions};
+use crate::server::{Channels, Console, Dashboards, Gateways, Server, ServerOptions};
 use crate::services::Shared;
 use crate::tls::{EndpointTls, NodeTls};
 use accounts::{AccountsOptions, Namespaces};
@@ -99,6 +99,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,
+        console: Console { is_enabled: !args.no_console, needs_key: true, region: args.region },
         dashboards: Some(dashboards),
     });
     let stopped = host::stop_signal()?;

@@ -48,7 +48,9 @@ use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::host;
 use crate::kinds::Catalogs;
-use crate::server::{Channels, LocalClients, Server, ServerOptions, host_name};
+use crate::server::{
+    CONSOLE_PATH, Channels, Console, LocalClients, Server, ServerOptions, host_name,
+};
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
 use crate::services::manifests::ManifestFile;
@@ -334,6 +336,11 @@ pub(crate) async fn serve(
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,
+        console: Console {
+            is_enabled: !args.no_console,
+            needs_key: args.credentials_file.is_some(),
+            region: args.region.clone(),
+        },
         #[cfg(feature = "kubernetes")]
         dashboards: None,
     });
@@ -432,4 +439,7 @@ fn announce(args: &StandaloneArgs, address: SocketAddr, started: Duration) {
         "to connect AWS clients: export AWS_ENDPOINT_URL_KINESIS={scheme}://{address} AWS_REGION={} {credentials}",
         args.region
     );
+    if !args.no_console {
+        tracing::info!("the console is at {scheme}://{address}{CONSOLE_PATH}");
+    }
 }

@@ -7,6 +7,7 @@
 
 mod alone;
 mod analytics;
+mod console;
 mod deliveries;
 mod faults;
 mod load;

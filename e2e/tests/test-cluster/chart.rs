@@ -266,3 +266,13 @@ fn the_seccomp_profile_allows_io_uring_but_not_to_create_namespaces() {
         assert!(!allowed.contains(call), "{call}");
     }
 }
+
+#[test]
+fn a_value_turns_the_console_off() {
+    // An upgrade with `--reuse-values` has no such value.
+    for (value, is_off) in [("true", false), ("null", false), ("false", true)] {
+        let objects = rendered(&format!(r#"{{"gateway": {{"console": {value}}}}}"#));
+        let has_flag = |(_, pod): &(String, &Value)| pod.to_string().contains("--no-console");
+        assert_eq!(pods(&objects).iter().any(has_flag), is_off, "{value}");
+    }
+}

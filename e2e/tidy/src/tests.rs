@@ -86,7 +86,8 @@ fn sources() -> Vec<(PathBuf, String)> {
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
-            if path.is_dir() && !name.starts_with('.') && !matches!(&*name, "target" | "fuzz") {
+            let is_skipped = matches!(&*name, "target" | "fuzz" | "node_modules");
+            if path.is_dir() && !name.starts_with('.') && !is_skipped {
                 folders.push(path);
             } else if name.ends_with(".rs") {
                 let text = fs::read_to_string(&path).unwrap();

@@ -15,6 +15,7 @@ fn pages() -> Vec<(PathBuf, String)> {
             if path.is_dir() { folders.push(path) } else { paths.push(path) }
         }
     }
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
     let read = |path: PathBuf| {
         let text = fs::read_to_string(&path).unwrap();
         (path, text)

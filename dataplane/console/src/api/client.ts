@@ -1,0 +1,144 @@
+// Signs and sends calls of the AWS API. The secret key exists only in the memory of this page.
+
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { SignatureV4 } from "@smithy/signature-v4";
+
+export interface AccessKey {
+  accessKeyId: string;
+  secretAccessKey: string;
+  sessionToken?: string;
+}
+
+export interface Server {
+  needsKey: boolean;
+  region: string;
+  version: string;
+}
+
+export interface Service {
+  signingName: string;
+  targetPrefix: string;
+}
+
+export class ApiError extends Error {
+  constructor(
+    readonly code: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+const KEY_ERRORS = [
+  "UnrecognizedClientException",
+  "InvalidSignatureException",
+  "IncompleteSignatureException",
+  "ExpiredTokenException",
+];
+
+export function hasCode(error: unknown, ...codes: string[]): error is ApiError {
+  return error instanceof ApiError && codes.includes(error.code);
+}
+
+export function isKeyRejected(error: unknown): error is ApiError {
+  return hasCode(error, ...KEY_ERRORS);
+}
+
+/** The server's clock minus the browser's, which can be too wrong for signatures. Each response corrects it. */
+let clockSkewMillis = 0;
+
+/** In Unix milliseconds. It can be a second behind. */
+export function serverTime(): number {
+  return Date.now() + clockSkewMillis;
+}
+
+export async function describeServer(): Promise<Server> {
+  return readJson(await send("settings.json", { cache: "no-store" }));
+}
+
+export class Client {
+  readonly #key: AccessKey;
+  /** Called when the server does not accept the key. */
+  onKeyRejected?: (error: ApiError) => void;
+
+  constructor(
+    readonly server: Server,
+    key: AccessKey,
+  ) {
+    this.#key = key;
+  }
+
+  get accessKeyId(): string {
+    return this.#key.accessKeyId;
+  }
+
+  async call<Output>(service: Service, operation: string, input: object, signal?: AbortSignal): Promise<Output> {
+    const body = JSON.stringify(input);
+    const headers = await this.#sign(service, operation, body);
+    try {
+      return await readJson<Output>(await send("../", { method: "POST", headers, body, signal }));
+    } catch (error) {
+      if (isKeyRejected(error)) this.onKeyRejected?.(error);
+      throw error;
+    }
+  }
+
+  async #sign(service: Service, operation: string, body: string): Promise<Record<string, string>> {
+    const { region } = this.server;
+    const signer = new SignatureV4({ service: service.signingName, region, credentials: this.#key, sha256: Sha256 });
+    const { protocol, hostname, host } = location;
+    const headers = {
+      host,
+      "content-type": "application/x-amz-json-1.1",
+      "x-amz-target": `${service.targetPrefix}.${operation}`,
+    };
+    // The path is the one that arrives at the server, after a proxy has removed its prefix.
+    const request = { method: "POST", protocol, hostname, path: "/", headers, body };
+    return (await signer.sign(request, { signingDate: new Date(serverTime()) })).headers;
+  }
+}
+
+async function send(url: string, options: RequestInit): Promise<Response> {
+  try {
+    const response = await fetch(url, options);
+    clockSkewMillis = Date.parse(response.headers.get("date") ?? "") - Date.now() || 0;
+    return response;
+  } catch (error) {
+    if (options.signal?.aborted) throw error;
+    throw new ApiError("NetworkError", "Leat does not answer. Check that it runs, and that you can reach it.");
+  }
+}
+
+async function readJson<Output>(response: Response): Promise<Output> {
+  const body = await response.json().catch(() => undefined);
+  if (response.ok && body !== undefined) return body;
+  const code = response.headers.get("x-amzn-errortype") ?? `HTTP ${response.status}`;
+  throw new ApiError(code, body?.message || body?.Message || `Unexpected response (${code}).`);
+}
+
+type Source = string | ArrayBuffer | ArrayBufferView;
+
+function toBytes(source: Source): Uint8Array {
+  if (typeof source === "string") return new TextEncoder().encode(source);
+  return ArrayBuffer.isView(source)
+    ? new Uint8Array(source.buffer, source.byteOffset, source.byteLength)
+    : new Uint8Array(source);
+}
+
+/** Browsers offer Web Crypto only with HTTPS and on localhost, and a gateway can serve plain HTTP. */
+class Sha256 {
+  readonly #hash;
+
+  constructor(secret?: Source) {
+    this.#hash = secret === undefined ? sha256.create() : hmac.create(sha256, toBytes(secret));
+  }
+
+  update(source: Source): void {
+    this.#hash.update(toBytes(source));
+  }
+
+  async digest(): Promise<Uint8Array> {
+    return this.#hash.digest();
+  }
+}

@@ -1,0 +1,160 @@
+// The operations on streams. Sequence numbers and hash keys are too large for `number`, and stay strings.
+
+import { type Client, hasCode, type Service } from "./client";
+
+const KINESIS: Service = { signingName: "kinesis", targetPrefix: "Kinesis_20131202" };
+const INSPECTION: Service = { signingName: "kinesis", targetPrefix: "LeatStreams_v1" };
+
+export interface ListedStream {
+  StreamName: string;
+  StreamStatus: string;
+}
+
+export interface StreamSummary extends ListedStream {
+  StreamARN: string;
+  StreamModeDetails: { StreamMode: string };
+  RetentionPeriodHours: number;
+  OpenShardCount: number;
+  KeyId?: string;
+}
+
+export interface Shard {
+  ShardId: string;
+  ParentShardId?: string;
+  AdjacentParentShardId?: string;
+  HashKeyRange: { StartingHashKey: string; EndingHashKey: string };
+  SequenceNumberRange: { EndingSequenceNumber?: string };
+}
+
+export interface ShardCounts {
+  ShardId: string;
+  Records?: number[];
+  StoredRecords?: number;
+  ErrorMessage?: string;
+}
+
+export interface RecordCounts {
+  EndTimestamp: number;
+  Shards: ShardCounts[];
+}
+
+export interface ApiRecord {
+  SequenceNumber: string;
+  ApproximateArrivalTimestamp: number;
+  PartitionKey?: string;
+  Data: string;
+}
+
+export interface RecordPage {
+  Records: ApiRecord[];
+  NextShardIterator?: string;
+  MillisBehindLatest: number;
+}
+
+export interface StoredPosition {
+  ShardId: string;
+  SequenceNumber: string;
+}
+
+/** Where a read of a shard begins. `millis` is a Unix time. */
+export type Position =
+  | { type: "TRIM_HORIZON" }
+  | { type: "AT_TIMESTAMP"; millis: number }
+  | { type: "AT_SEQUENCE_NUMBER" | "AFTER_SEQUENCE_NUMBER"; sequenceNumber: string }
+  | { type: "RECENT"; records: number };
+
+export async function listStreams(client: Client, signal?: AbortSignal): Promise<ListedStream[]> {
+  const streams: ListedStream[] = [];
+  let NextToken: string | undefined;
+  do {
+    const page: { StreamSummaries: ListedStream[]; NextToken?: string } = await client.call(
+      KINESIS,
+      "ListStreams",
+      { Limit: 10_000, NextToken },
+      signal,
+    );
+    streams.push(...page.StreamSummaries);
+    NextToken = page.NextToken;
+  } while (NextToken);
+  return streams;
+}
+
+/** Fails unless the server knows the key. The key needs no permission. */
+export async function checkKey(client: Client): Promise<void> {
+  try {
+    await client.call(KINESIS, "ListStreams", { Limit: 1 });
+  } catch (error) {
+    if (!hasCode(error, "AccessDeniedException")) throw error;
+  }
+}
+
+/** The operations on one stream, until `signal` aborts them. */
+export class StreamApi {
+  constructor(
+    readonly client: Client,
+    /** A name, or the ARN of a stream of any account. */
+    readonly name: string,
+    readonly signal?: AbortSignal,
+  ) {}
+
+  async describe(): Promise<StreamSummary> {
+    type Output = { StreamDescriptionSummary: StreamSummary };
+    return (await this.#call<Output>(KINESIS, "DescribeStreamSummary")).StreamDescriptionSummary;
+  }
+
+  async listShards(): Promise<Shard[]> {
+    const shards: Shard[] = [];
+    for (;;) {
+      // A NextToken does not name the account of the stream.
+      const input = { ExclusiveStartShardId: shards.at(-1)?.ShardId };
+      const page = await this.#call<{ Shards: Shard[]; NextToken?: string }>(KINESIS, "ListShards", input);
+      shards.push(...page.Shards);
+      if (!page.NextToken) return shards;
+    }
+  }
+
+  /** Counts the records of each shard in the last `periods`. */
+  async countRecords(periodSeconds: number, periods = 1): Promise<RecordCounts> {
+    const shards: ShardCounts[] = [];
+    let end: number | undefined;
+    for (;;) {
+      const page = await this.#call<RecordCounts & { HasMoreShards: boolean }>(INSPECTION, "GetRecordCounts", {
+        PeriodSeconds: periodSeconds,
+        Periods: periods,
+        EndTimestamp: end,
+        ExclusiveStartShardId: shards.at(-1)?.ShardId,
+      });
+      shards.push(...page.Shards);
+      end = page.EndTimestamp;
+      if (!page.HasMoreShards) return { EndTimestamp: end, Shards: shards };
+    }
+  }
+
+  async getIterator(ShardId: string, position: Position): Promise<string> {
+    type Output = { ShardIterator: string };
+    const output =
+      position.type === "RECENT"
+        ? this.#call<Output>(INSPECTION, "GetRecentShardIterator", { ShardId, Records: position.records })
+        : this.#call<Output>(KINESIS, "GetShardIterator", {
+            ShardId,
+            ShardIteratorType: position.type,
+            Timestamp: "millis" in position ? position.millis / 1000 : undefined,
+            StartingSequenceNumber: "sequenceNumber" in position ? position.sequenceNumber : undefined,
+          });
+    return (await output).ShardIterator;
+  }
+
+  getRecords(ShardIterator: string, Limit: number): Promise<RecordPage> {
+    return this.#call(KINESIS, "GetRecords", { ShardIterator, Limit, StreamName: undefined });
+  }
+
+  /** `Data` is in Base64. */
+  putRecord(PartitionKey: string, Data: string): Promise<StoredPosition> {
+    return this.#call(KINESIS, "PutRecord", { PartitionKey: PartitionKey || undefined, Data });
+  }
+
+  #call<Output>(service: Service, operation: string, input: object = {}): Promise<Output> {
+    const stream = this.name.startsWith("arn:") ? { StreamARN: this.name } : { StreamName: this.name };
+    return this.client.call(service, operation, { ...stream, ...input }, this.signal);
+  }
+}

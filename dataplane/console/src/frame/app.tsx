@@ -1,0 +1,67 @@
+// Chooses between the sign-in and the views.
+
+import type { VNode } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { Client, describeServer, type Server } from "../api/client";
+import { StreamList } from "../streams/stream-list";
+import { StreamPage } from "../streams/stream-page";
+import { EmptyState, ErrorNotice } from "../ui/notices";
+import { useQuery } from "../ui/use-query";
+import { Header } from "./header";
+import { link, useRoute } from "./route";
+import { SessionContext } from "./session";
+import { SignIn } from "./sign-in";
+
+const ANY_KEY = { accessKeyId: "console", secretAccessKey: "console" };
+
+export function App(): VNode {
+  const { data: server, error } = useQuery(describeServer);
+  return server ? (
+    <Console server={server} />
+  ) : (
+    <main>
+      <ErrorNotice error={error} />
+    </main>
+  );
+}
+
+function Console({ server }: { server: Server }): VNode {
+  const [client, setClient] = useState(() => (server.needsKey ? undefined : new Client(server, ANY_KEY)));
+  const [rejection, setRejection] = useState<Error>();
+  const [isUtc, setUtc] = useState(false);
+  const session = useMemo(() => client && { client, isUtc }, [client, isUtc]);
+  const signOut = (reason?: Error): void => {
+    setRejection(reason);
+    setClient(undefined);
+  };
+  const signIn = (accepted: Client): void => {
+    accepted.onKeyRejected = signOut;
+    setClient(accepted);
+  };
+  if (!session) return <SignIn server={server} rejection={rejection} onSignIn={signIn} />;
+  return (
+    <SessionContext.Provider value={session}>
+      <Header onUtcChange={setUtc} onSignOut={() => signOut()} />
+      <main>
+        <View />
+      </main>
+      <footer>
+        Leat {server.version} · {server.region} · <a href="licenses.txt">Licences</a>
+      </footer>
+    </SessionContext.Provider>
+  );
+}
+
+function View(): VNode {
+  const { path, parameters } = useRoute();
+  const [section = "streams", name, tab = "shards", ...rest] = path;
+  if (section === "streams" && name === undefined) return <StreamList />;
+  if (section === "streams" && name && (tab === "shards" || tab === "records") && rest.length === 0) {
+    return <StreamPage key={name} name={name} tab={tab} parameters={parameters} />;
+  }
+  return (
+    <EmptyState title="There is no such page">
+      <a href={link(["streams"])}>Show the streams</a>
+    </EmptyState>
+  );
+}

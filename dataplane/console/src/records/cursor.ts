@@ -1,0 +1,69 @@
+import { hasCode } from "../api/client";
+import type { Position, RecordPage, StreamApi } from "../api/streams";
+import type { ShardRecord } from "./record";
+
+const READS_IN_FLIGHT_MAX = 4;
+
+/** Reads one shard. After an error or a long pause, the next read continues at the same place. */
+export class ShardCursor {
+  /** True if the last read reached the newest record. */
+  isAtEnd = false;
+  /** True if the last read reached the end of a closed shard. */
+  isExhausted = false;
+  #position: Position;
+  #iterator?: string;
+
+  constructor(
+    readonly stream: StreamApi,
+    readonly shardId: string,
+    position: Position,
+  ) {
+    this.#position = position;
+  }
+
+  moveTo(position: Position): void {
+    this.#position = position;
+    this.#iterator = undefined;
+    this.isExhausted = false;
+  }
+
+  async read(limit: number): Promise<ShardRecord[]> {
+    const page = await this.#getPage(limit).catch((error: unknown) => {
+      if (!hasCode(error, "ExpiredIteratorException")) throw error;
+      this.#iterator = undefined;
+      return this.#getPage(limit);
+    });
+    const last = page.Records.at(-1);
+    if (last) this.#position = { type: "AFTER_SEQUENCE_NUMBER", sequenceNumber: last.SequenceNumber };
+    this.#iterator = page.NextShardIterator;
+    this.isExhausted = !page.NextShardIterator;
+    this.isAtEnd = this.isExhausted || page.MillisBehindLatest === 0;
+    return page.Records.map((record) => ({ ...record, shardId: this.shardId }));
+  }
+
+  async #getPage(limit: number): Promise<RecordPage> {
+    this.#iterator ??= await this.stream.getIterator(this.shardId, this.#position);
+    return this.stream.getRecords(this.#iterator, limit);
+  }
+}
+
+/** Reads a few shards at a time. The first failure is thrown after all reads, so that the caller can try again. */
+export async function forEachShard<Reader>(readers: Reader[], read: (reader: Reader) => Promise<void>): Promise<void> {
+  const waiting = readers.values();
+  const errors: unknown[] = [];
+  const work = async (): Promise<void> => {
+    for (const reader of waiting) await read(reader).catch((error: unknown) => errors.push(error));
+  };
+  await Promise.all(Array.from({ length: READS_IN_FLIGHT_MAX }, work));
+  if (errors.length > 0) throw errors[0];
+}
+
+export function byArrival(a: ShardRecord, b: ShardRecord): number {
+  return a.ApproximateArrivalTimestamp - b.ApproximateArrivalTimestamp;
+}
+
+/** How many records of the size of these fit into `bytes`. At least one. */
+export function countFitting(records: ShardRecord[], bytes: number): number {
+  const base64Length = records.reduce((length, record) => length + record.Data.length, 0);
+  return base64Length === 0 ? Infinity : Math.max(1, Math.floor((bytes * records.length) / (base64Length * 0.75)));
+}

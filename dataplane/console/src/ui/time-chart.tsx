@@ -1,0 +1,68 @@
+import type { VNode } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import uPlot from "uplot";
+import { useSession } from "../frame/session";
+import { formatTime } from "./format";
+
+const HEIGHT = 190;
+const AXIS_NUMBER = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
+
+interface Props {
+  label: string;
+  /** For people who cannot see the chart. */
+  description: string;
+  /** Unix times in seconds, and their values. */
+  points: [number[], number[]];
+  format: (value: number) => string;
+}
+
+export function TimeChart({ label, description, points, format }: Props): VNode {
+  const { isUtc } = useSession();
+  const element = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const parent = element.current;
+    if (!parent) return;
+    const color = (name: string) => (): string => getComputedStyle(parent).getPropertyValue(name);
+    const clock = (seconds: number): string =>
+      formatTime(seconds * 1000, isUtc)
+        .slice(11, 19)
+        .replace(/:00$/, "");
+    const axis = { stroke: color("--muted"), ticks: { show: false }, font: "12px system-ui, sans-serif" };
+    const options: uPlot.Options = {
+      width: parent.clientWidth,
+      height: HEIGHT,
+      cursor: { y: false, drag: { x: false } },
+      scales: { y: { range: (_, __, highest) => [0, highest * 1.1 || 1] } },
+      axes: [
+        { ...axis, size: 28, space: 70, grid: { show: false }, values: (_, times) => times.map(clock) },
+        {
+          ...axis,
+          grid: { stroke: color("--line"), width: 1 },
+          values: (_, values) => values.map(AXIS_NUMBER.format),
+        },
+      ],
+      series: [
+        { label: "Time", value: (_, time) => (time === null ? "–" : clock(time)) },
+        {
+          label,
+          value: (_, value) => (value === null ? "–" : format(value)),
+          stroke: color("--accent"),
+          fill: color("--accent-wash"),
+          width: 2,
+          points: { show: false },
+        },
+      ],
+    };
+    const plot = new uPlot(options, points, parent);
+    const resizing = new ResizeObserver(() => plot.setSize({ width: parent.clientWidth, height: HEIGHT }));
+    resizing.observe(parent);
+    const scheme = matchMedia("(prefers-color-scheme: dark)");
+    scheme.onchange = () => plot.redraw(true, true);
+    return () => {
+      scheme.onchange = null;
+      resizing.disconnect();
+      plot.destroy();
+    };
+  }, [label, points, format, isUtc]);
+  return <div ref={element} class="time-chart" role="img" aria-label={description} />;
+}

@@ -1,0 +1,59 @@
+import { expect, type Page } from "@playwright/test";
+import axe from "axe-core";
+import { numbered, OWNER } from "../support/leat";
+import { AGGREGATED } from "../support/samples";
+import { click, previews, signIn, test, visit } from "../support/test";
+
+const LONG_NAME = "long".repeat(32);
+
+/** Checks the page once `text` is shown, and keeps a screenshot for people. */
+async function check(page: Page, text: string): Promise<void> {
+  await expect(page.getByText(text).first()).toBeVisible();
+  await page.screenshot({ path: test.info().outputPath(`${text.replaceAll(" ", "-")}.png`), fullPage: true });
+  await page.evaluate(axe.source);
+  const { violations } = await page.evaluate<axe.AxeResults>("axe.run()");
+  const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+  expect
+    .soft(
+      serious.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}`)),
+      text,
+    )
+    .toEqual([]);
+  expect.soft(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), text).toBe(0);
+}
+
+for (const colorScheme of ["light", "dark"] as const) {
+  for (const width of [1280, 360]) {
+    test(`${colorScheme} views are accessible, and fit into ${width} pixels`, async ({ page, leat }) => {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize({ width, height: 800 });
+      await leat.start({ keys: [OWNER] });
+      await page.goto(leat.console);
+      await signIn(page, { ...OWNER, accessKeyId: "AKIDUNKNOWN" });
+      await check(page, "does not accept");
+      await signIn(page, OWNER);
+      await check(page, "no streams yet");
+      await leat.create(LONG_NAME);
+      await leat.create("clicks", 6);
+      await leat.put("clicks", [["a", AGGREGATED]]);
+      await check(page, "Active");
+      await visit(page, `streams/${LONG_NAME}`);
+      await check(page, "The shard has no records");
+      await page.getByRole("link", { name: "Records", exact: true }).click();
+      await check(page, "no records yet");
+      const json = (id: number): string => JSON.stringify({ id, page: "/basket", tags: ["new", null] });
+      const records = numbered(12, (id) => [id < 8 ? "robot" : `user-${id}-${LONG_NAME}`, json(id)]);
+      await leat.whileWriting("clicks", records, async () => {
+        await visit(page, "streams/clicks");
+        await expect(page.getByRole("rowheader", { name: /Hot/ })).toBeVisible();
+        await check(page, "In a sample");
+      });
+      await visit(page, "streams/clicks/records?from=time&at=2000-01-01T00:00:00Z");
+      await previews(page).nth(3).click();
+      await check(page, "Send again");
+      await click(page, "Send again");
+      await click(page, "Put");
+      await check(page, "Stored in shard");
+    });
+  }
+}

@@ -1,0 +1,208 @@
+import { gzipSync } from "node:zlib";
+import { expect, type Page } from "@playwright/test";
+import { numbered } from "../support/leat";
+import { AGGREGATED, MARKUP } from "../support/samples";
+import { click, downloaded, previews, test } from "../support/test";
+
+async function search(page: Page, from: string, fields: Record<string, string> = {}): Promise<void> {
+  await page.getByRole("combobox", { name: "From" }).selectOption({ label: from });
+  for (const [label, value] of Object.entries(fields)) await page.getByLabel(label, { exact: true }).fill(value);
+  await click(page, "Search");
+}
+
+async function exportedData(page: Page): Promise<string[]> {
+  const lines = (await downloaded(page, "Export JSON")).toString().trimEnd().split("\n");
+  return lines.map((line) => JSON.parse(line).data);
+}
+
+test("a search finds each record once and in order, over many pages and a reshard", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks", 2);
+  const records = numbered(15_000, (number) => [number % 10 ? `user-${number}` : "alice", `Click ${number}`]);
+  await leat.put("clicks", records.slice(0, 9000));
+  await leat.kinesis.updateShardCount({ StreamName: "clicks", TargetShardCount: 3, ScalingType: "UNIFORM_SCALING" });
+  await leat.put("clicks", records.slice(9000));
+  await page.goto(`${leat.console}#/streams/clicks/records`);
+  await search(page, "24 hours ago", { "Partition key is": "alice" });
+  await expect(page.getByText("Found 1,000 of")).toBeVisible();
+  await expect(page.getByRole("status")).toHaveText("Incomplete");
+  await click(page, "Continue");
+  await expect(page.getByText("Found 1,500 of 15,000 records")).toBeVisible();
+  await expect(page.getByRole("status")).toHaveText("Complete");
+  expect(await exportedData(page)).toEqual(records.filter(([key]) => key === "alice").map(([, data]) => data));
+
+  await search(page, "Oldest record", { "Partition key is": "", "Data contains": "cLICK 14999" });
+  await expect(previews(page)).toHaveText(["Click 14999"]);
+  await page.reload();
+  await expect(previews(page)).toHaveText(["Click 14999"]);
+  await search(page, "Oldest record", { "Partition key is": "Alice" });
+  await expect(page.getByText("No record matches")).toBeVisible();
+});
+
+test("records are read from a time in either zone, and from a sequence number", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks", 4);
+  await leat.put("clicks", [["robot", "early"]]);
+  const time = Math.ceil((Date.now() + 1) / 1000) * 1000;
+  await expect.poll(Date.now).toBeGreaterThan(time);
+  const [number = ""] = await leat.put("clicks", [["robot", "late"]]);
+  await page.goto(`${leat.console}#/streams/clicks/records`);
+  await expect(previews(page)).toHaveText(["late", "early"]);
+  // A field drops seconds that are zero.
+  const typed = (millis: number): string => new Date(millis).toISOString().slice(0, 19).replace(/:00$/, "");
+  await search(page, "A time", { "Local time": typed(time + 5.5 * 3_600_000) });
+  await expect(previews(page)).toHaveText(["late"]);
+  await page.getByLabel("UTC").check();
+  await expect(page.getByLabel("Time in UTC")).toHaveValue(new RegExp(`^${typed(time)}`));
+  await search(page, "A sequence number", { "Sequence number": "12" });
+  await expect(page.getByRole("alert")).toContainText("is not a sequence number");
+  await search(page, "A sequence number", { "Sequence number": number });
+  await expect(previews(page)).toHaveText(["late"]);
+});
+
+test("JSON, gzip, aggregated and binary records are decoded", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks");
+  const binary = Buffer.from([0xff, 0, 0x41]);
+  await leat.put("clicks", [
+    ["json", gzipSync('{"id":9007199254740993,"price":1.10}')],
+    ["binary", binary],
+    ["a", AGGREGATED],
+  ]);
+  await page.goto(`${leat.console}#/streams/clicks/records?from=oldest`);
+  await expect(previews(page)).toHaveText([/^gzip{"id/, "ff 00 41", 'KPL{"n":1}', /^KPLxxx/, "KPLgzippacked"]);
+  await previews(page).first().click();
+  await expect(page.locator("pre")).toHaveText('{ "id": 9007199254740993, "price": 1.10 }');
+  await previews(page).first().click();
+  await expect(page.locator("pre")).toHaveCount(0);
+  await previews(page).nth(1).click();
+  await expect(page.locator("pre")).toHaveText("00000000 ff 00 41 ..A");
+  expect(await downloaded(page, "Download")).toEqual(binary);
+  await search(page, "Oldest record", { "Partition key is": "alice", "Data contains": "packed" });
+  await expect(previews(page)).toHaveText(["KPLgzippacked"]);
+});
+
+test("a record is put by keyboard, and sent again byte for byte", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("failed");
+  await leat.create("orders");
+  const originals: [string, Buffer][] = [
+    [" line\nbreak", Buffer.from("\ufeffone\r\ntwo\r")],
+    ["binary", gzipSync("content")],
+  ];
+  await leat.put("failed", originals);
+  await page.goto(`${leat.console}#/streams/failed/records?from=oldest`);
+  const dialog = page.getByRole("dialog");
+  for (const record of [0, 1].map((at) => page.locator(".record").nth(at))) {
+    await record.locator("summary").press("Enter");
+    await click(record, "Send again");
+    await dialog.getByLabel("Stream").fill("orders");
+    await click(dialog, "Put");
+    await expect(dialog.getByRole("status")).toContainText("Stored in shard 0");
+    await page.keyboard.press("Escape");
+  }
+  expect(await leat.read("orders")).toEqual(originals);
+
+  await page.getByRole("button", { name: "Put a record" }).press("Enter");
+  await expect(dialog.getByLabel("Stream")).toBeFocused();
+  for (const text of ["zoë", "grüße 👋"]) {
+    await page.keyboard.press("Tab");
+    await page.keyboard.type(text);
+  }
+  await dialog.getByLabel("Base64").press("Space");
+  await click(dialog, "Put");
+  await expect(dialog.getByRole("alert")).toContainText("not valid Base64");
+  await dialog.getByLabel("Base64").press("Space");
+  await click(dialog, "Put");
+  await dialog.getByRole("link", { name: "Show the record" }).press("Enter");
+  await expect(previews(page)).toHaveText(["grüße 👋"]);
+});
+
+test("the live view pauses, says when it samples, and keeps up with large records", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks");
+  await page.goto(`${leat.console}#/streams/clicks/records`);
+  await expect(page.getByText("There are no records yet")).toBeVisible();
+  await leat.put("clicks", [["k", "first"]]);
+  await previews(page).first().click();
+  await expect(page.getByText("Paused")).toBeVisible();
+  await expect(page.getByText("This is a sample")).toBeHidden();
+  await leat.put(
+    "clicks",
+    numbered(1000, (number) => ["k", `burst ${number}`]),
+  );
+  await click(page, "Resume");
+  await expect(page.getByText("This is a sample")).toBeVisible();
+  await expect(previews(page)).toHaveText(Array.from({ length: 100 }, (_, at) => `burst ${999 - at}`));
+
+  for (let number = 0; number < 13; number++)
+    await leat.put("clicks", [["k", `large ${number} `.padEnd(1_000_000, "x")]]);
+  await page.reload();
+  await expect(previews(page).first()).toContainText("large 12");
+  await previews(page).first().click();
+  await expect(page.getByText("These are the first 128 KiB of 977 KiB")).toBeVisible();
+  await leat.put("clicks", [["newest", "x".repeat(1_000_000)]]);
+  await page.getByRole("link", { name: "Shards" }).click();
+  await expect(page.locator(".hot-keys li")).toHaveText(["newest100%"]);
+});
+
+test("a search continues after an outage, an expired iterator and throttling", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks");
+  const records = numbered(7200, (number) => [number % 4 ? "bob" : "alice", `${number}`]);
+  await leat.put("clicks", records);
+  await page.goto(`${leat.console}#/streams/clicks/records?from=oldest&key=alice`);
+  await expect(page.getByRole("status")).toHaveText("Incomplete");
+  await leat.kill();
+  await click(page, "Continue");
+  await expect(page.getByRole("alert")).toContainText("Leat does not answer");
+  await leat.start();
+  const faults = ["ProvisionedThroughputExceededException", "ExpiredIteratorException"];
+  await page.route(`${leat.endpoint}/`, (route) => {
+    const fault = route.request().headers()["x-amz-target"]?.endsWith(".GetRecords") && faults.pop();
+    return fault ? route.fulfill({ status: 400, headers: { "x-amzn-errortype": fault } }) : route.continue();
+  });
+  await click(page, "Continue");
+  await expect(page.getByText("Found 1,800 of 7,200 records")).toBeVisible();
+  expect(faults).toEqual([]);
+  expect(await exportedData(page)).toEqual(records.filter(([key]) => key === "alice").map(([, data]) => data));
+});
+
+test("the live view finds the shards with new records, also in a stream that was created again", async ({
+  page,
+  leat,
+}) => {
+  await leat.start();
+  await leat.create("clicks", 40);
+  await page.goto(`${leat.console}#/streams/clicks/records`);
+  await expect(page.getByText("Only the 16 busiest shards")).toBeVisible();
+  // The key is in shard 21, which is neither among the first 16 nor among the last.
+  await leat.put("clicks", [["robot", "first"]]);
+  await expect(previews(page)).toHaveText(["first"]);
+  await leat.kinesis.deleteStream({ StreamName: "clicks" });
+  await expect(page.getByRole("alert")).toContainText("Not found");
+  await leat.create("clicks");
+  await leat.put("clicks", [["robot", "second"]]);
+  await expect(previews(page)).toHaveText(["second"]);
+});
+
+test("markup in keys, data, names and errors stays text", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks");
+  await leat.put("clicks", [[MARKUP, JSON.stringify({ [MARKUP]: MARKUP })]]);
+  const expectText = async (selector: string, text = MARKUP): Promise<void> => {
+    await expect(page.locator(selector).first()).toContainText(text);
+    await expect(page.locator("main img, main script")).toHaveCount(0);
+  };
+  await page.goto(`${leat.console}#/streams/clicks`);
+  await expectText(".hot-keys");
+  await page.getByRole("link", { name: MARKUP }).click();
+  await previews(page).click();
+  await expectText(".record .key");
+  await expectText(".json-name", JSON.stringify(MARKUP));
+  await page.goto(`${leat.console}#/streams/${encodeURIComponent(MARKUP)}`);
+  await expectText("h1");
+  await expectText("[role=alert]");
+  await page.goto(`${leat.console}#/streams/%E0%A4%A`);
+  await expectText("h1", "%E0%A4%A");
+});

@@ -1,0 +1,23 @@
+import { defineConfig } from "vite";
+
+export default defineConfig({
+  // Relative addresses work under any path prefix.
+  base: "./",
+  build: {
+    outDir: "built",
+    license: { fileName: "licenses.txt" },
+    modulePreload: false,
+    // The server lists the files by name.
+    rolldownOptions: { output: { entryFileNames: "console.js", assetFileNames: "console[extname]" } },
+  },
+  // `npm run dev` uses a `leat standalone` or `leat demo` on its default address.
+  server: {
+    proxy: {
+      "/settings.json": "http://127.0.0.1:4567/console",
+      "^/$": {
+        target: "http://127.0.0.1:4567",
+        bypass: (request): string | undefined => (request.method === "POST" ? undefined : request.url),
+      },
+    },
+  },
+});

@@ -1,0 +1,31 @@
+//! The console at a gateway. `dataplane/console/tests/gateway.ts` has the steps in the browser.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use e2e::cluster::leat::{AccessKey, access_key};
+
+use crate::deliveries::succeeds;
+use crate::{Fixture, installed};
+
+const OBSERVER: &str = "
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: observer}
+rules:
+- {apiGroups: [leat.dev], resources: [streams], verbs: [get], resourceNames: [clicks]}
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn roles_decide_what_the_console_shows() {
+    let fixture = Fixture::with_clicks("console", 2, "{shardCount: 2}").await;
+    fixture.namespace.apply(OBSERVER).unwrap();
+    let observer = access_key(&fixture.namespace, "observer", "Role/observer").unwrap();
+    let pair = |key: &AccessKey| format!("{}:{}", key.id, key.secret);
+    let mut browser = Command::new("npx");
+    browser.args(["playwright", "test", "--project", "gateway"]);
+    browser.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../dataplane/console"));
+    browser.env("LEAT_ENDPOINT", &installed().endpoint);
+    browser.env("LEAT_EDITOR_KEY", pair(&fixture.key)).env("LEAT_OBSERVER_KEY", pair(&observer));
+    succeeds(browser.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
+}
