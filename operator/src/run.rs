@@ -36,7 +36,7 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<()> {
     let mut registry = Registry::default();
     let metrics = Metrics::register(&mut registry);
     let readiness = Readiness::default();
-    let listener = peer::listen(args.listen).await?;
+    let listener = peer::listen(args.listen)?;
     let mut config = kube::Config::infer().await.context("find the cluster")?;
     config.connect_timeout = Some(CONNECT_MAX);
     let client = Client::try_from(config).context("find the cluster")?;

@@ -88,7 +88,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     access_keys::start(client, Arc::clone(&accounts)).await?;
     signaling::disconnect_deleted(channels, rooms, args.region.clone());
     data_keys::start(streams, keys);
-    let listener = peer::listen(args.listen).await?;
+    let listener = peer::listen(args.listen)?;
     let address = listener.local_addr()?;
     let readiness = Readiness::default();
     let server = Server::new(ServerOptions {

@@ -145,7 +145,7 @@ impl Pod {
         let (name, namespace) = (&self.args.pod.pod, &self.args.pod.namespace);
         let mut reporter = StatusReporter::new(self.client, namespace, name);
         let readiness = Readiness::default();
-        let admin = peer::listen((self.args.pod.listen, ADMIN_PORT)).await?;
+        let admin = peer::listen((self.args.pod.listen, ADMIN_PORT))?;
         tokio::spawn(admin::serve(admin, Arc::new(self.registry), readiness.clone()));
         let mut stopped = pin!(host::stop_signal()?);
         readiness.set(true);

@@ -41,7 +41,6 @@ use shard_manager::{
 use storage::crashsafe;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
-use tokio::net::TcpListener;
 
 use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
@@ -252,8 +251,7 @@ pub(crate) async fn serve(
     manifests::check_master_keys(&wanted.streams, &keys)?;
     manifests::check_deliveries(&wanted.others.delivery_streams)?;
     // Clients that connect before the server is ready wait in the backlog of the socket.
-    let listener = TcpListener::bind(args.listen);
-    let listener = listener.await.with_context(|| format!("listen on {}", args.listen))?;
+    let listener = peer::listen(args.listen)?;
     let address = listener.local_addr()?;
     video_endpoint.set(&args, address);
 

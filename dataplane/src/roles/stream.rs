@@ -68,7 +68,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     };
     let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;
     let readiness = Readiness::default();
-    let admin = peer::listen((args.pod.listen, ADMIN_PORT)).await?;
+    let admin = peer::listen((args.pod.listen, ADMIN_PORT))?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let client = kube::Client::try_default().await.context("find the API server")?;
@@ -85,7 +85,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
         is_io_uring_refused,
     });
     tokio::spawn(node.start().await);
-    let listener = peer::listen((args.pod.listen, WIRE_PORT)).await?;
+    let listener = peer::listen((args.pod.listen, WIRE_PORT))?;
     let stopped = host::stop_signal()?;
     tracing::info!("serving shards of {pod} after {} ms", started.elapsed().as_millis());
     let server = Server {

@@ -71,7 +71,7 @@ impl Gateways {
         tls: Arc<NodeTls>,
         rooms: SignalingRooms,
     ) -> anyhow::Result<Arc<Gateways>> {
-        let listener = peer::listen((listen, SIGNALING_PORT)).await?;
+        let listener = peer::listen((listen, SIGNALING_PORT))?;
         let (own_pod, ready) = (own_pod.to_owned(), RwLock::default());
         let gateways = Arc::new(Gateways { own_pod, tls, rooms, ready });
         let slices = Api::namespaced(client, namespace);
