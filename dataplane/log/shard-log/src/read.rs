@@ -10,6 +10,7 @@ use storage::Storage;
 use crate::batch::Batch;
 use crate::cursor::Cursor;
 use crate::error::ReadError;
+use crate::index::INTERVAL_BYTES;
 use crate::position::Position;
 use crate::scan::{CHUNK_BYTES_MAX, ReadAhead, SegmentScan};
 use crate::state::Shared;
@@ -228,7 +229,7 @@ impl<S: Storage> Reader<S> {
                 entry.map_or((segment.start.offset, 0), |entry| (entry.offset, entry.position));
             ResumePoint { offset, segment: segment.number, position }
         };
-        let Some(mut batches) = self.scan_segment(point, CHUNK_BYTES_MAX).await? else {
+        let Some(mut batches) = self.scan_segment(point, INTERVAL_BYTES as usize).await? else {
             return Err(ReadError::Trimmed { start: self.start_offset() });
         };
         let mut offset = point.offset;
