@@ -15,7 +15,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use wire::{Call, Progress, Refusal, Reply, ShardRef};
 
 use crate::connection::{Connect, next_reply};
@@ -27,6 +27,8 @@ const CALLS_MAX: usize = 256;
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time for the reply to a call that was sent before the node was replaced.
 const REPLACED_WAIT_MAX: Duration = Duration::from_millis(500);
+/// The shorter time for a node that has been silent for [`REPLACED_WAIT_MAX`] already. The reply may be in the socket.
+const SILENT_WAIT_MAX: Duration = Duration::from_millis(50);
 const SILENCE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The first pause between attempts to connect. Each further pause is twice as long, up to [`RETRY_PAUSE_MAX`].
 const RETRY_PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -50,8 +52,30 @@ pub enum PeerError {
 pub struct Peer {
     name: Arc<str>,
     calls: mpsc::Sender<QueuedCall>,
+    health: Arc<Health>,
+}
+
+#[derive(Debug, Default)]
+struct Health {
     /// True when the last attempt to connect failed, or the node has stopped replying.
-    is_down: Arc<AtomicBool>,
+    is_down: AtomicBool,
+    last_reply: Mutex<Option<Instant>>,
+}
+
+impl Health {
+    fn last_reply(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.last_reply.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn note_reply(&self) {
+        *self.last_reply() = Some(Instant::now());
+    }
+
+    /// How long a call waits after the node was replaced.
+    fn replaced_wait(&self, started: Instant) -> Duration {
+        let silence = self.last_reply().unwrap_or(started).max(started).elapsed();
+        if REPLACED_WAIT_MAX < silence { SILENT_WAIT_MAX } else { REPLACED_WAIT_MAX }
+    }
 }
 
 #[derive(Debug)]
@@ -93,15 +117,15 @@ impl Peer {
     pub fn new(connect: impl Connect) -> Peer {
         let (calls, waiting) = mpsc::channel(CALLS_MAX);
         let name: Arc<str> = connect.to_string().into();
-        let is_down = Arc::new(AtomicBool::new(false));
+        let health = Arc::<Health>::default();
         let queue = Queue {
             name: Arc::clone(&name),
             waiting,
             unsent: VecDeque::new(),
-            is_down: Arc::clone(&is_down),
+            health: Arc::clone(&health),
         };
         tokio::spawn(queue.run(connect));
-        Peer { name, calls, is_down }
+        Peer { name, calls, health }
     }
 
     /// Sends a call and waits for the reply, at most for [`CALL_TIMEOUT`].
@@ -124,7 +148,8 @@ impl Peer {
     }
 
     /// Like [`call_until`](Self::call_until), but the call also ends when `replaced` completes, because another node has
-    /// taken over: at once if the call was not sent, otherwise half a second later.
+    /// taken over. A call that was not sent ends at once. A call that was sent ends half a second later, or after 50 ms if
+    /// the node has already been silent for half a second.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -134,8 +159,9 @@ impl Peer {
         deadline: Instant,
         replaced: impl Future<Output = ()>,
     ) -> Result<Reply, PeerError> {
-        let (reply_to, reply) = oneshot::channel();
-        let fails_at_once = matches!(call, Call::Read(_)) && self.is_down.load(Ordering::Relaxed);
+        let (started, (reply_to, reply)) = (Instant::now(), oneshot::channel());
+        let fails_at_once =
+            matches!(call, Call::Read(_)) && self.health.is_down.load(Ordering::Relaxed);
         let queued = QueuedCall::new(call, ReplyTo::Once(reply_to), deadline);
         if fails_at_once {
             // The call makes the queue try to connect; its reply is not awaited.
@@ -152,7 +178,7 @@ impl Peer {
                 biased;
                 answer = &mut exchange => answer,
                 () = replaced => match is_taken.swap(true, Ordering::Relaxed) {
-                    true => tokio::time::timeout(REPLACED_WAIT_MAX, exchange).await.ok()?,
+                    true => timeout(self.health.replaced_wait(started), exchange).await.ok()?,
                     false => Some(Err(self.unreachable())),
                 },
             }
@@ -193,7 +219,7 @@ struct Queue {
     waiting: mpsc::Receiver<QueuedCall>,
     /// Calls that were received from the channel, but not sent yet.
     unsent: VecDeque<QueuedCall>,
-    is_down: Arc<AtomicBool>,
+    health: Arc<Health>,
 }
 
 impl Queue {
@@ -202,7 +228,7 @@ impl Queue {
         // Connects only when there are calls to send.
         while self.fill().await {
             let connected = OpenConnection::connect(&connect).await;
-            self.is_down.store(connected.is_err(), Ordering::Relaxed);
+            self.health.is_down.store(connected.is_err(), Ordering::Relaxed);
             match connected {
                 Ok(connection) => {
                     let started = Instant::now();
@@ -245,8 +271,10 @@ impl Queue {
     /// Sends calls and delivers replies until the connection ends.
     async fn run_connection(&mut self, open: OpenConnection) -> io::Result<()> {
         let OpenConnection { connection, buffer, version } = open;
+        // The node has answered the greeting.
+        self.health.note_reply();
         let (mut input, mut output) = tokio::io::split(connection);
-        let pending = PendingCalls::new(Arc::clone(&self.name));
+        let pending = PendingCalls::new(Arc::clone(&self.name), Arc::clone(&self.health));
         // Sends and receives at the same time: a node whose replies are not read stops reading calls.
         tokio::select! {
             ended = self.send_calls(&mut output, &pending, version) => ended,
@@ -257,7 +285,7 @@ impl Queue {
                     "a pod has not replied for {} s, failing its calls and connecting again",
                     CALL_TIMEOUT.as_secs()
                 );
-                self.is_down.store(true, Ordering::Relaxed);
+                self.health.is_down.store(true, Ordering::Relaxed);
                 Err(io::ErrorKind::TimedOut.into())
             }
         }
@@ -294,13 +322,12 @@ impl Queue {
 struct PendingCalls {
     name: Arc<str>,
     calls: Mutex<BTreeMap<u64, ReplyTo>>,
-    /// True when a reply has arrived since the last check for silence.
-    has_replied: AtomicBool,
+    health: Arc<Health>,
 }
 
 impl PendingCalls {
-    fn new(name: Arc<str>) -> PendingCalls {
-        PendingCalls { name, calls: Mutex::default(), has_replied: AtomicBool::new(false) }
+    fn new(name: Arc<str>, health: Arc<Health>) -> PendingCalls {
+        PendingCalls { name, calls: Mutex::default(), health }
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, ReplyTo>> {
@@ -311,15 +338,16 @@ impl PendingCalls {
     async fn until_silent(&self) {
         let mut silence = Duration::ZERO;
         while silence <= CALL_TIMEOUT {
+            let last_reply = *self.health.last_reply();
             tokio::time::sleep(SILENCE_CHECK_INTERVAL).await;
-            let is_silent = !self.has_replied.swap(false, Ordering::Relaxed)
+            let is_silent = last_reply == *self.health.last_reply()
                 && self.lock().values().any(|reply_to| matches!(reply_to, ReplyTo::Once(_)));
             silence = if is_silent { silence + SILENCE_CHECK_INTERVAL } else { Duration::ZERO };
         }
     }
 
     fn deliver(&self, id: u64, reply: Reply) {
-        self.has_replied.store(true, Ordering::Relaxed);
+        self.health.note_reply();
         let mut calls = self.lock();
         match (calls.remove(&id), reply) {
             (Some(ReplyTo::Follow(sender)), Reply::Progress(progress)) => {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use futures_util::future::join_all;
 use model::{Offset, UnixMillis};
-use peer::{CALL_TIMEOUT, Connect, Connection, Peer, Pending, next_frame};
+use peer::{CALL_TIMEOUT, Connect, Connection, Peer, PeerError, Pending, next_frame};
 use shard::peers::remote;
 use shard::{AppendError, ReadError, ReadRequest, Unavailable};
 use tokio::io::{AsyncWriteExt, DuplexStream};
@@ -140,4 +140,22 @@ async fn a_call_that_an_older_node_does_not_know_is_refused_without_being_sent()
     let peer = Peer::new(FaultyNode::default());
     let refusal = Refusal::Failed("node-0 runs an older version of Leat".into());
     assert_eq!(peer.call(Call::GetLogInfo(SHARD)).await, Ok(Reply::Refused(refusal)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_waits_for_a_replaced_node_unless_the_node_is_silent() {
+    let append = |shard| Call::Append { shard, record_count: 1, records: "x".into() };
+    // The times of the node's last reply, of its replacement, and of the call's end.
+    for (replied, replaced, ended) in [(0, 100, 600), (600, 800, 1_300), (0, 800, 850)] {
+        let (peer, started) = (Peer::new(FaultyNode::default()), Instant::now());
+        let after = |millis| sleep(Duration::from_millis(millis));
+        let hung = peer.call_until_replaced(append(OTHER), started + CALL_TIMEOUT, after(replaced));
+        let working = async {
+            after(replied).await;
+            peer.call(append(SHARD)).await.unwrap();
+        };
+        let (answer, ()) = tokio::join!(hung, working);
+        assert_eq!(answer, Err(PeerError::TimedOut("node-0".into())));
+        assert_eq!(started.elapsed().as_millis(), ended);
+    }
 }
