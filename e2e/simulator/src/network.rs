@@ -242,10 +242,10 @@ struct PodTransport {
 impl Transport for PodTransport {
     fn send(&self, pod: &str, log: LogId, bytes: Bytes) {
         let (from, to) = (self.from, pod_number(pod));
-        let MessageSummary { kind, term } =
+        let MessageSummary { kind, term, .. } =
             MessageSummary::of(&bytes).expect("a replica sends valid messages");
         trace((kind, from, to, term, log.0 % 1_000, bytes.len()));
-        self.network.state().group_messages += u64::from(kind != MessageKind::PodHeartbeat);
+        self.network.state().group_messages += u64::from(!kind.is_between_pods());
         if kind.is_from_leader() {
             let leader = *self.network.state().leaders.entry((log, term)).or_insert(from);
             ensure!(leader == from, "pods {leader} and {from} both lead term {term}");

@@ -64,6 +64,9 @@ scenarios! {
     elections::many_groups;
     elections::cut_links finds LeadWithoutMajority;
     sleep::sleeping_groups;
+    sleep::sleeping_majority;
+    sleep::sleeping_minority;
+    sleep::sleeping_successor;
     sleep::failed_sleeping_leader finds IgnoreEpochs;
     sleep::sleeping_retention;
     background::scrubbed_damage finds RepairAtAnyTime;

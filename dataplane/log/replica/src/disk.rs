@@ -235,7 +235,6 @@ async fn save<S: Storage>(
     // A replica must not forget the term in which it has removed entries.
     if let Some(hard_state) = changes.hard_state {
         writer.append_hard_state(&hard_state.encode()).await?;
-        writer.sync().await?;
         changes.hard_state = None;
     }
     if let Some(Reset { base, image }) = &changes.reset {

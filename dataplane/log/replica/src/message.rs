@@ -50,6 +50,8 @@ pub enum MessageKind {
     LeadershipRequest,
     /// Belongs to no group. Its term is the epoch of the sender's pod.
     PodHeartbeat,
+    /// Asks a pod for a heartbeat.
+    PodPing,
 }
 
 // The library does not get these messages. They borrow types that it never sends.
@@ -58,9 +60,10 @@ pub(crate) const INVITATION: MessageType = MessageType::MsgCheckQuorum;
 pub(crate) const INTRODUCTION: MessageType = MessageType::MsgHup;
 pub(crate) const LEADERSHIP_REQUEST: MessageType = MessageType::MsgTransferLeader;
 pub(crate) const POD_HEARTBEAT: MessageType = MessageType::MsgUnreachable;
+pub(crate) const POD_PING: MessageType = MessageType::MsgSnapStatus;
 
 /// The position in this list is the number of a kind.
-const KINDS: [(MessageKind, MessageType); 15] = [
+const KINDS: [(MessageKind, MessageType); 16] = [
     (MessageKind::Clock, CLOCK),
     (MessageKind::PreVote, MessageType::MsgRequestPreVote),
     (MessageKind::PreVoteReply, MessageType::MsgRequestPreVoteResponse),
@@ -76,6 +79,7 @@ const KINDS: [(MessageKind, MessageType); 15] = [
     (MessageKind::Introduction, INTRODUCTION),
     (MessageKind::LeadershipRequest, LEADERSHIP_REQUEST),
     (MessageKind::PodHeartbeat, POD_HEARTBEAT),
+    (MessageKind::PodPing, POD_PING),
 ];
 
 impl MessageKind {
@@ -85,6 +89,12 @@ impl MessageKind {
         use MessageKind::{Append, Heartbeat, Invitation, Reset};
         matches!(self, Append | Heartbeat | Reset | Invitation)
     }
+
+    /// True for the messages that belong to no group.
+    #[must_use]
+    pub fn is_between_pods(self) -> bool {
+        matches!(self, MessageKind::PodHeartbeat | MessageKind::PodPing)
+    }
 }
 
 /// The first fields of a message, for a transport that treats kinds differently.
@@ -92,14 +102,25 @@ impl MessageKind {
 pub struct MessageSummary {
     pub kind: MessageKind,
     pub term: u64,
+    /// True for the messages of elections, and for heartbeats that confirm no read. A few milliseconds do not matter to them.
+    pub can_wait: bool,
 }
 
 impl MessageSummary {
     /// Does not verify the checksum.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Option<MessageSummary> {
+        use MessageKind::{
+            Clock, Heartbeat, HeartbeatReply, PreVote, PreVoteReply, Vote, VoteReply,
+        };
         let (kind, _) = *KINDS.get(usize::from(*bytes.get(4)?))?;
-        Some(MessageSummary { kind, term: bytes.get(6..)?.try_get_u64_le().ok()? })
+        let can_wait = match kind {
+            Clock | PreVote | PreVoteReply | Vote | VoteReply => true,
+            // Only a confirmation has a context.
+            Heartbeat | HeartbeatReply => bytes.len() == FIXED_BYTES,
+            _ => false,
+        };
+        Some(MessageSummary { kind, term: bytes.get(6..)?.try_get_u64_le().ok()?, can_wait })
     }
 }
 
@@ -291,6 +312,17 @@ mod tests {
         };
         for message in [append(&[3, 5, 5]), snapshot, vote] {
             assert_eq!(round_trip(&message), Some(message));
+        }
+    }
+
+    #[test]
+    fn messages_for_writes_and_reads_cannot_wait() {
+        let heartbeat = Message { msg_type: MessageType::MsgHeartbeat, ..append(&[]) };
+        let confirmation = Message { context: "1".into(), ..heartbeat.clone() };
+        for (message, can_wait) in [(heartbeat, true), (confirmation, false), (append(&[]), false)]
+        {
+            let summary = MessageSummary::of(&encode(&message, LogId(4), UnixMillis(8)));
+            assert_eq!(summary.unwrap().can_wait, can_wait, "{message:?}");
         }
     }
 

@@ -217,7 +217,7 @@ impl<S: Storage> Replica<S> {
         let mut entries = self.to_raft(entries);
         let bytes: usize = entries.iter().map(|entry| entry.data.len()).sum();
         self.fetches.add_credit(bytes * (self.members().list().len() - 1));
-        self.watches.clear();
+        self.watches.clear_sleeping();
         // A message with a proposal would make the library parse the members.
         assert!(self.node.raft.append_entry(&mut entries), "uncommitted entries have no limit");
         self.node.raft.bcast_append();
@@ -294,7 +294,7 @@ impl<S: Storage> Replica<S> {
         }
         let raft = &self.node.raft;
         let is_ignored = match kind {
-            MessageKind::Clock | MessageKind::Invitation | MessageKind::PodHeartbeat => true,
+            MessageKind::Clock | MessageKind::Invitation => true,
             MessageKind::LeadershipRequest => return self.on_leadership_request(sender, pod),
             MessageKind::Introduction => return self.on_introduction(message.from, pod),
             MessageKind::TimeoutNow => !self.may_campaign(),
@@ -302,7 +302,7 @@ impl<S: Storage> Replica<S> {
             MessageKind::AppendReply => {
                 message.term == raft.term && raft.raft_log.last_index() < message.index
             }
-            _ => false,
+            _ => kind.is_between_pods(),
         };
         // Heartbeats keep a leader in office while all disks are slow.
         let is_held_back = self.is_suspended() && kind != MessageKind::Heartbeat;
@@ -379,8 +379,8 @@ impl<S: Storage> Replica<S> {
         drop((self.fetches, self.repair));
         let mut writer = self.disk.into_writer().await;
         // After a failure here, the leader's next message reveals the loss again.
-        if hard_state.is_lost && writer.append_hard_state(&hard_state.encode()).await.is_ok() {
-            let _ = writer.sync().await;
+        if hard_state.is_lost {
+            let _ = writer.append_hard_state(&hard_state.encode()).await;
         }
         writer
     }
@@ -438,6 +438,9 @@ impl<S: Storage> Replica<S> {
 
     fn handle_ready(&mut self) {
         let (mut ready, version) = (self.node.ready(), self.members().version());
+        if ready.ss().is_some() {
+            self.changes.forget_introductions();
+        }
         ready.take_messages().into_iter().for_each(|message| self.send(message));
         for state in ready.take_read_states() {
             if state.request_ctx == self.confirmation.0.to_le_bytes() {

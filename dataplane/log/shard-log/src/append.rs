@@ -147,7 +147,7 @@ impl<S: Storage> Writer<S> {
         Ok(())
     }
 
-    /// Stores Raft's hard state. Opening the log returns the latest one.
+    /// Stores Raft's hard state, and makes it durable with all earlier batches. Opening the log returns the latest one.
     ///
     /// # Errors
     /// As [`append`](Self::append).
@@ -159,7 +159,8 @@ impl<S: Storage> Writer<S> {
     /// Dropping the future fences the log.
     pub async fn append_hard_state(&mut self, hard_state: &[u8]) -> Result<(), LogAppendError> {
         assert!(hard_state.len() <= HARD_STATE_BYTES_MAX, "a hard state is a few numbers");
-        self.write(self.non_entry(BatchKind::HardState), Payload::concat(&[hard_state])).await?;
+        let batch = (self.non_entry(BatchKind::HardState), Payload::concat(&[hard_state]));
+        self.write_durable(&mut vec![batch]).await?;
         self.hard_state = hard_state.to_vec();
         Ok(())
     }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufWriter};
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::time::{Instant, timeout_at};
 use wire::Call;
 
 use crate::connection::{Connect, invalid_data};
@@ -20,8 +21,12 @@ const WRITE_BYTES: usize = 1 << 14;
 /// The pause after a failure. A node that returns must hear from its leaders before it begins elections.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-/// A call with its part of the queue's memory.
-type Queued = (Call, OwnedSemaphorePermit);
+struct Queued {
+    call: Call,
+    linger: Duration,
+    /// The call's part of the queue's memory.
+    memory: OwnedSemaphorePermit,
+}
 
 /// The connection closes when the link is dropped and its queue has been sent.
 pub struct Link {
@@ -37,11 +42,11 @@ impl Link {
         Link { calls, memory: Arc::new(Semaphore::new(queue_bytes_max)) }
     }
 
-    /// Queues a call that takes `bytes` of memory. Never waits.
-    pub fn send(&self, call: Call, bytes: usize) {
+    /// Queues a call that takes `bytes` of memory, and may `linger` to be written together with later calls. Never waits.
+    pub fn send(&self, call: Call, bytes: usize, linger: Duration) {
         let bytes = u32::try_from(size_of::<Queued>() + bytes).unwrap_or(u32::MAX);
         if let Ok(memory) = Arc::clone(&self.memory).try_acquire_many_owned(bytes) {
-            let _ = self.calls.try_send((call, memory));
+            let _ = self.calls.try_send(Queued { call, linger, memory });
         }
     }
 }
@@ -65,15 +70,24 @@ async fn send_all(
     let (mut input, output) = tokio::io::split(connection);
     let mut output = BufWriter::with_capacity(WRITE_BYTES, output);
     let send = async {
-        let mut next = Some(first);
-        while let Some((call, memory)) = next {
+        let (mut next, mut flush_at) = (Some(first), None::<Instant>);
+        while let Some(Queued { call, linger, memory }) = next {
             if version < call.version() {
                 return Err(invalid_data("the node runs an older version of Leat"));
             }
             output.write_all_buf(&mut call.encode(0)).await?;
             drop((call, memory));
+            let now = Instant::now();
+            let due = *flush_at.insert(flush_at.map_or(now + linger, |at| at.min(now + linger)));
+            if now < due
+                && let Ok(later) = timeout_at(due, queue.recv()).await
+            {
+                next = later;
+                continue;
+            }
             if queue.is_empty() {
                 output.flush().await?;
+                flush_at = None;
             }
             next = queue.recv().await;
         }

@@ -1,12 +1,12 @@
 //! Idle groups, which send no heartbeats of their own.
 
-use storage::sim::Faults;
+use storage::sim::{Faults, Sim};
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, three_or_five};
 use crate::pod::{Pod, healthy_disk, log_directory};
-use crate::run::{self, below, ensure, millis, seconds, within};
+use crate::run::{self, below, ensure, millis, seconds, until, within};
 use crate::setup::Setup;
 
 /// Nobody writes, but a leader that is gone is replaced as early as in a busy group.
@@ -31,6 +31,63 @@ pub(super) async fn sleeping_groups() {
         within(FAILOVER_MAX, "an election", cluster.leader_among(&others)).await;
         cluster.heal();
     }
+    cluster.verify().await;
+}
+
+/// Groups sleep while a minority is down, and wake for its return, also if it has no replica that could call them.
+pub(super) async fn sleeping_majority() {
+    let cluster = Cluster::start(Setup { shards: 4, ..Setup::idle(three_or_five()) }).await;
+    for _ in 0..2 {
+        let down = cluster.some_pods(cluster.pods.len() / 2);
+        let old_disks: Vec<_> =
+            down.iter().map(|pod| cluster.pods[*pod].disk().snapshot()).collect();
+        cluster.expect_writes(FAILOVER_MAX).await;
+        sleep(millis(100)).await;
+        for (pod, old_disk) in down.iter().zip(old_disks) {
+            match below(5) {
+                0 => cluster.pods[*pod].kill(),
+                1 => cluster.pods[*pod].cut_power(),
+                2 => cluster.pods[*pod].set_paused(true),
+                3 => cluster.pods[*pod].replace_disk(Sim::new(run::number())),
+                _ => cluster.pods[*pod].replace_disk(old_disk),
+            }
+        }
+        cluster.expect_writes(FAILOVER_MAX * 3).await;
+        cluster.until_asleep().await;
+        cluster.heal();
+        cluster.until_placed().await;
+        cluster.until_asleep().await;
+        let end = |pod: &Pod| pod.progress(SHARD).map(|progress| progress.commit_end);
+        ensure!(
+            cluster.pods.iter().all(|pod| end(pod) == end(&cluster.pods[0])),
+            "a pod is behind"
+        );
+    }
+    cluster.verify().await;
+}
+
+/// A sleeping leader that has lost one follower steps down when it loses the other.
+pub(super) async fn sleeping_minority() {
+    let cluster = Cluster::start(Setup::idle(3)).await;
+    let leader = cluster.leader().await;
+    for follower in cluster.others(leader) {
+        cluster.until_asleep().await;
+        cluster.pods[follower].cut_power();
+    }
+    until(FAILOVER_MAX, "the leader to step down", || cluster.leading_term(leader).is_none()).await;
+    cluster.verify().await;
+}
+
+/// A leader that stops does not pass the leadership to a member that has died during the sleep.
+pub(super) async fn sleeping_successor() {
+    let cluster = Cluster::start(Setup::idle(5)).await;
+    let leader = cluster.leader().await;
+    let others = cluster.others(leader);
+    cluster.until_asleep().await;
+    cluster.pods[others[0]].cut_power();
+    cluster.until_asleep().await;
+    cluster.pods[leader].stop().await;
+    within(millis(300), "a successor", cluster.leader_among(&others)).await;
     cluster.verify().await;
 }
 

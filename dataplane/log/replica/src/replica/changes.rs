@@ -52,6 +52,11 @@ impl MemberChanges {
         self.pods.get(&member)
     }
 
+    /// A replica that leads again must not add members that another leader has replaced meanwhile.
+    pub(super) fn forget_introductions(&mut self) {
+        self.introduced.clear();
+    }
+
     pub(super) fn placement(&self) -> Option<&Placement> {
         self.placement.as_deref()
     }
@@ -152,6 +157,7 @@ impl<S: Storage> Replica<S> {
     pub(super) fn on_new_members(&mut self) {
         let members = &self.node.store().members;
         self.changes.pods.extend(pods(members));
+        self.watches.clear_down();
         self.changes.last_step_tick = self.tick_count;
         self.changes.introduced.retain(|pod, _| members.wanted().contains(pod));
         self.changes.recent_commit = self.store().applied.index.max(self.store().image.index);

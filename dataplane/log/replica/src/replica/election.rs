@@ -57,6 +57,7 @@ impl<S: Storage> Replica<S> {
             return;
         }
         self.tick_changes();
+        self.tick_sleep();
         let log = &self.node.raft.raft_log;
         self.fetches.tick(log.committed, log.last_index());
         if !self.is_leader() && !self.may_campaign() {
@@ -144,7 +145,8 @@ impl<S: Storage> Replica<S> {
         let voters = self.members().list().iter().filter(|it| it.role.is_new_voter());
         let successor = |member: MemberId| {
             let progress = raft.prs().get(member)?;
-            let (is_active, last_index) = (progress.recent_active, progress.matched);
+            let is_active = progress.recent_active && !self.watches.is_down(member);
+            let last_index = progress.matched;
             (member != raft.id && raft.raft_log.committed <= last_index).then_some(Successor {
                 is_active,
                 is_intact: !self.repair.suspects.contains(&member),

@@ -160,7 +160,11 @@ impl Run {
             }
             LogOperation::HardState(byte) => {
                 model.hard_states.push(vec![*byte]);
-                writer.append_hard_state(&[*byte]).await.is_ok()
+                let stored = writer.append_hard_state(&[*byte]).await.is_ok();
+                if stored {
+                    model.synced();
+                }
+                stored
             }
             LogOperation::Sync => {
                 let synced = writer.sync().await.is_ok();

@@ -147,11 +147,7 @@ impl<S: Storage> Actor<S> {
             unreachable!("the members are committed")
         };
         let hard_state = group::first_hard_state(members.list()[0].id);
-        let stored = async {
-            writer.append_hard_state(&hard_state).await?;
-            writer.sync().await
-        };
-        let stored = stored.await;
+        let stored = writer.append_hard_state(&hard_state).await;
         if self.check_result(stored).is_ok() {
             self.reopen().await;
         }

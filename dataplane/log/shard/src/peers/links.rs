@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
 use peer::{Connect, Connection, Link, OpenConnection, invalid_data, next_frame};
@@ -18,6 +19,8 @@ use crate::replication::{Replication, Transport};
 const CONTROL_BYTES_MAX: usize = 8 << 20;
 /// Several of the largest entries.
 const ENTRIES_BYTES_MAX: usize = 64 << 20;
+/// Heartbeats and votes wait this long to share a packet. A packet for each would take most of the time of many groups.
+const LINGER: Duration = Duration::from_millis(5);
 
 pub struct Links<F> {
     /// The name of this pod.
@@ -52,12 +55,14 @@ impl<C: Connect, F: Fn(&str) -> C + Send + Sync + 'static> Transport for Links<F
                 PodLinks { control: link(CONTROL_BYTES_MAX), entries: link(ENTRIES_BYTES_MAX) };
             pods.insert(pod.to_owned(), links);
         }
-        let link = match MessageSummary::of(&message).map(|summary| summary.kind) {
+        let summary = MessageSummary::of(&message);
+        let link = match summary.map(|summary| summary.kind) {
             Some(MessageKind::Append | MessageKind::Reset) => &pods[pod].entries,
             _ => &pods[pod].control,
         };
         let bytes = self.from.len() + message.len();
-        link.send(Call::Deliver { from: self.from.clone(), log: log.0, message }, bytes);
+        let linger = if summary.is_some_and(|it| it.can_wait) { LINGER } else { Duration::ZERO };
+        link.send(Call::Deliver { from: self.from.clone(), log: log.0, message }, bytes, linger);
     }
 }
 

@@ -3,12 +3,13 @@
 //! Each replica reports the leader with its progress, and the report with the highest term counts. A call is repeated,
 //! until its deadline, while it has certainly had no effect. A write that may have been stored is never sent again.
 
+use std::mem;
 use std::time::Duration;
 
 use peer::{Peer, PeerError};
 use planted::{Bug, is_planted};
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 use wire::{Call, Leader, Refusal, Reply};
 
 use super::convert::NOT_STORED;
@@ -18,6 +19,8 @@ use crate::handle::Progress;
 
 /// The pause before a call is sent to the same replica again.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
+/// The time for which a call waits for the leader's report that it serves. Calls before it would only delay a failover.
+const SERVING_WAIT_MAX: Duration = Duration::from_millis(250);
 /// The pause after a failure of the leader's log, which mostly leads to another leader.
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
 
@@ -34,6 +37,7 @@ struct KnownLeader {
     term: u64,
     pod: String,
     peer: Peer,
+    is_serving: bool,
 }
 
 impl Replicas {
@@ -54,7 +58,8 @@ impl Replicas {
             && self.leader.borrow().as_ref().is_none_or(|known| known.term < leader.term)
             && let Some((pod, peer)) = pods.iter().find(|(pod, _)| *pod == leader.pod).cloned()
         {
-            self.leader.send_replace(Some(KnownLeader { term: leader.term, pod, peer }));
+            let known = KnownLeader { term: leader.term, pod, peer, is_serving: false };
+            self.leader.send_replace(Some(known));
             (merged.leader, merged.unavailable) = (Some(leader), None);
         }
         let is_leader = self.leader.borrow().as_ref().is_some_and(|known| known.pod == from);
@@ -65,6 +70,12 @@ impl Replicas {
             false => is_closed(&report) || merged.commit_end < report.commit_end,
         };
         if is_leader {
+            let is_serving = report.unavailable != Some(Unavailable::NotLeader);
+            self.leader.send_if_modified(|known| {
+                known
+                    .as_mut()
+                    .is_some_and(|it| mem::replace(&mut it.is_serving, is_serving) != is_serving)
+            });
             merged.unavailable =
                 report.unavailable.clone().filter(|why| *why != Unavailable::NotLeader);
         }
@@ -84,6 +95,8 @@ impl Replicas {
         let mut leader = self.leader.subscribe();
         let mut answer = Ok(Reply::Refused(Refusal::NotLeader));
         while Instant::now() < last_attempt {
+            let serving = leader.wait_for(|known| known.as_ref().is_some_and(|it| it.is_serving));
+            let _ = timeout_at(last_attempt.min(Instant::now() + SERVING_WAIT_MAX), serving).await;
             let known = leader.borrow_and_update().clone();
             if let Some(KnownLeader { pod, peer, .. }) = known {
                 let mut changes = leader.clone();

@@ -332,17 +332,29 @@ async fn follow(options: &ServeOptions, shard: ShardRef, id: u64, replies: &Repl
     let mut progress = handle.follow().clone();
     // The handle would keep a stopped shard from ending.
     drop(handle);
+    let mut sent = None;
     loop {
-        let message = convert::progress_to_wire(&progress.borrow_and_update());
-        if !replies.send(id, Reply::Progress(message), None).await {
-            return;
+        let report = convert::progress_to_wire(&progress.borrow_and_update());
+        if sent.as_ref().is_none_or(|sent| is_news(&report, sent)) {
+            if !replies.send(id, Reply::Progress(report.clone()), None).await {
+                return;
+            }
+            sent = Some(report);
+            tokio::time::sleep(PROGRESS_PAUSE).await;
         }
-        tokio::time::sleep(PROGRESS_PAUSE).await;
         if progress.changed().await.is_err() {
             replies.send(id, Reply::Refused(Refusal::NotHere), None).await;
             return;
         }
     }
+}
+
+/// A follower does not report commits, because its leader has already done so, nor that it has lost its leader.
+fn is_news(report: &wire::Progress, sent: &wire::Progress) -> bool {
+    let is_follower = |it: &wire::Progress| it.unavailable == Some(Refusal::NotLeader);
+    !(is_follower(report) && is_follower(sent))
+        || report.closed_at != sent.closed_at
+        || report.leader.is_some() && report.leader != sent.leader
 }
 
 async fn write_replies(
