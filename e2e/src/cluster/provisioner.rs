@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader};
+use std::net::TcpStream;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -86,6 +87,11 @@ fn watch(kind: &str, wake: &SyncSender<()>) {
             let _ = child.wait();
         }
         std::thread::sleep(WATCH_AGAIN_AFTER);
+        // Repeated starts of kubectl would take a third of a processor from the tests of an outage.
+        while std::env::var("API_SERVER").is_ok_and(|address| TcpStream::connect(address).is_err())
+        {
+            std::thread::sleep(WATCH_AGAIN_AFTER);
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use e2e::cluster::wait;
-use e2e::raw_http::{exchange, signed_head};
+use e2e::raw_http::{RepeatedRequest, exchange};
 
 use crate::{Args, Bench, WAIT_MAX, megabytes_per_second, print_line, secs};
 
@@ -21,7 +21,11 @@ const FAILOVER_MIN: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy, Debug)]
 enum Death {
+    /// The pod stays down.
     Killed,
+    /// The pod is killed, and recovers its logs on the processors that the others need for the failover. A kubelet delays
+    /// each restart but the first.
+    Restarted,
     /// Like the loss of a node: no connection is closed.
     Frozen,
 }
@@ -43,13 +47,12 @@ impl Bench {
             stream.idle_load()?;
             self.memory()?;
         }
-        stream.write_to_all(|| Ok(()))?;
-        thread::sleep(Duration::from_secs(5));
         let times = stream.write_to_all(|| Ok(()))?;
         print_line(&format!("{shards} shards, without a fault: {}", percentiles(times)?))?;
-        stream.deaths("up", rounds)?;
+        stream.deaths(&[Death::Restarted], "up", PODS)?;
+        stream.deaths(&[Death::Killed, Death::Frozen], "up", rounds)?;
         self.cluster.stop_api_server()?;
-        let measured = stream.deaths("down", rounds);
+        let measured = stream.deaths(&[Death::Killed, Death::Frozen], "down", rounds);
         self.cluster.start_api_server()?;
         measured?;
         self.namespace.kubectl(&["delete", "stream", &stream.name]).map(drop)
@@ -117,19 +120,20 @@ impl ReplicatedStream<'_> {
     }
 
     /// Lets the pods die in turn, and prints how long their shards took no records.
-    fn deaths(&self, api_server: &str, rounds: u32) -> anyhow::Result<()> {
+    fn deaths(&self, deaths: &[Death], api_server: &str, rounds: u32) -> anyhow::Result<()> {
         let (cluster, namespace) = (&self.bench.cluster, self.bench.namespace.name());
-        for death in [Death::Killed, Death::Frozen] {
+        for death in deaths {
             let mut times = Vec::new();
             for ordinal in (0..PODS).cycle().take(rounds as usize) {
                 let pod = format!("{}-stream-{ordinal}", self.name);
-                self.write_to_all(|| Ok(()))?;
                 let die = || match death {
-                    Death::Killed => cluster.kill_pod(namespace, &pod),
+                    Death::Killed | Death::Restarted => cluster.kill_pod(namespace, &pod),
                     Death::Frozen => cluster.set_frozen(namespace, &pod, true),
                 };
-                // The recovery of its logs would take this machine's disk and processors from the other pods.
-                times.extend(cluster.without_restarts(|| self.write_to_all(die))?);
+                times.extend(match death {
+                    Death::Killed => cluster.without_restarts(|| self.write_to_all(die))?,
+                    Death::Restarted | Death::Frozen => self.write_to_all(die)?,
+                });
                 if let Death::Frozen = death {
                     cluster.set_frozen(namespace, &pod, false)?;
                 }
@@ -157,13 +161,14 @@ impl ReplicatedStream<'_> {
         Ok(())
     }
 
-    /// After `fault`, writes a record to all shards at once. Returns the time until each was acknowledged.
+    /// Writes a record to each shard, on a connection of its own. After `fault`, writes another one to all shards at once, and
+    /// returns the time until each was acknowledged.
     fn write_to_all(
         &self,
         fault: impl FnOnce() -> anyhow::Result<()>,
     ) -> anyhow::Result<Vec<Duration>> {
         let barrier = || Barrier::new(self.shards as usize + 1);
-        let (prepared, released) = (barrier(), barrier());
+        let (prepared, released, finished) = (barrier(), barrier(), barrier());
         let address = self.bench.endpoint.trim_start_matches("http://");
         let write = |shard: u32| {
             let hash_key = u128::MAX / u128::from(2 * self.shards) * u128::from(2 * shard + 1);
@@ -171,17 +176,14 @@ impl ReplicatedStream<'_> {
                 r#"{{"StreamName":"{}","PartitionKey":"k","ExplicitHashKey":"{hash_key}","Data":"AA=="}}"#,
                 self.name
             );
-            let head = signed_head(address, &self.bench.key, "PutRecord", body.as_bytes());
+            let mut request = RepeatedRequest::new(address, &self.bench.key, "PutRecord", &body);
+            let first = until_acknowledged(&mut request);
             prepared.wait();
             released.wait();
-            let deadline = Instant::now() + WAIT_MAX;
-            loop {
-                match exchange(address, head.as_bytes(), body.as_bytes()) {
-                    Ok((200, _)) => return Ok(Instant::now()),
-                    answer if deadline < Instant::now() => bail!("shard {shard}: {answer:?}"),
-                    _ => thread::sleep(RETRY_PAUSE),
-                }
-            }
+            let second = first.and_then(|_| until_acknowledged(&mut request));
+            // The end of a thread and of its connection would take the processors from the other writes.
+            finished.wait();
+            second.with_context(|| format!("shard {shard}"))
         };
         thread::scope(|scope| {
             let writers: Vec<_> =
@@ -189,9 +191,21 @@ impl ReplicatedStream<'_> {
             prepared.wait();
             let (injected, started) = (fault(), Instant::now());
             released.wait();
+            finished.wait();
             let ends = writers.into_iter().map(|it| it.join().expect("a writer does not panic"));
             injected.and(ends.map(|end| Ok(end? - started)).collect())
         })
+    }
+}
+
+fn until_acknowledged(request: &mut RepeatedRequest) -> anyhow::Result<Instant> {
+    let deadline = Instant::now() + WAIT_MAX;
+    loop {
+        match request.send() {
+            Ok((200, _)) => return Ok(Instant::now()),
+            answer if deadline < Instant::now() => bail!("{answer:?}"),
+            _ => thread::sleep(RETRY_PAUSE),
+        }
     }
 }
 

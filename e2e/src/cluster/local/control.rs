@@ -20,7 +20,11 @@ const ETCD_PEER: &str = "http://127.0.0.1:23800";
 
 /// The URL of the API server. It listens on the bridge, so that other machines cannot reach it.
 pub(crate) fn server() -> String {
-    format!("https://{}:6443", network::node_address(1))
+    format!("https://{}", server_address())
+}
+
+fn server_address() -> String {
+    format!("{}:6443", network::node_address(1))
 }
 
 /// Issues the certificates of the control plane and the kubeconfigs of its clients.
@@ -157,6 +161,10 @@ pub(crate) fn provisioner(state: &Path, binaries: &Binaries) -> Daemon {
     );
     let kubectl = binaries.kubernetes("kubectl").to_string_lossy().into_owned();
     let kubeconfig = state.join("kubeconfig").to_string_lossy().into_owned();
-    daemon.env = vec![("KUBECTL".to_owned(), kubectl), ("KUBECONFIG".to_owned(), kubeconfig)];
+    daemon.env = vec![
+        ("KUBECTL".to_owned(), kubectl),
+        ("KUBECONFIG".to_owned(), kubeconfig),
+        ("API_SERVER".to_owned(), server_address()),
+    ];
     daemon
 }
