@@ -9,6 +9,7 @@ export default defineConfig({
   use: {
     actionTimeout: 30_000,
     timezoneId: "Asia/Kolkata",
+    contextOptions: { reducedMotion: "reduce" },
     screenshot: "only-on-failure",
     launchOptions: {
       executablePath: "/usr/bin/chromium",

@@ -8,12 +8,17 @@ export default defineConfig({
     license: { fileName: "licenses.txt" },
     modulePreload: false,
     // The server lists the files by name.
-    rolldownOptions: { output: { entryFileNames: "console.js", assetFileNames: "console[extname]" } },
+    rolldownOptions: {
+      output: { entryFileNames: "console.js", chunkFileNames: "[name].js", assetFileNames: "console[extname]" },
+    },
+    // hls.js is this large, and only pages with a player load it.
+    chunkSizeWarningLimit: 700,
   },
   // `npm run dev` uses a `leat standalone` or `leat demo` on its default address.
   server: {
     proxy: {
       "/settings.json": "http://127.0.0.1:4567/console",
+      "^/(hls/|get[A-Z]|listStreams)": "http://127.0.0.1:4567",
       "^/$": {
         target: "http://127.0.0.1:4567",
         bypass: (request): string | undefined => (request.method === "POST" ? undefined : request.url),

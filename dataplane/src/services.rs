@@ -8,7 +8,10 @@ use catalog::Catalog;
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
-use resource_catalog::{SessionKey, VideoStream};
+use resource_catalog::{Application, DeliveryStream, SessionKey, VideoStream};
+use resources::analytics_app::AppProgress;
+use resources::delivery_stream::Refusals;
+use resources::video_stream::VideoAnalysisProgress;
 use shard::Shards;
 use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
 use video_api::{SignalingOptions, VideoOptions, VideoService};
@@ -20,6 +23,7 @@ use own_streams::OwnStreams;
 
 pub(crate) mod analytics;
 pub(crate) mod buckets;
+mod inspection;
 pub(crate) mod intake;
 pub(crate) mod manifests;
 pub(crate) mod own_streams;
@@ -42,6 +46,9 @@ const SERVICES: &[(&Declaration, Build)] = &[
     }),
     (&analytics_api::DECLARATION_V1, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION_V1, shared, account))
+    }),
+    (&inspection::DECLARATION, |shared, account, _| {
+        Arc::new(inspection::InspectionService::new(shared, account))
     }),
     (&manifests::DECLARATION, |shared, account, _| {
         let (identity, apply) = (shared.identity(&account.id), account.apply_files.clone());
@@ -97,6 +104,9 @@ pub(crate) struct Shared {
     pub(crate) load_counters: LoadCounters,
 }
 
+/// Finds the reported state of a resource: in its status on Kubernetes, and otherwise in this process.
+pub(crate) type Lookup<Resource, State> = Arc<dyn Fn(&Resource) -> State + Send + Sync>;
+
 /// The parts of one account.
 pub(crate) struct Account {
     /// Twelve digits.
@@ -110,10 +120,22 @@ pub(crate) struct Account {
     pub(crate) delivery_errors: DeliveryErrors,
     /// The current error of each delivery stream.
     pub(crate) delivery_error: DeliveryError,
+    pub(crate) delivery_refusals: Lookup<DeliveryStream, Vec<Refusals>>,
     pub(crate) applications: AccountApplications,
     pub(crate) video: AccountVideo,
     /// `None` on Kubernetes.
     pub(crate) apply_files: Option<ApplyFiles>,
+}
+
+impl Account {
+    /// Reports a missing source, too.
+    fn delivery_error_with_source(&self) -> DeliveryError {
+        let (streams, error) = (self.streams.clone(), Arc::clone(&self.delivery_error));
+        Arc::new(move |stream| {
+            let missing = stream.source().filter(|source| streams.find_stream(source).is_none());
+            missing.map(|source| delivery::missing_source(&source)).or_else(|| error(stream))
+        })
+    }
 }
 
 /// The parts of an account's [`VideoOptions`] and [`SignalingOptions`] that differ between roles.
@@ -123,12 +145,13 @@ pub(crate) struct AccountVideo {
     pub(crate) session_key: Arc<dyn Fn(&VideoStream) -> SessionKey + Send + Sync>,
     pub(crate) connector: Arc<dyn video_api::ChannelConnector>,
     pub(crate) turn: Option<Arc<video_api::TurnServer>>,
+    pub(crate) progress: Lookup<VideoStream, Option<VideoAnalysisProgress>>,
 }
 
 /// The analytics applications of an account.
 pub(crate) struct AccountApplications {
     pub(crate) status: analytics_api::FindStatus,
-    pub(crate) error: analytics_api::ApplicationError,
+    pub(crate) progress: Lookup<Application, Option<AppProgress>>,
     pub(crate) snapshots: analytics_api::SqlSnapshots,
     /// `None` where Leat does not start Apache Flink.
     pub(crate) flink: Option<analytics_api::FlinkState>,
@@ -144,6 +167,7 @@ impl AccountApplications {
         shared: &Shared,
         account: &Account,
     ) -> analytics_api::AnalyticsService {
+        let progress = Arc::clone(&self.progress);
         analytics_api::AnalyticsService::new(analytics_api::AnalyticsOptions {
             declaration,
             catalog: Arc::clone(&account.catalogs.applications),
@@ -152,7 +176,7 @@ impl AccountApplications {
             random: rand::random,
             check: analytics_runner::check_spec,
             status: Arc::clone(&self.status),
-            error: Arc::clone(&self.error),
+            error: Arc::new(move |application| progress(application)?.last_error),
             snapshots: Arc::clone(&self.snapshots),
             flink: self.flink.clone(),
             enhanced_snapshots: self.enhanced_snapshots.clone(),
@@ -245,7 +269,6 @@ impl Shared {
 fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
     let keys = Arc::clone(&shared.keys);
     let (streams, delivery_errors) = (account.sources.clone(), account.delivery_errors.clone());
-    let (sources, error) = (account.streams.clone(), Arc::clone(&account.delivery_error));
     FirehoseService::new(FirehoseOptions {
         catalog: Arc::clone(&account.catalogs.delivery_streams),
         intake: Arc::new(SourceIntake { streams, delivery_errors }),
@@ -253,10 +276,7 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         identity: shared.identity(&account.id),
         random: rand::random,
         check: Arc::new(intake::check_deliverable),
-        delivery_error: Arc::new(move |stream| {
-            let missing = stream.source().filter(|source| !sources.has_stream(source));
-            missing.map(|source| delivery::missing_source(&source)).or_else(|| error(stream))
-        }),
+        delivery_error: account.delivery_error_with_source(),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: Some(account.streams.authorizer_with_policies()),
     })

@@ -3790,6 +3790,40 @@ spec:
                     pod:
                       description: The name of the pod.
                       type: string
+                    refusals:
+                      description: 'Why records went to the backup since the pod started: the 8 latest reasons, newest first.'
+                      items:
+                        description: The records that were not delivered for one reason.
+                        properties:
+                          code:
+                            description: The errorCode of the documents in the backup.
+                            type: string
+                          lastMessage:
+                            description: |-
+                              The last message of the destination or the function. Not set for the errors of Leat's own
+                              processing, which quote records.
+                            nullable: true
+                            type: string
+                          lastMs:
+                            description: When the last record was refused, in Unix milliseconds.
+                            format: uint64
+                            minimum: 0.0
+                            type: integer
+                          lastSequenceNumber:
+                            description: The sequence number of the last record in the source.
+                            nullable: true
+                            type: string
+                          records:
+                            description: The number of records.
+                            format: uint64
+                            minimum: 0.0
+                            type: integer
+                        required:
+                        - code
+                        - lastMs
+                        - records
+                        type: object
+                      type: array
                     shards:
                       default: 0
                       description: The number of shards that the pod reads.

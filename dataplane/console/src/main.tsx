@@ -6,5 +6,8 @@ import "./style/frame.css";
 import "./style/parts.css";
 import "./style/streams.css";
 import "./style/records.css";
+import "./style/overview.css";
+import "./style/deliveries.css";
+import "./style/video.css";
 
 render(<App />, document.getElementById("console") ?? document.body);

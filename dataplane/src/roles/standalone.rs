@@ -189,6 +189,7 @@ pub(crate) async fn serve(
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
     let video_store = videos.store(&shards, Arc::clone(&context.stores));
+    let video_reports = video_tasks::Reports::default();
     let connector = Channels::default();
     let applier = Applier {
         streams: Arc::clone(&catalog),
@@ -211,14 +212,18 @@ pub(crate) async fn serve(
             let failure = || Some(statuses.of(&stream.name).failure()?.message);
             invalid.get(stream.uid).or_else(failure)
         }),
+        delivery_refusals: {
+            let statuses = context.statuses.clone();
+            Arc::new(move |stream| statuses.of(&stream.name).refusals())
+        },
         applications: AccountApplications {
             status: {
                 let running = running_applications.clone();
                 Arc::new(move |application| running.status(application))
             },
-            error: {
+            progress: {
                 let running = running_applications.clone();
-                Arc::new(move |application| running.error(application))
+                Arc::new(move |application| running.progress(application))
             },
             snapshots: {
                 let directory = args.data_dir.join("analytics");
@@ -245,6 +250,10 @@ pub(crate) async fn serve(
             session_key: Arc::new(|stream| stream.session_key),
             connector: Arc::new(connector.clone()),
             turn: args.turn.open()?,
+            progress: {
+                let reports = video_reports.clone();
+                Arc::new(move |stream| reports.borrow().get(&stream.uid).cloned())
+            },
         },
     };
     let services = Services::new(&shared, &account);
@@ -320,6 +329,7 @@ pub(crate) async fn serve(
                 tracing::warn!(video_stream = %stream.name, alert, "alert: {message}");
             }),
         },
+        video_reports,
     );
     for line in applied.iter().chain(&wanted.notes).chain(&wanted.directory_notes(&files_dir)) {
         tracing::info!("{line}");

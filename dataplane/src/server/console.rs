@@ -18,6 +18,7 @@ macro_rules! built {
 const FILES: &[(&str, &str, &[u8])] = &[
     ("", "text/html; charset=utf-8", built!("index.html")),
     ("console.js", "text/javascript; charset=utf-8", built!("console.js")),
+    ("hls.js", "text/javascript; charset=utf-8", built!("hls.js")),
     ("console.css", "text/css; charset=utf-8", built!("console.css")),
     ("icon.svg", "image/svg+xml", built!("icon.svg")),
     ("licenses.txt", "text/plain; charset=utf-8", built!("licenses.txt")),
@@ -26,8 +27,9 @@ const FILES: &[(&str, &str, &[u8])] = &[
 const HEADERS: [(&str, &str); 5] = [
     (
         "content-security-policy",
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
-         base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; media-src blob:; \
+         connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
+         require-trusted-types-for 'script'",
     ),
     // A page that opens the console, such as Flink's dashboard, gets no reference to its window.
     ("cross-origin-opener-policy", "same-origin"),

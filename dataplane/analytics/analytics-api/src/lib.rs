@@ -39,3 +39,4 @@ pub use service::{
     AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationError, DECLARATION,
     DECLARATION_V1, DashboardLink, FindStatus, FlinkState, SqlSnapshots,
 };
+pub use target::APPLICATIONS;

@@ -15,7 +15,7 @@ pub(crate) type Call<'a> = aws_service::Call<'a, AnalyticsService>;
 
 pub(crate) type ApplicationTarget = ResourceTarget<Arc<Application>>;
 
-pub(crate) const APPLICATIONS: ResourceType =
+pub const APPLICATIONS: ResourceType =
     ResourceType::new(APPLICATION.0, "analyticsapps", "kinesisanalytics", "application");
 
 pub(crate) fn arn(identity: &Identity, name: &StreamName) -> String {

@@ -2,6 +2,7 @@
 
 mod check;
 mod flink;
+mod outline;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use resources::analytics_app::{
 
 pub(crate) use self::check::{Stage, check_app};
 pub use self::check::{table_warnings, warnings};
+pub use self::outline::{Endpoint, Outline, outline};
 use crate::avro::AvroSchema;
 use crate::output::Destination;
 use crate::source::InputSource;

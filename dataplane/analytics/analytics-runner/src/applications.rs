@@ -9,7 +9,7 @@ use model::{StreamUid, UnixMillis};
 use resource_catalog::Application;
 use resource_rules::SpecError;
 use resources::analytics_app::{
-    AnalyticsAppSpec, AppState, ApplicationStatus, Runtime, SqlSnapshot,
+    AnalyticsAppSpec, AppProgress, AppState, ApplicationStatus, Runtime, SqlSnapshot,
 };
 use tokio::task::block_in_place;
 
@@ -56,9 +56,9 @@ impl RunningApplications {
         Some((application.application_version <= *version, reader.status()))
     }
 
-    /// Why an application does not go on.
-    pub fn error(&self, application: &Application) -> Option<String> {
-        self.find(application)?.1.error
+    /// `None` unless the application runs.
+    pub fn progress(&self, application: &Application) -> Option<AppProgress> {
+        Some(self.find(application)?.1.into())
     }
 
     pub fn status(&self, application: &Application) -> ApplicationStatus {

@@ -43,7 +43,7 @@ mod steps;
 mod tables;
 mod thread;
 
-pub use app::{table_warnings, warnings};
+pub use app::{Endpoint, Outline, outline, table_warnings, warnings};
 pub use applications::{
     Applications, RunningApplications, StateMemory, check_spec, list_snapshots,
 };

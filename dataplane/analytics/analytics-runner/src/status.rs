@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use model::UnixMillis;
+use resources::analytics_app::AppProgress;
 
 use crate::metrics::AppMetrics;
 use crate::progress::{rfc_3339, to_signed};
@@ -32,6 +33,27 @@ pub struct Status {
     pub late: u64,
     /// Why the application does not go on, why its last checkpoint failed, or why an output receives nothing.
     pub error: Option<String>,
+}
+
+/// Without the fields about pods, versions and snapshots.
+impl From<Status> for AppProgress {
+    fn from(status: Status) -> AppProgress {
+        AppProgress {
+            is_running: true,
+            is_starting: !status.is_started,
+            is_code_invalid: status.is_code_invalid,
+            delivered_until: status.delivered,
+            behind_seconds: status.behind_ms / 1_000,
+            records: status.records,
+            rows: status.rows,
+            refused: status.refused,
+            late: status.late,
+            last_error: status.error,
+            watermark: status.watermark,
+            last_checkpoint_time: status.last_checkpoint,
+            ..AppProgress::default()
+        }
+    }
 }
 
 /// Reads the state of a running application, also after it ended.

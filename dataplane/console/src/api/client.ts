@@ -21,6 +21,13 @@ export interface Service {
   targetPrefix: string;
 }
 
+interface Target {
+  signingName: string;
+  /** The path that arrives at the server, after a proxy has removed its prefix. */
+  path: string;
+  headers: Record<string, string>;
+}
+
 export class ApiError extends Error {
   constructor(
     readonly code: string,
@@ -74,47 +81,52 @@ export class Client {
   }
 
   async call<Output>(service: Service, operation: string, input: object, signal?: AbortSignal): Promise<Output> {
+    const headers = {
+      "content-type": "application/x-amz-json-1.1",
+      "x-amz-target": `${service.targetPrefix}.${operation}`,
+    };
+    return readJson(await this.post({ signingName: service.signingName, path: "/", headers }, input, signal));
+  }
+
+  /** Returns only successful responses. */
+  async post(target: Target, input: object, signal?: AbortSignal): Promise<Response> {
     const body = JSON.stringify(input);
-    const headers = await this.#sign(service, operation, body);
+    const headers = await this.#sign(target, body);
     try {
-      return await readJson<Output>(await send("../", { method: "POST", headers, body, signal }));
+      return await send(`..${target.path}`, { method: "POST", headers, body, signal });
     } catch (error) {
       if (isKeyRejected(error)) this.onKeyRejected?.(error);
       throw error;
     }
   }
 
-  async #sign(service: Service, operation: string, body: string): Promise<Record<string, string>> {
+  async #sign({ signingName, path, headers }: Target, body: string): Promise<Record<string, string>> {
     const { region } = this.server;
-    const signer = new SignatureV4({ service: service.signingName, region, credentials: this.#key, sha256: Sha256 });
+    const signer = new SignatureV4({ service: signingName, region, credentials: this.#key, sha256: Sha256 });
     const { protocol, hostname, host } = location;
-    const headers = {
-      host,
-      "content-type": "application/x-amz-json-1.1",
-      "x-amz-target": `${service.targetPrefix}.${operation}`,
-    };
-    // The path is the one that arrives at the server, after a proxy has removed its prefix.
-    const request = { method: "POST", protocol, hostname, path: "/", headers, body };
+    const request = { method: "POST", protocol, hostname, path, headers: { host, ...headers }, body };
     return (await signer.sign(request, { signingDate: new Date(serverTime()) })).headers;
   }
 }
 
 async function send(url: string, options: RequestInit): Promise<Response> {
-  try {
-    const response = await fetch(url, options);
-    clockSkewMillis = Date.parse(response.headers.get("date") ?? "") - Date.now() || 0;
-    return response;
-  } catch (error) {
+  const response = await fetch(url, options).catch((error: unknown) => {
     if (options.signal?.aborted) throw error;
     throw new ApiError("NetworkError", "Leat does not answer. Check that it runs, and that you can reach it.");
-  }
+  });
+  clockSkewMillis = Date.parse(response.headers.get("date") ?? "") - Date.now() || 0;
+  if (response.ok) return response;
+  const body = await response.json().catch(() => undefined);
+  throw toError(response, body?.message || body?.Message);
 }
 
-async function readJson<Output>(response: Response): Promise<Output> {
-  const body = await response.json().catch(() => undefined);
-  if (response.ok && body !== undefined) return body;
+export function readJson<Output>(response: Response): Promise<Output> {
+  return response.json().catch(() => Promise.reject(toError(response)));
+}
+
+function toError(response: Response, message?: string): ApiError {
   const code = response.headers.get("x-amzn-errortype") ?? `HTTP ${response.status}`;
-  throw new ApiError(code, body?.message || body?.Message || `Unexpected response (${code}).`);
+  return new ApiError(code, message || `Unexpected response (${code}).`);
 }
 
 type Source = string | ArrayBuffer | ArrayBufferView;

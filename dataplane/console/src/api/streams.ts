@@ -1,6 +1,7 @@
 // The operations on streams. Sequence numbers and hash keys are too large for `number`, and stay strings.
 
 import { type Client, hasCode, type Service } from "./client";
+import { allPages } from "./pages";
 
 const KINESIS: Service = { signingName: "kinesis", targetPrefix: "Kinesis_20131202" };
 const INSPECTION: Service = { signingName: "kinesis", targetPrefix: "LeatStreams_v1" };
@@ -24,6 +25,16 @@ export interface Shard {
   AdjacentParentShardId?: string;
   HashKeyRange: { StartingHashKey: string; EndingHashKey: string };
   SequenceNumberRange: { EndingSequenceNumber?: string };
+}
+
+export interface Tag {
+  Key: string;
+  Value?: string;
+}
+
+export interface Consumer {
+  ConsumerName: string;
+  ConsumerCreationTimestamp: number;
 }
 
 export interface ShardCounts {
@@ -63,20 +74,12 @@ export type Position =
   | { type: "AT_SEQUENCE_NUMBER" | "AFTER_SEQUENCE_NUMBER"; sequenceNumber: string }
   | { type: "RECENT"; records: number };
 
-export async function listStreams(client: Client, signal?: AbortSignal): Promise<ListedStream[]> {
-  const streams: ListedStream[] = [];
-  let NextToken: string | undefined;
-  do {
-    const page: { StreamSummaries: ListedStream[]; NextToken?: string } = await client.call(
-      KINESIS,
-      "ListStreams",
-      { Limit: 10_000, NextToken },
-      signal,
-    );
-    streams.push(...page.StreamSummaries);
-    NextToken = page.NextToken;
-  } while (NextToken);
-  return streams;
+export function listStreams(client: Client, signal?: AbortSignal): Promise<ListedStream[]> {
+  type Output = { StreamSummaries: ListedStream[]; NextToken?: string };
+  return allPages(async (NextToken) => {
+    const page = await client.call<Output>(KINESIS, "ListStreams", { Limit: 10_000, NextToken }, signal);
+    return { items: page.StreamSummaries, next: page.NextToken };
+  });
 }
 
 /** Fails unless the server knows the key. The key needs no permission. */
@@ -111,6 +114,21 @@ export class StreamApi {
       shards.push(...page.Shards);
       if (!page.NextToken) return shards;
     }
+  }
+
+  async listTags(): Promise<Tag[]> {
+    return (await this.#call<{ Tags: Tag[] }>(KINESIS, "ListTagsForStream", { Limit: 50 })).Tags;
+  }
+
+  /** The consumers with enhanced fan-out. */
+  async listConsumers(): Promise<Consumer[]> {
+    type Output = { Consumers: Consumer[]; NextToken?: string };
+    const { StreamARN } = await this.describe();
+    return allPages(async (NextToken) => {
+      const input = NextToken ? { NextToken } : { StreamARN };
+      const page = await this.client.call<Output>(KINESIS, "ListStreamConsumers", input, this.signal);
+      return { items: page.Consumers, next: page.NextToken };
+    });
   }
 
   /** Counts the records of each shard in the last `periods`. */

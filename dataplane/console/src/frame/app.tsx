@@ -3,10 +3,17 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { Client, describeServer, type Server } from "../api/client";
+import { ApplicationList } from "../applications/application-list";
+import { ApplicationPage } from "../applications/application-page";
+import { DeliveryList } from "../deliveries/delivery-list";
+import { DeliveryPage } from "../deliveries/delivery-page";
+import { Overview } from "../overview/overview";
 import { StreamList } from "../streams/stream-list";
-import { StreamPage } from "../streams/stream-page";
+import { STREAM_TABS, StreamPage } from "../streams/stream-page";
 import { EmptyState, ErrorNotice } from "../ui/notices";
 import { useQuery } from "../ui/use-query";
+import { CameraGrid } from "../video/camera-grid";
+import { CameraPage } from "../video/camera-page";
 import { Header } from "./header";
 import { link, useRoute } from "./route";
 import { SessionContext } from "./session";
@@ -54,14 +61,21 @@ function Console({ server }: { server: Server }): VNode {
 
 function View(): VNode {
   const { path, parameters } = useRoute();
-  const [section = "streams", name, tab = "shards", ...rest] = path;
-  if (section === "streams" && name === undefined) return <StreamList />;
-  if (section === "streams" && name && (tab === "shards" || tab === "records") && rest.length === 0) {
-    return <StreamPage key={name} name={name} tab={tab} parameters={parameters} />;
+  const [section, name, ...rest] = path;
+  const [tab = "shards"] = rest;
+  if (section === undefined) return <Overview />;
+  if (section === "streams" && rest.length <= 1 && STREAM_TABS.includes(tab)) {
+    return name ? <StreamPage key={name} name={name} tab={tab} parameters={parameters} /> : <StreamList />;
+  }
+  if (rest.length === 0) {
+    if (section === "deliveries") return name ? <DeliveryPage key={name} name={name} /> : <DeliveryList />;
+    if (section === "applications") return name ? <ApplicationPage key={name} name={name} /> : <ApplicationList />;
+    if (section === "video")
+      return name ? <CameraPage key={name} name={name} parameters={parameters} /> : <CameraGrid />;
   }
   return (
     <EmptyState title="There is no such page">
-      <a href={link(["streams"])}>Show the streams</a>
+      <a href={link([])}>Show the overview</a>
     </EmptyState>
   );
 }

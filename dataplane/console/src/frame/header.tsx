@@ -1,6 +1,14 @@
 import type { VNode } from "preact";
-import { link } from "./route";
+import { link, useRoute } from "./route";
 import { useSession } from "./session";
+
+const SECTIONS: [title: string, ...path: string[]][] = [
+  ["Overview"],
+  ["Streams", "streams"],
+  ["Deliveries", "deliveries"],
+  ["Analytics", "applications"],
+  ["Video", "video"],
+];
 
 interface Props {
   onUtcChange: (isUtc: boolean) => void;
@@ -9,15 +17,18 @@ interface Props {
 
 export function Header({ onUtcChange, onSignOut }: Props): VNode {
   const { client, isUtc } = useSession();
+  const [section] = useRoute().path;
   return (
     <header class="top-bar">
       <a class="brand" href={link([])}>
         <img src="icon.svg" alt="" /> Leat
       </a>
       <nav aria-label="Services">
-        <a href={link(["streams"])} aria-current="true">
-          Streams
-        </a>
+        {SECTIONS.map(([title, ...path]) => (
+          <a key={title} href={link(path)} aria-current={path[0] === section}>
+            {title}
+          </a>
+        ))}
       </nav>
       <label class="check">
         <input type="checkbox" checked={isUtc} onChange={(event) => onUtcChange(event.currentTarget.checked)} /> UTC

@@ -2,8 +2,6 @@ import { hasCode } from "../api/client";
 import type { Position, RecordPage, StreamApi } from "../api/streams";
 import type { ShardRecord } from "./record";
 
-const READS_IN_FLIGHT_MAX = 4;
-
 /** Reads one shard. After an error or a long pause, the next read continues at the same place. */
 export class ShardCursor {
   /** True if the last read reached the newest record. */
@@ -45,17 +43,6 @@ export class ShardCursor {
     this.#iterator ??= await this.stream.getIterator(this.shardId, this.#position);
     return this.stream.getRecords(this.#iterator, limit);
   }
-}
-
-/** Reads a few shards at a time. The first failure is thrown after all reads, so that the caller can try again. */
-export async function forEachShard<Reader>(readers: Reader[], read: (reader: Reader) => Promise<void>): Promise<void> {
-  const waiting = readers.values();
-  const errors: unknown[] = [];
-  const work = async (): Promise<void> => {
-    for (const reader of waiting) await read(reader).catch((error: unknown) => errors.push(error));
-  };
-  await Promise.all(Array.from({ length: READS_IN_FLIGHT_MAX }, work));
-  if (errors.length > 0) throw errors[0];
 }
 
 export function byArrival(a: ShardRecord, b: ShardRecord): number {

@@ -1,6 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useCallback, useMemo, useState } from "preact/hooks";
 import { formatBytes } from "../ui/format";
+import { ScrollingText } from "../ui/scrolling-text";
 import { useQuery } from "../ui/use-query";
 import { toHexDump } from "./bytes";
 import { download } from "./export";
@@ -58,10 +59,7 @@ export function RecordDetails({ name, record }: { name: string; record: UserReco
           Send again
         </button>
       </div>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it */}
-      <pre tabIndex={0} class={format === "Hex" ? "unwrapped" : undefined}>
-        {shown}
-      </pre>
+      <ScrollingText isWrapped={format !== "Hex"}>{shown}</ScrollingText>
       {content.bytes.length > SHOWN_BYTES_MAX && (
         <p class="muted small">
           These are the first {formatBytes(SHOWN_BYTES_MAX)} of {formatBytes(content.bytes.length)}. The download is

@@ -2,7 +2,8 @@
 
 import { hasCode } from "../api/client";
 import type { Position, StreamApi } from "../api/streams";
-import { byArrival, countFitting, forEachShard, ShardCursor } from "./cursor";
+import { forEachLimited } from "../ui/concurrency";
+import { byArrival, countFitting, ShardCursor } from "./cursor";
 import type { ShardRecord } from "./record";
 
 /** The size of one page of each shard, over all shards. */
@@ -51,7 +52,7 @@ export class RecordScan {
     const reading = this.#buffers.filter((buffer) => !buffer.isComplete);
     const low = reading.filter((buffer) => buffer.records.length <= buffer.refillAt);
     low.sort((a, b) => a.records.length - b.records.length);
-    await forEachShard(low.slice(0, READS_MAX), (buffer) => this.#refill(buffer, reading.length));
+    await forEachLimited(low.slice(0, READS_MAX), (buffer) => this.#refill(buffer, reading.length));
 
     // Only those records are returned that no unread page can precede.
     const limiting = reading.filter((buffer) => !buffer.isComplete);

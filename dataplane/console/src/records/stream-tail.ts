@@ -1,7 +1,8 @@
 // Follows the newest records of a stream. To limit the cost, it reads only the busiest shards.
 
 import type { ShardCounts, StreamApi } from "../api/streams";
-import { byArrival, forEachShard } from "./cursor";
+import { forEachLimited } from "../ui/concurrency";
+import { byArrival } from "./cursor";
 import type { ShardRecord } from "./record";
 import { ShardTail } from "./shard-tail";
 
@@ -32,7 +33,7 @@ export class StreamTail {
   /** Reads new records for `take`; at first, the newest stored ones. A shard that fails does not stop the others. */
   async poll(): Promise<void> {
     if (this.#nextChoice <= performance.now()) await this.#chooseShards();
-    await forEachShard(this.#followed, async (shard) => {
+    await forEachLimited(this.#followed, async (shard) => {
       await shard.readInto(this.#unreported);
       // The shard has children now.
       if (shard.isExhausted) this.#nextChoice = 0;

@@ -1,9 +1,11 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { StreamApi } from "../api/streams";
+import { Figure } from "../ui/figure";
 import { formatCount, formatCountOf, formatRate } from "../ui/format";
 import { ErrorNotice, Loading } from "../ui/notices";
-import { REFRESH_MILLIS, useStreamQuery } from "../ui/use-stream";
+import { REFRESH_MILLIS } from "../ui/use-query";
+import { useStreamQuery } from "../ui/use-stream";
 import { KeySpace } from "./key-space";
 import { loadOfShards, loadOfStream, RATE_SECONDS, type ShardLoad, type StreamLoad } from "./load";
 import { ShardDetails } from "./shard-details";
@@ -53,14 +55,5 @@ function Shards({ name, loads }: { name: string; loads: Loads }): VNode {
         {selected && <ShardDetails name={name} shard={selected} />}
       </div>
     </>
-  );
-}
-
-function Figure({ label, value, isHot }: { label: string; value: string; isHot?: boolean }): VNode {
-  return (
-    <div class={isHot ? "card hot" : "card"}>
-      <dt>{label}</dt>
-      <dd>{value}</dd>
-    </div>
   );
 }

@@ -1,18 +1,23 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { StreamApi, StreamSummary } from "../api/streams";
+import type { StreamApi, StreamSummary, Tag } from "../api/streams";
 import { link } from "../frame/route";
 import { PutDialog } from "../records/put-dialog";
 import { RecordsTab } from "../records/records-tab";
 import { formatConstant, formatHours } from "../ui/format";
-import { REFRESH_MILLIS, useStreamQuery } from "../ui/use-stream";
+import { HealthBadge } from "../ui/health";
+import { REFRESH_MILLIS } from "../ui/use-query";
+import { useStreamQuery } from "../ui/use-stream";
 import { useTitle } from "../ui/use-title";
+import { ConsumersTab } from "./consumers-tab";
+import { healthOfStream } from "./health";
 import { ShardsTab } from "./shards-tab";
-import { StatusBadge } from "./status-badge";
+
+export const STREAM_TABS = ["shards", "records", "consumers"];
 
 interface Props {
   name: string;
-  tab: "shards" | "records";
+  tab: string;
   parameters: URLSearchParams;
 }
 
@@ -20,19 +25,33 @@ function describe(stream: StreamApi): Promise<StreamSummary> {
   return stream.describe();
 }
 
+function listTags(stream: StreamApi): Promise<Tag[]> {
+  return stream.listTags();
+}
+
 export function StreamPage({ name, tab, parameters }: Props): VNode {
   useTitle(name);
-  // The tabs report errors. A key can have their permissions without this one.
+  // The tabs report errors. A key can have their permissions without these.
   const { data: summary } = useStreamQuery(name, describe, REFRESH_MILLIS);
+  const { data: tags = [] } = useStreamQuery(name, listTags);
   const [isPutting, setPutting] = useState(false);
   return (
     <>
       <div class="title-row">
         <div>
           <h1>
-            {summary?.StreamName ?? name} {summary && <StatusBadge status={summary.StreamStatus} />}
+            {summary?.StreamName ?? name} {summary && <HealthBadge health={healthOfStream(summary.StreamStatus)} />}
           </h1>
           <ul class="facts">{summary && facts(summary).map((fact) => <li key={fact}>{fact}</li>)}</ul>
+          {tags.length > 0 && (
+            <ul class="tags" aria-label="Tags">
+              {tags.map(({ Key, Value }) => (
+                <li key={Key} class="badge">
+                  {Value ? `${Key}: ${Value}` : Key}
+                </li>
+              ))}
+            </ul>
+          )}
         </div>
         <button type="button" onClick={() => setPutting(true)}>
           Put a record
@@ -45,8 +64,13 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
         <a href={link(["streams", name, "records"])} aria-current={tab === "records" && "page"}>
           Records
         </a>
+        <a href={link(["streams", name, "consumers"])} aria-current={tab === "consumers" && "page"}>
+          Consumers
+        </a>
       </nav>
-      {tab === "shards" ? <ShardsTab name={name} /> : <RecordsTab name={name} parameters={parameters} />}
+      {tab === "shards" && <ShardsTab name={name} />}
+      {tab === "records" && <RecordsTab name={name} parameters={parameters} />}
+      {tab === "consumers" && <ConsumersTab name={name} />}
       {isPutting && <PutDialog name={name} onClose={() => setPutting(false)} />}
     </>
   );

@@ -43,3 +43,17 @@ export function formatConstant(name: string): string {
 export function shardNumber(shardId: string): string {
   return shardId.replace(/^shardId-0*(?=\d)/, "");
 }
+
+/** Such as "45 s", "12 min" and "3 h 20 min". */
+export function formatDuration(seconds: number): string {
+  const minutes = Math.floor(seconds / 60);
+  if (minutes < 2) return `${Math.max(0, Math.round(seconds))} s`;
+  if (minutes < 120) return `${minutes} min`;
+  const hours = Math.floor(minutes / 60);
+  return hours < 48 ? `${hours} h ${minutes % 60} min` : formatCountOf(Math.floor(hours / 24), "day");
+}
+
+/** Such as "2026-03-01 09:00:00". */
+export function formatSecond(millis: number, isUtc: boolean): string {
+  return formatTime(millis, isUtc).slice(0, 19);
+}

@@ -5,13 +5,15 @@ const TITLES: Record<string, string> = {
   AccessDeniedException: "Your key lacks a permission",
   ResourceNotFoundException: "Not found",
   ServiceUnavailable: "Temporarily unavailable",
+  ServiceUnavailableException: "Temporarily unavailable",
+  InvalidArgumentException: "Invalid request",
   NetworkError: "No connection",
 };
 
 export function ErrorNotice({ error, title }: { error: unknown; title?: string }): VNode | null {
   if (error === undefined) return null;
   return (
-    <div class="notice error" role="alert">
+    <div class="notice bad" role="alert">
       <strong>{title ?? (error instanceof ApiError ? (TITLES[error.code] ?? error.code) : "Error")}</strong>
       <span>{error instanceof Error ? error.message : String(error)}</span>
     </div>

@@ -1,9 +1,8 @@
 import { useCallback, useEffect, useMemo } from "preact/hooks";
 import { StreamApi } from "../api/streams";
 import { useSession } from "../frame/session";
-import { type Query, useQuery } from "./use-query";
-
-export const REFRESH_MILLIS = 3000;
+import type { Query } from "./use-query";
+import { type LoadResource, useResourceQuery } from "./use-resource";
 
 /** Like `useQuery`, for the operations on a stream. */
 export function useStreamQuery<Data>(
@@ -11,12 +10,8 @@ export function useStreamQuery<Data>(
   load: (stream: StreamApi) => Promise<Data>,
   refreshMillis?: number,
 ): Query<Data> {
-  const { client } = useSession();
-  const loadStream = useCallback(
-    (signal: AbortSignal) => load(new StreamApi(client, name, signal)),
-    [client, name, load],
-  );
-  return useQuery(loadStream, refreshMillis);
+  const loadStream = useCallback<LoadResource<Data>>((...stream) => load(new StreamApi(...stream)), [load]);
+  return useResourceQuery(name, loadStream, refreshMillis);
 }
 
 /** The operations on a stream. They are aborted when the component disappears. */

@@ -2,7 +2,8 @@ import { once } from "node:events";
 import { createServer, request as forward } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect } from "@playwright/test";
-import { OWNER, PARTNER } from "../support/leat";
+import { manifestOf, OWNER, PARTNER } from "../support/leat";
+import { PROCESSING_DELIVERY } from "../support/samples";
 import { click, previews, signIn, test, visit } from "../support/test";
 
 const ARN = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
@@ -11,11 +12,17 @@ const STREAM = `streams/${encodeURIComponent(ARN)}`;
 test("without access keys, the root leads to the console, which says how to begin", async ({ page, leat }) => {
   await leat.start();
   await page.goto(leat.endpoint);
-  await expect(page.getByRole("heading", { name: "There are no streams yet" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Nothing flows yet" })).toBeVisible();
   expect(page.url()).toBe(leat.console);
   expect(leat.output).toContain(`the console is at ${leat.console}`);
-  await leat.create("clicks");
-  await expect(page.getByRole("link", { name: "clicks" })).toBeVisible();
+  // Each empty list has a manifest that works as it is.
+  for (const section of ["Streams", "Deliveries", "Analytics", "Video"]) {
+    await page.getByRole("link", { name: section, exact: true }).click();
+    await expect(page.getByRole("link", { name: section, exact: true })).toHaveAttribute("aria-current", "true");
+    const manifest = await page.locator(".empty pre").innerText();
+    leat.apply(manifest.replace("camera.example", "127.0.0.1:1"));
+    await expect(page.getByRole("link", { name: /metadata: {name: (.*)}/.exec(manifest)?.[1] }).first()).toBeVisible();
+  }
 });
 
 test("the secret key is neither sent nor stored", async ({ page, leat }) => {
@@ -37,7 +44,7 @@ test("the secret key is neither sent nor stored", async ({ page, leat }) => {
 });
 
 test("it works under a path prefix, without HTTPS, and with a wrong clock", async ({ page, leat }) => {
-  await leat.start({ keys: [OWNER, PARTNER] });
+  await leat.start({ keys: [OWNER, PARTNER], manifest: manifestOf("VideoStream", "gate", { retentionHours: 1 }) });
   await leat.create("clicks");
   const proxy = createServer((request, response) => {
     const { url = "", method, headers } = request;
@@ -53,22 +60,27 @@ test("it works under a path prefix, without HTTPS, and with a wrong clock", asyn
   expect(await page.evaluate(() => isSecureContext)).toBe(false);
   await signIn(page, OWNER);
   await expect(page.getByRole("link", { name: "clicks" })).toBeVisible();
+  // The operations on video have their own paths, which the signature covers.
+  await page.getByRole("link", { name: "gate" }).click();
+  await expect(page.getByRole("alert")).toHaveText("The camera sends no video at the moment.");
 });
 
 test("no view shows anything without permission, until a policy gives it", async ({ page, leat }) => {
   await leat.start({ keys: [OWNER, PARTNER] });
   await leat.create("clicks");
   const [number] = await leat.put("clicks", [["private-key", "private-data"]]);
+  leat.apply(manifestOf("DeliveryStream", "to-lake", PROCESSING_DELIVERY) + manifestOf("VideoStream", "gate", {}));
   const answered: string[] = [];
   page.on("response", (response) => {
-    const target = response.request().headers()["x-amz-target"];
-    if (target && response.ok()) answered.push(target);
+    if (response.request().method() === "POST" && response.ok()) answered.push(response.url());
   });
   await page.goto(leat.console);
   await signIn(page, PARTNER);
   const records = `${STREAM}/records`;
   const searches = [`${records}?shard=0`, `${records}?from=oldest`, `${records}?from=number&at=${number}`];
-  for (const route of ["streams", STREAM, records, ...searches]) {
+  const lists = ["", "streams", "deliveries", "applications", "video"];
+  const pages = ["deliveries/to-lake", "applications/any", "video/gate", `${STREAM}/consumers`, STREAM, records];
+  for (const route of [...lists, ...pages, ...searches]) {
     await visit(page, "nowhere");
     await expect(page.getByText("There is no such page")).toBeVisible();
     await visit(page, route);
@@ -95,7 +107,7 @@ test("an outage is reported, and a key that is no longer valid ends the session"
   await leat.start({ keys: [OWNER, PARTNER] });
   await page.goto(leat.console);
   await signIn(page, OWNER);
-  await expect(page.getByText("There are no streams yet")).toBeVisible();
+  await expect(page.getByText("Nothing flows yet")).toBeVisible();
   await leat.kill();
   await expect(page.getByRole("alert")).toContainText("Leat does not answer");
   await leat.start({ keys: [OWNER, PARTNER] });

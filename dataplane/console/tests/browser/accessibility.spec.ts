@@ -1,7 +1,7 @@
 import { expect, type Page } from "@playwright/test";
 import axe from "axe-core";
-import { numbered, OWNER } from "../support/leat";
-import { AGGREGATED } from "../support/samples";
+import { manifestOf, numbered, OWNER } from "../support/leat";
+import { AGGREGATED, PROCESSING_DELIVERY, UNREACHABLE_DELIVERY } from "../support/samples";
 import { click, previews, signIn, test, visit } from "../support/test";
 
 const LONG_NAME = "long".repeat(32);
@@ -32,6 +32,10 @@ for (const colorScheme of ["light", "dark"] as const) {
       await signIn(page, { ...OWNER, accessKeyId: "AKIDUNKNOWN" });
       await check(page, "does not accept");
       await signIn(page, OWNER);
+      await check(page, "Nothing flows yet");
+      await visit(page, "applications");
+      await check(page, "no applications yet");
+      await visit(page, "streams");
       await check(page, "no streams yet");
       await leat.create(LONG_NAME);
       await leat.create("clicks", 6);
@@ -54,6 +58,46 @@ for (const colorScheme of ["light", "dark"] as const) {
       await click(page, "Send again");
       await click(page, "Put");
       await check(page, "Stored in shard");
+    });
+
+    test(`${colorScheme} views of all services are accessible, and fit into ${width} pixels`, async ({
+      page,
+      leat,
+    }) => {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize({ width, height: 800 });
+      await leat.start({ command: "demo" });
+      await leat.create("clicks");
+      await leat.create(LONG_NAME);
+      leat.apply(manifestOf("DeliveryStream", "to-web", UNREACHABLE_DELIVERY));
+      leat.apply(manifestOf("DeliveryStream", "to-lake", PROCESSING_DELIVERY));
+      await leat.put("clicks", [
+        ["k", '{"shop":"north","price":"free"}'],
+        ["k", '{"shop":"north","price":4}'],
+      ]);
+      await page.goto(leat.console);
+      await check(page, "2 problems");
+      await visit(page, "streams/clicks/consumers");
+      await check(page, "Failing");
+      await visit(page, "deliveries");
+      await check(page, "Refusing records");
+      await visit(page, "deliveries/to-web");
+      await check(page, "Nothing listens");
+      await visit(page, "deliveries/to-lake");
+      await click(page, "Try the newest record");
+      await check(page, "Goes to the destination");
+      await visit(page, "applications");
+      await check(page, "Running");
+      await visit(page, "applications/shop");
+      await check(page, "CREATE TABLE");
+      await visit(page, "video");
+      await check(page, "Live");
+      await visit(page, "video/door");
+      await expect(page.locator(".events img").first()).toBeVisible();
+      await check(page, "visitor");
+      await click(page, "Draw a line");
+      for (const key of ["Enter", "ArrowLeft", "Enter"]) await page.keyboard.press(key);
+      await check(page, "new-line");
     });
   }
 }

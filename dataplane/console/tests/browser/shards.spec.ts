@@ -1,5 +1,5 @@
 import { expect } from "@playwright/test";
-import { numbered, streamManifest } from "../support/leat";
+import { manifestOf, numbered } from "../support/leat";
 import { click, previews, test } from "../support/test";
 
 test("clicks lead from the list to a hot shard, its key and its records", async ({ page, leat }) => {
@@ -7,7 +7,7 @@ test("clicks lead from the list to a hot shard, its key and its records", async 
   await leat.create("clicks", 4);
   const records = numbered(100, (number) => (number < 80 ? ["robot", "crawl"] : [`user-${number}`, "view"]));
   await leat.whileWriting("clicks", records, async () => {
-    await page.goto(leat.console);
+    await page.goto(`${leat.console}#/streams`);
     await expect(
       page
         .getByRole("row", { name: /clicks/ })
@@ -51,12 +51,12 @@ test("a split shows parents and exact hash keys, and the live view follows it", 
 
 test("long lists come in pages, and only their visible rows are loaded", async ({ page, leat }) => {
   const names = Array.from({ length: 60 }, (_, number) => `stream-${number + 100}`);
-  await leat.start({ manifest: names.map((name) => streamManifest(name, { shardCount: 1 })).join("") });
+  await leat.start({ manifest: names.map((name) => manifestOf("Stream", name, { shardCount: 1 })).join("") });
   await leat.create("wide", 40);
   await leat.put("wide", [["k", "alone"]]);
   const named = new Set<string>();
   page.on("request", (request) => request.method() === "POST" && named.add(request.postDataJSON().StreamName));
-  await page.goto(leat.console);
+  await page.goto(`${leat.console}#/streams`);
   await expect(page.getByRole("row", { name: /24 hours/ })).toHaveCount(25);
   expect([...named].filter(Boolean).sort()).toEqual(names.slice(0, 25));
   await click(page, "Next");
@@ -67,14 +67,4 @@ test("long lists come in pages, and only their visible rows are loaded", async (
   await page.getByRole("link", { name: "Records", exact: true }).click();
   await expect(previews(page)).toHaveText(["alone"]);
   await expect(page.getByText("Only the 16 busiest shards")).toBeVisible();
-});
-
-test("the demo prints the address of a console with moving numbers", async ({ page, leat }) => {
-  await leat.start({ command: "demo" });
-  await expect.poll(() => leat.output).toContain(leat.console);
-  await page.goto(leat.console);
-  const sales = page.getByRole("row").filter({ has: page.getByRole("link", { name: "sales", exact: true }) });
-  const stored = sales.getByRole("cell").nth(2);
-  await expect(stored).toHaveText(/[1-9]/);
-  await expect(stored).not.toHaveText(await stored.innerText());
 });

@@ -1,6 +1,6 @@
 // A real `leat` process, and AWS's SDK as its client.
 
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -55,14 +55,18 @@ export class Leat {
       writeFileSync(join(this.#directory, name), content);
       return join(this.#directory, name);
     };
-    const child = spawn(PROGRAM, [
-      command,
-      `--data-dir=${join(this.#directory, "data")}`,
-      `--listen=${this.endpoint.replace("http://", "") || "127.0.0.1:0"}`,
-      ...(keys ? [`--credentials-file=${file("credentials", keys.map(toProfile).join(""))}`] : []),
-      ...(manifest ? [`--filename=${file("manifest.yaml", manifest)}`] : []),
-      ...args,
-    ]);
+    const child = spawn(
+      PROGRAM,
+      [
+        command,
+        `--data-dir=${join(this.#directory, "data")}`,
+        `--listen=${this.endpoint.replace("http://", "") || "127.0.0.1:0"}`,
+        ...(keys ? [`--credentials-file=${file("credentials", keys.map(toProfile).join(""))}`] : []),
+        ...(manifest ? [`--filename=${file("manifest.yaml", manifest)}`] : []),
+        ...args,
+      ],
+      { env: { ...process.env, RUST_BACKTRACE: "0" } },
+    );
     this.#process = child;
     this.output = "";
     this.endpoint = await new Promise((resolve, reject) => {
@@ -90,6 +94,28 @@ export class Leat {
 
   async create(StreamName: string, ShardCount = 1): Promise<void> {
     await this.kinesis.createStream({ StreamName, ShardCount });
+  }
+
+  apply(manifest: string): void {
+    const env = { AWS_ACCESS_KEY_ID: OWNER.accessKeyId, AWS_SECRET_ACCESS_KEY: OWNER.secretAccessKey };
+    execFileSync(PROGRAM, ["apply", "--filename=-", `--endpoint=${this.endpoint}`], {
+      input: manifest,
+      env,
+      stdio: "pipe",
+    });
+  }
+
+  /** Calls any operation, of a server that accepts any key. */
+  async call(service: string, target: string, input: object): Promise<Record<string, unknown>> {
+    const date = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
+    const scope = `any/${date.slice(0, 8)}/us-east-1/${service}/aws4_request`;
+    const headers = {
+      authorization: `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host;x-amz-date, Signature=${"0".repeat(64)}`,
+      "content-type": "application/x-amz-json-1.1",
+      "x-amz-date": date,
+      "x-amz-target": target,
+    };
+    return (await fetch(this.endpoint, { method: "POST", headers, body: JSON.stringify(input) })).json();
   }
 
   /** Returns the sequence numbers. */
@@ -136,6 +162,6 @@ export function numbered(count: number, record: (number: number) => NewRecord): 
   return Array.from({ length: count }, (_, number) => record(number));
 }
 
-export function streamManifest(name: string, spec: object): string {
-  return `---\n${JSON.stringify({ apiVersion: "leat.dev/v1alpha1", kind: "Stream", metadata: { name }, spec })}\n`;
+export function manifestOf(kind: string, name: string, spec: object): string {
+  return `---\n${JSON.stringify({ apiVersion: "leat.dev/v1alpha1", kind, metadata: { name }, spec })}\n`;
 }

@@ -8,3 +8,23 @@ export const AGGREGATED = Buffer.from(
 );
 
 export const MARKUP = `<img src=x onerror="document.title='run'"><script>document.title='run'</script>`;
+
+/** The spec of a delivery from the stream `clicks` to a port on which nothing listens. */
+export const UNREACHABLE_DELIVERY = {
+  source: { stream: { name: "clicks", startingPosition: "TRIM_HORIZON" } },
+  buffering: { intervalSeconds: 0 },
+  backup: { directory: { path: "backup" } },
+  destination: { httpEndpoint: { url: "http://127.0.0.1:1/" } },
+};
+
+/** The spec of a delivery from the stream `clicks` that refuses records whose `price` is no number. */
+export const PROCESSING_DELIVERY = {
+  source: UNREACHABLE_DELIVERY.source,
+  buffering: { intervalSeconds: 1, sizeMiB: 64 },
+  processing: {
+    transform: { jq: { program: "select(.price != 0) | .price += 1" } },
+    metadataExtraction: { query: "{shop: .shop}" },
+  },
+  dynamicPartitioning: { enabled: true },
+  destination: { directory: { path: "lake", prefix: "!{partitionKeyFromQuery:shop}/", errorOutputPrefix: "errors/" } },
+};

@@ -47,3 +47,22 @@ export async function downloaded(page: Page, button: string): Promise<Buffer> {
   const [file] = await Promise.all([page.waitForEvent("download"), click(page, button)]);
   return readFile(await file.path());
 }
+
+/** The value of a figure at the top of a page. */
+export function figure(page: Page, label: string): Locator {
+  return page
+    .locator(".figures > div")
+    .filter({ has: page.getByText(label, { exact: true }) })
+    .locator("dd");
+}
+
+/** Waits until the first video has played on for a second. */
+export async function expectPlaying(page: Page): Promise<void> {
+  const played = (): Promise<number> =>
+    page
+      .locator("video")
+      .first()
+      .evaluate((video: HTMLVideoElement) => video.getVideoPlaybackQuality().totalVideoFrames);
+  await expect.poll(played).toBeGreaterThan(0);
+  await expect.poll(played).toBeGreaterThan((await played()) + 10);
+}

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use connectors::text::one_line;
 use connectors::{Environment, Store, Transformer};
-use consumer::{ConsumerNames, ReaderOptions, Start};
+use consumer::{Backlog, ConsumerNames, ReaderError, ReaderOptions, Start};
 use conversion_settings::FileFormat;
 use delivery_core::objects::{Naming, Template};
+use model::{DeliveryRecord, Origin};
 use processing::Processor;
 use processing::lambda::{Envelope, Sender};
 use resource_catalog::DeliveryStream;
@@ -14,14 +16,16 @@ use resource_rules::delivery::{
     StartingPoint, TransformSettings,
 };
 use resources::delivery_stream::ObjectCompression;
+use shard::ShardHandle;
 
 use crate::columns::Columns;
 use crate::context::Context;
 use crate::destination::{Destination, StreamIdentity};
 use crate::engine::compaction::{Compaction, MergeMethod};
 use crate::engine::group::{Group, Source};
-use crate::engine::objects::ObjectOutput;
+use crate::engine::objects::{ObjectOutput, WindowId};
 use crate::engine::pipeline::{Output, Pipeline};
+use crate::engine::window::dry_run::{self, DryRun};
 use crate::setup_error::SetupError;
 use crate::sinks;
 
@@ -30,9 +34,41 @@ use crate::sinks;
 /// # Errors
 /// See [`SetupError`].
 pub fn validate(stream: &DeliveryStream) -> Result<(), SetupError> {
-    let (region, account, environment) = ("us-east-1", "000000000000", Environment::disconnected());
-    let settings = settings(stream)?;
-    Assembly { region, account, environment, stream, settings: &settings }.parts().map(drop)
+    Assembly::disconnected(stream, &settings(stream)?).parts().map(drop)
+}
+
+/// Shows what a delivery stream makes of a record, without connecting to anything. It blocks the thread.
+///
+/// # Errors
+/// A message for people: the settings are invalid, or the record would stop the delivery.
+pub fn dry_run(stream: &DeliveryStream, record: DeliveryRecord) -> Result<DryRun, String> {
+    let Origin { shard, offset: start, .. } = record.origin;
+    let steps = settings(stream).and_then(|settings| {
+        let assembly = Assembly::disconnected(stream, &settings);
+        Ok(dry_run::Steps {
+            processor: assembly.processor(false)?,
+            from_stream: assembly.source_stream().is_some(),
+            output: assembly.output()?,
+            partitions_max: partitions_max(&settings.destination),
+            window: WindowId {
+                stream_uid: stream.uid.0,
+                settings_hash: stream.settings_hashes().object_names,
+                version: stream.destination_version,
+                shard,
+                start,
+            },
+        })
+    });
+    steps.map_err(|error| one_line(&error))?.run(record).map_err(|error| one_line(&error))
+}
+
+/// The records in a shard of the source that are neither delivered nor in the backup.
+///
+/// # Errors
+/// The shard does not respond.
+pub async fn backlog(stream: &DeliveryStream, shard: &ShardHandle) -> Result<Backlog, ReaderError> {
+    let start = start_of(stream, &SourceSettings::of(&stream.spec));
+    consumer_names(stream).backlog(shard, start).await
 }
 
 /// Starts a delivery stream.
@@ -113,15 +149,19 @@ fn assemble(
         buffer_bytes: (batch.size_mib as usize) << 20,
         interval: batch.interval,
         retry_for: *retry_duration,
-        partitions_max: match destination {
-            DestinationSettings::ObjectStore(it) => it.partitions_max.map(|max| max as usize),
-            _ => None,
-        },
+        partitions_max: partitions_max(destination),
         metrics: context.metrics.of(&stream.name, destination),
         status: context.statuses.of(&stream.name),
         compaction,
         context,
     })
+}
+
+fn partitions_max(destination: &DestinationSettings) -> Option<usize> {
+    match destination {
+        DestinationSettings::ObjectStore(it) => it.partitions_max.map(|max| max as usize),
+        _ => None,
+    }
 }
 
 /// The parts of a pipeline that invalid settings prevent.
@@ -141,9 +181,14 @@ struct Assembly<'a> {
     settings: &'a DeliverySettings,
 }
 
-impl Assembly<'_> {
+impl<'a> Assembly<'a> {
+    fn disconnected(stream: &'a DeliveryStream, settings: &'a DeliverySettings) -> Assembly<'a> {
+        let environment = Environment::disconnected();
+        Assembly { region: "us-east-1", account: "000000000000", environment, stream, settings }
+    }
+
     fn parts(&self) -> Result<PipelineParts, SetupError> {
-        let processor = self.processor()?;
+        let processor = self.processor(self.source_stream().is_some())?;
         let transformer = self.transformer()?;
         let backup = self.settings.backup.as_ref().map(|backup| {
             let store = self.environment.stores.open(&backup.bucket);
@@ -155,8 +200,7 @@ impl Assembly<'_> {
         Ok(PipelineParts { processor, transformer, output, backup, compaction })
     }
 
-    fn processor(&self) -> Result<Processor, SetupError> {
-        let from_stream = self.source_stream().is_some();
+    fn processor(&self, from_stream: bool) -> Result<Processor, SetupError> {
         let processor = Processor::new(&self.settings.processing, from_stream)?;
         let key = match &self.settings.destination {
             DestinationSettings::Stream(it) => it.partition_key_query.as_ref(),

@@ -74,6 +74,9 @@ impl Groups {
                     return RunResult::Stopping;
                 }
             }
+        } else {
+            // A deleted delivery stream may have had the same name.
+            context.statuses.forget(&stream.name);
         }
         let (state, result) = match crate::assemble::start(Arc::clone(context), stream, source()) {
             Ok(group) => (State::Working(group), RunResult::Started),

@@ -26,12 +26,13 @@ mod sinks;
 #[cfg(test)]
 mod testing;
 
-pub use assemble::{consumer_names, start, validate};
+pub use assemble::{backlog, consumer_names, dry_run, start, validate};
 pub use consumer::Share;
 pub use context::Context;
 pub use engine::group::{Group, Sharing, Source, missing_source};
 pub use engine::memory::Memory;
 pub use engine::metrics::Metrics;
 pub use engine::status::{DeliveryFailure, Status, Statuses};
+pub use engine::window::dry_run::{DRY_RUN_BYTES_MAX, DataStart, DryRun, DryRunResult};
 pub use groups::{Groups, RunResult};
 pub use setup_error::SetupError;

@@ -18,5 +18,5 @@ mod share;
 
 pub use lease::{HeldLease, LeaseState};
 pub use lineage::readable;
-pub use reader::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
+pub use reader::{Backlog, ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
 pub use share::Share;

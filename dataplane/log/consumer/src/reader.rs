@@ -17,6 +17,23 @@ pub enum Start {
     At(UnixMillis),
 }
 
+impl Start {
+    async fn offset(self, shard: &ShardHandle) -> Result<Offset, ReadError> {
+        match self {
+            Start::Oldest => shard.start_offset().await,
+            Start::At(time) => shard.offset_at(time).await,
+        }
+    }
+}
+
+/// The records of a shard that a consumer has not finished.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Backlog {
+    pub records: u64,
+    /// The arrival time of the first of them.
+    pub oldest: Option<UnixMillis>,
+}
+
 /// The names of a consumer's checkpoints in a shard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerNames {
@@ -64,6 +81,24 @@ impl ConsumerNames {
         offset: Offset,
     ) -> Result<bool, AppendError> {
         Ok(shard.checkpoint(&self.position).await?.is_some_and(|position| offset < position))
+    }
+
+    /// Finds the backlog from the stored position, so the consumer does not have to run.
+    ///
+    /// # Errors
+    /// The shard does not respond.
+    pub async fn backlog(&self, shard: &ShardHandle, start: Start) -> Result<Backlog, ReaderError> {
+        let from = match shard.checkpoint(&self.position).await? {
+            Some(position) => position,
+            None => start.offset(shard).await?,
+        };
+        let (wait, charged) = (Duration::ZERO, false);
+        let request = ReadRequest { from, bytes_max: 1, records_max: 1, wait, charged };
+        let reply = shard.read(request).await?;
+        Ok(Backlog {
+            records: reply.progress.commit_end.0.saturating_sub(reply.from().0),
+            oldest: reply.records().next().map(|(_, arrival)| arrival),
+        })
     }
 
     /// Deletes the consumer's checkpoints.
@@ -151,12 +186,16 @@ impl ShardReader {
         let lease = HeldLease::claim(handle.clone(), lease, vacant_for).await?;
         let lease = lease.ok_or(ReaderError::Held)?;
         let stored = names.checkpoints(&handle).await?;
-        let next = match (stored.position, start) {
-            (Some(next), _) => next,
-            (None, Start::Oldest) => handle.start_offset().await?,
-            (None, Start::At(time)) => handle.offset_at(time).await?,
+        let next = match stored.position {
+            Some(next) => next,
+            None => start.offset(&handle).await?,
         };
         Ok(ShardReader { handle, names, version, lease, next, stored, expired: 0 })
+    }
+
+    #[must_use]
+    pub fn shard(&self) -> &ShardHandle {
+        &self.handle
     }
 
     /// The offset of the next record.

@@ -17,6 +17,7 @@
 //! take longer than the time that is counted for them, in the worst case a minute.
 
 use std::fmt::{self, Write as _};
+use std::num::NonZeroUsize;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::{io, thread};
 
@@ -86,7 +87,11 @@ pub const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 pub struct StartError(#[source] io::Error);
 
 /// A compiled program.
-pub struct Program(Filter<Language>);
+pub struct Program {
+    filter: Filter<Language>,
+    /// The limits of steps and memory are divided by this number.
+    limits_divisor: usize,
+}
 
 /// The settings of the interpreter: the type of values, and [`Limits`] as its context.
 struct Language;
@@ -134,7 +139,13 @@ impl Program {
         if PROGRAM_WORDS_MAX < count_words(text) {
             return Err(format!("has more than {PROGRAM_WORDS_MAX} words and signs"));
         }
-        on_deep_stack(|| compile(text)).map_err(|error| error.to_string())?.map(Program)
+        let filter = on_deep_stack(|| compile(text)).map_err(|error| error.to_string())??;
+        Ok(Program { filter, limits_divisor: 1 })
+    }
+
+    /// Lowers the limits of steps and memory, for a process that has other work.
+    pub fn divide_limits(&mut self, divisor: NonZeroUsize) {
+        self.limits_divisor = divisor.get();
     }
 
     /// Runs the program on a record, which is a single JSON value, and passes its results to `each`. `arrival` is the
@@ -150,7 +161,8 @@ impl Program {
     ) -> Result<(), String> {
         let input = parse(data)?;
         functions::set_now(arrival);
-        meter::start(STEPS_MAX + (data.len() / BYTES_PER_STEP).min(STEPS_FOR_BYTES_MAX));
+        let steps = STEPS_MAX + (data.len() / BYTES_PER_STEP).min(STEPS_FOR_BYTES_MAX);
+        meter::start(steps / self.limits_divisor, meter::MEMORY_BYTES_MAX / self.limits_divisor);
         let run = AssertUnwindSafe(|| self.evaluate(Value::take(input), each));
         catch_unwind(run).unwrap_or_else(|panic| match panic.downcast::<Stopped>() {
             Ok(stopped) => Err(stopped.0.to_owned()),
@@ -164,9 +176,9 @@ impl Program {
         input: Value,
         mut each: impl FnMut(Value) -> Result<(), String>,
     ) -> Result<(), String> {
-        let limits = Limits(&self.0.lut);
+        let limits = Limits(&self.filter.lut);
         let context = Ctx::<Language>::new(&limits, Vars::new([]));
-        for output in self.0.id.run((context, input)) {
+        for output in self.filter.id.run((context, input)) {
             match output.map_err(Exn::get_err) {
                 Ok(value) => each(value)?,
                 Err(Ok(error)) => return Err(short(&error)),

@@ -30,9 +30,9 @@ pub(super) fn stop(why: &'static str) -> ! {
 }
 
 /// Resets the meter for a new evaluation.
-pub(super) fn start(steps: usize) {
+pub(super) fn start(steps: usize, memory_bytes: usize) {
     WORK_LEFT.set(steps.saturating_mul(STEP));
-    MEMORY_LEFT.set(MEMORY_BYTES_MAX);
+    MEMORY_LEFT.set(memory_bytes);
     STACK_START.set(stack_position());
 }
 

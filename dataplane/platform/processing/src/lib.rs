@@ -14,6 +14,8 @@
 //! 0. They depend only on the source record, so they are the same in each attempt. This requires that each step
 //! gets the parts of a source record together and in order.
 
+use std::num::NonZeroUsize;
+
 use bytes::Bytes;
 use model::DeliveryRecord;
 use resource_rules::delivery::{ProcessingSettings, TransformSettings};
@@ -212,6 +214,16 @@ impl Processor {
     /// The program is invalid.
     pub fn with_key(self, field: &'static str, text: &str) -> Result<Self, SetupError> {
         Ok(Processor { key: Some(program(field, text)?), ..self })
+    }
+
+    /// Lowers the limits of all programs.
+    pub fn divide_limits(&mut self, divisor: NonZeroUsize) {
+        let transform = match &mut self.transform {
+            Transform::InPlace(program) => Some(program),
+            Transform::None | Transform::Call => None,
+        };
+        let programs = [transform, self.query.as_mut(), self.key.as_mut()];
+        programs.into_iter().flatten().for_each(|program| program.divide_limits(divisor));
     }
 
     #[must_use]

@@ -456,6 +456,33 @@ pub struct DeliveryPod {
     /// The last error of the destination or the backup bucket. Not set while deliveries succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,
+
+    /// Why records went to the backup since the pod started: the 8 latest reasons, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<Refusals>,
+}
+
+/// The records that were not delivered for one reason.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Refusals {
+    /// The errorCode of the documents in the backup.
+    pub code: String,
+
+    /// The number of records.
+    pub records: u64,
+
+    /// When the last record was refused, in Unix milliseconds.
+    pub last_ms: u64,
+
+    /// The sequence number of the last record in the source.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_sequence_number: Option<String>,
+
+    /// The last message of the destination or the function. Not set for the errors of Leat's own
+    /// processing, which quote records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_message: Option<String>,
 }
 
 impl DeliveryStream {

@@ -6,7 +6,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
 use catalog_kube::{HiddenStreams, Namespace};
-use resource_catalog::Application;
+use resource_catalog::{Application, DeliveryStream};
 use resource_rules::names::account_id;
 use resources::AnalyticsApp;
 use video_api::{ChannelConnector, TurnServer, VideoService};
@@ -102,7 +102,14 @@ impl Namespaces {
             shards: shared.shards.clone(),
             stores: None,
         };
-        let (deliveries, own) = (Arc::clone(&caches.delivery_streams), namespace.to_owned());
+        let pods = || {
+            let (cache, own) = (Arc::clone(&caches.delivery_streams), namespace.to_owned());
+            move |stream: &DeliveryStream| {
+                let resource = cache.resource(&own, &stream.name);
+                resource.and_then(|it| Some(it.status.as_ref()?.pods.clone())).unwrap_or_default()
+            }
+        };
+        let (errors, refusals) = (pods(), pods());
         let account = Account {
             id: account.to_owned(),
             streams: shared.streams(account, streams, Some(authorizer)),
@@ -110,9 +117,11 @@ impl Namespaces {
             sources: shared.streams(account, sources, None),
             catalogs: caches.catalogs(namespace, *replicas),
             delivery_errors: DeliveryErrors::default(),
-            delivery_error: Arc::new(move |stream| {
-                let resource = deliveries.resource(&own, &stream.name)?;
-                resource.status.as_ref()?.pods.iter().find_map(|pod| pod.last_error.clone())
+            delivery_error: Arc::new(move |it| {
+                errors(it).into_iter().find_map(|pod| pod.last_error)
+            }),
+            delivery_refusals: Arc::new(move |it| {
+                refusals(it).into_iter().flat_map(|pod| pod.refusals).collect()
             }),
             applications: self.applications(namespace, samples),
             video: self.video_parts(namespace),
@@ -138,6 +147,12 @@ impl Namespaces {
             session_key: Arc::new(move |stream| video::session_key(&keys, &own, stream)),
             connector: Arc::clone(&self.options.connector),
             turn: self.options.turn.clone(),
+            progress: {
+                let (cache, own) = (Arc::clone(&caches.video_streams), namespace.to_owned());
+                Arc::new(move |it| {
+                    cache.resource(&own, &it.name)?.status.as_ref()?.analysis.clone()
+                })
+            },
         }
     }
 
@@ -147,11 +162,11 @@ impl Namespaces {
             let (cache, own) = (Arc::clone(&caches.applications), namespace.to_owned());
             move |application: &Application| cache.resource(&own, &application.name)
         };
-        let (status, error, snapshots, flink) = (resource(), resource(), resource(), resource());
+        let (status, reported, snapshots, flink) = (resource(), resource(), resource(), resource());
         let progress = |app: Arc<AnalyticsApp>| app.status.as_ref()?.progress.clone();
         AccountApplications {
             status: Arc::new(move |it| it.status_in_cluster(status(it).as_deref())),
-            error: Arc::new(move |it| error(it).and_then(progress)?.last_error),
+            progress: Arc::new(move |it| reported(it).and_then(progress)),
             snapshots: Arc::new(move |it| {
                 snapshots(it).and_then(progress).unwrap_or_default().snapshots
             }),

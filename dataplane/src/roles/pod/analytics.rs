@@ -101,9 +101,8 @@ impl Worker for SqlApplications {
 
     fn progress(&self, pod: &str, assigned: &Cached<AnalyticsApp>) -> Option<AppProgress> {
         let application = &assigned.value;
-        let status = self.running.status(application.uid);
-        let is_running = status.is_some();
-        let status = status.unwrap_or_default();
+        let progress = self.running.status(application.uid).map(AppProgress::from);
+        let progress = progress.unwrap_or_default();
         // The status keeps earlier progress until there is newer, because it reveals a lost volume.
         let newest = self.running.progress(application.uid);
         let (delivered_until, reset_time) = newest
@@ -113,20 +112,11 @@ impl Worker for SqlApplications {
             pod: pod.to_owned(),
             observed_generation: assigned.resource.metadata.generation,
             application_version: Some(application.application_version),
-            is_running,
-            is_starting: is_running && !status.is_started,
-            is_code_invalid: status.is_code_invalid,
             delivered_until,
             reset_time,
-            behind_seconds: status.behind_ms / 1_000,
-            records: status.records,
-            rows: status.rows,
-            refused: status.refused,
-            late: status.late,
-            last_error: shortened(status.error),
-            watermark: status.watermark,
-            last_checkpoint_time: status.last_checkpoint,
+            last_error: shortened(progress.last_error),
             snapshots: list_snapshots(&self.directory, application),
+            ..progress
         })
     }
 

@@ -1,6 +1,6 @@
 //! The pod that runs delivery streams. It stores no records.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use anyhow::bail;
@@ -98,11 +98,13 @@ impl Worker for Deliveries {
             backlog: status.backlog(),
             freshness_seconds: status.oldest().map_or(0, |oldest| now.since(oldest).as_secs()),
             last_error: shortened(error.or_else(|| Some(status.failure()?.message))),
+            refusals: status.refusals(),
         })
     }
 
     fn state(it: &DeliveryPod) -> Value {
-        json!([it.observed_generation, it.shards, it.last_error])
+        let reasons: BTreeSet<&String> = it.refusals.iter().map(|it| &it.code).collect();
+        json!([it.observed_generation, it.shards, it.last_error, reasons])
     }
 
     fn to_status(progress: &DeliveryPod) -> Value {

@@ -53,15 +53,12 @@ impl Worker for VideoTasks {
     }
 
     fn progress(&self, pod: &str, assigned: &Cached<VideoStream>) -> Option<VideoAnalysisProgress> {
-        let status = self.status(assigned.value.uid)?;
+        let progress = VideoTasks::progress(self, assigned.value.uid)?;
         Some(VideoAnalysisProgress {
             pod: pod.to_owned(),
             observed_generation: assigned.resource.metadata.generation,
-            behind_seconds: status.behind_ms / 1_000,
-            fragments: status.fragments,
-            detections: status.detections,
-            last_error: shortened(status.error),
-            left_out: self.omissions(assigned.value.uid),
+            last_error: shortened(progress.last_error),
+            ..progress
         })
     }
 

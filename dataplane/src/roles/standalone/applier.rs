@@ -109,7 +109,11 @@ impl Applier {
                 let application =
                     self.catalogs.applications.get(&resource.local_name().parse().ok()?)?;
                 let status = self.applications.status(&application);
-                let why = self.applications.error(&application).map(|why| format!(": {why}"));
+                let why = self
+                    .applications
+                    .progress(&application)
+                    .and_then(|it| it.last_error)
+                    .map(|why| format!(": {why}"));
                 matches!(status, ApplicationStatus::Starting | ApplicationStatus::Updating).then(
                     || {
                         format!(

@@ -1,15 +1,22 @@
 //! Runs the cameras and the detectors of a single process.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::StreamUid;
 use resource_catalog::VideoCatalog;
+use resources::video_stream::VideoAnalysisProgress;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use video_analysis::{Context, VideoTasks};
 
 /// Changes that come together cause one restart of a task.
 const DEBOUNCE: Duration = Duration::from_millis(50);
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The last reported progress of each video stream.
+pub(super) type Reports = watch::Sender<HashMap<StreamUid, VideoAnalysisProgress>>;
 
 /// The task that starts and stops tasks.
 pub(super) struct RunningTasks {
@@ -17,19 +24,34 @@ pub(super) struct RunningTasks {
     task: JoinHandle<()>,
 }
 
-pub(super) fn start(catalog: Arc<VideoCatalog>, context: Context) -> RunningTasks {
+pub(super) fn start(
+    catalog: Arc<VideoCatalog>,
+    context: Context,
+    reports: Reports,
+) -> RunningTasks {
     let (stopping, mut stopped) = watch::channel(false);
     let mut tasks = VideoTasks::new(context);
     let task = tokio::spawn(async move {
         let mut changes = catalog.changes();
+        let mut all = catalog.list(None, usize::MAX);
+        tasks.reconcile(&all).await;
         loop {
-            changes.mark_unchanged();
-            tasks.reconcile(&catalog.list(None, usize::MAX)).await;
             tokio::select! {
-                changed = changes.changed() => if changed.is_err() { break },
+                changed = changes.changed() => {
+                    if changed.is_err() {
+                        break;
+                    }
+                    tokio::time::sleep(DEBOUNCE).await;
+                    changes.mark_unchanged();
+                    all = catalog.list(None, usize::MAX);
+                    tasks.reconcile(&all).await;
+                }
+                () = tokio::time::sleep(REPORT_INTERVAL), if !all.is_empty() => {
+                    let progress = all.iter().filter_map(|it| Some((it.uid, tasks.progress(it.uid)?)));
+                    reports.send_replace(progress.collect());
+                }
                 _ = stopped.changed() => break,
             }
-            tokio::time::sleep(DEBOUNCE).await;
         }
         tasks.stop().await;
     });

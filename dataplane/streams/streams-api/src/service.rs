@@ -81,8 +81,8 @@ impl StreamsService {
     }
 
     #[must_use]
-    pub fn has_stream(&self, name: &StreamName) -> bool {
-        self.options.catalog.get(name).is_some()
+    pub fn find_stream(&self, name: &StreamName) -> Option<Arc<Stream>> {
+        self.options.catalog.get(name)
     }
 
     pub(crate) fn identity(&self) -> &Identity {

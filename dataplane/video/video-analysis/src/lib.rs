@@ -28,5 +28,4 @@ mod tasks;
 mod warm_storage;
 
 pub use context::{Announce, Context};
-pub use status::Status;
 pub use tasks::VideoTasks;

@@ -4,14 +4,14 @@ use std::sync::{Mutex, PoisonError};
 
 /// How far an analysis is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Status {
+pub(crate) struct Status {
     /// The age of the oldest complete fragment that is not analysed.
-    pub behind_ms: u64,
+    pub(crate) behind_ms: u64,
     /// The numbers of analysed fragments and of detections since the start of the process.
-    pub fragments: u64,
-    pub detections: u64,
+    pub(crate) fragments: u64,
+    pub(crate) detections: u64,
     /// Why the analysis does not go on. `None` while it does.
-    pub error: Option<String>,
+    pub(crate) error: Option<String>,
 }
 
 /// Where a part of an analysis reports its state.

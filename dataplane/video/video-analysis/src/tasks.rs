@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use model::StreamUid;
 use resource_catalog::VideoStream;
-use resources::video_stream::VideoStreamSpec;
+use resources::video_stream::{VideoAnalysisProgress, VideoStreamSpec};
 
 use crate::analysis::{Analysis, forget_removed, is_analysed};
 use crate::cameras::Cameras;
@@ -69,21 +69,24 @@ impl VideoTasks {
         }
     }
 
-    /// The state of a video stream's tasks. `None` until the first attempt to connect to its camera has ended.
-    pub fn status(&self, stream: StreamUid) -> Option<Status> {
+    /// The state of a video stream's tasks, without the fields about pods. `None` until the first attempt to connect to
+    /// its camera has ended.
+    pub fn progress(&self, stream: StreamUid) -> Option<VideoAnalysisProgress> {
         let analysis = self.analyses.get(&stream).map(|(_, analysis)| analysis.status());
-        let mut status = analysis.unwrap_or_default();
-        if let Some(camera) = self.cameras.status(stream).filter(|it| it.connected_since.is_none())
-        {
-            status.error = Some(format!("no media from the camera: {}", camera.last_error?));
+        let Status { behind_ms, fragments, detections, mut error } = analysis.unwrap_or_default();
+        let camera = self.cameras.status(stream);
+        if let Some(camera) = camera.as_ref().filter(|it| it.connected_since.is_none()) {
+            error = Some(format!("no media from the camera: {}", camera.last_error.as_ref()?));
         }
-        Some(status)
-    }
-
-    /// What the recording of a video stream's camera lacks.
-    pub fn omissions(&self, stream: StreamUid) -> Vec<String> {
-        let omissions = self.cameras.status(stream).unwrap_or_default().omissions;
-        omissions.iter().map(ToString::to_string).collect()
+        let omissions = camera.unwrap_or_default().omissions;
+        Some(VideoAnalysisProgress {
+            behind_seconds: behind_ms / 1_000,
+            fragments,
+            detections,
+            last_error: error,
+            left_out: omissions.iter().map(ToString::to_string).collect(),
+            ..VideoAnalysisProgress::default()
+        })
     }
 
     pub async fn stop(&mut self) {

@@ -25,3 +25,4 @@ pub use signaling::{
     ChannelAccess, ChannelConnector, Dismissal, ReceivedTexts, Role, RoomError, SignalingClient,
     SignalingOptions, SignalingRooms, TurnServer, channel_arn,
 };
+pub use target::VIDEO_STREAMS;

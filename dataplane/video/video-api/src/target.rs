@@ -17,7 +17,7 @@ pub(crate) type Call<'a> = aws_service::Call<'a, VideoService>;
 
 pub(crate) type VideoTarget = ResourceTarget<Arc<VideoStream>>;
 
-pub(crate) const VIDEO_STREAMS: ResourceType = ResourceType {
+pub const VIDEO_STREAMS: ResourceType = ResourceType {
     has_time_in_arn: true,
     ..ResourceType::new(VIDEO_STREAM.0, "videostreams", "kinesisvideo", "stream")
 };

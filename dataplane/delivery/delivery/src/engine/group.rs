@@ -265,7 +265,10 @@ impl Workers {
         let shard = self.running.iter().find(|(_, worker)| worker.id() == id);
         let Some(shard) = shard.map(|(shard, _)| *shard) else { return };
         self.running.remove(&shard);
-        let stream = &self.pipeline.name;
+        let Pipeline { name: stream, status, context, .. } = &*self.pipeline;
+        if let Ok((_, (_, WorkerEnd::FailedWindow(error)))) = &ended {
+            status.record_failed_window(shard, context.clock.now(), error);
+        }
         let pause = match ended {
             Ok((_, (_, WorkerEnd::Finished))) => {
                 self.finished.insert(shard);
@@ -276,7 +279,7 @@ impl Workers {
                 HELD_PAUSE
             }
             Ok((_, (_, WorkerEnd::Held))) => OTHERS_PAUSE,
-            Ok((_, (_, WorkerEnd::Failed(error)))) => {
+            Ok((_, (_, WorkerEnd::Failed(error) | WorkerEnd::FailedWindow(error)))) => {
                 tracing::warn!(delivery_stream = %stream, %shard, "delivery interrupted, restarting in 1s: {error}");
                 RETRY_PAUSE
             }

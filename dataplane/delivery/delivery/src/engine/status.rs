@@ -4,13 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use model::{ShardId, StreamName, UnixMillis};
+use connectors::text::shorten;
+use model::{Offset, SequenceNumber, ShardId, StreamName, UnixMillis};
+use resources::delivery_stream::Refusals;
+use shard::ShardHandle;
 use tokio::time::Instant;
 
 /// The time after which an old failure is no longer reported if there was nothing to deliver.
 const FAILURE_MAX: Duration = Duration::from_secs(600);
 /// Waiting for stragglers may take one part in this many of the elapsed time.
 const STRAGGLERS_SHARE: u32 = 10;
+/// The number of reasons for refusals that are kept. Destinations can invent their codes.
+const REASONS_MAX: usize = 8;
 
 /// The state of each delivery stream that runs in this process. Clones share it.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +39,18 @@ impl Statuses {
 #[derive(Debug, Default)]
 pub struct Status {
     shards: Mutex<BTreeMap<ShardId, Arc<ShardStatus>>>,
+    /// Why the last window of a shard failed as a whole. The failure outlives the worker, which starts again.
+    failed_windows: Mutex<BTreeMap<ShardId, (DeliveryFailure, Instant)>>,
+    /// The latest reason is first.
+    refusals: Mutex<Vec<Refusals>>,
+}
+
+/// Why records go to the backup.
+pub(crate) struct Reason<'a> {
+    pub(crate) code: &'a str,
+    /// Statuses are open to users who may not read records, so messages that are known to quote them are left out.
+    pub(crate) message: Option<&'a str>,
+    pub(crate) sequence_number: Option<SequenceNumber>,
 }
 
 /// The state of the delivery of one shard.
@@ -48,8 +65,8 @@ pub(crate) struct ShardStatus {
 struct State {
     /// The arrival time of the oldest record that was read and is not delivered.
     oldest: Option<UnixMillis>,
-    /// The number of records that are not read yet.
-    backlog: u64,
+    /// The shard and the next record to read. The backlog grows while the worker waits for its destination.
+    position: Option<(ShardHandle, Offset)>,
     /// The destination's last failure and when it was recorded. A success removes it.
     failure: Option<(DeliveryFailure, Instant)>,
     /// True when records went to the backup since the last success.
@@ -104,7 +121,10 @@ impl Status {
     /// The number of records that are not read yet.
     #[must_use]
     pub fn backlog(&self) -> u64 {
-        self.all().map(|state| state.backlog).sum()
+        let unread = |(shard, next): (ShardHandle, Offset)| {
+            shard.progress().commit_end.0.saturating_sub(next.0)
+        };
+        self.all().filter_map(|state| state.position).map(unread).sum()
     }
 
     /// The number of shards that this process reads.
@@ -117,12 +137,48 @@ impl Status {
     /// none.
     #[must_use]
     pub fn failure(&self) -> Option<DeliveryFailure> {
-        self.all().find_map(|state| {
+        let of_destination = self.all().find_map(|state| {
             let State { oldest, failure, tasks, .. } = state;
             let is_current = |at: Instant| oldest.is_some() || at.elapsed() < FAILURE_MAX;
             let failure = failure.filter(|(_, at)| is_current(*at));
             failure.map(|(failure, _)| failure).or_else(|| tasks.into_values().next())
+        });
+        of_destination.or_else(|| {
+            let windows = self.failed_windows.lock().unwrap_or_else(PoisonError::into_inner);
+            let recent = windows.values().find(|(_, at)| at.elapsed() < FAILURE_MAX);
+            recent.map(|(failure, _)| failure.clone())
         })
+    }
+
+    /// Why records went to the backup, the latest reason first.
+    #[must_use]
+    pub fn refusals(&self) -> Vec<Refusals> {
+        self.refusals.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn record_refusal(&self, reason: Reason<'_>, records: u64, at: UnixMillis) {
+        let mut all = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = all.iter().position(|it| it.code == reason.code).map(|at| all.remove(at));
+        let refusals = Refusals {
+            code: reason.code.to_owned(),
+            records: records + before.map_or(0, |before| before.records),
+            last_ms: at.0,
+            last_sequence_number: reason.sequence_number.map(|number| number.to_string()),
+            last_message: reason.message.map(shorten),
+        };
+        all.insert(0, refusals);
+        all.truncate(REASONS_MAX);
+    }
+
+    pub(crate) fn record_failed_window(&self, shard: ShardId, at: UnixMillis, message: &str) {
+        let mut windows = self.failed_windows.lock().unwrap_or_else(PoisonError::into_inner);
+        let attempts = windows.get(&shard).map_or(0, |(failure, _)| failure.attempts) + 1;
+        let failure = DeliveryFailure { at, attempts, message: message.to_owned() };
+        windows.insert(shard, (failure, Instant::now()));
+    }
+
+    pub(crate) fn record_finished_window(&self, shard: ShardId) {
+        self.failed_windows.lock().unwrap_or_else(PoisonError::into_inner).remove(&shard);
     }
 
     fn all(&self) -> impl Iterator<Item = State> {
@@ -132,10 +188,14 @@ impl Status {
 }
 
 impl ShardStatus {
-    /// Sets the number of records that are not read yet, and the arrival time of the oldest undelivered record.
-    pub(crate) fn set_backlog(&self, backlog: u64, oldest: Option<UnixMillis>) {
-        let mut state = self.lock();
-        (state.backlog, state.oldest) = (backlog, oldest);
+    /// Sets the next record to read.
+    pub(crate) fn set_position(&self, shard: &ShardHandle, next: Offset) {
+        self.lock().position = Some((shard.clone(), next));
+    }
+
+    /// Sets the arrival time of the oldest record that was read and is not delivered.
+    pub(crate) fn set_oldest(&self, oldest: Option<UnixMillis>) {
+        self.lock().oldest = oldest;
     }
 
     /// Ends the outage. Called when the destination has accepted a record.

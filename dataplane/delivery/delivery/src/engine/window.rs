@@ -1,6 +1,7 @@
 //! A window: a range of a shard's records that is processed and delivered as a whole.
 
 mod batch;
+pub(crate) mod dry_run;
 mod load;
 mod partitions;
 mod refused;
@@ -22,7 +23,7 @@ use super::memory::MemoryHolder;
 use super::objects::{FillError, FullObject, ObjectContent, ObjectSeries, PushError, WindowId};
 use super::pipeline::{Output, Pipeline};
 use super::retry;
-use super::status::ShardStatus;
+use super::status::{Reason, ShardStatus};
 use batch::BatchBuffer;
 use load::UnloadedObjects;
 use partitions::{ObjectLimits, Partitions};
@@ -292,12 +293,7 @@ impl Window {
             self.batch.push(item);
             return self.deliver_batch_if_full().await;
         };
-        // As in AWS, partition keys from a function are ignored without dynamic partitioning.
-        let keys = pipeline.partitions_max.map(|_| {
-            let from_lambda = item.metadata.as_ref().map(|it| it.partition_keys.clone());
-            PartitionKeys { from_query: query_keys, from_lambda: from_lambda.unwrap_or_default() }
-        });
-        let keys = keys.unwrap_or_default();
+        let keys = partitions::keys(&item, query_keys, pipeline.partitions_max);
         let Pipeline { buffer_bytes, partitions_max, metrics, .. } = &*pipeline;
         let limits = ObjectLimits { buffer_bytes: *buffer_bytes, partitions_max: *partitions_max };
         let (full, accepted) = self.partitions.push(to, limits, self.id, &keys, &item)?;
@@ -340,6 +336,12 @@ impl Window {
                 },
             };
             let now = pipeline.context.clock.now();
+            let reason = Reason {
+                code: failed.code.as_str(),
+                message: failed.code.is_of_transformer().then_some(&failed.message),
+                sequence_number: Some(failed.origin.sequence_number),
+            };
+            pipeline.status.record_refusal(reason, failed.records as u64, now);
             self.back_up(Document::of_failed(&failed, refusal, now)).await?;
         }
         Ok(())
@@ -421,6 +423,12 @@ impl Window {
         metrics.records.inc_by((count - undelivered.len()) as u64);
         metrics.success.inc_by(u64::from(undelivered.len() < count));
         for undelivered in &undelivered {
+            let reason = Reason {
+                code: &undelivered.failure.code,
+                message: Some(&undelivered.failure.message),
+                sequence_number: Some(undelivered.record.origin.sequence_number),
+            };
+            pipeline.status.record_refusal(reason, 1, undelivered.last_attempt);
             self.back_up(Document::of_undelivered(undelivered, &**sink)).await?;
         }
         Ok(())

@@ -48,8 +48,10 @@ pub(crate) enum WorkerEnd {
     Stopped,
     /// Another process reads the shard.
     Held,
-    /// The delivery of the shard failed. The next worker starts at the last stored position.
+    /// The shard could not be read. The next worker starts at the last stored position.
     Failed(String),
+    /// Records could not be processed or packed, which is likely to happen to the next worker too.
+    FailedWindow(String),
 }
 
 impl From<ReadError> for WorkerEnd {
@@ -71,7 +73,7 @@ impl From<ReaderError> for WorkerEnd {
 
 impl From<WindowError> for WorkerEnd {
     fn from(error: WindowError) -> WorkerEnd {
-        WorkerEnd::Failed(one_line(&error))
+        WorkerEnd::FailedWindow(one_line(&error))
     }
 }
 
@@ -85,6 +87,7 @@ pub(crate) async fn run(
     let status = pipeline.shard_status(shard.id);
     let _status_guard = StatusGuard { pipeline: Arc::clone(&pipeline), shard: shard.id };
     let mut worker = Worker { pipeline, status, shard, reader, stopped };
+    worker.report_backlog(None);
     if let Err(ended) = worker.wait_for_columns().await {
         return ended;
     }
@@ -156,6 +159,7 @@ impl Worker {
             }
             window.finish().await?;
             self.reader.finish_window(end).await?;
+            self.pipeline.status.record_finished_window(self.shard.id);
         }
         self.report_backlog(None);
         ended.map_or(Ok(()), Err)
@@ -200,8 +204,10 @@ impl Worker {
                     self.reader.extend_window(end, until.version).await?;
                     until.stored = Some(end);
                 }
+                // Adding records can wait for the destination.
+                let first = records.first().map(|record| record.origin.arrival);
+                self.report_backlog(window.oldest().or(first));
                 window.add_records(records).await?;
-                self.report_backlog(window.oldest());
             }
             window.call_if_due().await?;
             let is_late = until.deadline.is_some_and(|deadline| deadline <= Instant::now());
@@ -212,7 +218,8 @@ impl Worker {
     }
 
     fn report_backlog(&self, oldest: Option<UnixMillis>) {
-        self.status.set_backlog(self.reader.backlog(), oldest);
+        self.status.set_position(self.reader.shard(), self.reader.next());
+        self.status.set_oldest(oldest);
         self.pipeline.update_freshness();
     }
 

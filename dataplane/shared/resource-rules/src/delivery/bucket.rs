@@ -83,6 +83,17 @@ pub struct TlsSettings {
 }
 
 impl Bucket {
+    /// The name of its field in a resource.
+    #[must_use]
+    pub fn type_name(&self) -> &'static str {
+        match self {
+            Bucket::S3(_) => "s3",
+            Bucket::Gcs(_) => "gcs",
+            Bucket::AzureBlob(_) => "azureBlob",
+            Bucket::Directory(_) => "directory",
+        }
+    }
+
     /// The name of the bucket or container.
     #[must_use]
     pub fn name(&self) -> &str {

@@ -288,12 +288,7 @@ impl DestinationSettings {
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
-            DestinationSettings::ObjectStore(it) => match it.bucket {
-                Bucket::S3(_) => "s3",
-                Bucket::Gcs(_) => "gcs",
-                Bucket::AzureBlob(_) => "azureBlob",
-                Bucket::Directory(_) => "directory",
-            },
+            DestinationSettings::ObjectStore(it) => it.bucket.type_name(),
             DestinationSettings::Redshift(_) => "redshift",
             DestinationSettings::Search(it) => match it.engine {
                 SearchEngine::Elasticsearch => "elasticsearch",

@@ -345,10 +345,10 @@ async fn a_failure_is_reported_until_a_record_is_delivered() {
     assert_eq!(fixture.failure(), Some(("no".to_owned(), 8)));
     // After ten minutes without records, the old failure is no longer reported.
     let status = fixture.statuses.of(&"clicks".parse().unwrap()).shard("clicks", ShardId(0));
-    status.set_backlog(0, Some(UnixMillis(0)));
+    status.set_oldest(Some(UnixMillis(0)));
     tokio::time::sleep(Duration::from_secs(600)).await;
     assert!(fixture.failure().is_some());
-    status.set_backlog(0, None);
+    status.set_oldest(None);
     assert_eq!(fixture.failure(), None);
     fixture.deliver(&sink, 10 * SECOND).await;
     assert!(fixture.failure().is_some());

@@ -29,6 +29,19 @@ pub(super) struct ObjectLimits {
 /// Why a record is not in an object.
 pub(super) type Rejection = (FailureCode, String);
 
+/// As in AWS, partition keys from a function are ignored without dynamic partitioning.
+pub(super) fn keys(
+    item: &Item,
+    from_query: processing::PartitionKeys,
+    partitions_max: Option<usize>,
+) -> PartitionKeys {
+    if partitions_max.is_none() {
+        return PartitionKeys::default();
+    }
+    let from_lambda = item.metadata.as_ref().map(|it| it.partition_keys.clone());
+    PartitionKeys { from_query, from_lambda: from_lambda.unwrap_or_default() }
+}
+
 impl Partitions {
     /// Adds a record to the object of its partition. Returns the object if it is full now, and whether the
     /// record was accepted.

@@ -1,0 +1,42 @@
+import type { VNode } from "preact";
+import type { Refusals } from "../api/deliveries";
+import { useSession } from "../frame/session";
+import { formatCountOf, formatSecond } from "../ui/format";
+import { explainRefusal } from "./explain";
+
+interface Props {
+  refusals: Refusals[];
+  onTest: (sequenceNumber: string) => void;
+}
+
+export function RefusalsCard({ refusals, onTest }: Props): VNode {
+  const { isUtc } = useSession();
+  return (
+    <section class="card">
+      <h2>Refused records</h2>
+      {refusals.length > 0 && (
+        <ul class="refusals">
+          {refusals.map(({ Code, Records, LastTimestamp, LastSequenceNumber, LastMessage }) => (
+            <li key={Code}>
+              <div class="title-row">
+                <strong>{explainRefusal(Code)}</strong>
+                {LastSequenceNumber && (
+                  <button type="button" class="link" onClick={() => onTest(LastSequenceNumber)}>
+                    Examine the last one
+                  </button>
+                )}
+              </div>
+              {LastMessage && <code>{LastMessage}</code>}
+              <span class="muted small">
+                {formatCountOf(Records, "record")}, the last at {formatSecond(LastTimestamp * 1000, isUtc)} · {Code}
+              </span>
+            </li>
+          ))}
+        </ul>
+      )}
+      <p class="muted small">
+        {refusals.length > 0 ? "Counted" : "None"} since the start of the process that delivers.
+      </p>
+    </section>
+  );
+}

@@ -1,0 +1,59 @@
+// Reads the events of a camera from one of the streams that its detectors and alerts write to.
+
+import { type Client, serverTime } from "../api/client";
+import { StreamApi } from "../api/streams";
+import type { TimeRange } from "../api/video";
+import { fromBase64, toText } from "../records/bytes";
+import { RecordScan } from "../records/scan";
+import { parseEvent, type VideoEvent } from "./events";
+
+/** The records that one update reads, including those of other cameras. */
+const RECORDS_MAX = 20_000;
+const EVENTS_MAX = 5000;
+/** The record of an event arrives after its picture. Later records are missed if the range is in the past. */
+const DELAY_MILLIS_MAX = 300_000;
+
+export class EventLog {
+  /** In the order of their records. */
+  events: VideoEvent[] = [];
+  /** False while records of the range are unread, and once old events were dropped. */
+  isComplete = true;
+  #scan?: RecordScan;
+  /** All records until this time are read, or are part of the current scan. */
+  #readMillis = 0;
+  #hasDropped = false;
+
+  constructor(
+    readonly stream: string,
+    readonly camera: string,
+  ) {}
+
+  /** Reads on. The range may only move forward. */
+  async update(client: Client, range: TimeRange, signal: AbortSignal): Promise<void> {
+    this.#scan ??= await this.#nextScan(new StreamApi(client, this.stream, signal), range);
+    const scan = this.#scan;
+    for (let count = 0; scan && !scan.isComplete && count < RECORDS_MAX; ) {
+      const records = await scan.next();
+      count += records.length;
+      for (const { PartitionKey, SequenceNumber, Data } of records) {
+        const json = PartitionKey === this.camera && toText(fromBase64(Data));
+        const event = json && parseEvent(`${this.stream} ${SequenceNumber}`, json, this.camera);
+        if (event) this.events.push(event);
+      }
+    }
+    if (scan?.isComplete) this.#scan = undefined;
+    const current = this.events.filter((event) => event.millis >= range.start);
+    this.#hasDropped ||= current.length > EVENTS_MAX;
+    this.events = current.slice(-EVENTS_MAX);
+    this.isComplete = !this.#scan && !this.#hasDropped;
+  }
+
+  async #nextScan(stream: StreamApi, range: TimeRange): Promise<RecordScan | undefined> {
+    const start = Math.max(range.start, this.#readMillis + 1);
+    const end = Math.min(range.end + DELAY_MILLIS_MAX, serverTime());
+    if (end < start) return undefined;
+    const shardIds = (await stream.listShards()).map((shard) => shard.ShardId);
+    this.#readMillis = end;
+    return new RecordScan(stream, shardIds, { type: "AT_TIMESTAMP", millis: start }, end);
+  }
+}

@@ -1,0 +1,162 @@
+//! Leat's own operations on delivery streams, applications and video streams, for the console. They have the protocol and
+//! the signatures of AWS's services, and check the same permissions.
+
+use std::sync::Arc;
+
+use aws_protocol::ApiError;
+use aws_service::{
+    Authorizer, Declaration, Identity, Request, ResourceTarget, ResourceType, RunningOperation,
+    Service, invalid_argument, operations,
+};
+use catalog::{Entries, Stream};
+use model::{Clock, StreamName};
+use resource_catalog::{Application, DeliveryStream, VideoStream};
+use resources::analytics_app::AppProgress;
+use resources::delivery_stream::Refusals;
+use resources::video_stream::VideoAnalysisProgress;
+use serde::{Deserialize, Serialize};
+use shard::Shards;
+use streams_api::StreamsService;
+
+use super::{Account, Lookup, Shared};
+use crate::kinds::Catalogs;
+
+mod get_application_status;
+mod get_delivery_status;
+mod get_fragment_counts;
+mod get_video_status;
+mod test_delivery;
+
+pub(super) static DECLARATION: Declaration = Declaration {
+    large_replies: &[("TestDelivery", 1 << 20)],
+    ..Declaration::json("leat", "LeatResources_v1")
+};
+
+operations! {
+    InspectionService signed "leat"
+    GetApplicationStatus => get_application_status,
+    GetDeliveryStatus => get_delivery_status,
+    GetFragmentCounts => get_fragment_counts,
+    GetVideoStatus => get_video_status,
+    TestDelivery => test_delivery,
+}
+
+type Call<'a> = aws_service::Call<'a, InspectionService>;
+
+pub(super) struct InspectionService {
+    identity: Identity,
+    authorizer: Arc<dyn Authorizer>,
+    clock: Arc<dyn Clock>,
+    shards: Shards,
+    catalogs: Catalogs,
+    streams: StreamsService,
+    sources: StreamsService,
+    delivery_error: firehose_api::DeliveryError,
+    delivery_refusals: Lookup<DeliveryStream, Vec<Refusals>>,
+    application_status: analytics_api::FindStatus,
+    application_progress: Lookup<Application, Option<AppProgress>>,
+    flink: Option<analytics_api::FlinkState>,
+    video: video_store::VideoStore,
+    video_progress: Lookup<VideoStream, Option<VideoAnalysisProgress>>,
+}
+
+impl InspectionService {
+    pub(super) fn new(shared: &Shared, account: &Account) -> InspectionService {
+        InspectionService {
+            identity: shared.identity(&account.id),
+            authorizer: account.streams.authorizer_with_policies(),
+            clock: Arc::clone(&shared.clock),
+            shards: shared.shards.clone(),
+            catalogs: account.catalogs.clone(),
+            streams: account.streams.clone(),
+            sources: account.sources.clone(),
+            delivery_error: account.delivery_error_with_source(),
+            delivery_refusals: Arc::clone(&account.delivery_refusals),
+            application_status: Arc::clone(&account.applications.status),
+            application_progress: Arc::clone(&account.applications.progress),
+            flink: account.applications.flink.clone(),
+            video: account.video.store.clone(),
+            video_progress: Arc::clone(&account.video.progress),
+        }
+    }
+
+    /// The stream that a delivery stream reads, if it exists.
+    fn source_of(&self, delivery: &DeliveryStream) -> Option<Arc<Stream>> {
+        match delivery.source() {
+            Some(name) => self.streams.find_stream(&name),
+            None => self.sources.find_stream(&delivery.name),
+        }
+    }
+}
+
+impl Service for InspectionService {
+    fn declaration(&self) -> &'static Declaration {
+        &DECLARATION
+    }
+
+    fn identity(&self) -> &Identity {
+        &self.identity
+    }
+
+    fn authorizer(&self) -> Option<&dyn Authorizer> {
+        Some(&*self.authorizer)
+    }
+
+    fn start<'a>(&'a self, request: Request<'a>) -> Option<RunningOperation<'a>> {
+        start(self, request)
+    }
+}
+
+/// A source or a destination of records.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct Link {
+    /// The name of its field in resources, such as `stream` or `s3`.
+    r#type: &'static str,
+    name: String,
+}
+
+impl Link {
+    fn new(r#type: &'static str, name: &str) -> Link {
+        Link { r#type, name: name.to_owned() }
+    }
+
+    /// Only the host, because the other parts of a URL can be secret.
+    fn of_url(r#type: &'static str, url: &str) -> Link {
+        let url = url.parse::<http::Uri>().ok();
+        Link::new(r#type, url.as_ref().and_then(http::Uri::host).unwrap_or_default())
+    }
+}
+
+/// The resource in the member `Name` of a request.
+fn named<E>(
+    call: &Call<'_>,
+    resource_type: ResourceType,
+    catalog: &dyn Entries<E>,
+) -> Result<ResourceTarget<Arc<E>>, ApiError> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "PascalCase")]
+    struct Named {
+        name: Option<String>,
+    }
+    let name = call.decode::<Named>()?.name.ok_or_else(|| invalid_argument("Name is required."))?;
+    let name: StreamName = name.parse().map_err(|why| invalid_argument(format!("Name: {why}")))?;
+    let found = catalog.get(&name);
+    Ok(resource_type.existing(name, found))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_has_only_the_host_of_a_url() {
+        let name = |url| Link::of_url("webhook", url).name;
+        assert_eq!(
+            name("https://ada:secret@hooks.example:8443/secret?key=secret"),
+            "hooks.example"
+        );
+        assert_eq!(name("rtsp://10.0.0.7/user=admin&password=secret"), "10.0.0.7");
+        assert_eq!(name("http://not a URL/secret"), "");
+    }
+}

@@ -1,0 +1,187 @@
+//! TestDelivery: a dry run of a delivery stream, on a record of the request or of the source.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use aws_protocol::{ApiError, ErrorCode};
+use aws_service::{
+    AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, internal,
+    invalid_argument,
+};
+use bytes::Bytes;
+use catalog::Stream;
+use delivery::{DRY_RUN_BYTES_MAX, DataStart, DryRun, DryRunResult};
+use k8s_openapi::ByteString;
+use model::{
+    DeliveryRecord, Offset, Origin, SequenceNumber, Shard, ShardId, ShardPosition, UnixMillis,
+};
+use resource_catalog::DeliveryStream;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use shard::ReadRequest;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+use super::{Call, InspectionService, named};
+
+/// A process does one dry run at a time, which limits their memory and their share of the processors.
+static TURN: Semaphore = Semaphore::const_new(1);
+const WAIT_MAX: Duration = Duration::from_secs(10);
+/// The open shards in which the newest record is looked for.
+const SHARDS_MAX: usize = 16;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Request {
+    data: Option<ByteString>,
+    sequence_number: Option<String>,
+}
+
+pub(super) enum Input {
+    Data(Bytes),
+    Stored(SequenceNumber),
+    Newest,
+}
+
+pub(super) const PERMISSION: Permission = Permission::new("get");
+
+pub(super) fn check(
+    call: &Call<'_>,
+) -> Result<(ResourceTarget<Arc<DeliveryStream>>, Input), ApiError> {
+    let catalog = &*call.service.catalogs.delivery_streams;
+    let target = named(call, ResourceType::DELIVERY_STREAM, catalog)?;
+    let input = match call.decode()? {
+        Request { data: Some(data), sequence_number: None } => {
+            return Ok((target, Input::Data(data.0.into())));
+        }
+        Request { data: None, sequence_number: Some(number) } => {
+            let invalid = |why| invalid_argument(format!("SequenceNumber: {why}"));
+            Input::Stored(number.parse().map_err(invalid)?)
+        }
+        Request { data: None, sequence_number: None } => Input::Newest,
+        _ => return Err(invalid_argument("Set Data or SequenceNumber, and not both.")),
+    };
+    let read = target.resource().map(|delivery| match delivery.is_direct_put() {
+        true => AdditionalPermission::read_delivery_stream(Some(delivery.name.clone())),
+        false => AdditionalPermission::read_stream(delivery.source()),
+    });
+    Ok((target.requiring(read), input))
+}
+
+pub(super) async fn run(
+    service: &InspectionService,
+    delivery: Arc<DeliveryStream>,
+    input: Input,
+) -> Result<Body<Value>, ApiError> {
+    let late = |what: &str| ApiError::new(ErrorCode::ServiceUnavailableException, what);
+    let record = timeout(WAIT_MAX, find_record(service, &delivery, input)).await;
+    let mut record = record.map_err(|_| late("The source does not respond; try again."))??;
+    if DRY_RUN_BYTES_MAX < record.data.len() {
+        let (bytes, kib) = (record.data.len(), DRY_RUN_BYTES_MAX >> 10);
+        let what = format!("The record has {bytes} bytes. A dry run takes at most {kib} KiB.");
+        return Err(invalid_argument(what));
+    }
+    // A stored record would keep its whole batch in memory while it waits.
+    record.data = Bytes::copy_from_slice(&record.data);
+    record.partition_key = Bytes::copy_from_slice(&record.partition_key);
+    let data = ByteString(record.data.to_vec());
+    let turn = timeout(WAIT_MAX, TURN.acquire()).await;
+    let turn = turn.map_err(|_| late("Other dry runs are in progress; try again."))?;
+    let found = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        delivery::dry_run(&delivery, record)
+    });
+    let found = found.await.map_err(|error| internal(&error))?;
+    let DryRun { results, dropped, is_incomplete } = found.map_err(invalid_argument)?;
+    Ok(Body(json!({
+        "Data": data,
+        "Results": Vec::from_iter(results.into_iter().map(result)),
+        "Dropped": dropped,
+        "IsIncomplete": is_incomplete,
+    })))
+}
+
+fn result(result: DryRunResult) -> Value {
+    let with_data = |r#type: &str, DataStart { start, bytes }, object_key: Option<String>| {
+        let data = ByteString(start.into());
+        json!({"Type": r#type, "Data": data, "Bytes": bytes, "ObjectKey": object_key})
+    };
+    match result {
+        DryRunResult::Passed { data, object_key } => with_data("PASSED", data, object_key),
+        DryRunResult::Sent { data } => with_data("SENT", data, None),
+        DryRunResult::Refused { code, message } => {
+            json!({"Type": "REFUSED", "Code": code, "Message": message})
+        }
+    }
+}
+
+async fn find_record(
+    service: &InspectionService,
+    delivery: &DeliveryStream,
+    input: Input,
+) -> Result<DeliveryRecord, ApiError> {
+    let source = || {
+        service.source_of(delivery).ok_or_else(|| invalid_argument("The source does not exist."))
+    };
+    match input {
+        Input::Data(data) => {
+            let now = service.clock.now();
+            let origin = origin(ShardId(0), now, Offset::FIRST, now);
+            Ok(DeliveryRecord { data, partition_key: Bytes::new(), origin })
+        }
+        Input::Stored(number) => {
+            let (source, missing) = (source()?, "The source no longer has this record.");
+            let found = match (source.shards.get(number.shard()), number.position()) {
+                (Some(shard), ShardPosition::Record(offset)) => {
+                    read(service, &source, shard, Some(offset)).await?
+                }
+                _ => None,
+            };
+            let found = found.filter(|record| record.origin.sequence_number == number);
+            found.ok_or_else(|| invalid_argument(missing))
+        }
+        Input::Newest => {
+            let (source, mut newest) = (source()?, None::<DeliveryRecord>);
+            let shards: Vec<&Shard> = source.shards.owners().take(SHARDS_MAX).collect();
+            for shard in shards {
+                let found = read(service, &source, shard, None).await?;
+                newest = newest.into_iter().chain(found).max_by_key(|it| it.origin.arrival);
+            }
+            newest.ok_or_else(|| invalid_argument("No record was found in the source; paste one."))
+        }
+    }
+}
+
+/// Reads the record at an offset, or else the newest one.
+async fn read(
+    service: &InspectionService,
+    source: &Stream,
+    shard: &Shard,
+    offset: Option<Offset>,
+) -> Result<Option<DeliveryRecord>, ApiError> {
+    let unavailable = || {
+        let what = format!("Shard {} cannot be read at the moment; try again.", shard.id);
+        ApiError::new(ErrorCode::ServiceUnavailableException, what)
+    };
+    let handle = service.shards.find(source.uid, shard.id).ok_or_else(unavailable)?;
+    let from = match offset {
+        Some(offset) => offset,
+        None => {
+            let end = handle.offset_at(UnixMillis(u64::MAX)).await.map_err(|_| unavailable())?;
+            Offset(end.0.saturating_sub(1))
+        }
+    };
+    let (wait, charged) = (Duration::ZERO, false);
+    let request = ReadRequest { from, bytes_max: 1, records_max: 1, wait, charged };
+    let reply = handle.read(request).await.map_err(|_| unavailable())?;
+    Ok(reply.owned_records().next().map(|record| DeliveryRecord {
+        origin: origin(shard.id, shard.created, record.offset, record.timestamp),
+        data: record.data,
+        partition_key: record.partition_key,
+    }))
+}
+
+fn origin(shard: ShardId, created: UnixMillis, offset: Offset, arrival: UnixMillis) -> Origin {
+    let sequence_number = SequenceNumber::of_record(shard, created, offset, arrival);
+    Origin { shard, offset, sub: 0, sequence_number, arrival }
+}
