@@ -11,13 +11,13 @@ export default defineConfig({
     rolldownOptions: {
       output: { entryFileNames: "console.js", chunkFileNames: "[name].js", assetFileNames: "console[extname]" },
     },
-    // hls.js is this large, and only pages with a player load it.
+    // The player and the editor are large, and only their pages load them.
     chunkSizeWarningLimit: 700,
   },
   // `npm run dev` uses a `leat standalone` or `leat demo` on its default address.
   server: {
     proxy: {
-      "/settings.json": "http://127.0.0.1:4567/console",
+      "^/(settings.json|schemas/)": "http://127.0.0.1:4567/console",
       "^/(hls/|get[A-Z]|listStreams)": "http://127.0.0.1:4567",
       "^/$": {
         target: "http://127.0.0.1:4567",

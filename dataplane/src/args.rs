@@ -95,6 +95,9 @@ pub(crate) enum Command {
     /// Decode one fragment of a video stream. Only Leat itself runs this command.
     #[command(name = decoder_process::COMMAND, hide = true)]
     Decode,
+    /// Plan or run SQL for the console. Only Leat itself runs this command.
+    #[command(name = analytics_runner::sql_process::COMMAND, hide = true)]
+    SqlProcess,
     /// Copy a seccomp profile that allows io_uring to the kubelet's directory of profiles.
     InstallSeccomp(InstallSeccompArgs),
     /// Test and check SQL applications, and run queries.

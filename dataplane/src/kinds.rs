@@ -8,9 +8,11 @@ use std::sync::Arc;
 use catalog::{ChangeError, Entries, OpenError, Store};
 #[cfg(feature = "kubernetes")]
 use catalog_kube::{Namespace, ResourceCache, WatchError};
+use kube_core::Resource as _;
 use model::{Clock, StreamName, StreamUid, SystemClock};
 use resource_catalog::{CatalogResource, Header, LocalResource};
 use resource_rules::Manifest;
+use serde_json::{Value, json};
 
 /// Defines [`Catalogs`], [`Manifests`] and `Caches`, each with one field for each kind.
 macro_rules! kinds {
@@ -41,6 +43,14 @@ macro_rules! kinds {
             /// Opens the catalogs of a single process.
             pub(crate) fn open(data_dir: &Path) -> Result<Catalogs, OpenError> {
                 Ok(Catalogs { $($field: Arc::new(Store::open(&data_dir.join(resources::$kind::STORE))?),)* })
+            }
+
+            /// A resource of a single process, by its type (as in `videostreams`) and its name.
+            pub(crate) fn manifest(&self, plural: &str, name: &StreamName) -> Option<Value> {
+                $(if resources::$kind::plural(&()) == plural {
+                    return Some(json!(resources::$kind::with_spec_of(name.as_str(), &*self.$field.get(name)?)));
+                })*
+                None
             }
 
             /// Creates missing entries and updates changed ones. Adds a line for people about each.
@@ -76,6 +86,12 @@ macro_rules! kinds {
 
             pub(crate) fn catalogs(&self, namespace: &str, replicas: u32) -> Catalogs {
                 Catalogs { $($field: Arc::new(Namespace::new(&self.$field, namespace).with_replicas(replicas)),)* }
+            }
+
+            /// A resource, by its type (as in `streams`) and its name in the AWS API.
+            pub(crate) fn manifest(&self, plural: &str, namespace: &str, name: &StreamName) -> Option<Value> {
+                manifest(&self.streams, plural, namespace, name)
+                    $(.or_else(|| manifest(&self.$field, plural, namespace, name)))*
             }
 
             /// The name in Kubernetes of a resource, by its type (as in `streams`) and its name in the AWS API.
@@ -133,4 +149,15 @@ fn resource_name<K: CatalogResource>(
     name: &StreamName,
 ) -> Option<String> {
     (K::plural(&()) == plural).then(|| cache.resource_name(namespace, name))?
+}
+
+#[cfg(feature = "kubernetes")]
+fn manifest<K: CatalogResource>(
+    cache: &ResourceCache<K>,
+    plural: &str,
+    namespace: &str,
+    name: &StreamName,
+) -> Option<Value> {
+    let resource = (K::plural(&()) == plural).then(|| cache.resource(namespace, name))??;
+    (!resource.is_hidden()).then(|| json!(*resource))
 }

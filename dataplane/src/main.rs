@@ -43,6 +43,9 @@ fn main() -> anyhow::Result<()> {
     if let Command::Decode = args.command {
         return Ok(decoder_process::serve(budgets::available_bytes() as u64)?);
     }
+    if let Command::SqlProcess = args.command {
+        return Ok(analytics_runner::sql_process::serve()?);
+    }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let is_for_people = matches!(
         args.command,
@@ -81,7 +84,9 @@ fn main() -> anyhow::Result<()> {
             Command::FlinkFiles(args) => commands::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
             Command::AwsNames(args) => commands::flink::answer_for_aws(args).await,
-            Command::Bench { .. } | Command::Decode => unreachable!("they have run above"),
+            Command::Bench { .. } | Command::Decode | Command::SqlProcess => {
+                unreachable!("they have run above")
+            }
             Command::InstallSeccomp(args) => commands::seccomp::run(&args),
             Command::Sql(command) => commands::sql::run(&command).await,
         }

@@ -27,6 +27,7 @@ mod inspection;
 pub(crate) mod intake;
 pub(crate) mod manifests;
 pub(crate) mod own_streams;
+mod search;
 pub(crate) mod tables;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod video;
@@ -37,7 +38,7 @@ type Build = fn(&Shared, &Account, &VideoService) -> Arc<dyn Service>;
 const SERVICES: &[(&Declaration, Build)] = &[
     (&streams_api::DECLARATION, |_, account, _| Arc::new(account.streams.clone())),
     (&streams_api::INSPECTION, |_, account, _| {
-        Arc::new(streams_api::InspectionService(account.streams.clone()))
+        Arc::new(streams_api::InspectionService::new(account.streams.clone(), search::search))
     }),
     (&firehose_api::DECLARATION, |shared, account, _| Arc::new(firehose(shared, account))),
     (&video_api::DECLARATION, |_, _, video| Arc::new(video.clone())),
@@ -107,6 +108,10 @@ pub(crate) struct Shared {
 /// Finds the reported state of a resource: in its status on Kubernetes, and otherwise in this process.
 pub(crate) type Lookup<Resource, State> = Arc<dyn Fn(&Resource) -> State + Send + Sync>;
 
+/// Finds a resource as JSON, by its type (as in `streams`) and its name in the AWS API.
+pub(crate) type FindManifest =
+    Arc<dyn Fn(&str, &model::StreamName) -> Option<serde_json::Value> + Send + Sync>;
+
 /// The parts of one account.
 pub(crate) struct Account {
     /// Twelve digits.
@@ -116,6 +121,7 @@ pub(crate) struct Account {
     /// The streams that store the records of Firehose producers.
     pub(crate) sources: StreamsService,
     pub(crate) catalogs: Catalogs,
+    pub(crate) manifest: FindManifest,
     /// Delivery streams with errors, which accept no records.
     pub(crate) delivery_errors: DeliveryErrors,
     /// The current error of each delivery stream.
@@ -132,7 +138,7 @@ impl Account {
     fn delivery_error_with_source(&self) -> DeliveryError {
         let (streams, error) = (self.streams.clone(), Arc::clone(&self.delivery_error));
         Arc::new(move |stream| {
-            let missing = stream.source().filter(|source| streams.find_stream(source).is_none());
+            let missing = stream.source().filter(|source| streams.catalog().get(source).is_none());
             missing.map(|source| delivery::missing_source(&source)).or_else(|| error(stream))
         })
     }

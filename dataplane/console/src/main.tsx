@@ -9,5 +9,7 @@ import "./style/records.css";
 import "./style/overview.css";
 import "./style/deliveries.css";
 import "./style/video.css";
+import "./style/queries.css";
+import "./style/manifests.css";
 
 render(<App />, document.getElementById("console") ?? document.body);

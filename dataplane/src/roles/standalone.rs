@@ -206,6 +206,15 @@ pub(crate) async fn serve(
         id: account.clone(),
         streams,
         sources: source_streams.clone(),
+        manifest: {
+            let (streams, others) = (Arc::clone(&catalog), catalogs.clone());
+            Arc::new(move |plural, name| match plural {
+                "streams" => Some(serde_json::json!(resource_catalog::resource_of_stream(
+                    &*streams.get(name)?
+                ))),
+                _ => others.manifest(plural, name),
+            })
+        },
         catalogs,
         delivery_errors: delivery_errors.clone(),
         delivery_error: Arc::new(move |stream| {

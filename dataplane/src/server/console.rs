@@ -18,6 +18,7 @@ macro_rules! built {
 const FILES: &[(&str, &str, &[u8])] = &[
     ("", "text/html; charset=utf-8", built!("index.html")),
     ("console.js", "text/javascript; charset=utf-8", built!("console.js")),
+    ("editor.js", "text/javascript; charset=utf-8", built!("editor.js")),
     ("hls.js", "text/javascript; charset=utf-8", built!("hls.js")),
     ("console.css", "text/css; charset=utf-8", built!("console.css")),
     ("icon.svg", "image/svg+xml", built!("icon.svg")),
@@ -59,7 +60,8 @@ impl Console {
             _ if !self.is_enabled => plain(StatusCode::NOT_FOUND, "The console is turned off.\n"),
             None => redirect(),
             Some("settings.json") => typed("application/json", self.settings().into()),
-            Some(name) => file(name, request.headers().get(header::IF_NONE_MATCH)),
+            Some(name) => schema(name)
+                .unwrap_or_else(|| file(name, request.headers().get(header::IF_NONE_MATCH))),
         };
         for (name, value) in HEADERS {
             response.headers_mut().insert(name, HeaderValue::from_static(value));
@@ -87,6 +89,13 @@ fn redirect() -> Response<ReplyBody> {
     let location = HeaderValue::from_static(PATH.trim_start_matches('/'));
     response.headers_mut().insert(header::LOCATION, location);
     response
+}
+
+/// The fields of a kind, from which the console makes its forms: `schemas/Stream.json`.
+fn schema(name: &str) -> Option<Response<ReplyBody>> {
+    let kind = name.strip_prefix("schemas/")?.strip_suffix(".json")?;
+    let json = serde_json::to_string(resource_rules::spec_schema(kind)?).ok()?;
+    Some(typed("application/json", json.into()))
 }
 
 fn file(name: &str, cached: Option<&HeaderValue>) -> Response<ReplyBody> {

@@ -1,4 +1,4 @@
-//! Reads the samples for DiscoverInputSchema.
+//! Reads the samples for DiscoverInputSchema and for queries.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,9 +8,10 @@ use analytics_api::{DiscoveredSchema, Sample, SampleSource, Samples};
 use catalog::Catalog;
 use connectors::Stores;
 use futures_util::future::select_all;
-use model::{Offset, ShardState, StreamName};
+use model::{Offset, ShardState, StreamName, UnixMillis};
 use object_store::ObjectStoreExt;
 use object_store::path::Path;
+use processing::deaggregate;
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::{
     CsvFormat, JsonFormat, RecordColumn, RecordFormat, RecordSchema, S3Location,
@@ -20,6 +21,8 @@ use shard::{ReadRequest, ShardHandle, Shards};
 /// The number of records of each shard.
 const RECORDS_MAX: usize = 100;
 const BYTES_MAX: usize = 256 << 10;
+/// No further shard is read after this much.
+const STREAM_BYTES_MAX: usize = 1 << 20;
 /// How long a request waits for records of an empty stream.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
@@ -129,7 +132,9 @@ async fn read_all(shards: &[ShardHandle], from_oldest: bool) -> Result<Vec<Strin
     let mut records = Vec::new();
     for shard in shards {
         let oldest = shard.start_offset().await.map_err(|error| error.to_string())?;
-        let newest = Offset(shard.progress().commit_end.0.saturating_sub(RECORDS_MAX as u64));
+        // The end that a gateway has heard of can be old.
+        let end = shard.offset_at(UnixMillis(u64::MAX)).await.map_err(|error| error.to_string())?;
+        let newest = Offset(end.0.saturating_sub(RECORDS_MAX as u64));
         let request = ReadRequest {
             from: if from_oldest { oldest } else { oldest.max(newest) },
             bytes_max: BYTES_MAX,
@@ -138,8 +143,15 @@ async fn read_all(shards: &[ShardHandle], from_oldest: bool) -> Result<Vec<Strin
             charged: false,
         };
         let reply = shard.read(request).await.map_err(|error| error.to_string())?;
-        let texts = reply.owned_records();
-        records.extend(texts.filter_map(|it| String::from_utf8(it.data.to_vec()).ok()));
+        let parts = reply.owned_records().flat_map(|record| match deaggregate(&record.data) {
+            Some(parts) => parts.into_iter().map(|part| part.data).collect(),
+            None => vec![record.data],
+        });
+        let texts = parts.filter_map(|data| String::from_utf8(data.to_vec()).ok());
+        records.extend(texts.take(RECORDS_MAX));
+        if STREAM_BYTES_MAX <= records.iter().map(String::len).sum() {
+            break;
+        }
     }
     Ok(records)
 }

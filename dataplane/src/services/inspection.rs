@@ -1,5 +1,5 @@
-//! Leat's own operations on delivery streams, applications and video streams, for the console. They have the protocol and
-//! the signatures of AWS's services, and check the same permissions.
+//! Leat's own operations on resources of all kinds, for the console. They have the protocol and the signatures of AWS's
+//! services, and check the same permissions.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use aws_service::{
     Authorizer, Declaration, Identity, Request, ResourceTarget, ResourceType, RunningOperation,
     Service, invalid_argument, operations,
 };
-use catalog::{Entries, Stream};
+use catalog::{Catalog, Entries, Stream};
 use model::{Clock, StreamName};
 use resource_catalog::{Application, DeliveryStream, VideoStream};
 use resources::analytics_app::AppProgress;
@@ -16,15 +16,20 @@ use resources::delivery_stream::Refusals;
 use resources::video_stream::VideoAnalysisProgress;
 use serde::{Deserialize, Serialize};
 use shard::Shards;
-use streams_api::StreamsService;
+use tokio::sync::watch;
 
-use super::{Account, Lookup, Shared};
+use super::{Account, FindManifest, Lookup, Shared};
 use crate::kinds::Catalogs;
 
+mod check_manifest;
 mod get_application_status;
 mod get_delivery_status;
 mod get_fragment_counts;
+mod get_manifest;
+mod get_stream_columns;
 mod get_video_status;
+mod queue;
+mod run_query;
 mod test_delivery;
 
 pub(super) static DECLARATION: Declaration = Declaration {
@@ -34,10 +39,14 @@ pub(super) static DECLARATION: Declaration = Declaration {
 
 operations! {
     InspectionService signed "leat"
+    CheckManifest => check_manifest,
     GetApplicationStatus => get_application_status,
     GetDeliveryStatus => get_delivery_status,
     GetFragmentCounts => get_fragment_counts,
+    GetManifest => get_manifest,
+    GetStreamColumns => get_stream_columns,
     GetVideoStatus => get_video_status,
+    RunQuery => run_query,
     TestDelivery => test_delivery,
 }
 
@@ -49,8 +58,11 @@ pub(super) struct InspectionService {
     clock: Arc<dyn Clock>,
     shards: Shards,
     catalogs: Catalogs,
-    streams: StreamsService,
-    sources: StreamsService,
+    streams: Arc<dyn Catalog>,
+    sources: Arc<dyn Catalog>,
+    samples: Arc<dyn analytics_api::Samples>,
+    manifest: FindManifest,
+    can_apply: bool,
     delivery_error: firehose_api::DeliveryError,
     delivery_refusals: Lookup<DeliveryStream, Vec<Refusals>>,
     application_status: analytics_api::FindStatus,
@@ -58,6 +70,8 @@ pub(super) struct InspectionService {
     flink: Option<analytics_api::FlinkState>,
     video: video_store::VideoStore,
     video_progress: Lookup<VideoStream, Option<VideoAnalysisProgress>>,
+    outlines: get_application_status::Outlines,
+    stopping: watch::Sender<bool>,
 }
 
 impl InspectionService {
@@ -68,8 +82,13 @@ impl InspectionService {
             clock: Arc::clone(&shared.clock),
             shards: shared.shards.clone(),
             catalogs: account.catalogs.clone(),
-            streams: account.streams.clone(),
-            sources: account.sources.clone(),
+            streams: Arc::clone(account.streams.catalog()),
+            sources: Arc::clone(account.sources.catalog()),
+            samples: Arc::clone(&account.applications.samples),
+            manifest: Arc::clone(&account.manifest),
+            can_apply: account.apply_files.is_some(),
+            outlines: Default::default(),
+            stopping: watch::Sender::new(false),
             delivery_error: account.delivery_error_with_source(),
             delivery_refusals: Arc::clone(&account.delivery_refusals),
             application_status: Arc::clone(&account.applications.status),
@@ -83,8 +102,8 @@ impl InspectionService {
     /// The stream that a delivery stream reads, if it exists.
     fn source_of(&self, delivery: &DeliveryStream) -> Option<Arc<Stream>> {
         match delivery.source() {
-            Some(name) => self.streams.find_stream(&name),
-            None => self.sources.find_stream(&delivery.name),
+            Some(name) => self.streams.get(&name),
+            None => self.sources.get(&delivery.name),
         }
     }
 }
@@ -104,6 +123,10 @@ impl Service for InspectionService {
 
     fn start<'a>(&'a self, request: Request<'a>) -> Option<RunningOperation<'a>> {
         start(self, request)
+    }
+
+    fn stop(&self) {
+        self.stopping.send_replace(true);
     }
 }
 
@@ -128,21 +151,39 @@ impl Link {
     }
 }
 
-/// The resource in the member `Name` of a request.
-fn named<E>(
-    call: &Call<'_>,
-    resource_type: ResourceType,
-    catalog: &dyn Entries<E>,
-) -> Result<ResourceTarget<Arc<E>>, ApiError> {
+/// The member `Name` of a request.
+fn name_of(call: &Call<'_>) -> Result<StreamName, ApiError> {
     #[derive(Deserialize)]
     #[serde(rename_all = "PascalCase")]
     struct Named {
         name: Option<String>,
     }
     let name = call.decode::<Named>()?.name.ok_or_else(|| invalid_argument("Name is required."))?;
-    let name: StreamName = name.parse().map_err(|why| invalid_argument(format!("Name: {why}")))?;
+    name.parse().map_err(|why| invalid_argument(format!("Name: {why}")))
+}
+
+/// The resource in the member `Name` of a request.
+fn named<E>(
+    call: &Call<'_>,
+    resource_type: ResourceType,
+    catalog: &dyn Entries<E>,
+) -> Result<ResourceTarget<Arc<E>>, ApiError> {
+    let name = name_of(call)?;
     let found = catalog.get(&name);
     Ok(resource_type.existing(name, found))
+}
+
+/// The type of the resources of a kind.
+fn kind_of(kind: Option<&str>) -> Result<ResourceType, ApiError> {
+    match kind {
+        Some("Stream") => Ok(ResourceType::STREAM),
+        Some("DeliveryStream") => Ok(ResourceType::DELIVERY_STREAM),
+        Some("AnalyticsApp") => Ok(analytics_api::APPLICATIONS),
+        Some("VideoStream") => Ok(video_api::VIDEO_STREAMS),
+        _ => Err(invalid_argument(
+            "The kind must be Stream, DeliveryStream, AnalyticsApp or VideoStream.",
+        )),
+    }
 }
 
 #[cfg(test)]

@@ -14,12 +14,31 @@ kind: Role
 metadata: {name: observer}
 rules:
 - {apiGroups: [leat.dev], resources: [streams], verbs: [get], resourceNames: [clicks]}
+- {apiGroups: [leat.dev], resources: [deliverystreams], verbs: [get]}
+";
+
+/// The records of `clicks` are not JSON, so it refuses them.
+const DELIVERY: &str = "
+apiVersion: leat.dev/v1alpha1
+kind: Stream
+metadata: {name: copies}
+spec: {shardCount: 1}
+---
+apiVersion: leat.dev/v1alpha1
+kind: DeliveryStream
+metadata: {name: copy, labels: {team: web}}
+spec:
+  source: {stream: {name: clicks, startingPosition: TRIM_HORIZON}}
+  processing: {transform: {jq: {program: .}}}
+  buffering: {intervalSeconds: 1}
+  destination: {stream: {name: copies}}
 ";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn roles_decide_what_the_console_shows() {
     let fixture = Fixture::with_clicks("console", 2, "{shardCount: 2}").await;
     fixture.namespace.apply(OBSERVER).unwrap();
+    fixture.namespace.apply(DELIVERY).unwrap();
     let observer = access_key(&fixture.namespace, "observer", "Role/observer").unwrap();
     let pair = |key: &AccessKey| format!("{}:{}", key.id, key.secret);
     let mut browser = Command::new("npx");

@@ -412,6 +412,32 @@ async fn a_query_over_a_live_stream_prints_rows() {
 }
 
 #[tokio::test]
+async fn a_query_over_several_pages_of_old_records_keeps_their_times() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    let (client, endpoint) = (rust_sdk(&leat.endpoint()), leat.endpoint());
+    client.create_stream().stream_name("numbers").shard_count(1).send().await.unwrap();
+    // GetRecords returns 10,000 records, so the last one is on the second page.
+    let lines: String = (0..=10_000).map(|n| format!("{{\"n\": {n}}}\n")).collect();
+    let file = directory.path().join("numbers.json");
+    std::fs::write(&file, lines).unwrap();
+    let mut put = Command::new(program());
+    assert!(
+        put.args(["put", "numbers", "--endpoint", &endpoint]).arg(file).status().unwrap().success()
+    );
+    let ended = model::Clock::now(&model::SystemClock).0;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let mut query = Command::new(program());
+    query.args(["sql", "query", "--from-oldest", "--endpoint", &endpoint]);
+    query.arg(format!("SELECT UNIX_TIMESTAMP(numbers.ROWTIME) <= {ended} AS is_old FROM numbers"));
+    let mut running = query.stdout(Stdio::piped()).spawn().unwrap();
+    let last = BufReader::new(running.stdout.take().unwrap()).lines().nth(10_000);
+    running.kill().unwrap();
+    running.wait().unwrap();
+    assert_eq!(last.unwrap().unwrap(), r#"{"IS_OLD":true}"#);
+}
+
+#[tokio::test]
 async fn a_new_application_begins_with_new_records_and_repeats_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let streams = "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {name: a}\nspec: {shardCount: 2}\n---\n\

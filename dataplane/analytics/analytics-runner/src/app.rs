@@ -19,7 +19,8 @@ use resources::analytics_app::{
 
 pub(crate) use self::check::{Stage, check_app};
 pub use self::check::{table_warnings, warnings};
-pub use self::outline::{Endpoint, Outline, outline};
+pub(crate) use self::outline::outline;
+pub use self::outline::{Endpoint, Outline};
 use crate::avro::AvroSchema;
 use crate::output::Destination;
 use crate::source::InputSource;

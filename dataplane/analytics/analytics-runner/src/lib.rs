@@ -31,19 +31,21 @@ mod output;
 mod previous;
 mod progress;
 mod progress_reports;
+pub mod query;
 mod recovery;
 mod results;
 mod runner;
 mod running;
 mod settings;
 mod source;
+pub mod sql_process;
 mod state_files;
 mod status;
 mod steps;
 mod tables;
 mod thread;
 
-pub use app::{Endpoint, Outline, outline, table_warnings, warnings};
+pub use app::{Endpoint, Outline, table_warnings, warnings};
 pub use applications::{
     Applications, RunningApplications, StateMemory, check_spec, list_snapshots,
 };

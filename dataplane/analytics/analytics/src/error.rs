@@ -38,7 +38,9 @@ impl SqlError {
         if self.place == (0, 0) { SqlError { place: (line, column), ..self } } else { self }
     }
 
-    pub(crate) fn hint(self, hint: impl Into<String>) -> SqlError {
+    /// Replaces the advice that follows the message.
+    #[must_use]
+    pub fn hint(self, hint: impl Into<String>) -> SqlError {
         SqlError { hint: Some(hint.into()), ..self }
     }
 
@@ -64,6 +66,12 @@ impl SqlError {
             }
             _ => self,
         }
+    }
+
+    /// The line and the column, from 1.
+    #[must_use]
+    pub fn place(&self) -> Option<(u64, u64)> {
+        Some(self.place).filter(|place| *place != (0, 0))
     }
 
     pub(crate) fn has_hint(&self) -> bool {

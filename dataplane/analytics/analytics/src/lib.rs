@@ -49,8 +49,8 @@ pub use input::{
 pub use operator::SourceEvent;
 pub use output::{ERROR_STREAM, OutputFormat, RefusedRow, TableWriter, error_rows, error_stream};
 pub use plan::{
-    Application, FlinkApplication, ParseTypeError, PartitionKey, RESULT, SinkConnector, TableSink,
-    TableSource, plan, plan_flink, plan_query,
+    Application, FlinkApplication, PLANNER_STACK_BYTES, ParseTypeError, PartitionKey, RESULT,
+    SinkConnector, TableSink, TableSource, plan, plan_flink, plan_query,
 };
 pub use relation::{Column, Relation};
 pub use rows::{Rows, Scalar};

@@ -103,7 +103,7 @@ impl Application {
 pub const RESULT: &str = "RESULT";
 
 /// Far more than the deepest code needs. Memory is only taken for the part that is used.
-const STACK_BYTES: usize = 256 << 20;
+pub const PLANNER_STACK_BYTES: usize = 256 << 20;
 
 /// Plans the application with this code.
 ///
@@ -126,7 +126,8 @@ fn on_large_stack<T: Send>(
     plan: impl FnOnce() -> Result<T, SqlError> + Send,
 ) -> Result<T, SqlError> {
     thread::scope(|scope| {
-        let planning = thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, plan);
+        let planning =
+            thread::Builder::new().stack_size(PLANNER_STACK_BYTES).spawn_scoped(scope, plan);
         let planning = planning
             .map_err(|error| SqlError::new(format!("no thread could be started: {error}")))?;
         planning.join().unwrap_or_else(|panic| resume_unwind(panic))

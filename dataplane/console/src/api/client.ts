@@ -60,8 +60,18 @@ export function serverTime(): number {
   return Date.now() + clockSkewMillis;
 }
 
-export async function describeServer(): Promise<Server> {
-  return readJson(await send("settings.json", { cache: "no-store" }));
+export function describeServer(): Promise<Server> {
+  return readFile("settings.json");
+}
+
+/** Reads a file of the console, which needs no key. */
+export async function readFile<Content>(name: string): Promise<Content> {
+  return readJson(await send(name, { cache: "no-store" }));
+}
+
+export function targetOf({ signingName, targetPrefix }: Service, operation: string): Target {
+  const headers = { "content-type": "application/x-amz-json-1.1", "x-amz-target": `${targetPrefix}.${operation}` };
+  return { signingName, path: "/", headers };
 }
 
 export class Client {
@@ -81,11 +91,7 @@ export class Client {
   }
 
   async call<Output>(service: Service, operation: string, input: object, signal?: AbortSignal): Promise<Output> {
-    const headers = {
-      "content-type": "application/x-amz-json-1.1",
-      "x-amz-target": `${service.targetPrefix}.${operation}`,
-    };
-    return readJson(await this.post({ signingName: service.signingName, path: "/", headers }, input, signal));
+    return readJson(await this.post(targetOf(service, operation), input, signal));
   }
 
   /** Returns only successful responses. */

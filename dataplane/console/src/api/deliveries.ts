@@ -20,7 +20,6 @@ export interface Refusals {
   Records: number;
   LastTimestamp: number;
   LastSequenceNumber: string | null;
-  LastMessage: string | null;
 }
 
 /** Without a member, it is the newest record of the source. */

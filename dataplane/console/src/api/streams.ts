@@ -54,12 +54,24 @@ export interface ApiRecord {
   ApproximateArrivalTimestamp: number;
   PartitionKey?: string;
   Data: string;
+  /** The parts of an aggregated record that match. */
+  SubSequenceNumbers?: number[];
+}
+
+export interface Conditions {
+  PartitionKey?: string;
+  Text?: string;
+  Jq?: string;
 }
 
 export interface RecordPage {
   Records: ApiRecord[];
   NextShardIterator?: string;
   MillisBehindLatest: number;
+  LastSearched?: Pick<ApiRecord, "SequenceNumber" | "ApproximateArrivalTimestamp">;
+  SearchedRecords: number;
+  FailedRecords: number;
+  LastError?: string;
 }
 
 export interface StoredPosition {
@@ -162,8 +174,8 @@ export class StreamApi {
     return (await output).ShardIterator;
   }
 
-  getRecords(ShardIterator: string, Limit: number): Promise<RecordPage> {
-    return this.#call(KINESIS, "GetRecords", { ShardIterator, Limit, StreamName: undefined });
+  searchRecords(ShardIterator: string, Limit: number, conditions: Conditions): Promise<RecordPage> {
+    return this.#call(INSPECTION, "SearchRecords", { ShardIterator, Limit, ...conditions, StreamName: undefined });
   }
 
   /** `Data` is in Base64. */

@@ -11,31 +11,22 @@ import { healthOfApplication } from "./health";
 
 const APPLICATIONS: ListedKind<string> = {
   section: "applications",
-  nouns: ["application", "applications"],
+  plural: "applications",
   list: listApplications,
   nameOf: String,
   pageSize: 25,
-  example: {
-    name: "find-errors",
-    manifest: `apiVersion: leat.dev/v1alpha1
-kind: AnalyticsApp
-metadata: {name: find-errors}
-spec:
-  runtime: SQL
-  sql:
-    dialect: Flink
-    code: |
-      CREATE TABLE clicks (page STRING, status INT)
-        WITH ('connector' = 'kinesis', 'stream' = 'clicks', 'format' = 'json');
-      CREATE TABLE errors (page STRING)
-        WITH ('connector' = 'kinesis', 'stream' = 'errors', 'format' = 'json');
-      INSERT INTO errors SELECT page FROM clicks WHERE status >= 500;`,
-  },
 };
 
 export function ApplicationList(): VNode {
   return (
-    <ResourceList kind={APPLICATIONS}>
+    <ResourceList
+      kind={APPLICATIONS}
+      actions={
+        <a class="button" href={link(["query"])}>
+          Run a query
+        </a>
+      }
+    >
       {(names, pager) => (
         <div class="card flush">
           <table>

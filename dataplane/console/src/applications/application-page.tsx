@@ -16,7 +16,7 @@ const SNAPSHOTS_REFRESH_MILLIS = 10_000;
 
 export function ApplicationPage({ name }: { name: string }): VNode {
   return (
-    <ResourcePage name={name} load={getApplicationStatus} healthOf={healthOfApplication}>
+    <ResourcePage section="applications" name={name} load={getApplicationStatus} healthOf={healthOfApplication}>
       {(status) => <Application name={name} status={status} />}
     </ResourcePage>
   );

@@ -11,19 +11,10 @@ import { healthOfDelivery, lagOfDelivery } from "./health";
 
 const DELIVERIES: ListedKind<string> = {
   section: "deliveries",
-  nouns: ["delivery", "deliveries"],
+  plural: "deliveries",
   list: listDeliveries,
   nameOf: String,
   pageSize: 25,
-  example: {
-    name: "clicks-to-lake",
-    manifest: `apiVersion: leat.dev/v1alpha1
-kind: DeliveryStream
-metadata: {name: clicks-to-lake}
-spec:
-  source: {stream: {name: clicks}}
-  destination: {s3: {bucket: my-lake}}`,
-  },
 };
 
 export function DeliveryList(): VNode {

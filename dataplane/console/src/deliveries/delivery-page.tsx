@@ -12,7 +12,7 @@ import { RefusalsCard } from "./refusals";
 
 export function DeliveryPage({ name }: { name: string }): VNode {
   return (
-    <ResourcePage name={name} load={getDeliveryStatus} healthOf={healthOfDelivery}>
+    <ResourcePage section="deliveries" name={name} load={getDeliveryStatus} healthOf={healthOfDelivery}>
       {(status) => <Delivery name={name} status={status} />}
     </ResourcePage>
   );

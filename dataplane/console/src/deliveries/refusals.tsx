@@ -16,7 +16,7 @@ export function RefusalsCard({ refusals, onTest }: Props): VNode {
       <h2>Refused records</h2>
       {refusals.length > 0 && (
         <ul class="refusals">
-          {refusals.map(({ Code, Records, LastTimestamp, LastSequenceNumber, LastMessage }) => (
+          {refusals.map(({ Code, Records, LastTimestamp, LastSequenceNumber }) => (
             <li key={Code}>
               <div class="title-row">
                 <strong>{explainRefusal(Code)}</strong>
@@ -26,7 +26,6 @@ export function RefusalsCard({ refusals, onTest }: Props): VNode {
                   </button>
                 )}
               </div>
-              {LastMessage && <code>{LastMessage}</code>}
               <span class="muted small">
                 {formatCountOf(Records, "record")}, the last at {formatSecond(LastTimestamp * 1000, isUtc)} · {Code}
               </span>
@@ -36,6 +35,7 @@ export function RefusalsCard({ refusals, onTest }: Props): VNode {
       )}
       <p class="muted small">
         {refusals.length > 0 ? "Counted" : "None"} since the start of the process that delivers.
+        {refusals.length > 0 && " The backup has each record with its error message."}
       </p>
     </section>
   );

@@ -7,7 +7,10 @@ import { ApplicationList } from "../applications/application-list";
 import { ApplicationPage } from "../applications/application-page";
 import { DeliveryList } from "../deliveries/delivery-list";
 import { DeliveryPage } from "../deliveries/delivery-page";
+import { isSection } from "../manifests/kinds";
+import { ManifestPage } from "../manifests/manifest-page";
 import { Overview } from "../overview/overview";
+import { QueryPage } from "../queries/query-page";
 import { StreamList } from "../streams/stream-list";
 import { STREAM_TABS, StreamPage } from "../streams/stream-page";
 import { EmptyState, ErrorNotice } from "../ui/notices";
@@ -64,6 +67,10 @@ function View(): VNode {
   const [section, name, ...rest] = path;
   const [tab = "shards"] = rest;
   if (section === undefined) return <Overview />;
+  if (section === "query" && name === undefined) return <QueryPage key={String(parameters)} parameters={parameters} />;
+  if (isSection(name) && rest.length === { new: 0, edit: 1 }[section]) {
+    return <ManifestPage key={path.join("/")} section={name} name={rest[0]} />;
+  }
   if (section === "streams" && rest.length <= 1 && STREAM_TABS.includes(tab)) {
     return name ? <StreamPage key={name} name={name} tab={tab} parameters={parameters} /> : <StreamList />;
   }

@@ -17,7 +17,8 @@ interface Props {
 
 export function Header({ onUtcChange, onSignOut }: Props): VNode {
   const { client, isUtc } = useSession();
-  const [section] = useRoute().path;
+  const [first, second] = useRoute().path;
+  const section = first === "query" ? "applications" : first === "new" || first === "edit" ? second : first;
   return (
     <header class="top-bar">
       <a class="brand" href={link([])}>

@@ -8,7 +8,7 @@ import type { Resource } from "./inventory";
 const NODE = { width: 168, height: 66 };
 const STEP = { x: 216, y: 78 };
 
-export function FlowGraph({ graph }: { graph: Graph }): VNode {
+export function FlowGraph({ graph, hasGaps }: { graph: Graph; hasGaps: boolean }): VNode {
   const size = { width: (graph.columns - 1) * STEP.x + NODE.width, height: (graph.rows - 1) * STEP.y + NODE.height };
   return (
     <div class="flow-graph" style={toPixels(size)}>
@@ -19,7 +19,7 @@ export function FlowGraph({ graph }: { graph: Graph }): VNode {
       </svg>
       {graph.nodes.map((node) => (
         <div key={node.id} style={toPixels({ ...NODE, left: node.column * STEP.x, top: node.row * STEP.y })}>
-          <NodeCard link={node.link} resource={node.resource} />
+          <NodeCard link={node.link} resource={node.resource} hasGaps={hasGaps} />
         </div>
       ))}
     </div>
@@ -45,7 +45,7 @@ function Edge({ source, target }: { source: GraphNode; target: GraphNode }): VNo
   );
 }
 
-export function NodeCard({ link, resource }: { link: Link; resource?: Resource }): VNode {
+export function NodeCard({ link, resource, hasGaps }: { link: Link; resource?: Resource; hasGaps?: boolean }): VNode {
   if (link.Type === PRODUCERS) return <div class="node outside">Producers</div>;
   const address = addressOf(link);
   const { tone = "neutral", label, problem } = resource?.health ?? {};
@@ -53,7 +53,11 @@ export function NodeCard({ link, resource }: { link: Link; resource?: Resource }
     <>
       <span class="muted small">{labelOf(link.Type)}</span>
       <strong title={link.Name}>{link.Name}</strong>
-      {address && <span class="figure small">{problem ? label : (resource?.figure ?? "Not found")}</span>}
+      {address && (
+        <span class="figure small">
+          {problem ? label : (resource?.figure ?? (hasGaps ? "Not checked" : "Not found"))}
+        </span>
+      )}
     </>
   );
   return address ? (

@@ -1,7 +1,7 @@
 // Loads the resources of an account, each with its health and its connections.
 
 import { getApplicationStatus, listApplications } from "../api/applications";
-import { type Client, hasCode } from "../api/client";
+import { type Client, hasCode, serverTime } from "../api/client";
 import { getDeliveryStatus, listDeliveries } from "../api/deliveries";
 import type { Link } from "../api/resources";
 import { listStreams, StreamApi } from "../api/streams";
@@ -36,6 +36,8 @@ export interface Inventory {
   resources: Resource[];
   /** What the inventory lacks, in sentences. */
   gaps: string[];
+  /** When the check ended. */
+  millis: number;
 }
 
 export interface Kind {
@@ -138,7 +140,7 @@ export async function loadInventory(
     }
     onProgress?.(++checked, wanted.length);
   });
-  return { resources: wanted.flatMap((item) => found.get(item) ?? []), gaps: [...gaps] };
+  return { resources: wanted.flatMap((item) => found.get(item) ?? []), gaps: [...gaps], millis: serverTime() };
 }
 
 function describeGap(action: string, error: unknown): string {

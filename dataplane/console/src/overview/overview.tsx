@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useCallback, useMemo, useState } from "preact/hooks";
 import { link } from "../frame/route";
 import { useSession } from "../frame/session";
-import { formatCount, formatCountOf } from "../ui/format";
+import { formatCount, formatCountOf, formatSecond } from "../ui/format";
 import { HealthBadge } from "../ui/health";
 import { addressOf } from "../ui/links";
 import { EmptyState, ErrorNotice } from "../ui/notices";
@@ -12,7 +12,7 @@ import { useTitle } from "../ui/use-title";
 import { CameraTile } from "../video/camera-tile";
 import { FlowGraph, NodeCard } from "./flow-graph";
 import { arrange } from "./graph";
-import { APPLICATIONS, CAMERAS, DELIVERIES, loadInventory, type Resource, STREAMS } from "./inventory";
+import { APPLICATIONS, CAMERAS, DELIVERIES, type Inventory, loadInventory, type Resource, STREAMS } from "./inventory";
 
 const KINDS = [STREAMS, APPLICATIONS, DELIVERIES, CAMERAS];
 const PLAYING_MAX = 2;
@@ -20,7 +20,7 @@ const PROGRESS_STEP = 50;
 
 export function Overview(): VNode {
   useTitle("Overview");
-  const { client } = useSession();
+  const { client, isUtc } = useSession();
   const [progress, setProgress] = useState("Loading…");
   const load = useCallback(
     (signal: AbortSignal) =>
@@ -32,17 +32,20 @@ export function Overview(): VNode {
   const { data, error } = useQuery(load, REFRESH_MILLIS);
   return (
     <>
-      <h1>Overview</h1>
+      <div class="title-row">
+        <h1>Overview</h1>
+        {data && <span class="muted">Checked at {formatSecond(data.millis, isUtc).slice(11)}</span>}
+      </div>
       <ErrorNotice error={error} />
       {!data && !error && <p class="loading">{progress}</p>}
       {data && data.gaps.length > 0 && <p class="notice warning">{data.gaps.join(" ")}</p>}
       {data && data.resources.length > 0 && (
         <>
           <Problems resources={data.resources} isCurrent={!error} />
-          <Flows resources={data.resources} />
+          <Flows {...data} />
         </>
       )}
-      {data?.resources.length === 0 && (
+      {data?.resources.length === 0 && data.gaps.length === 0 && (
         <EmptyState title="Nothing flows yet">
           <p>
             Begin with <a href={link(["streams"])}>a stream</a>, or with <a href={link(["video"])}>a camera</a>.
@@ -87,7 +90,7 @@ function Problems({ resources, isCurrent }: { resources: Resource[]; isCurrent: 
   );
 }
 
-function Flows({ resources }: { resources: Resource[] }): VNode {
+function Flows({ resources, gaps }: Inventory): VNode {
   const flows = useMemo(() => arrange(resources), [resources]);
   const graphs = usePage(flows.graphs, 8);
   const unconnected = usePage(flows.unconnected, 24);
@@ -100,7 +103,7 @@ function Flows({ resources }: { resources: Resource[] }): VNode {
             <h2>What flows where</h2>
             <div class="flows">
               {graphs.items.map((graph) => (
-                <FlowGraph key={graph.nodes[0]?.id} graph={graph} />
+                <FlowGraph key={graph.nodes[0]?.id} graph={graph} hasGaps={gaps.length > 0} />
               ))}
             </div>
             {graphs.pager}

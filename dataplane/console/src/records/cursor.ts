@@ -1,5 +1,5 @@
 import { hasCode } from "../api/client";
-import type { Position, RecordPage, StreamApi } from "../api/streams";
+import type { Conditions, Position, RecordPage, StreamApi } from "../api/streams";
 import type { ShardRecord } from "./record";
 
 /** Reads one shard. After an error or a long pause, the next read continues at the same place. */
@@ -8,6 +8,12 @@ export class ShardCursor {
   isAtEnd = false;
   /** True if the last read reached the end of a closed shard. */
   isExhausted = false;
+  /** The arrival time of the last searched record, in Unix seconds. */
+  reachedSeconds = 0;
+  searchedRecords = 0;
+  /** It is unknown whether these records match. */
+  failedRecords = 0;
+  lastError?: string;
   #position: Position;
   #iterator?: string;
 
@@ -15,6 +21,7 @@ export class ShardCursor {
     readonly stream: StreamApi,
     readonly shardId: string,
     position: Position,
+    readonly conditions: Conditions = {},
   ) {
     this.#position = position;
   }
@@ -31,8 +38,13 @@ export class ShardCursor {
       this.#iterator = undefined;
       return this.#getPage(limit);
     });
-    const last = page.Records.at(-1);
-    if (last) this.#position = { type: "AFTER_SEQUENCE_NUMBER", sequenceNumber: last.SequenceNumber };
+    if (page.LastSearched) {
+      this.#position = { type: "AFTER_SEQUENCE_NUMBER", sequenceNumber: page.LastSearched.SequenceNumber };
+      this.reachedSeconds = page.LastSearched.ApproximateArrivalTimestamp;
+    }
+    this.searchedRecords += page.SearchedRecords;
+    this.failedRecords += page.FailedRecords;
+    this.lastError = page.LastError ?? this.lastError;
     this.#iterator = page.NextShardIterator;
     this.isExhausted = !page.NextShardIterator;
     this.isAtEnd = this.isExhausted || page.MillisBehindLatest === 0;
@@ -41,7 +53,7 @@ export class ShardCursor {
 
   async #getPage(limit: number): Promise<RecordPage> {
     this.#iterator ??= await this.stream.getIterator(this.shardId, this.#position);
-    return this.stream.getRecords(this.#iterator, limit);
+    return this.stream.searchRecords(this.#iterator, limit, this.conditions);
   }
 }
 

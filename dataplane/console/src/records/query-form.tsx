@@ -65,6 +65,10 @@ export function QueryForm({ query, onRun }: { query: RecordQuery; onRun: (query:
         Data contains
         <input placeholder="Anything" autocapitalize="off" spellcheck={false} {...bind("text")} />
       </label>
+      <label class="grow">
+        jq is true
+        <input placeholder=".price > 100" autocapitalize="off" spellcheck={false} {...bind("jq")} />
+      </label>
       <button type="submit" class="primary">
         Search
       </button>

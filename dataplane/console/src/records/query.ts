@@ -23,13 +23,18 @@ export interface RecordQuery extends RecordFilter {
   at: string;
   /** Empty for all shards. */
   shard: string;
+  /** A program whose result is true for the wanted records. Only the server runs it, so the live view has none. */
+  jq: string;
 }
 
 export function parseQuery(parameter: (name: string) => string): RecordQuery {
   const from = parameter("from");
   const shard = parameter("shard").trim();
+  const jq = parameter("jq").trim();
+  const start = Object.hasOwn(STARTS, from) ? (from as Start) : "newest";
   return {
-    from: Object.hasOwn(STARTS, from) ? (from as Start) : "newest",
+    from: jq && start === "newest" ? "1h" : start,
+    jq,
     at: parameter("at").trim(),
     shard: /^\d+$/.test(shard) ? `shardId-${shard.padStart(12, "0")}` : shard,
     key: parameter("key"),

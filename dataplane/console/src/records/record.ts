@@ -50,7 +50,9 @@ export function toUserRecords(record: ShardRecord): UserRecord[] {
     data: fromBase64(record.Data),
   };
   const parts = deaggregate(whole.data);
-  return parts?.map((part, subSequenceNumber) => ({ ...whole, ...part, subSequenceNumber })) ?? [whole];
+  if (!parts) return [whole];
+  const numbers = record.SubSequenceNumbers ?? [...parts.keys()];
+  return numbers.map((subSequenceNumber) => ({ ...whole, ...parts[subSequenceNumber], subSequenceNumber }));
 }
 
 export function recordId(record: UserRecord): string {

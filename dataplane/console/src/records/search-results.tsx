@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useSession } from "../frame/session";
-import { formatCount, formatCountOf, formatTime } from "../ui/format";
+import { formatCount, formatCountOf, formatSecond, shardNumber } from "../ui/format";
 import { EmptyState, ErrorNotice } from "../ui/notices";
 import { useStreamApi } from "../ui/use-stream";
 import type { RecordQuery } from "./query";
@@ -45,19 +45,42 @@ function useSearch(name: string, query: RecordQuery): SearchRun {
 export function SearchResults({ name, query }: { name: string; query: RecordQuery }): VNode {
   const { isUtc } = useSession();
   const { search, isRunning, error, stop, resume } = useSearch(name, query);
-  const { found, isComplete, isFull, reachedMillis } = search;
-  const reached =
-    isComplete || reachedMillis === undefined ? "" : `, up to ${formatTime(reachedMillis, isUtc).slice(0, 19)}`;
+  const { found, isComplete, isFull, scan } = search;
+  const {
+    searchedRecords = 0,
+    failedRecords = 0,
+    lastError,
+    reachedMillis,
+    shards,
+    completeShards,
+  } = scan?.progress ?? {};
+  const unavailable = scan?.unavailableShards ?? [];
+  const isWhole = isComplete && unavailable.length === 0;
+  const reached = reachedMillis
+    ? `, up to ${formatSecond(reachedMillis, isUtc)}`
+    : shards && !isComplete && `, in ${completeShards} of ${formatCountOf(shards, "shard")}`;
   return (
     <>
       <ErrorNotice error={error} />
+      {unavailable.length > 0 && (
+        <ErrorNotice
+          title={`${formatCountOf(unavailable.length, "shard")} could not be searched to the end`}
+          error={`Search again later. Unavailable: ${unavailable.slice(0, 10).map(shardNumber).join(", ")}`}
+        />
+      )}
+      {failedRecords > 0 && (
+        <p class="notice warning">
+          <strong>{formatCountOf(failedRecords, "record")} could not be compared</strong>
+          <code>{lastError}</code>
+        </p>
+      )}
       <RecordTable name={name} records={found}>
-        <span class={isComplete ? "badge good" : "badge"} role="status">
-          {isComplete ? "Complete" : isRunning ? "Searching" : "Incomplete"}
+        <span class={isWhole ? "badge good" : "badge"} role="status">
+          {isWhole ? "Complete" : isRunning ? "Searching" : "Incomplete"}
         </span>
         <span class="muted grow">
-          Found {formatCount(found.length)} of {formatCountOf(search.searchedRecords, "record")}
-          {reached}. Oldest first.
+          Found {formatCount(found.length)} of {formatCountOf(searchedRecords, "record")}
+          {reached || ""}. Oldest first.
           {isFull && !isComplete && " The limit of results is reached. Narrow the search, or choose a later start."}
         </span>
         {!isComplete && !isFull && (
@@ -66,7 +89,7 @@ export function SearchResults({ name, query }: { name: string; query: RecordQuer
           </button>
         )}
       </RecordTable>
-      {isComplete && found.length === 0 && (
+      {isWhole && found.length === 0 && (
         <EmptyState title="No record matches">
           <p>The partition key must match exactly. Try an earlier start, or all shards.</p>
         </EmptyState>

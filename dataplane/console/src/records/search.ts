@@ -11,17 +11,16 @@ export const FOUND_RECORDS_MAX = 10_000;
 export const FOUND_BYTES_MAX = 64 << 20;
 /** Covers the difference between the server's clock and the console's estimate of it. */
 const CLOCK_ERROR_MILLIS = 5000;
-/** The time for matching after which a step ends. */
+/** Above this number of shards, it is worth asking which ones are empty. */
+const FEW_SHARDS = 32;
+/** The time for previews after which a step ends. */
 const STEP_MILLIS_MAX = 100;
 
 export class RecordSearch {
   readonly found: FoundRecord[] = [];
-  searchedRecords = 0;
-  /** The arrival time of the last searched record. */
-  reachedMillis?: number;
+  scan?: RecordScan;
   #foundBytes = 0;
-  #scan?: RecordScan;
-  /** Records that were read but not searched, newest first. */
+  /** Matches that have no preview yet, newest first. */
   #waiting: UserRecord[] = [];
 
   constructor(
@@ -30,7 +29,7 @@ export class RecordSearch {
   ) {}
 
   get isComplete(): boolean {
-    return this.#scan?.isComplete === true && this.#waiting.length === 0;
+    return this.scan?.isComplete === true && this.#waiting.length === 0;
   }
 
   get isFull(): boolean {
@@ -39,15 +38,13 @@ export class RecordSearch {
 
   /** Searches some more records, but stops at `wanted` results. After an error it can be called again. */
   async step(wanted: number): Promise<void> {
-    this.#scan ??= await this.#startScan();
-    if (this.#waiting.length === 0) this.#waiting = (await this.#scan.next()).flatMap(toUserRecords).reverse();
+    this.scan ??= await this.#startScan();
+    if (this.#waiting.length === 0) this.#waiting = (await this.scan.next()).flatMap(toUserRecords).reverse();
     const end = performance.now() + STEP_MILLIS_MAX;
     while (this.found.length < wanted && !this.isFull && performance.now() < end) {
       const record = this.#waiting.pop();
       if (!record) return;
-      const match = await matchRecord(record, this.query);
-      this.searchedRecords++;
-      this.reachedMillis = record.millis;
+      const match = await matchRecord(record, { key: "", text: "" });
       if (match) {
         this.found.push(match);
         this.#foundBytes += match.data.length;
@@ -60,7 +57,16 @@ export class RecordSearch {
   async #startScan(): Promise<RecordScan> {
     const now = serverTime();
     const shard = shardOfQuery(this.query);
-    const shardIds = shard ? [shard] : (await this.stream.listShards()).map((listed) => listed.ShardId);
-    return new RecordScan(this.stream, shardIds, startPosition(this.query, now), now + CLOCK_ERROR_MILLIS);
+    const { key, text, jq } = this.query;
+    const conditions = { PartitionKey: key || undefined, Text: text || undefined, Jq: jq || undefined };
+    const [start, end] = [startPosition(this.query, now), now + CLOCK_ERROR_MILLIS];
+    return new RecordScan(this.stream, shard ? [shard] : await this.#listShards(), start, end, conditions);
+  }
+
+  async #listShards(): Promise<string[]> {
+    const shards = await this.stream.listShards();
+    if (shards.length <= FEW_SHARDS) return shards.map((shard) => shard.ShardId);
+    const { Shards } = await this.stream.countRecords(1);
+    return Shards.filter((shard) => shard.StoredRecords !== 0).map((shard) => shard.ShardId);
   }
 }

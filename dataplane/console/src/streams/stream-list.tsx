@@ -11,18 +11,11 @@ import { loadOfStream, RATE_SECONDS, type StreamLoad } from "./load";
 
 const STREAMS: ListedKind<ListedStream> = {
   section: "streams",
-  nouns: ["stream", "streams"],
+  plural: "streams",
   list: listStreams,
   nameOf: (stream) => stream.StreamName,
   pageSize: 25,
   takesArn: true,
-  example: {
-    name: "clicks",
-    manifest: `apiVersion: leat.dev/v1alpha1
-kind: Stream
-metadata: {name: clicks}
-spec: {shardCount: 2}`,
-  },
 };
 
 export function StreamList(): VNode {

@@ -53,9 +53,21 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
             </ul>
           )}
         </div>
-        <button type="button" onClick={() => setPutting(true)}>
-          Put a record
-        </button>
+        <div class="actions">
+          {!name.startsWith("arn:") && (
+            <>
+              <a class="button" href={link(["query"], { stream: name })}>
+                Query with SQL
+              </a>
+              <a class="button" href={link(["edit", "streams", name])}>
+                Edit
+              </a>
+            </>
+          )}
+          <button type="button" onClick={() => setPutting(true)}>
+            Put a record
+          </button>
+        </div>
       </div>
       <nav class="tabs" aria-label="Views of the stream">
         <a href={link(["streams", name])} aria-current={tab === "shards" && "page"}>

@@ -8,6 +8,7 @@ import { useStreamQuery } from "../ui/use-stream";
 import { loadOfStream, ratesOverTime, sum } from "./load";
 
 const REFRESH_MILLIS = 10_000;
+const LABELS = ["Records per second"];
 const HOUR = { seconds: 3600, name: "hour" };
 /** For a new stream, whose records would be a single line at the end of an hour. */
 const MINUTES = { seconds: 300, name: "5 minutes" };
@@ -37,7 +38,7 @@ export function Throughput({ name, shardCount }: { name: string; shardCount: num
       <ErrorNotice error={error} />
       {data ? (
         <TimeChart
-          label="Records per second"
+          labels={LABELS}
           description={`The highest rate was ${formatRate(Math.max(...data.points[1]))} records per second.`}
           points={data.points}
           format={formatRate}

@@ -4,6 +4,7 @@ import type { VNode } from "preact";
 import { useCallback, useState } from "preact/hooks";
 import { link } from "../frame/route";
 import { useSession } from "../frame/session";
+import { KINDS, type Section } from "../manifests/kinds";
 import { formatCount } from "./format";
 import { onSubmit } from "./forms";
 import { EmptyState, ErrorNotice, Loading } from "./notices";
@@ -13,26 +14,26 @@ import type { ListResources } from "./use-resource";
 import { useTitle } from "./use-title";
 
 export interface ListedKind<Item> {
-  section: string;
-  /** In the singular and the plural. */
-  nouns: [string, string];
+  section: Section;
+  plural: string;
   list: ListResources<Item>;
   nameOf: (item: Item) => string;
   pageSize: number;
-  /** Shown while there are no resources. */
-  example: { name: string; manifest: string };
   /** True if an ARN opens a resource of another account. */
   takesArn?: boolean;
 }
 
 interface Props<Item> {
   kind: ListedKind<Item>;
+  /** Further links beside the title. */
+  actions?: VNode;
   children: (items: Item[], pager: VNode | null) => VNode;
 }
 
-export function ResourceList<Item>({ kind, children }: Props<Item>): VNode {
-  const { section, nouns, list, nameOf, example, takesArn } = kind;
-  const title = nouns[1].replace(/^./, (first) => first.toUpperCase());
+export function ResourceList<Item>({ kind, actions, children }: Props<Item>): VNode {
+  const { section, plural, list, nameOf, takesArn } = kind;
+  const { noun } = KINDS[section];
+  const title = plural.replace(/^./, (first) => first.toUpperCase());
   useTitle(title);
   const { client } = useSession();
   const load = useCallback((signal: AbortSignal) => list(client, signal), [client, list]);
@@ -49,13 +50,13 @@ export function ResourceList<Item>({ kind, children }: Props<Item>): VNode {
   return (
     <>
       <div class="title-row">
-        <h1>
+        <h1 class="grow">
           {title} {all && <span class="muted">{formatCount(all.length)}</span>}
         </h1>
         <form class="finder" onSubmit={onSubmit(open)}>
           <input
             type="search"
-            aria-label={`The ${name} of the ${nouns[0]}`}
+            aria-label={`The ${name} of the ${noun}`}
             placeholder={`Filter, or open a ${name}`}
             autocapitalize="off"
             value={typed}
@@ -65,25 +66,25 @@ export function ResourceList<Item>({ kind, children }: Props<Item>): VNode {
             }}
           />
         </form>
+        {actions}
+        <a class="button" href={link(["new", section])}>
+          New {noun}
+        </a>
       </div>
       <ErrorNotice error={error} />
       {matches.length > 0 ? (
         children(page.items, page.pager)
       ) : filter ? (
-        <EmptyState title={`No listed ${nouns[0]} matches`}>
+        <EmptyState title={`No listed ${noun} matches`}>
           <p>
             <a href={link([section, filter])}>Open {filter}</a>.{takesArn && " One of another account needs its ARN."}
           </p>
         </EmptyState>
       ) : all ? (
-        <EmptyState title={`There are no ${nouns[1]} yet`}>
+        <EmptyState title={`There are no ${plural} yet`}>
           <p>
-            Create one with an AWS SDK, or save this as <code>{example.name}.yaml</code>:
-          </p>
-          <pre>{example.manifest}</pre>
-          <p>
-            Then run <code>leat apply -f {example.name}.yaml</code>, or{" "}
-            <code>kubectl apply -f {example.name}.yaml</code> on Kubernetes.
+            <a href={link(["new", section])}>Create one with a form</a>, which shows its manifest for{" "}
+            <code>kubectl apply</code> and <code>leat apply</code>. AWS's SDKs and its CLI work too.
           </p>
         </EmptyState>
       ) : error ? (
@@ -95,7 +96,7 @@ export function ResourceList<Item>({ kind, children }: Props<Item>): VNode {
   );
 }
 
-/** Stands for a figure of a row that is loading, or has failed to load. */
+/** A placeholder for a figure that is loading, or has failed to load. */
 export function Missing({ error }: { error: unknown }): VNode {
   return <span title={error instanceof Error ? error.message : undefined}>{error ? "–" : ""}</span>;
 }

@@ -1,4 +1,6 @@
 import type { VNode } from "preact";
+import { link } from "../frame/route";
+import type { Section } from "../manifests/kinds";
 import { type Health, HealthBadge, HealthNotice } from "./health";
 import { ErrorNotice, Loading } from "./notices";
 import { REFRESH_MILLIS } from "./use-query";
@@ -6,6 +8,7 @@ import { type LoadResource, useResourceQuery } from "./use-resource";
 import { useTitle } from "./use-title";
 
 interface Props<Status> {
+  section: Section;
   name: string;
   load: LoadResource<Status>;
   healthOf: (status: Status) => Health;
@@ -13,15 +16,20 @@ interface Props<Status> {
 }
 
 /** The page of a resource: its name, what is wrong with it, and the views of its current status. */
-export function ResourcePage<Status>({ name, load, healthOf, children }: Props<Status>): VNode {
+export function ResourcePage<Status>({ section, name, load, healthOf, children }: Props<Status>): VNode {
   useTitle(name);
   const { data: status, error } = useResourceQuery(name, load, REFRESH_MILLIS);
   const health = status && healthOf(status);
   return (
     <>
-      <h1>
-        {name} {health && <HealthBadge health={health} />}
-      </h1>
+      <div class="title-row">
+        <h1>
+          {name} {health && <HealthBadge health={health} />}
+        </h1>
+        <a class="button" href={link(["edit", section, name])}>
+          Edit
+        </a>
+      </div>
       <ErrorNotice error={error} />
       {health && <HealthNotice health={health} />}
       {status ? children(status) : !error && <Loading />}

@@ -5,18 +5,21 @@ import { useSession } from "../frame/session";
 import { formatTime } from "./format";
 
 const HEIGHT = 190;
+const FEW_POINTS = 4;
+const COLOURS = ["--accent", "--hot", "--json-literal", "--good", "--bad", "--muted"];
 const AXIS_NUMBER = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
 interface Props {
-  label: string;
+  /** One for each line. */
+  labels: string[];
   /** For people who cannot see the chart. */
   description: string;
-  /** Unix times in seconds, and their values. */
-  points: [number[], number[]];
+  /** Unix times in seconds, and the values of each line. */
+  points: [number[], ...(number | null)[][]];
   format: (value: number) => string;
 }
 
-export function TimeChart({ label, description, points, format }: Props): VNode {
+export function TimeChart({ labels, description, points, format }: Props): VNode {
   const { isUtc } = useSession();
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -31,8 +34,9 @@ export function TimeChart({ label, description, points, format }: Props): VNode 
     const options: uPlot.Options = {
       width: parent.clientWidth,
       height: HEIGHT,
+      legend: { markers: { show: labels.length > 1 } },
       cursor: { y: false, drag: { x: false } },
-      scales: { y: { range: (_, __, highest) => [0, highest * 1.1 || 1] } },
+      scales: { y: { range: (_, lowest, highest) => [Math.min(0, lowest * 1.1), Math.max(0, highest * 1.1) || 1] } },
       axes: [
         { ...axis, size: 28, space: 70, grid: { show: false }, values: (_, times) => times.map(clock) },
         {
@@ -43,14 +47,18 @@ export function TimeChart({ label, description, points, format }: Props): VNode 
       ],
       series: [
         { label: "Time", value: (_, time) => (time === null ? "–" : clock(time)) },
-        {
-          label,
-          value: (_, value) => (value === null ? "–" : format(value)),
-          stroke: color("--accent"),
-          fill: color("--accent-wash"),
-          width: 2,
-          points: { show: false },
-        },
+        ...labels.map(
+          (label, at): uPlot.Series => ({
+            label,
+            value: (_, value) => (value === null ? "–" : format(value)),
+            stroke: color(COLOURS[at] ?? "--text"),
+            fill: labels.length === 1 ? color("--accent-wash") : undefined,
+            width: 2,
+            spanGaps: true,
+            // A single value makes no line.
+            points: { show: points[0].length < FEW_POINTS },
+          }),
+        ),
       ],
     };
     const plot = new uPlot(options, points, parent);
@@ -63,6 +71,6 @@ export function TimeChart({ label, description, points, format }: Props): VNode 
       resizing.disconnect();
       plot.destroy();
     };
-  }, [label, points, format, isUtc]);
+  }, [labels, points, format, isUtc]);
   return <div ref={element} class="time-chart" role="img" aria-label={description} />;
 }

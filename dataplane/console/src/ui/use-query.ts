@@ -6,7 +6,7 @@ import { hasCode } from "../api/client";
 export const REFRESH_MILLIS = 3000;
 /** A query that takes long also burdens the server, so it pauses for this multiple of its duration. */
 const PAUSE_FACTOR = 20;
-const PAUSE_MILLIS_MAX = 60_000;
+const PAUSE_MILLIS_MAX = 300_000;
 
 export interface Query<Data> {
   /** The last result. It stays while a refresh fails. */

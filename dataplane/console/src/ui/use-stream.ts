@@ -1,6 +1,7 @@
-import { useCallback, useEffect, useMemo } from "preact/hooks";
+import { useCallback, useMemo } from "preact/hooks";
 import { StreamApi } from "../api/streams";
 import { useSession } from "../frame/session";
+import { useLifetime } from "./use-lifetime";
 import type { Query } from "./use-query";
 import { type LoadResource, useResourceQuery } from "./use-resource";
 
@@ -17,10 +18,6 @@ export function useStreamQuery<Data>(
 /** The operations on a stream. They are aborted when the component disappears. */
 export function useStreamApi(name: string): StreamApi {
   const { client } = useSession();
-  const [stream, lifetime] = useMemo(() => {
-    const lifetime = new AbortController();
-    return [new StreamApi(client, name, lifetime.signal), lifetime];
-  }, [client, name]);
-  useEffect(() => () => lifetime.abort(), [lifetime]);
-  return stream;
+  const signal = useLifetime();
+  return useMemo(() => new StreamApi(client, name, signal), [client, name, signal]);
 }

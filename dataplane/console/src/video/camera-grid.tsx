@@ -8,19 +8,10 @@ const PLAYING_MAX = 4;
 
 const CAMERAS: ListedKind<string> = {
   section: "video",
-  nouns: ["video stream", "video streams"],
+  plural: "video streams",
   list: listCameras,
   nameOf: String,
   pageSize: 12,
-  example: {
-    name: "gate",
-    manifest: `apiVersion: leat.dev/v1alpha1
-kind: VideoStream
-metadata: {name: gate}
-spec:
-  retentionHours: 24
-  ingest: {rtsp: {url: "rtsp://camera.example/stream"}}`,
-  },
 };
 
 export function CameraGrid(): VNode {

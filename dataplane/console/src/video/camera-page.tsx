@@ -26,7 +26,7 @@ const SPANS: [string, number][] = [
 
 export function CameraPage({ name, parameters }: { name: string; parameters: URLSearchParams }): VNode {
   return (
-    <ResourcePage name={name} load={getVideoStatus} healthOf={healthOfCamera}>
+    <ResourcePage section="video" name={name} load={getVideoStatus} healthOf={healthOfCamera}>
       {(status) =>
         status.RetentionHours > 0 ? (
           <Camera name={name} status={status} at={parameters.get("at") ?? ""} />
@@ -84,7 +84,7 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
               {boxesAt(events, millis).map((box, index) => (
                 <BoxMark key={index} box={box} hasLabel />
               ))}
-              {draft && <DrawingSurface key={draft.type} draft={draft} onChange={setDraft} />}
+              {draft && <DrawingSurface key={draft.id} draft={draft} onChange={setDraft} />}
             </Player>
           </div>
           <TimeLine
@@ -120,12 +120,12 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
         </section>
         <div class="title-row">
           <div class="actions">
-            <button type="button" onClick={() => setDraft({ type: "zone", points: [] })}>
-              Draw a zone
-            </button>
-            <button type="button" onClick={() => setDraft({ type: "line", points: [] })}>
-              Draw a line
-            </button>
+            {status.Detectors.length > 0 &&
+              (["zone", "line"] as const).map((type) => (
+                <button key={type} type="button" onClick={() => setDraft({ id: performance.now(), type, points: [] })}>
+                  Draw a {type}
+                </button>
+              ))}
           </div>
           <ClipForm name={name} millis={millis} />
         </div>
@@ -136,7 +136,7 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
         ))}
       </div>
       {draft ? (
-        <DrawingPanel draft={draft} onChange={setDraft} />
+        <DrawingPanel key={draft.id} camera={name} detectors={status.Detectors} draft={draft} onChange={setDraft} />
       ) : (
         <EventList name={name} query={history} hasStreams={streams.length > 0} onSeek={seek} />
       )}

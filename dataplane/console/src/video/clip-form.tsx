@@ -7,12 +7,14 @@ import { download } from "../records/export";
 import { formatDuration, formatSecond } from "../ui/format";
 import { onSubmit } from "../ui/forms";
 import { ErrorNotice } from "../ui/notices";
+import { useLifetime } from "../ui/use-lifetime";
 
 const SECONDS = [10, 30, 60, 120];
 
 /** The clip has the time `millis` in its middle, as far as there is video after it. */
 export function ClipForm({ name, millis }: { name: string; millis: number }): VNode {
   const { client, isUtc } = useSession();
+  const signal = useLifetime();
   const [{ isLoading, error }, setState] = useState<{ isLoading?: boolean; error?: unknown }>({});
   const save = async (field: (name: string) => string): Promise<void> => {
     if (isLoading) return;
@@ -20,7 +22,7 @@ export function ClipForm({ name, millis }: { name: string; millis: number }): VN
     const length = Number(field("seconds")) * 1000;
     const end = Math.min(millis + length / 2, serverTime());
     try {
-      const clip = await new MediaApi(client, name).getClip({ start: end - length, end });
+      const clip = await new MediaApi(client, name, signal).getClip({ start: end - length, end });
       download(`${name}-${formatSecond(end - length, isUtc).replace(/\D/g, "-")}.mp4`, [clip]);
       setState({});
     } catch (error) {

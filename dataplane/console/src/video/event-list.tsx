@@ -39,14 +39,14 @@ export function EventList({ name, query: { data, error }, hasStreams, onSeek }: 
           ))}
         </div>
       </div>
-      <ErrorNotice error={error} />
+      <ErrorNotice error={error ?? data?.error} />
       {!data && !error && <Loading />}
       {data?.isComplete === false && (
         <p class="muted">Some events of this time are not shown. Choose a shorter time.</p>
       )}
       {data && page.items.length === 0 && (
         <p class="muted">
-          {hasStreams ? "None in the time of the time line." : "Events appear here once a detector writes to a stream."}
+          {hasStreams ? "No events in this period." : "Events appear here once a detector writes to a stream."}
         </p>
       )}
       <ul class="events">

@@ -14,7 +14,7 @@ export function isLive(status: VideoStatus): boolean {
   return secondsWithoutMedia(status) < LIVE_SECONDS;
 }
 
-/** That of the last fragment, while the camera is live. */
+/** The bit rate of the last fragment, while the camera is live. */
 export function bitRateOf(status: VideoStatus): string | undefined {
   if (!status.LastFragment || !isLive(status)) return undefined;
   const kilobits = (8 * status.LastFragment.Bytes) / Math.max(1, status.LastFragment.Milliseconds);

@@ -54,7 +54,8 @@ export function Player({ name, position, hasControls, onTime, children }: Props)
           if (videoHeight > 0) setRatio(videoWidth / videoHeight);
         }}
       />
-      {error ? <p role="alert">{error.message}</p> : children}
+      {error && <p role="alert">{error.message}</p>}
+      {children}
     </div>
   );
 }

@@ -51,6 +51,8 @@ export function TimeLine({ range, recordings, events, millis, onSeek }: Props): 
           max={STEPS}
           value={Math.round((percent(shown) * STEPS) / 100)}
           onInput={(event) => setDragged(timeOf(event.currentTarget))}
+          onPointerUp={() => setDragged(undefined)}
+          onBlur={() => setDragged(undefined)}
           onChange={(event) => {
             onSeek(timeOf(event.currentTarget));
             setDragged(undefined);

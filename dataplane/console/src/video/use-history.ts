@@ -25,6 +25,8 @@ export interface Events {
   /** In the order of time. */
   events: VideoEvent[];
   isComplete: boolean;
+  /** A stream cannot be read. The events of the others are there. */
+  error?: unknown;
 }
 
 export function rangeOf({ span, end = serverTime() }: TimeWindow): TimeRange {
@@ -62,9 +64,14 @@ export function useEvents(name: string, streams: string[], { span, end }: TimeWi
     const logs = (names ? names.split(",") : []).map((stream) => new EventLog(stream, name));
     return async (client, _, signal) => {
       const range = rangeOf({ span, end });
-      for (const log of logs) await log.update(client, range, signal);
+      let error: unknown;
+      for (const log of logs) await log.update(client, range, signal).catch((failure: unknown) => (error = failure));
       const events = logs.flatMap((log) => log.events).filter((event) => event.millis <= (end ?? Infinity));
-      return { events: events.sort((a, b) => a.millis - b.millis), isComplete: logs.every((log) => log.isComplete) };
+      return {
+        error,
+        events: events.sort((a, b) => a.millis - b.millis),
+        isComplete: logs.every((log) => log.isComplete),
+      };
     };
   }, [name, names, span, end]);
   return useResourceQuery(name, load, EVENTS_REFRESH_MILLIS);

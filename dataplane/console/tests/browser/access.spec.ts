@@ -15,13 +15,15 @@ test("without access keys, the root leads to the console, which says how to begi
   await expect(page.getByRole("heading", { name: "Nothing flows yet" })).toBeVisible();
   expect(page.url()).toBe(leat.console);
   expect(leat.output).toContain(`the console is at ${leat.console}`);
-  // Each empty list has a manifest that works as it is.
+  // Each empty list leads to a form that works as it is.
   for (const section of ["Streams", "Deliveries", "Analytics", "Video"]) {
     await page.getByRole("link", { name: section, exact: true }).click();
     await expect(page.getByRole("link", { name: section, exact: true })).toHaveAttribute("aria-current", "true");
-    const manifest = await page.locator(".empty pre").innerText();
-    leat.apply(manifest.replace("camera.example", "127.0.0.1:1"));
-    await expect(page.getByRole("link", { name: /metadata: {name: (.*)}/.exec(manifest)?.[1] }).first()).toBeVisible();
+    await page.getByRole("link", { name: "Create one with a form" }).click();
+    const name = await page.getByLabel("Name", { exact: true }).inputValue();
+    await click(page, "Create");
+    await page.getByRole("link", { name: `Show ${name}` }).click();
+    await expect(page.locator("h1")).toHaveText(new RegExp(`^${name} (Active|Running|No media)`));
   }
 });
 
@@ -78,13 +80,24 @@ test("no view shows anything without permission, until a policy gives it", async
   await signIn(page, PARTNER);
   const records = `${STREAM}/records`;
   const searches = [`${records}?shard=0`, `${records}?from=oldest`, `${records}?from=number&at=${number}`];
-  const lists = ["", "streams", "deliveries", "applications", "video"];
+  const lists = [
+    "",
+    "streams",
+    "deliveries",
+    "applications",
+    "video",
+    "query?stream=clicks",
+    "new/streams",
+    "edit/streams/clicks",
+  ];
   const pages = ["deliveries/to-lake", "applications/any", "video/gate", `${STREAM}/consumers`, STREAM, records];
   for (const route of [...lists, ...pages, ...searches]) {
     await visit(page, "nowhere");
     await expect(page.getByText("There is no such page")).toBeVisible();
     await visit(page, route);
-    await expect(page.getByRole("alert"), route).toContainText("Your key lacks a permission");
+    await expect(page.getByRole("alert"), route).toContainText(
+      /Your key lacks a permission|is not authorized|does not allow access/,
+    );
   }
   await click(page, "Put a record");
   await page.getByRole("dialog").getByLabel("Partition key").fill("k");

@@ -98,6 +98,11 @@ for (const colorScheme of ["light", "dark"] as const) {
       await click(page, "Draw a line");
       for (const key of ["Enter", "ArrowLeft", "Enter"]) await page.keyboard.press(key);
       await check(page, "new-line");
+      await visit(page, "edit/deliveries/sales-to-lake");
+      await check(page, "formatConversion");
+      await visit(page, "query?stream=sales");
+      await click(page, "Records per second");
+      await check(page, "Lines by");
     });
   }
 }

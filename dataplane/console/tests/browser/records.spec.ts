@@ -149,21 +149,24 @@ test("the live view pauses, says when it samples, and keeps up with large record
 test("a search continues after an outage, an expired iterator and throttling", async ({ page, leat }) => {
   await leat.start();
   await leat.create("clicks");
-  const records = numbered(7200, (number) => [number % 4 ? "bob" : "alice", `${number}`]);
+  const records = numbered(5600, (number) => [number % 2 ? "bob" : "alice", `${number}`]);
   await leat.put("clicks", records);
   await page.goto(`${leat.console}#/streams/clicks/records?from=oldest&key=alice`);
   await expect(page.getByRole("status")).toHaveText("Incomplete");
+  // The first pages have these results too.
+  await click(page, "Continue");
+  await expect(page.getByText("Found 2,000 of")).toBeVisible();
   await leat.kill();
   await click(page, "Continue");
   await expect(page.getByRole("alert")).toContainText("Leat does not answer");
   await leat.start();
-  const faults = ["ProvisionedThroughputExceededException", "ExpiredIteratorException"];
+  const faults = ["LimitExceededException", "ExpiredIteratorException"];
   await page.route(`${leat.endpoint}/`, (route) => {
-    const fault = route.request().headers()["x-amz-target"]?.endsWith(".GetRecords") && faults.pop();
+    const fault = route.request().headers()["x-amz-target"]?.endsWith(".SearchRecords") && faults.pop();
     return fault ? route.fulfill({ status: 400, headers: { "x-amzn-errortype": fault } }) : route.continue();
   });
   await click(page, "Continue");
-  await expect(page.getByText("Found 1,800 of 7,200 records")).toBeVisible();
+  await expect(page.getByText("Found 2,800 of 5,600 records")).toBeVisible();
   expect(faults).toEqual([]);
   expect(await exportedData(page)).toEqual(records.filter(([key]) => key === "alice").map(([, data]) => data));
 });
@@ -205,4 +208,49 @@ test("markup in keys, data, names and errors stays text", async ({ page, leat })
   await expectText("[role=alert]");
   await page.goto(`${leat.console}#/streams/%E0%A4%A`);
   await expectText("h1", "%E0%A4%A");
+});
+
+test("a search with jq finds records and their parts, and reports those that it cannot compare", async ({
+  page,
+  leat,
+}) => {
+  await leat.start();
+  await leat.create("orders", 40);
+  await leat.put("orders", [...numbered(300, (n) => [`key-${n}`, `{"n":${n + 1}}`]), ["k", AGGREGATED]]);
+  await page.goto(`${leat.console}#/streams/orders/records`);
+  await page.getByLabel("jq is true").fill(".n % 150 == 1");
+  await click(page, "Search");
+  await expect(page.getByText("Found 3 of 303 records")).toBeVisible();
+  await expect(page.getByRole("status")).toHaveText("Complete");
+  expect((await previews(page).allInnerTexts()).map((text) => /{.*/.exec(text)?.[0]).sort()).toEqual([
+    '{"n":151}',
+    '{"n":1}',
+    '{"n":1}',
+  ]);
+  await expect(page.locator(".notice")).toContainText(/2 records could not be compared.*not one JSON value/);
+  await page.getByLabel("jq is true").fill(".n ==");
+  await click(page, "Search");
+  await expect(page.getByRole("alert")).toContainText("Jq: ");
+  const metrics = await (await page.request.get(`${leat.endpoint}/metrics`)).text();
+  expect(metrics).toMatch(/IncomingRecords.*orders/);
+  expect(metrics, "the console is no consumer").not.toMatch(/GetRecords_Records.*orders.* [1-9]/);
+});
+
+test("a search goes on past an unavailable shard, and says so", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks", 2);
+  // The MD5 of "a" begins with 0c, and that of "b" with 92.
+  await leat.put("clicks", [
+    ["a", "first"],
+    ["b", "second"],
+  ]);
+  await page.route(`${leat.endpoint}/`, (route) =>
+    route.request().postDataJSON().ShardId === "shardId-000000000000"
+      ? route.fulfill({ status: 503, headers: { "x-amzn-errortype": "ServiceUnavailable" } })
+      : route.continue(),
+  );
+  await page.goto(`${leat.console}#/streams/clicks/records?from=oldest`);
+  await expect(previews(page)).toHaveText(["second"]);
+  await expect(page.getByRole("alert")).toContainText("1 shard could not be searched");
+  await expect(page.getByRole("status")).toHaveText("Incomplete");
 });

@@ -42,7 +42,7 @@ test("clicks lead to who was at the door: a picture, the recording with a box, a
   await expectPlaying(page);
 });
 
-test("a drawn zone and a drawn line are valid in a manifest", async ({ page, leat }) => {
+test("a drawn zone and a drawn line become part of the detector", async ({ page, leat }) => {
   await leat.start({ command: "demo" });
   await page.goto(`${leat.console}#/video/door`);
   await expectPlaying(page);
@@ -56,23 +56,14 @@ test("a drawn zone and a drawn line are valid in a manifest", async ({ page, lea
   ] as const) {
     await surface.click({ position: { x: x * width, y: y * height } });
   }
-  const zone = await page.locator("pre").innerText();
-  expect(zone.match(/\d+/g)?.join()).toBe("10,20,40,20,25,90");
+  await expect(page.locator("pre")).toContainText(/new-zone\D+10\D+20\D+40\D+20\D+25\D+90/);
+  await click(page, "Apply");
+  await expect(page.getByText("videostream/door configured")).toBeVisible();
   await click(page, "Draw a line");
   for (const key of ["Enter", "ArrowLeft", "Shift+ArrowUp", "Enter"]) await page.keyboard.press(key);
-  const line = await page.locator("pre").innerText();
-  expect(line.match(/\d+/g)?.join()).toBe("50,50,45,49");
-  leat.apply(`apiVersion: leat.dev/v1alpha1
-kind: VideoStream
-metadata: {name: door}
-spec:
-  retentionHours: 1
-  detectors:
-    - name: movement
-      motion: {}
-      stream: {name: detections}
-${`${zone}\n${line}`.replace(/^/gm, "      ")}`);
-  await expect(page.locator(".viewer .shape-name")).toHaveText(["new-zone", "new-line"]);
+  await expect(page.locator("pre")).toContainText(/new-line\D+50\D+50\D+45\D+49/);
+  await click(page, "Apply");
+  await expect(page.locator(".viewer .shape-name")).toHaveText(["entrance", "new-zone", "new-line"]);
 });
 
 test("many cameras have still pictures, and forged events stay text", async ({ page, leat }) => {
@@ -90,6 +81,7 @@ test("many cameras have still pictures, and forged events stay text", async ({ p
   const forged = [
     { videoStream: "door", serverTime, alert: MARKUP, objects },
     { videoStream: "door", serverTime: {} },
+    { videoStream: "door", serverTime: "+275760-09-13T00:00:00Z", alert: "future" },
     null,
   ];
   await leat.put("alerts", [
@@ -98,5 +90,6 @@ test("many cameras have still pictures, and forged events stay text", async ({ p
   ]);
   await visit(page, "video/door");
   await expect(page.locator(".events")).toContainText(MARKUP);
+  await expect(page.locator(".events")).not.toContainText("future");
   await expect(page.locator("main img[src=x], main script")).toHaveCount(0);
 });

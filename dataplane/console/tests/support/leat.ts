@@ -45,6 +45,10 @@ export class Leat {
   readonly #directory = mkdtempSync(join(tmpdir(), "leat-console-"));
   #process?: ChildProcess;
 
+  get pid(): number | undefined {
+    return this.#process?.pid;
+  }
+
   get console(): string {
     return `${this.endpoint}/console/`;
   }

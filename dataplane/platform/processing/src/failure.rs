@@ -82,12 +82,6 @@ pub enum FailureCode {
 }
 
 impl FailureCode {
-    /// True if the call of a function or a webhook has failed, or has refused the record.
-    #[must_use]
-    pub fn is_of_transformer(self) -> bool {
-        self.as_str().starts_with("Lambda.")
-    }
-
     /// Returns the `errorCode` of the error document.
     #[must_use]
     pub fn as_str(self) -> &'static str {

@@ -21,6 +21,7 @@ use model::DeliveryRecord;
 use resource_rules::delivery::{ProcessingSettings, TransformSettings};
 
 mod failure;
+mod filter;
 mod gzip;
 mod keys;
 mod kpl;
@@ -31,7 +32,8 @@ mod routing;
 mod run;
 
 pub use failure::{Failed, FailureCode, Failures};
-pub use jq::StartError;
+pub use filter::RecordFilter;
+pub use jq::{StartError, on_deep_stack};
 pub use keys::PartitionKeys;
 pub use kpl::{MAGIC as KPL_MAGIC, UserRecord, deaggregate};
 pub use pieces::PIECES_MAX;
@@ -49,6 +51,8 @@ const TRANSFORM_RATIO_EXPECTED: usize = 64;
 pub const TRANSFORMED_RECORDS_MAX: usize = 500;
 /// The maximum number of bytes that a program may return for one record.
 pub const TRANSFORMED_BYTES_MAX: usize = 16 << 20;
+/// Gateways serve all accounts, so they run programs with limits that are this many times lower.
+pub const GATEWAY_LIMITS_DIVISOR: NonZeroUsize = NonZeroUsize::new(16).expect("not zero");
 const DELIMITER_CHARS_MAX: usize = 64;
 
 /// An invalid configuration.

@@ -24,4 +24,5 @@ pub use delivery_stream::{
 };
 pub use kind::{CatalogResource, Header, LocalResource, ResourceEdit};
 pub use snapshot::{EnhancedSnapshot, SnapshotCatalog};
+pub use stream::resource_of_stream;
 pub use video_stream::{LocalVideoCatalog, SessionKey, VideoCatalog, VideoStream};

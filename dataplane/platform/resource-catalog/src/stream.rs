@@ -165,6 +165,23 @@ impl CatalogResource for Stream {
     }
 }
 
+/// The resource that describes a stream of a single process, which keeps no manifests.
+#[must_use]
+pub fn resource_of_stream(stream: &CatalogStream) -> Stream {
+    let mut resource = Stream::with_spec_of(stream.name.as_str(), stream);
+    resource.write(stream);
+    let (spec, settings) = (&mut resource.spec, &stream.settings);
+    if let Some(bytes) = settings.retention_bytes_per_shard {
+        spec.storage.get_or_insert_default().retention_bytes_per_shard = Some(bytes);
+    }
+    if settings.mode == Mode::OnDemand && settings.shard_limits != ScaleLimits::default() {
+        let ScaleLimits { min, max } = settings.shard_limits;
+        (spec.min_shards, spec.max_shards) = (Some(min), Some(max));
+    }
+    spec.resource_policy = stream.policy.as_ref().map(|policy| policy.text().to_owned());
+    resource
+}
+
 fn edit(
     resource: &Stream,
     current: &CatalogStream,

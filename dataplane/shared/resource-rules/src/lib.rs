@@ -21,7 +21,7 @@ pub use topology::{
 };
 pub use validate::{
     SpecError, ValidMode, ValidStream, delivery_settings, fixed_in_delivery_stream, is_count_of,
-    validate, validate_analytics_app, validate_analytics_snapshot, validate_by_schema,
+    spec_schema, validate, validate_analytics_app, validate_analytics_snapshot, validate_by_schema,
     validate_delivery_stream, validate_video_stream,
 };
 pub use video::unsupported_video_fields;

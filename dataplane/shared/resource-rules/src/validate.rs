@@ -20,7 +20,7 @@ use resources::{DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, St
 
 pub use analytics_app::validate_analytics_app;
 pub use analytics_snapshot::validate_analytics_snapshot;
-pub use bounds::validate_by_schema;
+pub use bounds::{spec_schema, validate_by_schema};
 pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_delivery_stream};
 pub use video_stream::validate_video_stream;
 

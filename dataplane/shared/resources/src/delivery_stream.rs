@@ -462,7 +462,8 @@ pub struct DeliveryPod {
     pub refusals: Vec<Refusals>,
 }
 
-/// The records that were not delivered for one reason.
+/// The records that were not delivered for one reason. Only the backup has the messages, because
+/// they can quote records.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Refusals {
@@ -478,11 +479,6 @@ pub struct Refusals {
     /// The sequence number of the last record in the source.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_sequence_number: Option<String>,
-
-    /// The last message of the destination or the function. Not set for the errors of Leat's own
-    /// processing, which quote records.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub last_message: Option<String>,
 }
 
 impl DeliveryStream {

@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use analytics::{
-    Application, Engine, Format, InputColumn, InputSchema, OutputFormat, RESULT, Record, Relation,
-    discover_for_query, plan_query,
-};
-use anyhow::{Context, bail};
+use analytics::{OutputFormat, Record};
+use analytics_runner::query::{Query, QueryError, QueryInput};
+use anyhow::{anyhow, bail};
 use bytes::Bytes;
 use kinesis_client::{Client, Service, Start, StreamReader};
 use model::{Clock, SystemClock};
@@ -21,13 +19,15 @@ use crate::commands::output::print;
 const POLL_PAUSE: Duration = Duration::from_millis(250);
 /// A row is shown this long after its record arrived, so that the rows of all shards are in order.
 const DELAY_MS: i64 = 500;
+/// The limits for records that wait until other shards have reached their time.
+const WAITING_RECORDS_MAX: usize = 1_000_000;
+const WAITING_BYTES_MAX: usize = 512 << 20;
 /// The number of records that the columns are found from.
 const SAMPLES: usize = 100;
 
 /// A stream that the query reads.
 struct Source {
     stream: String,
-    schema: InputSchema,
     reader: StreamReader,
     /// Records that later ones of other shards can still precede, by their time.
     waiting: Vec<(i64, String, Bytes)>,
@@ -41,35 +41,28 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
     let explained = args.query.trim_start().split_once(char::is_whitespace);
     let explained = explained.filter(|(word, _)| word.eq_ignore_ascii_case("EXPLAIN"));
     let query = explained.map_or(&*args.query, |(_, query)| query);
-    let mut sources = Vec::new();
-    let mut relations = Vec::new();
+    let (mut sources, mut inputs) = (Vec::new(), Vec::new());
     for stream in streams_of(&client, query).await? {
         // Before the columns are found, so that the first records of an empty stream are shown too.
         let reader = StreamReader::start(&client, &stream, start).await?;
-        let (schema, relation) = schema(&client, &stream, query).await?;
-        relations.push(relation);
-        sources.push(Source { stream, schema, reader, waiting: Vec::new() });
+        let input = QueryInput::discover(&stream, &samples(&client, &stream).await?);
+        inputs.push(input.map_err(anyhow::Error::msg)?);
+        sources.push(Source { stream, reader, waiting: Vec::new() });
     }
     if sources.is_empty() {
         bail!("the query names no existing stream; `leat get streams` shows them");
     }
     let now = i64::try_from(SystemClock.now().0)?;
-    let planned = plan_query(query, relations, now);
-    let planned = planned.map_err(|error| {
-        let mut names =
-            sources.iter().map(|source| (&source.stream, format!("\"{}\"", source.stream)));
-        let unquoted =
-            names.find(|(name, quoted)| name.contains(['-', '.']) && !query.contains(quoted));
-        let hint = unquoted
-            .map(|(_, quoted)| format!("\nWrite the name of the stream in quotes: {quoted}"));
-        anyhow::anyhow!(error.explain(query) + &hint.unwrap_or_default())
+    let planned = Query::new(query, &inputs, now).map_err(|error| match error {
+        QueryError::Sql(error) => anyhow!(error.explain(query)),
+        QueryError::Other(message) => anyhow!(message),
     })?;
     if args.explain || explained.is_some() {
-        print(planned.to_string().trim_end());
+        print(planned.plan.to_string().trim_end());
         return Ok(());
     }
     tokio::select! {
-        ended = read(&planned, sources) => ended,
+        ended = read(planned, sources) => ended,
         stopped = tokio::signal::ctrl_c() => Ok(stopped?),
     }
 }
@@ -98,39 +91,20 @@ async fn streams_of(client: &Client, query: &str) -> anyhow::Result<Vec<String>>
     }
 }
 
-/// Finds the columns of a stream from its records.
-async fn schema(
-    client: &Client,
-    stream: &str,
-    query: &str,
-) -> anyhow::Result<(InputSchema, Relation)> {
+/// Waits until the stream has records, from which its columns can be found.
+async fn samples(client: &Client, stream: &str) -> anyhow::Result<Vec<String>> {
     let mut is_waiting = false;
-    let samples = loop {
+    loop {
         let samples = newest_records(client, stream).await?;
         if !samples.is_empty() {
-            break samples;
+            return Ok(samples);
         }
         if !is_waiting {
             tracing::info!("waiting for the first records of {stream}");
             is_waiting = true;
         }
         tokio::time::sleep(POLL_PAUSE).await;
-    };
-    let samples: Vec<&str> = samples.iter().map(String::as_str).collect();
-    // A few records in another format do not matter.
-    let found = discover_for_query(&samples).or_else(|| {
-        let is_json = |text: &&str| serde_json::from_str::<Value>(text).is_ok();
-        discover_for_query(&samples.iter().copied().filter(is_json).collect::<Vec<&str>>())
-    });
-    let (format, columns): (Format, Vec<InputColumn>) =
-        found.with_context(|| format!("the records of {stream} are neither JSON nor CSV"))?;
-    let schema = InputSchema::new(format, columns)?;
-    let name = match query.contains(&format!("\"{stream}\"")) {
-        true => stream.to_owned(),
-        false => stream.to_uppercase(),
-    };
-    let relation = schema.stream(&name);
-    Ok((schema, relation))
+    }
 }
 
 /// Records of the last minute, or else of the last hour, the last day or any time.
@@ -153,47 +127,54 @@ async fn newest_records(client: &Client, stream: &str) -> anyhow::Result<Vec<Str
 }
 
 /// Reads all streams, and prints the rows of the query.
-async fn read(planned: &Application, mut sources: Vec<Source>) -> anyhow::Result<()> {
-    let mut engine = Engine::new(planned, &[], analytics::StateStorage::in_memory())
-        .map_err(anyhow::Error::msg)?;
-    let result = planned.streams().find(|stream| stream.name == RESULT);
-    let result = result.context("the query has no result")?;
-    let mut reached = i64::MIN;
+async fn read(mut query: Query, mut sources: Vec<Source>) -> anyhow::Result<()> {
+    let (mut reached, mut has_warned) = (i64::MIN, false);
     loop {
-        let bound = i64::try_from(SystemClock.now().0)? - DELAY_MS;
-        for (at, source) in sources.iter_mut().enumerate() {
+        let mut bound = i64::try_from(SystemClock.now().0)? - DELAY_MS;
+        for source in &mut sources {
+            let mut last_of_shard = BTreeMap::new();
             for record in source.reader.read_each_shard().await? {
-                source.waiting.push((record.arrival.0.try_into()?, record.shard, record.data));
+                let time: i64 = record.arrival.0.try_into()?;
+                last_of_shard.insert(record.shard.clone(), time);
+                source.waiting.push((time, record.shard, record.data));
             }
-            let ready: Vec<(i64, String, Bytes)> =
-                source.waiting.extract_if(.., |(time, ..)| *time < bound).collect();
-            let mut by_time: BTreeMap<i64, Vec<(String, Bytes)>> = BTreeMap::new();
-            for (time, shard, data) in ready {
-                by_time.entry(time.max(reached)).or_default().push((shard, data));
+            // The next page of a shard can have records from the time of its last one on.
+            if !source.reader.has_caught_up() {
+                bound = bound.min(last_of_shard.into_values().min().unwrap_or(reached));
             }
-            let records = by_time.iter().flat_map(|(time, records)| {
-                records.iter().map(|(shard, data)| Record {
-                    time: *time,
-                    arrived: *time,
-                    shard,
-                    data,
-                    ..Record::default()
-                })
-            });
-            let (rows, errors) = source.schema.read(&records.collect::<Vec<_>>());
-            errors.iter().for_each(|(_, error)| {
-                tracing::warn!("skipped a record of {}: {error}", source.stream)
-            });
-            engine.push(at, rows);
         }
-        let mut progress = engine.advance(bound)?;
-        for (name, rows) in &progress.all_rows()? {
-            for row in (0..rows.len()).filter(|_| name == RESULT) {
-                let text = result.record(rows, row, OutputFormat::Json);
+        let waiting = || sources.iter().flat_map(|source| &source.waiting);
+        if WAITING_RECORDS_MAX < waiting().count()
+            || WAITING_BYTES_MAX < waiting().map(|(.., data)| data.len()).sum()
+        {
+            bound = waiting().map(|(time, ..)| time + 1).fold(bound, i64::max);
+            if !std::mem::replace(&mut has_warned, true) {
+                tracing::warn!(
+                    "some shards are far behind others, so their older records get a later ROWTIME"
+                );
+            }
+        }
+        let bound = bound.max(reached);
+        for (at, source) in sources.iter_mut().enumerate() {
+            let mut ready: Vec<(i64, String, Bytes)> =
+                source.waiting.extract_if(.., |(time, ..)| *time < bound).collect();
+            ready.sort_by_key(|(time, ..)| *time);
+            let records = ready.iter().map(|(time, shard, data)| {
+                let time = reached.max(*time);
+                Record { time, arrived: time, shard, data, ..Record::default() }
+            });
+            for error in query.push(at, &records.collect::<Vec<_>>()) {
+                tracing::warn!("skipped a record of {}: {error}", source.stream);
+            }
+        }
+        let (results, errors) = query.advance(bound).map_err(anyhow::Error::msg)?;
+        for rows in &results {
+            for row in 0..rows.len() {
+                let text = query.result.record(rows, row, OutputFormat::Json);
                 print(&String::from_utf8_lossy(&text));
             }
         }
-        progress.errors.iter().for_each(|error| tracing::warn!("a row failed: {}", error.message));
+        errors.iter().for_each(|error| tracing::warn!("a row failed: {error}"));
         reached = bound;
         tokio::time::sleep(POLL_PAUSE).await;
     }

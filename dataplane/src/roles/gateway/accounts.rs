@@ -116,6 +116,10 @@ impl Namespaces {
             // Firehose checks permissions before it stores records there.
             sources: shared.streams(account, sources, None),
             catalogs: caches.catalogs(namespace, *replicas),
+            manifest: {
+                let (all, own) = (Arc::clone(caches), namespace.to_owned());
+                Arc::new(move |plural, name| all.manifest(plural, &own, name))
+            },
             delivery_errors: DeliveryErrors::default(),
             delivery_error: Arc::new(move |it| {
                 errors(it).into_iter().find_map(|pod| pod.last_error)

@@ -1,17 +1,24 @@
 //! GetApplicationStatus: what an application connects, its plan, and how far it is.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use analytics_api::APPLICATIONS;
-use analytics_runner::{Endpoint, Outline};
+use analytics_runner::{Endpoint, Outline, sql_process};
 use aws_protocol::ApiError;
-use aws_service::{Body, Permission, ResourceTarget, internal};
+use aws_service::{Body, Permission, ResourceTarget};
+use model::StreamName;
 use resource_catalog::Application;
-use resources::analytics_app::{AppProgress, Runtime};
+use resources::analytics_app::{AppProgress, Runtime, SqlApp};
 use serde_json::{Value, json};
 
+use super::queue::WorkQueue;
 use super::{Call, InspectionService, Link, named};
+
+static PLANS: WorkQueue = WorkQueue::new(32, 1);
+
+/// The last outline of each application, with the settings that it belongs to.
+pub(super) type Outlines = Mutex<BTreeMap<StreamName, (SqlApp, Outline)>>;
 
 pub(super) const PERMISSION: Permission = Permission::new("get");
 
@@ -24,11 +31,7 @@ pub(super) async fn run(
     application: Arc<Application>,
     (): (),
 ) -> Result<Body<Value>, ApiError> {
-    let planned = Arc::clone(&application);
-    // Long code takes a while.
-    let outline = move || planned.spec.sql.as_ref().and_then(analytics_runner::outline);
-    let outline = tokio::task::spawn_blocking(outline).await.map_err(|error| internal(&error))?;
-    let Outline { inputs, outputs, plan } = outline.unwrap_or_default();
+    let Outline { inputs, outputs, plan } = outline(service, &application).await?;
     let is_sql = application.spec.runtime == Runtime::Sql;
     let progress = (service.application_progress)(&application).filter(|_| is_sql);
     let error = match &service.flink {
@@ -49,6 +52,25 @@ pub(super) async fn run(
         "Plan": Some(plan).filter(|plan| is_sql && !plan.is_empty()),
         "Progress": progress.filter(|progress| progress.is_running).as_ref().map(figures),
     })))
+}
+
+async fn outline(
+    service: &InspectionService,
+    application: &Arc<Application>,
+) -> Result<Outline, ApiError> {
+    let Some(sql) = application.spec.sql.clone() else { return Ok(Outline::default()) };
+    let lock = || service.outlines.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some((_, outline)) = lock().get(&application.name).filter(|(known, _)| *known == sql) {
+        return Ok(outline.clone());
+    }
+    let planned = PLANS.admit()?.run(move || (sql_process::outline(&sql), sql));
+    let (outline, sql) = planned.await?;
+    // The process may have been too slow only this time.
+    let Ok(outline) = outline else { return Ok(Outline::default()) };
+    let (outline, mut outlines) = (outline.unwrap_or_default(), lock());
+    outlines.retain(|name, _| service.catalogs.applications.get(name).is_some());
+    outlines.insert(application.name.clone(), (sql, outline.clone()));
+    Ok(outline)
 }
 
 fn links(endpoints: Vec<Endpoint>) -> BTreeSet<Link> {

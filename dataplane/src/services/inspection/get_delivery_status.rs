@@ -141,7 +141,6 @@ fn refusals(it: &Refusals) -> Value {
         "Records": it.records,
         "LastTimestamp": Timestamp(UnixMillis(it.last_ms)),
         "LastSequenceNumber": it.last_sequence_number,
-        "LastMessage": it.last_message,
     })
 }
 
@@ -178,7 +177,6 @@ mod tests {
             records,
             last_ms,
             last_sequence_number: Some(last_ms.to_string()),
-            last_message: None,
         };
         let reports = vec![report("a", 1, 10), report("b", 2, 20), report("a", 4, 30)];
         assert_eq!(merged(reports), [report("a", 5, 30), report("b", 2, 20)]);

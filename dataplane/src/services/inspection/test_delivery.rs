@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{
-    AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, internal,
-    invalid_argument,
+    AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, invalid_argument,
 };
 use bytes::Bytes;
 use catalog::Stream;
@@ -19,13 +18,12 @@ use resource_catalog::DeliveryStream;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use shard::ReadRequest;
-use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+use super::queue::WorkQueue;
 use super::{Call, InspectionService, named};
 
-/// A process does one dry run at a time, which limits their memory and their share of the processors.
-static TURN: Semaphore = Semaphore::const_new(1);
+static DRY_RUNS: WorkQueue = WorkQueue::new(8, 1);
 const WAIT_MAX: Duration = Duration::from_secs(10);
 /// The open shards in which the newest record is looked for.
 const SHARDS_MAX: usize = 16;
@@ -73,6 +71,7 @@ pub(super) async fn run(
     delivery: Arc<DeliveryStream>,
     input: Input,
 ) -> Result<Body<Value>, ApiError> {
+    let admitted = DRY_RUNS.admit()?;
     let late = |what: &str| ApiError::new(ErrorCode::ServiceUnavailableException, what);
     let record = timeout(WAIT_MAX, find_record(service, &delivery, input)).await;
     let mut record = record.map_err(|_| late("The source does not respond; try again."))??;
@@ -85,13 +84,7 @@ pub(super) async fn run(
     record.data = Bytes::copy_from_slice(&record.data);
     record.partition_key = Bytes::copy_from_slice(&record.partition_key);
     let data = ByteString(record.data.to_vec());
-    let turn = timeout(WAIT_MAX, TURN.acquire()).await;
-    let turn = turn.map_err(|_| late("Other dry runs are in progress; try again."))?;
-    let found = tokio::task::spawn_blocking(move || {
-        let _turn = turn;
-        delivery::dry_run(&delivery, record)
-    });
-    let found = found.await.map_err(|error| internal(&error))?;
+    let found = admitted.run(move || delivery::dry_run(&delivery, record)).await?;
     let DryRun { results, dropped, is_incomplete } = found.map_err(invalid_argument)?;
     Ok(Body(json!({
         "Data": data,

@@ -7,15 +7,18 @@ use aws_protocol::{ApiError, Declaration, ErrorCode};
 use aws_service::{Authorizer, Identity, Refresh, Request, RunningOperation, Service, operations};
 
 use crate::resource::account_of_request;
+use crate::search::Search;
 use crate::service::StreamsService;
 
 mod get_recent_shard_iterator;
 mod get_record_counts;
+mod search_records;
 
 /// The protocol of [`InspectionService`].
 pub static INSPECTION: Declaration = Declaration {
     unavailable: ErrorCode::ServiceUnavailable,
     has_resource_policies: true,
+    large_replies: &[("SearchRecords", search_records::REPLY_BYTES)],
     account_of_request,
     ..Declaration::json("kinesis", "LeatStreams_v1")
 };
@@ -24,10 +27,20 @@ operations! {
     StreamsService signed "kinesis"
     GetRecentShardIterator as GetShardIterator => get_recent_shard_iterator,
     GetRecordCounts as ListShards => get_record_counts,
+    SearchRecords as GetRecords => search_records,
 }
 
 /// Leat's own operations on the streams of one account.
-pub struct InspectionService(pub StreamsService);
+pub struct InspectionService(StreamsService);
+
+impl InspectionService {
+    /// The caller provides `search`, because this crate knows nothing about the content of records.
+    #[must_use]
+    pub fn new(mut streams: StreamsService, search: Search) -> InspectionService {
+        streams.search = Some(search);
+        InspectionService(streams)
+    }
+}
 
 impl Service for InspectionService {
     fn declaration(&self) -> &'static Declaration {

@@ -23,6 +23,7 @@ mod policies;
 mod position;
 mod resource;
 mod routing;
+mod search;
 mod service;
 mod shapes;
 mod stream_ref;
@@ -38,6 +39,7 @@ pub use load_counters::LoadCounters;
 pub use metrics::Metrics;
 pub use ops::{OPERATIONS, UNSUPPORTED};
 pub use routing::{NewRecord, StoredRecord};
+pub use search::{Conditions, Found, Search};
 pub use service::{DECLARATION, StreamsOptions, StreamsService};
 pub use token::{ShardIterator, TokenError};
 

@@ -16,6 +16,7 @@ use crate::feed::Feeds;
 use crate::load_counters::LoadCounters;
 use crate::metrics::Metrics;
 use crate::resource::{account_of_request, stream_resource};
+use crate::search::Search;
 use crate::subscriptions::Subscriptions;
 
 /// The longest time that an operation waits for its change to be applied. AWS responds at once, and the waiters of the
@@ -61,6 +62,8 @@ pub struct StreamsOptions {
 #[derive(Clone)]
 pub struct StreamsService {
     pub(crate) options: Arc<StreamsOptions>,
+    /// Only an [`InspectionService`](crate::InspectionService) has it.
+    pub(crate) search: Option<Search>,
     pub(crate) feeds: Feeds,
     pub(crate) subscriptions: Subscriptions,
     /// Counts records without a partition key, which the shards receive in turn.
@@ -77,12 +80,13 @@ impl StreamsService {
             turns: Arc::default(),
             changes: Arc::new(Changes::new(STREAM)),
             options: Arc::new(options),
+            search: None,
         }
     }
 
     #[must_use]
-    pub fn find_stream(&self, name: &StreamName) -> Option<Arc<Stream>> {
-        self.options.catalog.get(name)
+    pub fn catalog(&self) -> &Arc<dyn Catalog> {
+        &self.options.catalog
     }
 
     pub(crate) fn identity(&self) -> &Identity {

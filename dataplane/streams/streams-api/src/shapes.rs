@@ -117,22 +117,31 @@ pub(crate) struct Record<'a> {
     pub(crate) encryption_type: Option<&'static str>,
 }
 
+impl<'a> Record<'a> {
+    pub(crate) fn of(
+        shard: &ModelShard,
+        record: &shard_log::Record<'a>,
+        timestamp: model::UnixMillis,
+    ) -> Record<'a> {
+        let number = SequenceNumber::of_record(shard.id, shard.created, record.offset, timestamp);
+        Record {
+            sequence_number: number.to_string(),
+            approximate_arrival_timestamp: Timestamp(timestamp),
+            data: Blob::from(record.data),
+            partition_key: record.partition_key,
+            encryption_type: record_encryption(record.is_encrypted),
+        }
+    }
+}
+
 /// Converts the records that were read, from an offset on.
 pub(crate) fn records<'a>(
     shard: &ModelShard,
     read: &'a ReadReply,
     from: Offset,
 ) -> impl Iterator<Item = Record<'a>> {
-    let (id, created) = (shard.id, shard.created);
     let wanted = read.records().filter(move |(record, _)| from <= record.offset);
-    wanted.map(move |(record, timestamp)| Record {
-        sequence_number: SequenceNumber::of_record(id, created, record.offset, timestamp)
-            .to_string(),
-        approximate_arrival_timestamp: Timestamp(timestamp),
-        data: Blob::from(record.data),
-        partition_key: record.partition_key,
-        encryption_type: record_encryption(record.is_encrypted),
-    })
+    wanted.map(move |(record, timestamp)| Record::of(shard, &record, timestamp))
 }
 
 #[derive(Debug, Serialize)]

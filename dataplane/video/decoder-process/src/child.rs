@@ -4,11 +4,12 @@ use std::fs::File;
 use std::io::{self, BufWriter, Read, Write};
 use std::os::fd::AsFd;
 
+use child_process::message;
 use media::Fragment;
 use pictures::{Colours, DecodeError, Footage, Picture, Shown, VideoFragment};
 use sound::Power;
 
-use crate::message::{self, Job, Reply};
+use crate::message::{Job, Reply};
 use crate::sandbox;
 
 /// Restricts this process, and runs one job. The process must have no other thread. `available_bytes` is the

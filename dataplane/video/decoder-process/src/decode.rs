@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use child_process::message::{invalid, read_bytes};
 use media::Fragment;
 use pictures::{Colours, Footage, ImageSettings, PIXELS_MAX, Picture, Shown};
 use sound::Power;
 
-use crate::message::{Job, Reply, invalid, read_bytes};
+use crate::message::{Job, Reply};
 use crate::process::{DecodeError, Program};
 
 #[cfg(test)]

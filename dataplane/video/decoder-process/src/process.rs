@@ -2,14 +2,14 @@
 
 use std::io::{self, BufReader, Read, Write};
 use std::net::Shutdown;
-use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
-use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::Once;
 use std::time::{Duration, Instant};
 
-use crate::message::{self, Job, REPLY_BYTES_MAX, Reply};
+use child_process::{Process, message, own_command};
+
+use crate::message::{Job, REPLY_BYTES_MAX, Reply};
 use crate::sandbox::TIME_MAX;
 
 /// The command of this program that calls [`serve`](crate::serve).
@@ -38,13 +38,8 @@ pub(crate) struct Program {
 }
 
 impl Program {
-    /// The program of this process, also if an upgrade has replaced its file.
     pub(crate) fn own() -> Program {
-        let mut command = Command::new("/proc/self/exe");
-        command.arg0("leat").arg(COMMAND).env_clear();
-        // By default the allocator reserves as much at once as the process may have in all.
-        command.env("MIMALLOC_ARENA_RESERVE", "64MiB");
-        Program { command, time_max: TIME_MAX }
+        Program { command: own_command(COMMAND), time_max: TIME_MAX }
     }
 
     /// Runs a job. `each` receives its pictures or levels, and reads what follows them.
@@ -54,7 +49,8 @@ impl Program {
         fragments: &[&[u8]],
         mut each: impl FnMut(Reply, &mut BufReader<Socket>) -> io::Result<()>,
     ) -> Result<(), DecodeError> {
-        let (mut process, mut socket) = self.start().map_err(DecodeError::Start)?;
+        let (mut process, stream) = Process::start(self.command).map_err(DecodeError::Start)?;
+        let mut socket = Socket { stream, time_left: self.time_max };
         let exchange = || {
             message::write(&mut socket, job)?;
             fragments.iter().try_for_each(|fragment| socket.write_all(fragment))?;
@@ -78,14 +74,6 @@ impl Program {
             }),
         }
     }
-
-    fn start(mut self) -> io::Result<(Process, Socket)> {
-        let (stream, far) = UnixStream::pair()?;
-        self.command.stdin(OwnedFd::from(far.try_clone()?)).stdout(OwnedFd::from(far));
-        // Ctrl-C is for the server, which then lets its decoders finish.
-        let child = self.command.stderr(Stdio::null()).process_group(0).spawn()?;
-        Ok((Process(child), Socket { stream, time_left: self.time_max }))
-    }
 }
 
 fn warn_unrestricted(why: &str) {
@@ -93,24 +81,6 @@ fn warn_unrestricted(why: &str) {
     WARNING.call_once(|| {
         tracing::warn!(why, "seccomp is not available, so the processes that decode video can open files and sockets");
     });
-}
-
-/// It is killed when it is dropped.
-struct Process(Child);
-
-impl Process {
-    /// Returns how the process has ended.
-    fn end(&mut self) -> String {
-        // It can have ended by itself.
-        let _ = self.0.kill();
-        self.0.wait().map_or_else(|error| error.to_string(), |status| status.to_string())
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.end();
-    }
 }
 
 /// The connection to a process. Only the time in its calls counts, because a detector can wait long for its model server.

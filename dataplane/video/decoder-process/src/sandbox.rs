@@ -5,9 +5,6 @@ use std::io;
 use std::os::fd::{AsRawFd, BorrowedFd};
 use std::time::Duration;
 
-use rustix::process::{
-    DumpableBehavior, Resource, Rlimit, getrlimit, set_dumpable_behavior, setrlimit,
-};
 use seccompiler::{
     BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
     SeccompRule,
@@ -40,19 +37,8 @@ const HARMLESS_CALLS: [libc::c_long; 15] = [
 /// `available_bytes` is the memory of the container or the machine. A quarter stays for the server, because Kubernetes
 /// kills all processes of a container that exceeds its limit.
 pub(crate) fn limit_resources(available_bytes: u64) -> io::Result<()> {
-    // If the machine runs out of memory, the kernel ends this process and not the server. Some containers hide the file.
-    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-    // A core dump would have the pictures.
-    set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
     // The server ends a slow process. The limit on processor time is for one whose server was killed.
-    for (resource, limit) in [
-        (Resource::Data, MEMORY_BYTES_MAX.min(available_bytes / 4 * 3)),
-        (Resource::Cpu, TIME_MAX.as_secs()),
-    ] {
-        let limit = getrlimit(resource).current.map_or(limit, |current| current.min(limit));
-        setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) })?;
-    }
-    Ok(())
+    child_process::limit_resources(MEMORY_BYTES_MAX.min(available_bytes / 4 * 3), TIME_MAX)
 }
 
 /// From here on, this thread can only compute, read standard input and write `output`. All else fails with `EPERM`.

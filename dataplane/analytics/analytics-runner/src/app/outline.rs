@@ -2,12 +2,13 @@
 
 use model::UnixMillis;
 use resources::analytics_app::SqlApp;
+use serde::{Deserialize, Serialize};
 
 use super::{App, AppInput, AppOutput};
 use crate::output::Destination;
 use crate::source::InputSource;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Outline {
     pub inputs: Vec<Endpoint>,
     pub outputs: Vec<Endpoint>,
@@ -16,7 +17,7 @@ pub struct Outline {
 }
 
 /// A source or a destination of records, by its name.
-#[derive(Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Endpoint {
     Stream(String),
     DeliveryStream(String),
@@ -24,8 +25,7 @@ pub enum Endpoint {
 }
 
 /// `None` if Leat's engine cannot plan the application.
-#[must_use]
-pub fn outline(sql: &SqlApp) -> Option<Outline> {
+pub(crate) fn outline(sql: &SqlApp) -> Option<Outline> {
     let App { application, inputs, outputs, .. } = App::new(sql, UnixMillis(0)).ok()?;
     let input = |input: AppInput| match input.source {
         InputSource::Stream(name) => Endpoint::Stream(name.to_string()),

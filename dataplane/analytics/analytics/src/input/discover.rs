@@ -53,7 +53,13 @@ pub fn discover(records: &[&str]) -> Option<(Format, Vec<InputColumn>)> {
 /// As [`discover`], for a query in which reserved words can be names of columns.
 #[must_use]
 pub fn discover_for_query(records: &[&str]) -> Option<(Format, Vec<InputColumn>)> {
-    discover_with(records, Finder { has_reserved_names: true, ..Finder::default() })
+    let (format, mut columns) =
+        discover_with(records, Finder { has_reserved_names: true, ..Finder::default() })?;
+    // Longer texts than those of the samples would be cut.
+    for column in columns.iter_mut().filter(|column| matches!(column.kind, Type::Varchar(_))) {
+        column.kind = text(usize::from(u16::MAX));
+    }
+    Some((format, columns))
 }
 
 fn discover_with(records: &[&str], finder: Finder) -> Option<(Format, Vec<InputColumn>)> {
@@ -86,6 +92,10 @@ fn json(records: &[&str], mut finder: Finder) -> Option<(Format, Vec<InputColumn
 impl Finder {
     fn add(&mut self, members: Vec<(String, Value)>, path: &mut Vec<String>, is_in_array: bool) {
         for (name, value) in members {
+            // Each further column would be compared with all others.
+            if COLUMNS_MAX < self.columns.len() {
+                return;
+            }
             path.push(name);
             match value {
                 Value::Object(members) if !members.is_empty() => {

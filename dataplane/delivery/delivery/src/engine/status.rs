@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use connectors::text::shorten;
 use model::{Offset, SequenceNumber, ShardId, StreamName, UnixMillis};
 use resources::delivery_stream::Refusals;
 use shard::ShardHandle;
@@ -43,14 +42,6 @@ pub struct Status {
     failed_windows: Mutex<BTreeMap<ShardId, (DeliveryFailure, Instant)>>,
     /// The latest reason is first.
     refusals: Mutex<Vec<Refusals>>,
-}
-
-/// Why records go to the backup.
-pub(crate) struct Reason<'a> {
-    pub(crate) code: &'a str,
-    /// Statuses are open to users who may not read records, so messages that are known to quote them are left out.
-    pub(crate) message: Option<&'a str>,
-    pub(crate) sequence_number: Option<SequenceNumber>,
 }
 
 /// The state of the delivery of one shard.
@@ -156,15 +147,21 @@ impl Status {
         self.refusals.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    pub(crate) fn record_refusal(&self, reason: Reason<'_>, records: u64, at: UnixMillis) {
+    /// `last` is the sequence number of the last record.
+    pub(crate) fn record_refusal(
+        &self,
+        code: &str,
+        records: u64,
+        last: Option<SequenceNumber>,
+        at: UnixMillis,
+    ) {
         let mut all = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
-        let before = all.iter().position(|it| it.code == reason.code).map(|at| all.remove(at));
+        let before = all.iter().position(|it| it.code == code).map(|at| all.remove(at));
         let refusals = Refusals {
-            code: reason.code.to_owned(),
+            code: code.to_owned(),
             records: records + before.map_or(0, |before| before.records),
             last_ms: at.0,
-            last_sequence_number: reason.sequence_number.map(|number| number.to_string()),
-            last_message: reason.message.map(shorten),
+            last_sequence_number: last.map(|number| number.to_string()),
         };
         all.insert(0, refusals);
         all.truncate(REASONS_MAX);

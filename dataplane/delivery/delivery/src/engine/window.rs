@@ -23,7 +23,7 @@ use super::memory::MemoryHolder;
 use super::objects::{FillError, FullObject, ObjectContent, ObjectSeries, PushError, WindowId};
 use super::pipeline::{Output, Pipeline};
 use super::retry;
-use super::status::{Reason, ShardStatus};
+use super::status::ShardStatus;
 use batch::BatchBuffer;
 use load::UnloadedObjects;
 use partitions::{ObjectLimits, Partitions};
@@ -336,12 +336,8 @@ impl Window {
                 },
             };
             let now = pipeline.context.clock.now();
-            let reason = Reason {
-                code: failed.code.as_str(),
-                message: failed.code.is_of_transformer().then_some(&failed.message),
-                sequence_number: Some(failed.origin.sequence_number),
-            };
-            pipeline.status.record_refusal(reason, failed.records as u64, now);
+            let (code, last) = (failed.code.as_str(), Some(failed.origin.sequence_number));
+            pipeline.status.record_refusal(code, failed.records as u64, last, now);
             self.back_up(Document::of_failed(&failed, refusal, now)).await?;
         }
         Ok(())
@@ -423,12 +419,13 @@ impl Window {
         metrics.records.inc_by((count - undelivered.len()) as u64);
         metrics.success.inc_by(u64::from(undelivered.len() < count));
         for undelivered in &undelivered {
-            let reason = Reason {
-                code: &undelivered.failure.code,
-                message: Some(&undelivered.failure.message),
-                sequence_number: Some(undelivered.record.origin.sequence_number),
-            };
-            pipeline.status.record_refusal(reason, 1, undelivered.last_attempt);
+            let last = Some(undelivered.record.origin.sequence_number);
+            pipeline.status.record_refusal(
+                &undelivered.failure.code,
+                1,
+                last,
+                undelivered.last_attempt,
+            );
             self.back_up(Document::of_undelivered(undelivered, &**sink)).await?;
         }
         Ok(())

@@ -29,6 +29,12 @@ static SCHEMAS: LazyLock<BTreeMap<String, JSONSchemaProps>> = LazyLock::new(|| {
     resources::definitions().into_iter().filter_map(entry).collect()
 });
 
+/// The schema of the spec of a kind, as in its CustomResourceDefinition.
+#[must_use]
+pub fn spec_schema(kind: &str) -> Option<&'static JSONSchemaProps> {
+    SCHEMAS.get(kind)
+}
+
 /// Adds an error for every value of `spec` that violates the schema of its kind.
 pub(super) fn check<K>(spec: &K::Spec, refusals: &mut Refusals)
 where

@@ -43,17 +43,17 @@ struct Output<'a> {
 
 /// The response before its encoding. It holds the records as they were read, so that encoding makes the first copy.
 pub(crate) struct ReadRecords {
-    read: ReadReply,
-    shard: Shard,
-    next_shard_iterator: Option<String>,
-    millis_behind_latest: u64,
+    pub(crate) read: ReadReply,
+    pub(crate) shard: Shard,
+    pub(crate) next_shard_iterator: Option<String>,
+    pub(crate) millis_behind_latest: u64,
     child_shards: Vec<ChildShard>,
 }
 
 /// A valid request.
 pub(crate) struct GetRecords {
-    iterator: token::ShardIterator,
-    limit: Option<i64>,
+    pub(crate) iterator: token::ShardIterator,
+    pub(crate) limit: Option<i64>,
     dry_run: Option<bool>,
 }
 
@@ -84,6 +84,39 @@ pub(crate) async fn run(
     stream: Arc<Stream>,
     GetRecords { iterator, limit, dry_run }: GetRecords,
 ) -> Result<ReadRecords, ApiError> {
+    let (stream, shard) = find_shard(service, stream, &iterator)?;
+    check_dry_run("GetRecords", dry_run)?;
+    let records_max = limit.and_then(|limit| usize::try_from(limit).ok());
+    let request = ReadRequest {
+        from: iterator.offset,
+        bytes_max: limits::GET_RECORDS_BYTES_MAX,
+        records_max: records_max.unwrap_or(limits::GET_RECORDS_MAX),
+        wait: Duration::ZERO,
+        charged: true,
+    };
+    let read = read(service, &stream, &shard, request).await?;
+
+    let (mut count, mut bytes, mut last) = (0, 0, None);
+    for (record, timestamp) in read.records() {
+        count += 1;
+        bytes += record.data.len();
+        last = Some((record.offset, timestamp));
+    }
+    let metrics = &service.options.metrics;
+    metrics.count_get_records(&stream.name, count, bytes);
+    metrics.count_shard_metric(&stream, shard.id, ShardMetric::OutgoingBytes, bytes as u64);
+    metrics.count_shard_metric(&stream, shard.id, ShardMetric::OutgoingRecords, count as u64);
+    let age = last.map_or(Duration::ZERO, |(_, timestamp)| service.now().since(timestamp));
+    metrics.set_shard_age(&stream, shard.id, age);
+    Ok(ReadRecords::new(service, &stream, shard, iterator, read, last))
+}
+
+/// The shard that an iterator belongs to.
+pub(crate) fn find_shard(
+    service: &StreamsService,
+    stream: Arc<Stream>,
+    iterator: &token::ShardIterator,
+) -> Result<(Arc<Stream>, Shard), ApiError> {
     let missing = || no_such_shard(iterator.shard, &iterator.stream, service.identity());
     let stream = service.check_serving(stream).map_err(|_| missing())?;
     let shard = stream.shards.get(iterator.shard).ok_or_else(missing)?.clone();
@@ -99,23 +132,7 @@ pub(crate) async fn run(
             service.identity().account
         )));
     }
-    check_dry_run("GetRecords", dry_run)?;
-    let records_max = limit.and_then(|limit| usize::try_from(limit).ok());
-    let read = read(service, &stream, &shard, &iterator, records_max).await?;
-
-    let (mut count, mut bytes, mut last) = (0, 0, None);
-    for (record, timestamp) in read.records() {
-        count += 1;
-        bytes += record.data.len();
-        last = Some((record.offset, timestamp));
-    }
-    let metrics = &service.options.metrics;
-    metrics.count_get_records(&stream.name, count, bytes);
-    metrics.count_shard_metric(&stream, shard.id, ShardMetric::OutgoingBytes, bytes as u64);
-    metrics.count_shard_metric(&stream, shard.id, ShardMetric::OutgoingRecords, count as u64);
-    let age = last.map_or(Duration::ZERO, |(_, timestamp)| service.now().since(timestamp));
-    metrics.set_shard_age(&stream, shard.id, age);
-    Ok(ReadRecords::new(service, &stream, shard, iterator, read, last))
+    Ok((stream, shard))
 }
 
 fn check_age(iterator: &token::ShardIterator, now: UnixMillis) -> Result<(), ApiError> {
@@ -154,21 +171,13 @@ fn date_text(at: UnixMillis) -> String {
     )
 }
 
-async fn read(
+pub(crate) async fn read(
     service: &StreamsService,
     stream: &Stream,
     shard: &Shard,
-    iterator: &token::ShardIterator,
-    records_max: Option<usize>,
+    request: ReadRequest,
 ) -> Result<ReadReply, ApiError> {
     let handle = service.handle(stream, shard)?;
-    let request = ReadRequest {
-        from: iterator.offset,
-        bytes_max: limits::GET_RECORDS_BYTES_MAX,
-        records_max: records_max.unwrap_or(limits::GET_RECORDS_MAX),
-        wait: Duration::ZERO,
-        charged: true,
-    };
     handle.read(request).await.map_err(|error| match error {
         ReadError::Throttled(_) => {
             service.options.metrics.count_throttled_read(&stream.name);
@@ -182,7 +191,8 @@ async fn read(
 }
 
 impl ReadRecords {
-    fn new(
+    /// `last` is the record after which the next call continues.
+    pub(crate) fn new(
         service: &StreamsService,
         stream: &Stream,
         shard: Shard,

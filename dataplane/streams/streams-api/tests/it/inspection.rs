@@ -14,7 +14,8 @@ const SHARD: &str = "shardId-000000000000";
 async fn inspect(fixture: &Fixture, operation: &str, body: Value) -> Result<Value, String> {
     let (caller, body) = (caller(), &body.to_string().into());
     let request = Request { operation, encoding: Encoding::Json, caller: &caller, body };
-    match aws_service::call(&InspectionService(fixture.service.clone()), request).await {
+    let service = InspectionService::new(fixture.service.clone(), |_, _, _| Ok(Default::default()));
+    match aws_service::call(&service, request).await {
         Ok(Reply::Body(reply)) => Ok(serde_json::from_slice(&reply).unwrap()),
         Ok(Reply::Events(_) | Reply::Media(_)) => panic!("{operation} streams its response"),
         Err(error) => Err(error.to_string()),

@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use super::*;
-use crate::message;
+use child_process::message;
 
 /// The command with which a script sends a reply, and the planes of 2 × 2 pixels if the reply is a picture.
 fn send(reply: &Reply) -> String {

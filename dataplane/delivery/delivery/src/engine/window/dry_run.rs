@@ -2,7 +2,6 @@
 //!
 //! Gateways run it for all accounts, so it has much smaller limits than a delivery.
 
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -25,7 +24,6 @@ const RESULTS_MAX: usize = 20;
 const RESULT_BYTES_MAX: usize = 16 << 10;
 /// No further step begins after this time.
 const TIME_MAX: Duration = Duration::from_secs(2);
-const JQ_LIMITS_DIVISOR: NonZeroUsize = NonZeroUsize::new(16).expect("not zero");
 
 /// What becomes of a record.
 #[derive(Debug, Default)]
@@ -67,7 +65,7 @@ pub(crate) struct Steps {
 
 impl Steps {
     pub(crate) fn run(mut self, record: DeliveryRecord) -> Result<DryRun, WindowError> {
-        self.processor.divide_limits(JQ_LIMITS_DIVISOR);
+        self.processor.divide_limits(processing::GATEWAY_LIMITS_DIVISOR);
         let parts = self.from_stream.then(|| deaggregate(&record.data)).flatten();
         let origin = record.origin;
         let part =

@@ -15,7 +15,7 @@ use super::WindowError;
 use crate::engine::objects::{FullObject, ObjectOutput, WindowId};
 use crate::engine::pipeline::{Output, Pipeline};
 use crate::engine::retry;
-use crate::engine::status::{Reason, ShardStatus};
+use crate::engine::status::ShardStatus;
 
 /// The objects of a window that are not loaded yet.
 #[derive(Default)]
@@ -70,14 +70,17 @@ impl UnloadedObjects {
                     manifest,
                 )
                 .await;
-                let message = one_line(&*error);
                 tracing::warn!(
                     delivery_stream = %pipeline.name, shard = %window.shard, manifest = failed,
-                    "loading objects into the table failed, they stay in the bucket and the manifest lists them: {message}",
+                    "loading objects into the table failed, they stay in the bucket and the manifest lists them: {}",
+                    one_line(&*error),
                 );
-                let (code, message) = ("Redshift.CopyFailed", Some(&*message));
-                let reason = Reason { code, message, sequence_number: None };
-                pipeline.status.record_refusal(reason, records, context.clock.now());
+                pipeline.status.record_refusal(
+                    "Redshift.CopyFailed",
+                    records,
+                    None,
+                    context.clock.now(),
+                );
                 &pipeline.metrics.backup
             }
         };

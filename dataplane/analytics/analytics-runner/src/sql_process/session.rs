@@ -1,0 +1,189 @@
+//! The server's side of a query: it reads the streams, and feeds the child process.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use catalog::Catalog;
+use child_process::message;
+use model::{Clock, StreamName, UnixMillis};
+use serde::Serialize;
+use serde_json::json;
+use shard::Shards;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::UnixStream;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use super::message::{Batch, QUERY_TIME_MAX, QueryJob, RecordHeader, Reply, Task, start};
+use crate::progress::to_signed;
+use crate::query::QueryInput;
+use crate::source::{InputReader, RecordRun, SourceError};
+
+const REPORT_INTERVAL: Duration = Duration::from_millis(500);
+/// The pause between reads once the query has caught up.
+const READ_PAUSE: Duration = Duration::from_millis(250);
+/// A batch ends with the records of the time at which it reaches this size.
+const BATCH_BYTES: usize = 1 << 20;
+
+/// A query and what it reads.
+pub struct Session {
+    pub query: String,
+    pub inputs: Vec<(StreamName, QueryInput)>,
+    /// Earlier records are not read.
+    pub from: UnixMillis,
+    pub memory_bytes: u64,
+    pub catalog: Arc<dyn Catalog>,
+    pub shards: Shards,
+    pub clock: Arc<dyn Clock>,
+}
+
+/// Why a query has ended.
+enum End {
+    /// The client has the reason, or has left.
+    Reported,
+    Process,
+    Source(SourceError),
+}
+
+impl From<io::Error> for End {
+    fn from(_: io::Error) -> End {
+        End::Process
+    }
+}
+
+impl Session {
+    /// Sends lines of JSON until the query ends, or `lines` is closed. The last line says why the query has ended.
+    pub async fn run(self, lines: mpsc::Sender<Bytes>) {
+        let message = tokio::select! {
+            message = self.run_process(&lines) => message,
+            () = tokio::time::sleep(QUERY_TIME_MAX) => {
+                Some(format!("A query runs for {} minutes. For longer, make it an application.", QUERY_TIME_MAX.as_secs() / 60))
+            }
+            () = lines.closed() => None,
+        };
+        if let Some(message) = message {
+            let line = format!("{}\n", json!({"End": {"Message": message}}));
+            // The client may have left, or have stopped reading.
+            let _ = lines.send_timeout(line.into(), REPORT_INTERVAL * 10).await;
+        }
+    }
+
+    /// Returns the reason for the end, unless the client has it.
+    async fn run_process(&self, lines: &mpsc::Sender<Bytes>) -> Option<String> {
+        let (mut process, socket) = match start() {
+            Ok(started) => started,
+            Err(message) => return Some(message),
+        };
+        let socket = match socket.set_nonblocking(true).and_then(|()| UnixStream::from_std(socket))
+        {
+            Ok(socket) => socket,
+            Err(error) => return Some(error.to_string()),
+        };
+        let mut child = Child { socket, lines, next_report: Instant::now() };
+        match self.feed(&mut child).await.err()? {
+            End::Reported => None,
+            End::Source(error) => Some(format!("A stream cannot be read: {error}")),
+            End::Process => Some(format!(
+                "The query has needed more than {} MiB of memory, or has crashed ({}).",
+                self.memory_bytes >> 20,
+                process.end()
+            )),
+        }
+    }
+
+    async fn feed(&self, child: &mut Child<'_>) -> Result<(), End> {
+        let job = QueryJob {
+            query: self.query.clone(),
+            inputs: self.inputs.iter().map(|(_, input)| input.clone()).collect(),
+            now: to_signed(self.clock.now()),
+            memory_bytes: self.memory_bytes,
+        };
+        child.exchange(&Task::Query(job), &[]).await?;
+        let reader = |(name, _): &(StreamName, QueryInput)| {
+            let (catalog, shards) = (Arc::clone(&self.catalog), self.shards.clone());
+            InputReader::new(catalog, shards, name.clone(), self.from, None)
+        };
+        let mut readers: Vec<InputReader> = self.inputs.iter().map(reader).collect();
+        let mut reached = UnixMillis(0);
+        loop {
+            let now = self.clock.now();
+            let mut bound = now;
+            for reader in &mut readers {
+                bound = bound.min(reader.read(now).await.map_err(End::Source)?);
+            }
+            let mut runs = Vec::new();
+            for (input, reader) in readers.iter_mut().enumerate() {
+                runs.extend(reader.take_before(bound).into_iter().map(|run| (input, run)));
+            }
+            runs.sort_by_key(|(_, run)| run.time);
+            // The engine cannot go back with a clock.
+            runs.iter_mut().for_each(|(_, run)| run.time = run.time.max(reached));
+            reached = reached.max(bound);
+            child.push(runs, reached).await?;
+            if bound == now {
+                tokio::time::sleep(READ_PAUSE).await;
+            }
+        }
+    }
+}
+
+/// The connection to the process, and the way of its replies to the client.
+struct Child<'a> {
+    socket: UnixStream,
+    lines: &'a mpsc::Sender<Bytes>,
+    next_report: Instant,
+}
+
+impl Child<'_> {
+    /// Sends the records of each input before `bound`, in batches.
+    async fn push(&mut self, runs: Vec<(usize, RecordRun)>, bound: UnixMillis) -> Result<(), End> {
+        let (mut records, mut bytes) = (Vec::new(), Vec::new());
+        for (input, run) in runs {
+            if BATCH_BYTES <= bytes.len() + records.len() * size_of::<RecordHeader>() {
+                self.send_batch(std::mem::take(&mut records), &bytes, run.time).await?;
+                bytes.clear();
+            }
+            for record in &run.records {
+                records.push(RecordHeader {
+                    input,
+                    time: to_signed(run.time),
+                    shard: run.shard.to_string(),
+                    sequence_number: run.sequence_number(record).to_string(),
+                    key_bytes: record.partition_key.len(),
+                    data_bytes: record.data.len(),
+                });
+                bytes.extend_from_slice(&record.partition_key);
+                bytes.extend_from_slice(&record.data);
+            }
+        }
+        self.send_batch(records, &bytes, bound).await
+    }
+
+    async fn send_batch(
+        &mut self,
+        records: Vec<RecordHeader>,
+        bytes: &[u8],
+        bound: UnixMillis,
+    ) -> Result<(), End> {
+        let wants_report = self.next_report <= Instant::now();
+        if wants_report {
+            self.next_report = Instant::now() + REPORT_INTERVAL;
+        }
+        self.exchange(&Batch { records, bound: to_signed(bound), wants_report }, bytes).await
+    }
+
+    async fn exchange(&mut self, request: &impl Serialize, bytes: &[u8]) -> Result<(), End> {
+        let mut framed = Vec::new();
+        message::write(&mut framed, request)?;
+        self.socket.write_all(&framed).await?;
+        self.socket.write_all(bytes).await?;
+        let length = self.socket.read_u32_le().await?;
+        let mut framed = length.to_le_bytes().to_vec();
+        (&mut self.socket).take(length.into()).read_to_end(&mut framed).await?;
+        let Reply { line, is_last } = message::read(&mut &*framed, usize::MAX)?;
+        let has_left = !line.is_empty() && self.lines.send((line + "\n").into()).await.is_err();
+        if is_last || has_left { Err(End::Reported) } else { Ok(()) }
+    }
+}

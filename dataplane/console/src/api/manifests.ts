@@ -1,0 +1,66 @@
+// Resources as manifests.
+
+import { toBase64 } from "../records/bytes";
+import { type Client, readFile, type Service } from "./client";
+import { RESOURCES } from "./resources";
+
+const MANIFESTS: Service = { signingName: "leat", targetPrefix: "Leat_v1" };
+/** The server puts this in the place of passwords in URLs. */
+export const HIDDEN_PASSWORD = "HIDDEN_PASSWORD";
+
+export type Json = string | number | boolean | null | Json[] | JsonObject;
+export type JsonObject = { [field: string]: Json };
+
+export type Manifest = {
+  apiVersion: string;
+  kind: string;
+  metadata: JsonObject & { name: string };
+  spec: Json;
+};
+
+/** The parts of OpenAPI's schemas that Leat's resources use. */
+export interface Schema {
+  type?: "object" | "array" | "string" | "integer" | "number" | "boolean";
+  description?: string;
+  properties?: Record<string, Schema>;
+  additionalProperties?: Schema;
+  required?: string[];
+  items?: Schema;
+  minItems?: number;
+  enum?: (string | null)[];
+  minimum?: number;
+  maximum?: number;
+  "x-kubernetes-int-or-string"?: boolean;
+}
+
+export interface Checked {
+  Errors: string[];
+  /** False on Kubernetes, where the API server applies manifests. */
+  CanApply: boolean;
+}
+
+export interface Applied {
+  Changes: string[];
+  Warnings: string[];
+}
+
+export function newManifest(kind: string, name: string, spec: Json): Manifest {
+  return { apiVersion: "leat.dev/v1alpha1", kind, metadata: { name }, spec };
+}
+
+export function getSchema(kind: string): Promise<Schema> {
+  return readFile(`schemas/${kind}.json`);
+}
+
+export async function getManifest(client: Client, Kind: string, Name: string, signal?: AbortSignal): Promise<Manifest> {
+  return (await client.call<{ Manifest: Manifest }>(RESOURCES, "GetManifest", { Kind, Name }, signal)).Manifest;
+}
+
+export function checkManifest(client: Client, Manifest: Manifest, signal: AbortSignal): Promise<Checked> {
+  return client.call(RESOURCES, "CheckManifest", { Manifest }, signal);
+}
+
+export function applyManifest(client: Client, yaml: string): Promise<Applied> {
+  const Files = [{ Name: "manifest", Content: toBase64(new TextEncoder().encode(yaml)) }];
+  return client.call(MANIFESTS, "ApplyManifests", { Files });
+}

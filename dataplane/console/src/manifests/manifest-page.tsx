@@ -1,0 +1,68 @@
+// Creates or edits a resource of any kind.
+
+import type { VNode } from "preact";
+import { useCallback, useState } from "preact/hooks";
+import { getManifest, getSchema, type Manifest, newManifest, type Schema } from "../api/manifests";
+import { useSession } from "../frame/session";
+import { ErrorNotice, Loading } from "../ui/notices";
+import { useQuery } from "../ui/use-query";
+import { useTitle } from "../ui/use-title";
+import { Members } from "./fields";
+import { KINDS, type Section } from "./kinds";
+import { ManifestCard } from "./manifest-card";
+
+interface Props {
+  section: Section;
+  /** Absent for a new resource. */
+  name?: string;
+}
+
+export function ManifestPage({ section, name }: Props): VNode {
+  const { client } = useSession();
+  const { kind, noun, example } = KINDS[section];
+  const title = name === undefined ? `New ${noun}` : `Edit ${name}`;
+  useTitle(title);
+  const load = useCallback(
+    (signal: AbortSignal) =>
+      Promise.all([
+        getSchema(kind),
+        name === undefined ? newManifest(kind, example.name, example.spec) : getManifest(client, kind, name, signal),
+      ]),
+    [client, kind, example, name],
+  );
+  const { data, error } = useQuery(load);
+  return (
+    <>
+      <h1>{title}</h1>
+      <ErrorNotice error={error} />
+      {data ? <Editor section={section} name={name} schema={data[0]} original={data[1]} /> : !error && <Loading />}
+    </>
+  );
+}
+
+function Editor({ section, name, schema, original }: Props & { schema: Schema; original: Manifest }): VNode {
+  const [manifest, setManifest] = useState(original);
+  return (
+    <div class="columns manifest-page">
+      <section class="card fields">
+        <h2>Settings</h2>
+        {name === undefined && (
+          <label class="field">
+            Name
+            <input
+              autocapitalize="off"
+              value={manifest.metadata.name}
+              onInput={(event) => setManifest({ ...manifest, metadata: { name: event.currentTarget.value } })}
+            />
+          </label>
+        )}
+        <Members schema={schema} value={manifest.spec} onChange={(spec) => setManifest({ ...manifest, spec })} />
+      </section>
+      <ManifestCard
+        section={section}
+        manifest={manifest}
+        original={name === undefined ? undefined : { name, manifest: original }}
+      />
+    </div>
+  );
+}

@@ -1,0 +1,49 @@
+//! GetStreamColumns: the columns that a query finds in the newest records of a stream.
+
+use std::time::Duration;
+
+use analytics_api::SampleSource;
+use analytics_runner::query::QueryInput;
+use analytics_runner::sql_process;
+use aws_protocol::ApiError;
+use aws_service::{
+    AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, invalid_argument,
+};
+use model::StreamName;
+
+use super::queue::WorkQueue;
+use super::{Call, InspectionService, name_of};
+
+static DISCOVERIES: WorkQueue = WorkQueue::new(8, 1);
+const WAIT_MAX: Duration = Duration::from_secs(15);
+
+pub(super) const PERMISSION: Permission = Permission::new("get").on("records");
+
+pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, ()), ApiError> {
+    let name = name_of(call)?;
+    let found = call.service.streams.get(&name).map(|_| name.clone());
+    // The policy of the stream can deny it.
+    let read = AdditionalPermission::read_stream(Some(name.clone()));
+    Ok((ResourceType::STREAM.existing(name, found).requiring([read]), ()))
+}
+
+pub(super) async fn run(
+    service: &InspectionService,
+    name: StreamName,
+    (): (),
+) -> Result<Body<QueryInput>, ApiError> {
+    discover(service, name).await.map(Body)
+}
+
+pub(super) async fn discover(
+    service: &InspectionService,
+    name: StreamName,
+) -> Result<QueryInput, ApiError> {
+    let admitted = DISCOVERIES.admit()?;
+    let source = SampleSource::Stream { name: name.clone(), from_oldest: false };
+    let samples = tokio::time::timeout(WAIT_MAX, service.samples.read(source)).await;
+    let samples = samples.unwrap_or_else(|_| Err(format!("Stream {name} does not respond.")));
+    let samples = samples.map_err(invalid_argument)?;
+    let found = admitted.run(move || sql_process::discover(name.to_string(), samples)).await?;
+    found.map_err(invalid_argument)
+}
