@@ -5,6 +5,7 @@ import { type Client, readFile, type Service } from "./client";
 import { RESOURCES } from "./resources";
 
 const MANIFESTS: Service = { signingName: "leat", targetPrefix: "Leat_v1" };
+const FIRST_FIELDS = ["name", "runtime", "shardCount", "source", "start"];
 /** The server puts this in the place of passwords in URLs. */
 export const HIDDEN_PASSWORD = "HIDDEN_PASSWORD";
 
@@ -53,7 +54,18 @@ export function getSchema(kind: string): Promise<Schema> {
 }
 
 export async function getManifest(client: Client, Kind: string, Name: string, signal?: AbortSignal): Promise<Manifest> {
-  return (await client.call<{ Manifest: Manifest }>(RESOURCES, "GetManifest", { Kind, Name }, signal)).Manifest;
+  const { Manifest } = await client.call<{ Manifest: Manifest }>(RESOURCES, "GetManifest", { Kind, Name }, signal);
+  return { ...Manifest, spec: reordered(Manifest.spec) };
+}
+
+/** The server sorts fields by the alphabet, and people look for some of them first. */
+function reordered(value: Json): Json {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(reordered);
+  const fields = Object.entries(value).sort(
+    ([a], [b]) => Number(FIRST_FIELDS.includes(b)) - Number(FIRST_FIELDS.includes(a)),
+  );
+  return Object.fromEntries(fields.map(([field, member]) => [field, reordered(member)]));
 }
 
 export function checkManifest(client: Client, Manifest: Manifest, signal: AbortSignal): Promise<Checked> {

@@ -1,12 +1,10 @@
 import type { VNode } from "preact";
-import { getApplicationStatus, listApplications } from "../api/applications";
+import { type ApplicationStatus, getApplicationStatus, listApplications } from "../api/applications";
 import { link } from "../frame/route";
 import { formatDuration } from "../ui/format";
-import { HealthBadge } from "../ui/health";
 import { LinkList } from "../ui/links";
-import { type ListedKind, Missing, ResourceList } from "../ui/resource-list";
-import { REFRESH_MILLIS } from "../ui/use-query";
-import { useResourceQuery } from "../ui/use-resource";
+import { type ListedKind, ResourceList } from "../ui/resource-list";
+import { type StatusColumns, StatusTable } from "../ui/status-table";
 import { healthOfApplication } from "./health";
 
 const APPLICATIONS: ListedKind<string> = {
@@ -17,53 +15,26 @@ const APPLICATIONS: ListedKind<string> = {
   pageSize: 25,
 };
 
-export function ApplicationList(): VNode {
-  return (
-    <ResourceList
-      kind={APPLICATIONS}
-      actions={
-        <a class="button" href={link(["query"])}>
-          Run a query
-        </a>
-      }
-    >
-      {(names, pager) => (
-        <div class="card flush">
-          <table>
-            <thead>
-              <tr>
-                <th>Name</th>
-                <th>Status</th>
-                <th class="wide-only">Runtime</th>
-                <th class="wide-only">Reads</th>
-                <th class="number">Lag</th>
-              </tr>
-            </thead>
-            <tbody>
-              {names.map((name) => (
-                <ApplicationRow key={name} name={name} />
-              ))}
-            </tbody>
-          </table>
-          {pager}
-        </div>
-      )}
-    </ResourceList>
-  );
-}
+const TABLE: StatusColumns<ApplicationStatus> = {
+  section: APPLICATIONS.section,
+  load: getApplicationStatus,
+  healthOf: healthOfApplication,
+  columns: [
+    ["Runtime", "wide-only", ({ Runtime }) => Runtime],
+    ["Reads", "wide-only", ({ Inputs }) => <LinkList links={Inputs} otherwise="–" />],
+    ["Lag", "number", ({ Progress }) => Progress && formatDuration(Progress.BehindSeconds)],
+  ],
+};
 
-function ApplicationRow({ name }: { name: string }): VNode {
-  const { data, error } = useResourceQuery(name, getApplicationStatus, REFRESH_MILLIS);
-  const status = error ? undefined : data;
+export function ApplicationList(): VNode {
+  const query = (
+    <a class="button" href={link(["query"])}>
+      Run a query
+    </a>
+  );
   return (
-    <tr>
-      <th scope="row" class="name">
-        <a href={link(["applications", name])}>{name}</a>
-      </th>
-      <td>{status ? <HealthBadge health={healthOfApplication(status)} /> : <Missing error={error} />}</td>
-      <td class="wide-only">{status?.Runtime}</td>
-      <td class="wide-only">{status && <LinkList links={status.Inputs} otherwise="–" />}</td>
-      <td class="number">{status?.Progress && formatDuration(status.Progress.BehindSeconds)}</td>
-    </tr>
+    <ResourceList kind={APPLICATIONS} actions={query}>
+      {(names, pager) => <StatusTable table={TABLE} names={names} pager={pager} />}
+    </ResourceList>
   );
 }

@@ -11,14 +11,20 @@ const STEP = { x: 216, y: 78 };
 export function FlowGraph({ graph, hasGaps }: { graph: Graph; hasGaps: boolean }): VNode {
   const size = { width: (graph.columns - 1) * STEP.x + NODE.width, height: (graph.rows - 1) * STEP.y + NODE.height };
   return (
-    <div class="flow-graph" style={toPixels(size)}>
+    <div class="flow-graph" style={toVariables(size)}>
       <svg {...size} aria-hidden="true">
         {graph.nodes.flatMap((source) =>
           source.targets.map((target) => <Edge key={`${source.id} ${target.id}`} source={source} target={target} />),
         )}
       </svg>
       {graph.nodes.map((node) => (
-        <div key={node.id} style={toPixels({ ...NODE, left: node.column * STEP.x, top: node.row * STEP.y })}>
+        <div
+          key={node.id}
+          style={{
+            "--column": node.column,
+            ...toVariables({ ...NODE, left: node.column * STEP.x, top: node.row * STEP.y }),
+          }}
+        >
           <NodeCard link={node.link} resource={node.resource} hasGaps={hasGaps} />
         </div>
       ))}
@@ -26,8 +32,9 @@ export function FlowGraph({ graph, hasGaps }: { graph: Graph; hasGaps: boolean }
   );
 }
 
-function toPixels(lengths: Record<string, number>): Record<string, string> {
-  return Object.fromEntries(Object.entries(lengths).map(([name, length]) => [name, `${length}px`]));
+/** The style sheet uses them only on wide screens. */
+function toVariables(lengths: Record<string, number>): Record<string, string> {
+  return Object.fromEntries(Object.entries(lengths).map(([name, length]) => [`--${name}`, `${length}px`]));
 }
 
 function Edge({ source, target }: { source: GraphNode; target: GraphNode }): VNode {

@@ -132,7 +132,7 @@ function StreamCard({ streams = [], stream, columns: { data, error }, onChoose, 
           <ul class="stream-columns">
             {data.Columns.map(({ Name, Type }) => (
               <li key={Name}>
-                <code>{Name}</code> <span class="muted small">{Type}</span>
+                <code>{Name}</code> <span class="muted small">{Type.replace(/^VARCHAR.*/, "VARCHAR")}</span>
               </li>
             ))}
           </ul>

@@ -6,6 +6,7 @@ import { ManifestCard } from "../manifests/manifest-card";
 import { formatCount, formatCountOf, formatSecond, formatTime } from "../ui/format";
 import { usePage } from "../ui/pages";
 import { ScrollingText } from "../ui/scrolling-text";
+import { Switch } from "../ui/switch";
 import { Plot } from "./plot";
 import { isNumber, toApplication } from "./sql";
 import type { Run } from "./use-run";
@@ -19,13 +20,7 @@ export function Results({ run, start }: { run: Run; start: QueryStart }): VNode 
   return (
     <>
       <div class="title-row">
-        <div class="switch">
-          {VIEWS.map((offered) => (
-            <button key={offered} type="button" aria-pressed={offered === view} onClick={() => setView(offered)}>
-              {offered}
-            </button>
-          ))}
-        </div>
+        <Switch choices={VIEWS} chosen={view} onChoose={setView} />
         <span class="muted counts">
           <span class={run.isRunning ? "badge good" : "badge"} role="status">
             {run.isRunning ? "Running" : "Stopped"}

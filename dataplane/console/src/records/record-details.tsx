@@ -2,6 +2,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useCallback, useMemo, useState } from "preact/hooks";
 import { formatBytes } from "../ui/format";
 import { ScrollingText } from "../ui/scrolling-text";
+import { Switch } from "../ui/switch";
 import { useQuery } from "../ui/use-query";
 import { toHexDump } from "./bytes";
 import { download } from "./export";
@@ -45,13 +46,7 @@ export function RecordDetails({ name, record }: { name: string; record: UserReco
   return (
     <div class="record-details">
       <div class="toolbar">
-        <div class="switch">
-          {formats.map((offered) => (
-            <button key={offered} type="button" aria-pressed={offered === format} onClick={() => choose(offered)}>
-              {offered}
-            </button>
-          ))}
-        </div>
+        <Switch choices={formats} chosen={format} onChoose={choose} />
         <button type="button" onClick={() => download(`${record.sequenceNumber}.bin`, [record.data])}>
           Download
         </button>

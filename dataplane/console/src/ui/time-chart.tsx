@@ -31,12 +31,16 @@ export function TimeChart({ labels, description, points, format }: Props): VNode
         .slice(11, 19)
         .replace(/:00$/, "");
     const axis = { stroke: color("--muted"), ticks: { show: false }, font: "12px system-ui, sans-serif" };
+    const [only = 0] = points[0];
     const options: uPlot.Options = {
       width: parent.clientWidth,
       height: HEIGHT,
       legend: { markers: { show: labels.length > 1 } },
       cursor: { y: false, drag: { x: false } },
-      scales: { y: { range: (_, lowest, highest) => [Math.min(0, lowest * 1.1), Math.max(0, highest * 1.1) || 1] } },
+      scales: {
+        x: { range: (_, first, last) => (points[0].length > 1 ? [first, last] : [only - 60, only + 60]) },
+        y: { range: (_, lowest, highest) => [Math.min(0, lowest * 1.1), Math.max(0, highest * 1.1) || 1] },
+      },
       axes: [
         { ...axis, size: 28, space: 70, grid: { show: false }, values: (_, times) => times.map(clock) },
         {

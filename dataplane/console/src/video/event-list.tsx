@@ -4,6 +4,7 @@ import { useSession } from "../frame/session";
 import { formatSecond } from "../ui/format";
 import { ErrorNotice, Loading } from "../ui/notices";
 import { usePage } from "../ui/pages";
+import { Switch } from "../ui/switch";
 import type { Query } from "../ui/use-query";
 import { Picture } from "./picture";
 import type { Events } from "./use-history";
@@ -31,13 +32,7 @@ export function EventList({ name, query: { data, error }, hasStreams, onSeek }: 
     <section class="card flush">
       <div class="toolbar title-row">
         <h2>Events</h2>
-        <div class="switch">
-          {["Alerts", "Detections"].map((offered) => (
-            <button key={offered} type="button" aria-pressed={offered === shown} onClick={() => choose(offered)}>
-              {offered}
-            </button>
-          ))}
-        </div>
+        <Switch choices={["Alerts", "Detections"]} chosen={shown} onChoose={choose} />
       </div>
       <ErrorNotice error={error ?? data?.error} />
       {!data && !error && <Loading />}

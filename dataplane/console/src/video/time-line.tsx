@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { TimeRange } from "../api/video";
 import { useSession } from "../frame/session";
 import { formatSecond } from "../ui/format";
@@ -28,7 +28,17 @@ export function TimeLine({ range, recordings, events, millis, onSeek }: Props): 
   const marks = (type: string, marked: VideoEvent[]): VNode[] =>
     stepsOf(marked).map((step) => <span key={step} class={type} style={{ left: `${(100 * step) / STEPS}%` }} />);
   const shown = dragged ?? millis;
-  const timeOf = (slider: HTMLInputElement): number => range.start + (slider.valueAsNumber * span) / STEPS;
+  // Each picture sets the value of the slider, so the chosen time cannot be read from there later.
+  const chosen = useRef<number>(undefined);
+  const drag = (slider: HTMLInputElement): void => {
+    chosen.current = range.start + (slider.valueAsNumber * span) / STEPS;
+    setDragged(chosen.current);
+  };
+  const release = (): void => {
+    if (chosen.current !== undefined) onSeek(chosen.current);
+    chosen.current = undefined;
+    setDragged(undefined);
+  };
   return (
     <div class="time-line">
       <div class="track">
@@ -50,13 +60,10 @@ export function TimeLine({ range, recordings, events, millis, onSeek }: Props): 
           aria-valuetext={formatSecond(shown, isUtc)}
           max={STEPS}
           value={Math.round((percent(shown) * STEPS) / 100)}
-          onInput={(event) => setDragged(timeOf(event.currentTarget))}
-          onPointerUp={() => setDragged(undefined)}
-          onBlur={() => setDragged(undefined)}
-          onChange={(event) => {
-            onSeek(timeOf(event.currentTarget));
-            setDragged(undefined);
-          }}
+          onInput={(event) => drag(event.currentTarget)}
+          onChange={release}
+          onPointerUp={release}
+          onBlur={release}
         />
       </div>
       <div class="axis-ends muted small">
