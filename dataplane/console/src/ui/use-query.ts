@@ -17,7 +17,7 @@ export interface Query<Data> {
 type Load<Data> = (signal: AbortSignal) => Promise<Data>;
 
 /** Calls `load` when it changes, and then every `refreshMillis` while the page is visible. */
-export function useQuery<Data>(load: Load<Data>, refreshMillis?: number): Query<Data> {
+export function useQuery<Data>(load: Load<Data>, refreshMillis?: number, refreshMillisMax?: number): Query<Data> {
   const [state, setState] = useState<Query<Data> & { load?: Load<Data> }>({});
   useEffect(() => {
     const stop = new AbortController();
@@ -32,9 +32,9 @@ export function useQuery<Data>(load: Load<Data>, refreshMillis?: number): Query<
       }
     };
     if (refreshMillis === undefined) run();
-    else repeat(run, refreshMillis, stop.signal);
+    else repeat(run, refreshMillis, stop.signal, refreshMillisMax);
     return () => stop.abort();
-  }, [load, refreshMillis]);
+  }, [load, refreshMillis, refreshMillisMax]);
   return state.load === load ? state : {};
 }
 
@@ -45,10 +45,14 @@ export async function repeat(
   signal: AbortSignal,
   pauseMillisMax = PAUSE_MILLIS_MAX,
 ): Promise<void> {
+  let lastMillis = 0;
   while (!signal.aborted) {
     const started = performance.now();
     await task();
-    const pause = Math.max(pauseMillis, Math.min((performance.now() - started) * PAUSE_FACTOR, pauseMillisMax));
+    const millis = performance.now() - started;
+    // One slow run says little about the server: the browser may have been busy.
+    const pause = Math.max(pauseMillis, Math.min(Math.min(millis, lastMillis) * PAUSE_FACTOR, pauseMillisMax));
+    lastMillis = millis;
     await new Promise((resolve) => setTimeout(resolve, pause));
     if (document.hidden) {
       await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));

@@ -14,6 +14,7 @@ const PERIODS_MAX = 180;
 const RECORDINGS_REFRESH_MILLIS = 10_000;
 /** Live video is a few seconds behind, and its boxes have to be there first. */
 const EVENTS_REFRESH_MILLIS = REFRESH_MILLIS / 2;
+const EVENTS_REFRESH_MILLIS_MAX = 5000;
 
 /** In milliseconds. Without an end, it follows the clock. */
 export interface TimeWindow {
@@ -74,5 +75,5 @@ export function useEvents(name: string, streams: string[], { span, end }: TimeWi
       };
     };
   }, [name, names, span, end]);
-  return useResourceQuery(name, load, EVENTS_REFRESH_MILLIS);
+  return useResourceQuery(name, load, EVENTS_REFRESH_MILLIS, EVENTS_REFRESH_MILLIS_MAX);
 }
