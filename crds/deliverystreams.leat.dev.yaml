@@ -3793,16 +3793,12 @@ spec:
                     refusals:
                       description: 'Why records went to the backup since the pod started: the 8 latest reasons, newest first.'
                       items:
-                        description: The records that were not delivered for one reason.
+                        description: |-
+                          The records that were not delivered for one reason. Only the backup has the messages, because
+                          they can quote records.
                         properties:
                           code:
                             description: The errorCode of the documents in the backup.
-                            type: string
-                          lastMessage:
-                            description: |-
-                              The last message of the destination or the function. Not set for the errors of Leat's own
-                              processing, which quote records.
-                            nullable: true
                             type: string
                           lastMs:
                             description: When the last record was refused, in Unix milliseconds.
