@@ -31,6 +31,7 @@ export default defineConfig({
     { name: "browser", testDir: "tests/browser" },
     // e2e/tests/kubernetes/console.rs prepares the cluster.
     { name: "gateway", testDir: "tests", testMatch: "gateway.ts" },
+    { name: "measure", testDir: "tests", testMatch: "measure.ts" },
     { name: "screenshots", testDir: "tests", testMatch: "screenshots.ts" },
   ].map((project) => ({ ...project, outputDir: `../../target/console/${project.name}` })),
 });

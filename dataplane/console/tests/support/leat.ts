@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Kinesis } from "@aws-sdk/client-kinesis";
 
-const PROGRAM = process.env.LEAT_PROGRAM ?? fileURLToPath(new URL("../../../../target/debug/leat", import.meta.url));
+export const PROGRAM =
+  process.env.LEAT_PROGRAM ?? fileURLToPath(new URL("../../../../target/debug/leat", import.meta.url));
 
 export interface AccessKey {
   accessKeyId: string;
@@ -33,6 +34,8 @@ export interface Options {
   keys?: AccessKey[];
   manifest?: string;
   args?: string[];
+  /** Another build of `leat`. */
+  program?: string;
 }
 
 export type NewRecord = [key: string, data: string | Uint8Array];
@@ -54,13 +57,13 @@ export class Leat {
   }
 
   /** A second start has the address and the data of the first. */
-  async start({ command = "standalone", keys, manifest, args = [] }: Options = {}): Promise<void> {
+  async start({ command = "standalone", keys, manifest, args = [], program = PROGRAM }: Options = {}): Promise<void> {
     const file = (name: string, content: string): string => {
       writeFileSync(join(this.#directory, name), content);
       return join(this.#directory, name);
     };
     const child = spawn(
-      PROGRAM,
+      program,
       [
         command,
         `--data-dir=${join(this.#directory, "data")}`,
