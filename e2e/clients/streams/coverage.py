@@ -134,6 +134,7 @@ CRATES = ROOT / "dataplane"
 SOURCES = ("streams/streams-api/src", "platform/aws-service/src")
 CREATED_IN = {
     "LimitExceededException": {
+        "streams/streams-api/src/inspection/search_records.rs",  # Not AWS's operation. See records.spec.ts.
         "streams/streams-api/src/ops/register_stream_consumer.rs",
         "streams/streams-api/src/ops/update_shard_count.rs",
         "platform/aws-service/src/errors.rs",  # For UpdateAccountSettings, when another change was faster.

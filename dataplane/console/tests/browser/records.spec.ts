@@ -236,6 +236,24 @@ test("a search with jq finds records and their parts, and reports those that it 
   expect(metrics, "the console is no consumer").not.toMatch(/GetRecords_Records.*orders.* [1-9]/);
 });
 
+test("a process refuses searches while too many others are in progress", async ({ leat }) => {
+  await leat.start();
+  await leat.create("orders");
+  await leat.put(
+    "orders",
+    numbered(2000, (n) => ["key", `{"n":${n}}`]),
+  );
+  const start = { StreamName: "orders", ShardId: "shardId-000000000000", ShardIteratorType: "TRIM_HORIZON" } as const;
+  const { ShardIterator } = await leat.kinesis.getShardIterator(start);
+  const search = async (): Promise<unknown> => {
+    const input = { ShardIterator, Jq: "[range(5000)] | length < 0" };
+    return (await leat.call("kinesis", "LeatStreams_v1.SearchRecords", input)).__type ?? "searched";
+  };
+  const outcomes = async (): Promise<Set<unknown>> => new Set(await Promise.all(Array.from({ length: 12 }, search)));
+  await expect.poll(outcomes).toEqual(new Set(["searched", "LimitExceededException"]));
+  expect(await search()).toBe("searched");
+});
+
 test("a search goes on past an unavailable shard, and says so", async ({ page, leat }) => {
   await leat.start();
   await leat.create("clicks", 2);
