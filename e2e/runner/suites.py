@@ -50,7 +50,7 @@ SERVERS = [
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
 HISTORIES = [GO_AND_NODE, CHECKER, THREE_NODES]
-BROWSER = [CONSOLE_TOOLS, CHROMIUM]
+BROWSER = [CONSOLE_TOOLS, CHROMIUM, Setup("faketime", "e2e/packages.sh faketime")]
 DISKS = [*NODES, needs.LOOP_DEVICES]
 
 LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers")

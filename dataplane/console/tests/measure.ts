@@ -2,11 +2,12 @@
 
 import { execFile, execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { request as post } from "node:http";
+import { request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import type { Page, Request } from "@playwright/test";
 import { type Leat, manifestOf, OWNER, PROGRAM } from "./support/leat";
-import { signIn, test } from "./support/test";
+import { expectPlaying, signIn, test } from "./support/test";
 
 const STARTS = 21;
 const RECORDING_MILLIS = 15_000;
@@ -15,10 +16,13 @@ const CONSOLES = 10;
 /** The recorded signatures and iterators last for five minutes. */
 const PAIRS = 12;
 const ROUND_RECORDS = 200_000;
+/** The overview of the demo plays its camera too. */
+const ROUTES = ["", "streams/load", "streams/load/records", "video/door"];
 
 interface Call {
   /** Since the start of the recording. */
   millis: number;
+  method: string;
   headers: Record<string, string>;
   body: string | null;
   url: string;
@@ -26,6 +30,41 @@ interface Call {
 
 function median(numbers: number[]): number {
   return numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
+}
+
+/** The mean and its standard error. */
+function percentOf(shares: number[]): string {
+  const mean = shares.reduce((sum, share) => sum + share) / shares.length;
+  const variance = shares.reduce((sum, share) => sum + (share - mean) ** 2, 0) / (shares.length - 1);
+  return `${(100 * mean).toFixed(2)} ± ${(100 * Math.sqrt(variance / shares.length)).toFixed(2)} %`;
+}
+
+/** The processor time of a process, and that of its children that have ended. */
+function ticksOf(pid: number | undefined): { own: number; children: number } {
+  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
+  const sum = (at: number): number => Number(fields[at]) + Number(fields[at + 1]);
+  return { own: sum(11), children: sum(13) };
+}
+
+/** Measures with and without something in turn, and each of the two first in half of the pairs. */
+async function inPairs<Result>(
+  within: () => Promise<Result>,
+  without: () => Promise<Result>,
+): Promise<[Result, Result][]> {
+  const pairs: [Result, Result][] = [];
+  for (let pair = 0; pair < PAIRS; pair++) {
+    const first = pair % 2 ? await without() : undefined;
+    pairs.push([await within(), first ?? (await without())]);
+  }
+  return pairs;
+}
+
+async function openDemo(page: Page, leat: Leat): Promise<void> {
+  const load = manifestOf("Stream", "load", { shardCount: 4, storage: { retentionBytesPerShard: 256 << 20 } });
+  await leat.start({ keys: [OWNER], manifest: `${execFileSync(PROGRAM, ["demo", "--print"])}${load}` });
+  await page.goto(leat.console);
+  await signIn(page, OWNER);
+  await expectPlaying(page);
 }
 
 /** Returns the records per second. */
@@ -36,11 +75,9 @@ async function bench(leat: Leat, ...args: string[]): Promise<number> {
 }
 
 /** Returns the status. `fetch` would take more processor time than the server does. */
-function send({ url, headers, body }: Call): Promise<number | undefined> {
+function send({ url, method, headers, body }: Call): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    post(url, { method: "POST", headers }, (response) =>
-      response.resume().on("end", () => resolve(response.statusCode)),
-    )
+    request(url, { method, headers }, (response) => response.resume().on("end", () => resolve(response.statusCode)))
       .on("error", reject)
       .end(body);
   });
@@ -66,6 +103,19 @@ async function whileReplaying<Result>(calls: Call[], action: () => Promise<Resul
   return result;
 }
 
+async function printTimeUntil(page: Page, leat: Leat, route: string, text: string): Promise<void> {
+  const millis = [];
+  for (let round = 0; round < 3; round++) {
+    await page.goto("about:blank");
+    await page.goto(`${leat.console}#/${route}`);
+    await signIn(page, OWNER);
+    const started = performance.now();
+    await page.waitForFunction((wanted) => document.body.textContent.includes(wanted), text);
+    millis.push(performance.now() - started);
+  }
+  console.log(`#/${route}: ${median(millis).toFixed(0)} ms after the sign-in`);
+}
+
 test.describe.configure({ timeout: 900_000 });
 
 test("start and memory", async ({ leat }) => {
@@ -87,21 +137,17 @@ test("start and memory", async ({ leat }) => {
     console.log(`${program}: ${median(millis).toFixed(1)} ms, ${median(kib)} KiB`);
 });
 
-// A browser on the same processors would take more from the server than its calls do. So its calls are replayed.
-test("throughput with an open console", async ({ page, leat }) => {
-  const load = manifestOf("Stream", "load", { shardCount: 4, storage: { retentionBytesPerShard: 256 << 20 } });
-  await leat.start({ keys: [OWNER], manifest: `${execFileSync(PROGRAM, ["demo", "--print"])}${load}` });
-  await page.goto(leat.console);
-  await signIn(page, OWNER);
-  for (const route of ["", "streams/load", "streams/load/records"]) {
+test("throughput with the replayed calls of a console", async ({ page, leat }) => {
+  await openDemo(page, leat);
+  for (const route of ROUTES) {
     // Under a light load, the console does not slow down.
     const writing = bench(leat, "--rate=2000", "--batch=100", `--records=${2 * (RECORDING_MILLIS + 4000)}`);
     await page.goto(`${leat.console}#/${route}`);
     await sleep(3000);
     const [calls, started] = [[] as Call[], performance.now()];
-    page.on("request", (request) => {
-      const [url, headers, body] = [request.url(), request.headers(), request.postData()];
-      if (body) calls.push({ millis: performance.now() - started, url, headers, body });
+    page.on("request", (sent: Request) => {
+      const call = { url: sent.url(), method: sent.method(), headers: sent.headers(), body: sent.postData() };
+      if (call.url.startsWith("http")) calls.push({ millis: performance.now() - started, ...call });
     });
     await sleep(RECORDING_MILLIS);
     await page.removeAllListeners("request", { behavior: "wait" });
@@ -109,17 +155,35 @@ test("throughput with an open console", async ({ page, leat }) => {
     await writing;
 
     const round = (): Promise<number> => bench(leat, `--records=${ROUND_RECORDS}`);
-    const ratios = [];
-    for (let pair = 0; pair < PAIRS; pair++) {
-      const first = pair % 2 ? await round() : undefined;
-      ratios.push((await whileReplaying(calls, round)) / (first ?? (await round())));
-    }
-    const mean = ratios.reduce((sum, ratio) => sum + ratio) / PAIRS;
-    const error = Math.sqrt(ratios.reduce((sum, ratio) => sum + (ratio - mean) ** 2, 0) / (PAIRS - 1) / PAIRS);
-    const percent = (share: number): string => ((100 * share) / CONSOLES).toFixed(2);
+    const pairs = await inPairs(() => whileReplaying(calls, round), round);
     console.log(
       `#/${route}: ${calls.length} calls in ${RECORDING_MILLIS} ms;`,
-      `a console costs ${percent(1 - mean)} ± ${percent(error)} % (standard error) of the throughput`,
+      `a console costs ${percentOf(pairs.map(([open, closed]) => (1 - open / closed) / CONSOLES))} of the throughput`,
+    );
+  }
+});
+
+// The browser takes processors from the server, which a user's browser does not. So this test also compares the server's
+// processor time. Its unit is the time of `leat bench` in the same round, because the speed of a machine drifts.
+test("throughput with a console in a browser", async ({ page, leat }) => {
+  await openDemo(page, leat);
+  const round = async (route: string): Promise<{ rate: number; time: number }> => {
+    await page.goto(`${leat.console}#/${route}`);
+    if (route.startsWith("video")) await expectPlaying(page);
+    // The round begins at a random moment between two refreshes of the view.
+    await sleep(route === "nowhere" ? 300 : 1000 + Math.random() * 3000);
+    const [server, client] = [ticksOf(leat.pid).own, ticksOf(process.pid).children];
+    const rate = await bench(leat, `--records=${ROUND_RECORDS}`);
+    return { rate, time: (ticksOf(leat.pid).own - server) / (ticksOf(process.pid).children - client) };
+  };
+  for (const route of ROUTES) {
+    const pairs = await inPairs(
+      () => round(route),
+      () => round("nowhere"),
+    );
+    console.log(
+      `#/${route}: ${percentOf(pairs.map(([open, closed]) => open.time / closed.time - 1))} more processor time;`,
+      `with the browser, ${percentOf(pairs.map(([open, closed]) => 1 - open.rate / closed.rate))} less throughput`,
     );
   }
 });
@@ -129,19 +193,14 @@ test("1,000 streams", async ({ page, leat }) => {
     manifestOf("Stream", `stream-${number}`, { shardCount: 1 }),
   );
   await leat.start({ keys: [OWNER], manifest: streams.join("") });
-  for (const [route, text] of [
-    ["streams", "1–25 of 1,000"],
-    ["", "No problems in 1,000"],
-  ]) {
-    const millis = [];
-    for (let round = 0; round < 5; round++) {
-      await page.goto("about:blank");
-      await page.goto(`${leat.console}#/${route}`);
-      await signIn(page, OWNER);
-      const started = performance.now();
-      await page.waitForFunction((wanted = "") => document.body.textContent.includes(wanted), text);
-      millis.push(performance.now() - started);
-    }
-    console.log(`#/${route}: ${median(millis).toFixed(0)} ms after the sign-in`);
-  }
+  await printTimeUntil(page, leat, "streams", "1–25 of 1,000");
+  await printTimeUntil(page, leat, "", "No problems in 1,000");
+});
+
+test("10,000 shards", async ({ page, leat }) => {
+  await leat.start({ keys: [OWNER], manifest: manifestOf("Stream", "wide", { shardCount: 10_000 }) });
+  await leat.put("wide", [["k", "alone"]]);
+  await printTimeUntil(page, leat, "streams/wide", "1–10 of 10,000");
+  await printTimeUntil(page, leat, "streams/wide/records", "alone");
+  await printTimeUntil(page, leat, "", "No problems in 1");
 });

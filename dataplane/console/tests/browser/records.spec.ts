@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { expect, type Page } from "@playwright/test";
-import { numbered } from "../support/leat";
+import { manifestOf, numbered } from "../support/leat";
 import { AGGREGATED, MARKUP } from "../support/samples";
 import { click, downloaded, previews, test } from "../support/test";
 
@@ -37,6 +37,30 @@ test("a search finds each record once and in order, over many pages and a reshar
   await expect(previews(page)).toHaveText(["Click 14999"]);
   await search(page, "Oldest record", { "Partition key is": "Alice" });
   await expect(page.getByText("No record matches")).toBeVisible();
+});
+
+test("clicks lead to yesterday's record with a given key", async ({ page, leat }) => {
+  const manifest = manifestOf("Stream", "orders", { shardCount: 2, retentionPeriodHours: 72 });
+  for (const [hoursAgo, day] of [
+    [50, "earlier"],
+    [24, "yesterday"],
+    [0, "today"],
+  ] as const) {
+    await leat.kill();
+    await leat.start({ manifest, hoursAgo });
+    await leat.put(
+      "orders",
+      numbered(1000, (number) => [`user-${number}`, `${number} ${day}`]),
+    );
+  }
+  await page.goto(leat.console);
+  await page.getByRole("link", { name: "Streams", exact: true }).click();
+  await page.getByRole("link", { name: "orders" }).click();
+  await page.getByRole("link", { name: "Records", exact: true }).click();
+  await page.getByLabel("UTC").check();
+  const start = new Date(Date.now() - 30 * 3_600_000).toISOString().slice(0, 16);
+  await search(page, "A time", { "Time in UTC": start, "Partition key is": "user-7" });
+  await expect(previews(page)).toHaveText(["7 yesterday", "7 today"]);
 });
 
 test("records are read from a time in either zone, and from a sequence number", async ({ page, leat }) => {

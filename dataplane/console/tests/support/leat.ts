@@ -36,6 +36,14 @@ export interface Options {
   args?: string[];
   /** Another build of `leat`. */
   program?: string;
+  /** Sets the clock of the process back. */
+  hoursAgo?: number;
+}
+
+/** The program `faketime` would stay the parent of the server, and get its signals. So only its library is used. */
+function clockSetBack(hours: number): NodeJS.ProcessEnv {
+  const library = execFileSync("faketime", ["-m", "now", "printenv", "LD_PRELOAD"], { encoding: "utf8" }).trim();
+  return { LD_PRELOAD: library, FAKETIME: `-${hours}h`, FAKETIME_DONT_FAKE_MONOTONIC: "1" };
 }
 
 export type NewRecord = [key: string, data: string | Uint8Array];
@@ -57,7 +65,8 @@ export class Leat {
   }
 
   /** A second start has the address and the data of the first. */
-  async start({ command = "standalone", keys, manifest, args = [], program = PROGRAM }: Options = {}): Promise<void> {
+  async start(options: Options = {}): Promise<void> {
+    const { command = "standalone", keys, manifest, args = [], program = PROGRAM, hoursAgo } = options;
     const file = (name: string, content: string): string => {
       writeFileSync(join(this.#directory, name), content);
       return join(this.#directory, name);
@@ -72,7 +81,7 @@ export class Leat {
         ...(manifest ? [`--filename=${file("manifest.yaml", manifest)}`] : []),
         ...args,
       ],
-      { env: { ...process.env, RUST_BACKTRACE: "0" } },
+      { env: { ...process.env, RUST_BACKTRACE: "0", ...(hoursAgo && clockSetBack(hoursAgo)) } },
     );
     this.#process = child;
     this.output = "";
