@@ -1,6 +1,6 @@
 // Prints what the console costs. LEAT_PROGRAM names a release build, and LEAT_BASELINE one to compare its start with.
 
-import { execFile, execFileSync } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,7 +16,7 @@ const CONSOLES = 10;
 /** The recorded signatures and iterators last for five minutes. */
 const PAIRS = 12;
 const ROUND_RECORDS = 200_000;
-/** The overview of the demo plays its camera too. */
+/** The overview plays the camera too. */
 const ROUTES = ["", "streams/load", "streams/load/records", "video/door"];
 
 interface Call {
@@ -59,10 +59,27 @@ async function inPairs<Result>(
   return pairs;
 }
 
-async function openDemo(page: Page, leat: Leat): Promise<void> {
+/** Sends 720p with 2 Mbit/s until the server ends. The video is encoded first, so that the camera needs no processor time. */
+function startCamera(leat: Leat): void {
+  const script = `clip=$(mktemp)
+    ffmpeg -v error -y -f lavfi -i testsrc2=size=1280x720:rate=25 -t 10 -c:v libx264 -preset veryfast -b:v 2M -bf 0 -g 50 \\
+      -f matroska $clip
+    ffmpeg -v fatal -re -stream_loop 200 -i $clip -c copy -cluster_time_limit 10000 -cluster_size_limit 40M -f matroska - |
+      curl --silent --upload-file - --request POST ${leat.endpoint}/putMedia --aws-sigv4 aws:amz:us-east-1:kinesisvideo \\
+        --user ${OWNER.accessKeyId}:${OWNER.secretAccessKey} --header "x-amzn-stream-name: door" \\
+        --header "x-amzn-fragment-timecode-type: RELATIVE" --header "x-amzn-producer-start-timestamp: $(date +%s)"
+    rm $clip`;
+  spawn("sh", ["-c", script], { stdio: "ignore" });
+}
+
+/** The resources are those of the demo, but the camera has no detector, which would take most of the processor time. */
+async function openShop(page: Page, leat: Leat): Promise<void> {
+  const shop = execFileSync(PROGRAM, ["demo", "--print"]);
   const load = manifestOf("Stream", "load", { shardCount: 4, storage: { retentionBytesPerShard: 256 << 20 } });
-  await leat.start({ keys: [OWNER], manifest: `${execFileSync(PROGRAM, ["demo", "--print"])}${load}` });
-  await page.goto(leat.console);
+  await leat.start({ keys: [OWNER], manifest: `${shop}${load}` });
+  leat.apply(manifestOf("VideoStream", "door", { retentionHours: 1 }));
+  startCamera(leat);
+  await page.goto(`${leat.console}#/video`);
   await signIn(page, OWNER);
   await expectPlaying(page);
 }
@@ -138,7 +155,7 @@ test("start and memory", async ({ leat }) => {
 });
 
 test("throughput with the replayed calls of a console", async ({ page, leat }) => {
-  await openDemo(page, leat);
+  await openShop(page, leat);
   for (const route of ROUTES) {
     // Under a light load, the console does not slow down.
     const writing = bench(leat, "--rate=2000", "--batch=100", `--records=${2 * (RECORDING_MILLIS + 4000)}`);
@@ -166,7 +183,7 @@ test("throughput with the replayed calls of a console", async ({ page, leat }) =
 // The browser takes processors from the server, which a user's browser does not. So this test also compares the server's
 // processor time. Its unit is the time of `leat bench` in the same round, because the speed of a machine drifts.
 test("throughput with a console in a browser", async ({ page, leat }) => {
-  await openDemo(page, leat);
+  await openShop(page, leat);
   const round = async (route: string): Promise<{ rate: number; time: number }> => {
     await page.goto(`${leat.console}#/${route}`);
     if (route.startsWith("video")) await expectPlaying(page);
@@ -198,9 +215,10 @@ test("1,000 streams", async ({ page, leat }) => {
 });
 
 test("10,000 shards", async ({ page, leat }) => {
-  await leat.start({ keys: [OWNER], manifest: manifestOf("Stream", "wide", { shardCount: 10_000 }) });
+  const streams = ["wide", "b", "c", "d"].map((name) => manifestOf("Stream", name, { shardCount: 2500 }));
+  await leat.start({ keys: [OWNER], manifest: streams.join("") });
   await leat.put("wide", [["k", "alone"]]);
-  await printTimeUntil(page, leat, "streams/wide", "1–10 of 10,000");
+  await printTimeUntil(page, leat, "streams/wide", "1–10 of 2,500");
   await printTimeUntil(page, leat, "streams/wide/records", "alone");
-  await printTimeUntil(page, leat, "", "No problems in 1");
+  await printTimeUntil(page, leat, "", "No problems in 4");
 });
