@@ -23,6 +23,35 @@ fn leat_bench_puts_records_and_reads_them_back() {
 }
 
 #[test]
+fn repeated_requests_have_valid_signatures_and_write_the_wanted_number_of_records() {
+    let directory = tempfile::tempdir().unwrap();
+    let credentials = directory.path().join("credentials");
+    std::fs::write(&credentials, "[any]\naws_access_key_id = any\naws_secret_access_key = any\n")
+        .unwrap();
+    let start = Start::on(&directory.path().join("data"));
+    let leat =
+        Leat::start(&start.with(&["--credentials-file", credentials.to_str().unwrap()])).unwrap();
+    let run = |arguments: &str| {
+        let mut command = Command::new(e2e::program());
+        command.args(arguments.split(' ')).args(["--endpoint", &leat.endpoint()]);
+        let output = command
+            .envs([("AWS_ACCESS_KEY_ID", "any"), ("AWS_SECRET_ACCESS_KEY", "any")])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap()
+    };
+    run("bench --create --keep --shards 1 --repeat --connections 1 --batch 3 --records 8");
+    let records = run("tail leat-bench --no-follow --json");
+    let key =
+        |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["partitionKey"].clone();
+    assert_eq!(
+        records.lines().map(key).collect::<Vec<_>>(),
+        ["0", "1", "2", "0", "1", "2", "0", "1"]
+    );
+}
+
+#[test]
 fn leat_bench_passes_its_arguments_on() {
     let help = bench(&e2e::program(), &["--help"]);
     let help = String::from_utf8(help.stdout).unwrap();

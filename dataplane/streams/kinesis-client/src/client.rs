@@ -48,6 +48,13 @@ pub struct Client {
     is_leat: Arc<OnceLock<bool>>,
 }
 
+/// The body of a request with the hash for its signature, so that a repeated request needs no new hash. Cheap to clone.
+#[derive(Clone)]
+pub struct HashedBody {
+    bytes: Bytes,
+    sha256: [u8; 32],
+}
+
 impl Client {
     /// Creates a client. The first call connects it.
     ///
@@ -159,6 +166,24 @@ impl Client {
         headers: &[(&str, &str)],
         body: Bytes,
     ) -> Result<Bytes, CallError> {
+        self.send_hashed(operation, headers, self.hash(body)).await
+    }
+
+    #[must_use]
+    pub fn hash(&self, body: Bytes) -> HashedBody {
+        HashedBody { sha256: body_sha256(if self.signs_body { &body } else { b"" }), bytes: body }
+    }
+
+    /// The same as [`send`](Self::send).
+    ///
+    /// # Errors
+    /// See [`CallError`].
+    pub async fn send_hashed(
+        &self,
+        operation: &str,
+        headers: &[(&str, &str)],
+        body: HashedBody,
+    ) -> Result<Bytes, CallError> {
         let request = self.sign(operation, headers, body)?;
         let endpoint = || self.origin.clone();
         let lost = |why| CallError::NoResponse { endpoint: endpoint(), why };
@@ -190,7 +215,7 @@ impl Client {
         &self,
         operation: &str,
         more_headers: &[(&str, &str)],
-        body: Bytes,
+        body: HashedBody,
     ) -> Result<Request<Full<Bytes>>, CallError> {
         let now = SystemClock.now();
         let date = timestamp(now);
@@ -217,13 +242,12 @@ impl Client {
             service: self.service.signing_name,
         };
         let parts = RequestParts { method: "POST", path: &path, query: "", headers: &headers };
-        let signed_body = if self.signs_body { &*body } else { b"" };
-        let authorization = SignedRequest::sign(parts, &signer, body_sha256(signed_body), now);
+        let authorization = SignedRequest::sign(parts, &signer, body.sha256, now);
         headers.push(("authorization", &authorization));
         let request = Request::post(format!("{}{path}", self.origin));
         let request =
             headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-        request.body(Full::new(body)).map_err(|_| {
+        request.body(Full::new(body.bytes)).map_err(|_| {
             CallError::Invalid("the access key or the region contains an invalid character".into())
         })
     }

@@ -14,7 +14,7 @@ mod settings;
 mod tls;
 mod writer;
 
-pub use client::Client;
+pub use client::{Client, HashedBody};
 pub use error::CallError;
 pub use reader::{Record, Start, StreamReader};
 pub use settings::{ClientArgs, LOCAL_ENDPOINT, Service};

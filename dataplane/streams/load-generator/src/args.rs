@@ -40,6 +40,10 @@ pub(crate) struct Args {
     /// Read all records back and check that the stream has each record exactly once.
     #[arg(long)]
     pub(crate) check: bool,
+    /// Let each connection send the same records again and again. Each request still gets its own signature, but its body
+    /// is encoded and hashed only once. Use it if this program shares its processors with the server.
+    #[arg(long, conflicts_with = "check")]
+    pub(crate) repeat: bool,
     /// Print the result as JSON.
     #[arg(long)]
     pub(crate) json: bool,

@@ -8,7 +8,7 @@ use anyhow::bail;
 use base64_simd::STANDARD;
 use hdrhistogram::Histogram;
 use indicatif::{ProgressBar, ProgressStyle};
-use kinesis_client::{CallError, Client, Service, Start, StreamReader};
+use kinesis_client::{CallError, Client, HashedBody, Service, Start, StreamReader};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -80,7 +80,7 @@ async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
     let next = Arc::new(AtomicU64::new(0));
     let started = Instant::now();
     let mut connections = JoinSet::new();
-    for _ in 0..args.connections {
+    for number in 0..args.connections {
         let connection = Connection {
             client: connect(args)?,
             stream: args.stream.clone(),
@@ -88,6 +88,8 @@ async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
             records: args.records,
             size: args.size as usize,
             batch: u64::from(args.batch),
+            repeated_first: args.repeat.then_some(u64::from(number * args.batch)),
+            last_request: None,
             schedule: args.rate.map(|rate| Schedule { started, rate }),
             progress: progress.clone(),
         };
@@ -178,6 +180,10 @@ struct Connection {
     records: u64,
     size: usize,
     batch: u64,
+    /// The number of the first record of every request, with `--repeat`.
+    repeated_first: Option<u64>,
+    /// The numbers of its records, and its body.
+    last_request: Option<(Vec<u64>, HashedBody)>,
     /// `None` to write as fast as the endpoint accepts records.
     schedule: Option<Schedule>,
     progress: ProgressBar,
@@ -218,27 +224,28 @@ struct PutReplyRecord {
 }
 
 impl Connection {
-    async fn run(self) -> anyhow::Result<ConnectionTotals> {
+    async fn run(mut self) -> anyhow::Result<ConnectionTotals> {
         let mut totals = ConnectionTotals { latencies: Histogram::new(3)?, retried: 0 };
         loop {
             let first = self.next.fetch_add(self.batch, Ordering::Relaxed);
             if self.records <= first {
                 return Ok(totals);
             }
-            let end = (first + self.batch).min(self.records);
+            let count = self.batch.min(self.records - first);
             let mut due = Instant::now();
             if let Some(schedule) = self.schedule {
                 due = schedule.due(first);
                 tokio::time::sleep_until(due.into()).await;
             }
-            self.put((first..end).collect(), due, &mut totals).await?;
-            self.progress.inc(end - first);
+            let first = self.repeated_first.unwrap_or(first);
+            self.put((first..first + count).collect(), due, &mut totals).await?;
+            self.progress.inc(count);
         }
     }
 
     /// Writes the records of these numbers, which were due at `due`. Retries the records that fail.
     async fn put(
-        &self,
+        &mut self,
         mut numbers: Vec<u64>,
         due: Instant,
         totals: &mut ConnectionTotals,
@@ -248,7 +255,7 @@ impl Connection {
         loop {
             let body = self.body(&numbers);
             let started = Instant::now();
-            let result = self.client.send("PutRecords", &[], body.into()).await;
+            let result = self.client.send_hashed("PutRecords", &[], body).await;
             let micros = u64::try_from((delay + started.elapsed()).as_micros())?;
             delay = Duration::ZERO;
             totals.latencies.record(micros.max(1))?;
@@ -283,7 +290,14 @@ impl Connection {
         }
     }
 
-    fn body(&self, numbers: &[u64]) -> Vec<u8> {
+    fn body(&mut self, numbers: &[u64]) -> HashedBody {
+        let last = self.last_request.take().filter(|(last, _)| last == numbers);
+        let request = last
+            .unwrap_or_else(|| (numbers.to_vec(), self.client.hash(self.encode(numbers).into())));
+        self.last_request.insert(request).1.clone()
+    }
+
+    fn encode(&self, numbers: &[u64]) -> Vec<u8> {
         let record_bytes =
             STANDARD.encoded_length(self.size) + "{'PartitionKey':'','Data':''},".len() + 20;
         let mut body =
