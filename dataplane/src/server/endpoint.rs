@@ -6,6 +6,7 @@ use auth::{Authenticator, Caller, RequestParts, SignedRequest, User, chunks_sha2
 use aws_protocol::dispatch::{Dispatch, DispatchError, DispatchedCall, dispatch};
 use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream};
 use aws_service::{EventStream, MediaReply, Reply, invalid_argument};
+use body_hash::GroupHasher;
 use bytes::Bytes;
 use http::header::HeaderValue;
 use http::request::Parts;
@@ -39,6 +40,7 @@ pub(super) struct Endpoint {
     /// Held while a body of unknown size (with chunked encoding, or compressed) is read. Only one such body is read at
     /// a time, so that they cannot take the memory of other requests.
     unsized_turn: Arc<Mutex<()>>,
+    hasher: Option<GroupHasher>,
 }
 
 /// The response to a request, with the memory that is reserved for it.
@@ -54,7 +56,14 @@ impl Endpoint {
         services: Vec<&'static Declaration>,
         memory: RequestMemory,
     ) -> Endpoint {
-        Endpoint { accounts, services: services.into(), memory, unsized_turn: Arc::default() }
+        let hasher = GroupHasher::if_faster();
+        Endpoint {
+            accounts,
+            services: services.into(),
+            memory,
+            unsized_turn: Arc::default(),
+            hasher,
+        }
     }
 
     pub(super) async fn respond(
@@ -149,8 +158,13 @@ impl Endpoint {
         authenticator: &Authenticator,
     ) -> Result<(User, RequestBody, OwnedSemaphorePermit), ApiError> {
         let is_compressed = is_compressed(headers)?;
-        let authenticate = |body: &RequestBody| {
-            authenticator.authenticate(signed, || chunks_sha256(body.chunks()), SystemClock.now())
+        let authenticate = async |body: &RequestBody| {
+            let digest = match (&self.hasher, authenticator) {
+                (Some(hasher), Authenticator::Store(_)) => hasher.sha256(body.chunks()).await,
+                _ => None,
+            };
+            let digest = || digest.unwrap_or_else(|| chunks_sha256(body.chunks()));
+            authenticator.authenticate(signed, digest, SystemClock.now())
         };
         let announced = body.size_hint().exact();
         if announced.is_some_and(|bytes| (BODY_BYTES_MAX as u64) < bytes) {
@@ -164,14 +178,14 @@ impl Endpoint {
                     if decodes_chunks && is_worthwhile { Chunks::KeepLarge } else { Chunks::Join };
                 let memory = self.memory.reserve_request(bytes, chunks).await;
                 let body = read_body(body, chunks, BODY_READ_MAX).await?;
-                Ok((authenticate(&body)?, body, memory))
+                Ok((authenticate(&body).await?, body, memory))
             }
             None => {
                 // Memory is reserved once the size is known, so requests that wait for their turn hold none.
                 let turn = tokio::time::timeout(UNSIZED_WAIT_MAX, self.unsized_turn.lock());
                 let _turn = turn.await.map_err(|_| too_many_unsized())?;
                 let body = read_body(body, Chunks::Join, UNSIZED_READ_MAX).await?;
-                let user = authenticate(&body)?;
+                let user = authenticate(&body).await?;
                 let body = if is_compressed { decompress(body.bytes())?.into() } else { body };
                 let memory = self.memory.reserve_request(body.bytes().len(), Chunks::Join).await;
                 Ok((user, body, memory))

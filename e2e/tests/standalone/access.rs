@@ -1,5 +1,10 @@
 //! The statements of docs/security.md about `leat standalone`.
 
+use std::sync::Barrier;
+use std::thread;
+
+use e2e::cluster::leat::AccessKey;
+use e2e::raw_http::{exchange, signed_head};
 use e2e::{Leat, Start, python};
 
 use crate::clients::succeeds;
@@ -22,6 +27,42 @@ fn every_operation_refuses_strangers_and_other_accounts() {
     assert!(
         list_streams(&leat, "site.example", Some("https://site.example")).contains("origin: *")
     );
+}
+
+/// The server may hash such bodies together.
+#[test]
+fn among_large_requests_at_the_same_time_only_the_changed_ones_are_refused() {
+    const REQUESTS: usize = 40;
+    let directory = tempfile::tempdir().unwrap();
+    let credentials = directory.path().join("credentials");
+    std::fs::write(
+        &credentials,
+        "[owner]\naws_access_key_id = owner\naws_secret_access_key = secret\n",
+    )
+    .unwrap();
+    let start = Start::on(&directory.path().join("data"));
+    let leat =
+        Leat::start(&start.with(&["--credentials-file", credentials.to_str().unwrap()])).unwrap();
+    let (address, key) =
+        (leat.address(), AccessKey { id: "owner".into(), secret: "secret".into() });
+    let barrier = Barrier::new(REQUESTS);
+    let call = |number: usize| {
+        let mut body = format!("{{{}}}", " ".repeat(300_000 + 1_001 * number)).into_bytes();
+        let head = signed_head(address, &key, "ListStreams", &body);
+        let is_changed = number.is_multiple_of(3);
+        if is_changed {
+            body[1 + 8_000 * number] = b'\n';
+        }
+        barrier.wait();
+        let (_, response) = exchange(address, head.as_bytes(), &body).unwrap();
+        let want = if is_changed { "InvalidSignatureException" } else { "StreamNames" };
+        assert!(response.contains(want), "request {number}: {response}");
+    };
+    thread::scope(|scope| {
+        for number in 0..REQUESTS {
+            scope.spawn(move || call(number));
+        }
+    });
 }
 
 /// Returns the whole response.

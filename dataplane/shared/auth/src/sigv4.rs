@@ -95,7 +95,12 @@ pub fn body_sha256(body: &[u8]) -> [u8; 32] {
 /// The same as [`body_sha256`] of the joined chunks.
 #[must_use]
 pub fn chunks_sha256(chunks: &[impl AsRef<[u8]>]) -> [u8; 32] {
-    chunks.iter().fold(Sha256::new(), Sha256::chain_update).finalize().into()
+    // On processors without SHA instructions, `ring` is nearly twice as fast as `sha2`.
+    let mut hash = ring::digest::Context::new(&ring::digest::SHA256);
+    for chunk in chunks {
+        hash.update(chunk.as_ref());
+    }
+    hash.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
 }
 
 impl<'a> SignedRequest<'a> {
