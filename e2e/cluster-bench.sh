@@ -5,5 +5,5 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 e2e/cluster.sh up
-cargo build --locked --release --package dataplane --package operator
+cargo build --locked --release --package dataplane --package operator --package bench
 LEAT_PROFILE=release cargo run --quiet --package e2e --bin cluster_bench -- "$@"

@@ -17,6 +17,8 @@ case $1 in
         mapfile -t sources < <(printf '%s\n' "${files[@]}" | grep -vE '/tests/|^e2e/clients/')
         ruff format --diff --quiet "${files[@]}" || status=1
         ruff check --quiet "${files[@]}" || status=1
+        # Python finds the modules beside a script.
+        export MYPYPATH=dataplane/bench
         mypy --strict --explicit-package-bases --follow-imports silent --cache-dir target/mypy "${sources[@]}" || status=1
         ;;
     *)

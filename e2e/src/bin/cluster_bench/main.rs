@@ -1,21 +1,19 @@
 //! Measures Leat on the cluster of `e2e/cluster.sh up`. `e2e/cluster-bench.sh` builds and runs it.
 
-use std::fs;
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use clap::{Parser, ValueEnum};
 use e2e::cluster::leat::{self, AccessKey};
 use e2e::cluster::{Cluster, Namespace, wait};
-use e2e::{Leat, Start};
 use serde_json::Value;
 
 mod replicas;
 
-/// Measures Leat on this cluster. Each part takes a few minutes.
+/// Measures Leat on this cluster. Most parts take a few minutes.
 #[derive(Parser)]
 struct Args {
     /// The parts to measure [default: all]
@@ -23,7 +21,7 @@ struct Args {
     /// The number of rounds of each repeated measurement.
     #[arg(long, default_value_t = 3)]
     rounds: u32,
-    /// The number of records of 1 KiB in each round of the throughput measurement.
+    /// The number of records of 1 KiB in each measurement of throughput. With one copy, it is twice as many.
     #[arg(long, default_value_t = 1_000_000)]
     records: u64,
     /// Records a second during the reshard.
@@ -42,6 +40,8 @@ enum Part {
     Failover,
     /// The throughput of three replicas beside one
     Replicas,
+    /// The throughput beside Kafka, NATS and the disk, with one copy and with three: half an hour
+    Peers,
 }
 
 /// The time limit for each operation on the cluster.
@@ -73,7 +73,8 @@ fn main() -> anyhow::Result<()> {
     parts.iter().try_for_each(|part| match part {
         Part::Streams => bench.streams(&args),
         Part::Failover => args.shards.iter().try_for_each(|it| bench.failover(*it, args.rounds)),
-        Part::Replicas => bench.replicated_throughput(&args),
+        Part::Replicas => bench.peers(&args, &["gateway", "gateway-3", "disk-3"]),
+        Part::Peers => bench.peers(&args, &[]),
     })
 }
 
@@ -90,7 +91,7 @@ impl Bench {
             self.reshard(&format!("reshard-{round}"), args.rate)?;
         }
         self.memory()?;
-        self.throughput(args)?;
+        self.peers(args, &["leat-verified", "gateway"])?;
         self.memory()
     }
 
@@ -109,8 +110,26 @@ impl Bench {
         })
     }
 
+    /// Runs `leat bench` and returns its results.
     fn put(&self, stream: &str, further: &[&str]) -> anyhow::Result<Value> {
-        put(&self.endpoint, &self.key, stream, further)
+        let output = self
+            .with_access_key(Command::new(leat::programs()?.join("leat")))
+            .args(["bench", "--json", "--endpoint", &self.endpoint, "--stream", stream])
+            .args(further)
+            .output()?;
+        if !output.status.success() {
+            bail!("leat bench: {}", String::from_utf8_lossy(&output.stderr));
+        }
+        Ok(serde_json::from_slice(&output.stdout)?)
+    }
+
+    fn with_access_key(&self, mut command: Command) -> Command {
+        command
+            .env("AWS_ACCESS_KEY_ID", &self.key.id)
+            .env("AWS_SECRET_ACCESS_KEY", &self.key.secret)
+            .env("AWS_REGION", "us-east-1")
+            .stdin(Stdio::null());
+        command
     }
 
     /// The time from `kubectl apply` of a stream to its first durable record.
@@ -193,74 +212,21 @@ impl Bench {
         Ok(())
     }
 
-    /// Compares the throughput of standalone processes, with and without signature verification,
-    /// with that of the gateway, which always verifies signatures. The rounds alternate.
-    fn throughput(&self, args: &Args) -> anyhow::Result<()> {
-        let stream = "through";
-        let data = tempfile::Builder::new().prefix("standalone-").tempdir_in(leat::programs()?)?;
-        let credentials = data.path().join("credentials");
-        let AccessKey { id, secret } = &self.key;
-        let profile = "[default]\naws_access_key_id";
-        fs::write(&credentials, format!("{profile} = {id}\naws_secret_access_key = {secret}\n"))?;
-        let credentials = credentials.to_str().context("a path in UTF-8")?;
-        let start = |name: &str, args: &[&str]| {
-            let (program, data_dir) = (leat::programs()?.join("leat"), data.path().join(name));
-            Leat::start(&Start { program, ..Start::on(&data_dir) }.with(args))
-        };
-        let open = start("open", &[])?;
-        let verifying = start("verifying", &["--credentials-file", credentials])?;
-        self.apply(stream, "{shardCount: 4}")?;
-        self.wait_for_shards(stream, 4)?;
-        for standalone in [&open, &verifying] {
-            let create = ["--create", "--keep", "--records", "1000"];
-            put(&standalone.endpoint(), &self.key, stream, &create)?;
-        }
-        let measure = |endpoint: &str| megabytes_per_second(endpoint, &self.key, stream, args);
-        measure(&self.endpoint)?;
-        let mut shares = Vec::new();
-        for _ in 0..args.rounds {
-            let (open, verifying) = (measure(&open.endpoint())?, measure(&verifying.endpoint())?);
-            let gateway = measure(&self.endpoint)?;
-            shares.push(gateway / open);
-            print_line(&format!(
-                "PutRecords, 500 x 1 KiB, 4 shards: standalone {open:.0} MB/s, {verifying:.0} with \
-                 signatures verified; gateway {gateway:.0} MB/s: {:.0} % and {:.0} %",
-                100.0 * gateway / open,
-                100.0 * gateway / verifying
-            ))?;
-        }
-        shares.sort_by(f64::total_cmp);
-        print_line(&format!(
-            "median share: {:.0} % (60 is wanted)",
-            100.0 * shares[shares.len() / 2]
-        ))
+    /// Measures the throughput of these servers of `peers.py`, or of all.
+    fn peers(&self, args: &Args, names: &[&str]) -> anyhow::Result<()> {
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../dataplane/bench/peers.py");
+        let status = self
+            .with_access_key(Command::new(script))
+            .arg(args.rounds.to_string())
+            .args(names)
+            .arg(format!("--scale={}", args.records as f64 / 1e6))
+            .args(["--cluster", &self.endpoint, self.namespace.name()])
+            .env("KUBECONFIG", self.cluster.kubeconfig())
+            .env("KUBECTL", self.cluster.kubectl_command().get_program())
+            .status()?;
+        ensure!(status.success(), "peers.py failed");
+        Ok(())
     }
-}
-
-/// Runs `leat bench` and returns its results.
-fn put(endpoint: &str, key: &AccessKey, stream: &str, further: &[&str]) -> anyhow::Result<Value> {
-    let output = Command::new(leat::programs()?.join("leat"))
-        .args(["bench", "--json", "--endpoint", endpoint, "--stream", stream])
-        .args(further)
-        .env("AWS_ACCESS_KEY_ID", &key.id)
-        .env("AWS_SECRET_ACCESS_KEY", &key.secret)
-        .env("AWS_REGION", "us-east-1")
-        .stdin(Stdio::null())
-        .output()?;
-    if !output.status.success() {
-        bail!("leat bench: {}", String::from_utf8_lossy(&output.stderr));
-    }
-    Ok(serde_json::from_slice(&output.stdout)?)
-}
-
-fn megabytes_per_second(
-    endpoint: &str,
-    key: &AccessKey,
-    stream: &str,
-    args: &Args,
-) -> anyhow::Result<f64> {
-    let outcome = put(endpoint, key, stream, &["--records", &args.records.to_string()])?;
-    outcome["megabytes_per_second"].as_f64().context("no rate")
 }
 
 fn secs(duration: Duration) -> f64 {

@@ -8,7 +8,7 @@ use anyhow::{Context, bail};
 use e2e::cluster::wait;
 use e2e::raw_http::{RepeatedRequest, exchange};
 
-use crate::{Args, Bench, WAIT_MAX, megabytes_per_second, print_line, secs};
+use crate::{Bench, WAIT_MAX, print_line, secs};
 
 const PODS: u32 = 3;
 const CREATION_MAX: Duration = Duration::from_secs(600);
@@ -56,29 +56,6 @@ impl Bench {
         self.cluster.start_api_server()?;
         measured?;
         self.namespace.kubectl(&["delete", "stream", &stream.name]).map(drop)
-    }
-
-    /// The rounds alternate. All replicas share this machine's processors and its disk.
-    pub(crate) fn replicated_throughput(&self, args: &Args) -> anyhow::Result<()> {
-        self.apply("one", "{shardCount: 4}")?;
-        self.wait_for_shards("one", 4)?;
-        self.replicated_stream("three".to_owned(), 4)?;
-        let measure = |stream| megabytes_per_second(&self.endpoint, &self.key, stream, args);
-        let latency = |stream| {
-            let outcome =
-                self.put(stream, &["--records", "2000", "--batch", "1", "--connections", "1"])?;
-            outcome["put_records_milliseconds"]["p50"].as_f64().context("no latency")
-        };
-        for _ in 0..args.rounds {
-            let (one, three) = (measure("one")?, measure("three")?);
-            print_line(&format!(
-                "PutRecords, 500 x 1 KiB, 4 shards: one replica {one:.0} MB/s, three {three:.0} MB/s; \
-                 p50 of single records {:.2} and {:.2} ms",
-                latency("one")?,
-                latency("three")?
-            ))?;
-        }
-        self.namespace.kubectl(&["delete", "stream", "one", "three"]).map(drop)
     }
 
     fn replicated_stream(&self, name: String, shards: u32) -> anyhow::Result<ReplicatedStream<'_>> {

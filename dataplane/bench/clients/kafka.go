@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const topic = "bench"
+
+// A shard is a partition. The producer is idempotent, which is the default.
+type kafkaClient struct {
+	*kgo.Client
+	partition int32
+	batches   sync.Pool
+}
+
+func connectKafka(ctx context.Context, address string, copies, shard int) client {
+	const recordOverheadBytes, batchOverheadBytes = 11, 100
+	connection := must(kgo.NewClient(
+		kgo.SeedBrokers(address),
+		kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchMaxBytes(batchRecords*(recordBytes+recordOverheadBytes)+batchOverheadBytes),
+		kgo.ProducerLinger(5*time.Millisecond),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	))
+	retry(ctx, func() (any, error) {
+		_, err := kadm.NewClient(connection).CreateTopic(ctx, shards, int16(copies), nil, topic)
+		if errors.Is(err, kerr.TopicAlreadyExists) {
+			return nil, nil
+		}
+		return nil, err
+	})
+	return &kafkaClient{Client: connection, partition: int32(shard)}
+}
+
+func (c *kafkaClient) write(ctx context.Context, record []byte) {
+	batch, isReused := c.batches.Get().([]*kgo.Record)
+	if !isReused {
+		for range batchRecords {
+			batch = append(batch, &kgo.Record{Topic: topic, Partition: c.partition, Value: record})
+		}
+	}
+	must(0, c.ProduceSync(ctx, batch...).FirstErr())
+	c.batches.Put(batch)
+}
+
+func (c *kafkaClient) count(ctx context.Context) int {
+	return retry(ctx, func() (int, error) {
+		offsets, err := kadm.NewClient(c.Client).ListEndOffsets(ctx, topic)
+		end, _ := offsets.Lookup(topic, c.partition)
+		return int(end.Offset), errors.Join(err, offsets.Error())
+	})
+}

@@ -1,0 +1,1 @@
+"""The servers and limits that peers.py measures."""

@@ -1,0 +1,92 @@
+"""Starts servers, warms them up, and measures their throughput and processor time."""
+
+import contextlib
+import os
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parents[3]
+WORK = ROOT / "target/peers"
+# Empty at the start of each measurement.
+DATA = WORK / "data"
+RECORD_BYTES = 1024
+# A batch of 500 records for each of 4 shards.
+RECORDS_STEP = 2_000
+
+Command = Sequence[str | Path]
+
+
+class Load(NamedTuple):
+    """The numbers of records."""
+
+    warm_up: int
+    measured: int
+
+    def times(self, factor: float) -> "Load":
+        return Load(*(max(1, round(records * factor / RECORDS_STEP)) * RECORDS_STEP for records in self))
+
+
+class Result(NamedTuple):
+    megabytes_per_second: float
+    server_milliseconds_per_megabyte: float | None = None
+    single_write_p99_milliseconds: float | None = None
+
+
+def run(*command: str | Path, stdin: str = "") -> str:
+    return subprocess.run(command, check=True, text=True, input=stdin, stdout=subprocess.PIPE).stdout
+
+
+def free_ports(count: int) -> list[int]:
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+
+
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+@contextlib.contextmanager
+def running(commands: dict[int, Command]) -> Iterator[list[int]]:
+    """Runs the command of each port, and yields the ids of the processes once all of them listen."""
+    with (WORK / "servers.log").open("w") as log:
+        processes = [subprocess.Popen(command, stdout=log, stderr=log) for command in commands.values()]
+    try:
+        deadline = time.monotonic() + 120
+        while not all(map(is_listening, commands)):
+            if deadline < time.monotonic() or any(process.poll() is not None for process in processes):
+                raise SystemExit(f"a server did not start: see {log.name}")
+            time.sleep(0.1)
+        yield [process.pid for process in processes]
+    finally:
+        # A graceful stop would write data that is deleted next.
+        for process in processes:
+            process.kill()
+            process.wait()
+
+
+def processor_seconds(processes: Iterable[int]) -> float:
+    """User and system time of all threads."""
+    statistics = (Path(f"/proc/{process}/stat").read_text().rsplit(")", 1)[1].split() for process in processes)
+    return sum(int(fields[11]) + int(fields[12]) for fields in statistics) / os.sysconf("SC_CLK_TCK")
+
+
+def measure(processes: list[int], load: Load, write: Callable[[int], float]) -> Result:
+    """`write` writes a number of records, and returns megabytes per second."""
+    write(load.warm_up)
+    # Otherwise a server that does not flush would still be writing the warm-up.
+    os.sync()
+    before = processor_seconds(processes)
+    rate = write(load.measured)
+    milliseconds = 1_000 * (processor_seconds(processes) - before)
+    return Result(rate, milliseconds / (load.measured * RECORD_BYTES / 1e6) if processes else None)
+
+
+def go_client(server: str, port: int, copies: int) -> Callable[[int], float]:
+    program = WORK / "clients"
+    run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", program, ".")
+    return lambda records: float(run(program, server, f"127.0.0.1:{port}", str(copies), str(records)))

@@ -1,0 +1,90 @@
+"""The servers of the Kinesis API: Leat as one process and on Kubernetes, and kinesalite. `leat bench` is the client."""
+
+import contextlib
+import json
+import os
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from .harness import DATA, ROOT, WORK, Command, Load, Result, free_ports, measure, run, running
+
+LEAT = ROOT / "target/release/leat"
+STREAM = "peers"
+# As many batches are in flight as with the other clients.
+CONNECTIONS = 32
+SINGLE_WRITES = 5_000
+
+
+class Cluster(NamedTuple):
+    """An installation of Leat. The access key is in the environment, and belongs to the namespace."""
+
+    endpoint: str
+    namespace: str
+
+
+def bench(endpoint: str, records: int, *options: str) -> dict[str, Any]:
+    command = ["bench", "--json", "--repeat", f"--endpoint={endpoint}", f"--stream={STREAM}", f"--records={records}"]
+    outcome: dict[str, Any] = json.loads(run(LEAT, *command, *options))
+    if outcome["retried_records"]:
+        print(f"{outcome['retried_records']} records were sent again")
+    return outcome
+
+
+def measure_stream(endpoint: str, processes: list[int], load: Load, connections: int = CONNECTIONS) -> Result:
+    def write(records: int) -> float:
+        return float(bench(endpoint, records, f"--connections={connections}")["megabytes_per_second"])
+
+    result = measure(processes, load, write)
+    single = bench(endpoint, min(SINGLE_WRITES, load.measured // 100), "--batch=1", "--connections=1")
+    return result._replace(single_write_p99_milliseconds=single["put_records_milliseconds"]["p99"])
+
+
+def measure_process(port: int, command: Command, load: Load, connections: int = CONNECTIONS) -> Result:
+    with running({port: command}) as processes:
+        endpoint = f"http://127.0.0.1:{port}"
+        bench(endpoint, 1, "--create", "--keep", "--shards=4")
+        return measure_stream(endpoint, processes, load, connections)
+
+
+def standalone(load: Load, verifies: bool, program: Path = LEAT) -> Result:
+    [port] = free_ports(1)
+    command = [str(program), "standalone", f"--data-dir={DATA / 'leat'}", f"--listen=127.0.0.1:{port}"]
+    if verifies:
+        entries = (f"{name.lower()} = {os.environ[name]}\n" for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
+        (DATA / "credentials").write_text("[default]\n" + "".join(entries))
+        command.append(f"--credentials-file={DATA / 'credentials'}")
+    return measure_process(port, command, load)
+
+
+def local_pods() -> list[int]:
+    """The processes of the gateways and stream pods that run on this machine."""
+    processes = []
+    for file in Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            program, role, *_ = file.read_bytes().split(b"\0") + [b""]
+            if program.endswith(b"leat") and role in (b"gateway", b"stream"):
+                processes.append(int(file.parent.name))
+    return processes
+
+
+def kubernetes(load: Load, cluster: Cluster, copies: int) -> Result:
+    kubectl = [os.environ.get("KUBECTL", "kubectl"), f"--namespace={cluster.namespace}"]
+    spec = {"shardCount": 4, "shardsPerPod": 4, "replicas": copies}
+    stream = {"apiVersion": "leat.dev/v1alpha1", "kind": "Stream", "metadata": {"name": STREAM}, "spec": spec}
+    run(*kubectl, "create", "--filename=-", stdin=json.dumps(stream))
+    try:
+        for field, value in [("phase", "ACTIVE"), ("workingReplicas", f"{copies}/{copies}")]:
+            run(*kubectl, "wait", f"stream/{STREAM}", f"--for=jsonpath={{.status.{field}}}={value}", "--timeout=5m")
+        return measure_stream(cluster.endpoint, local_pods(), load)
+    finally:
+        run(*kubectl, "delete", f"stream/{STREAM}", "--cascade=foreground", "--timeout=5m")
+
+
+def kinesalite(load: Load) -> Result:
+    program = WORK / "node_modules/kinesalite/cli.js"
+    if not program.exists():
+        run("npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", WORK, "kinesalite@3.3.3")
+    [port] = free_ports(1)
+    command = ["node", str(program), f"--port={port}", f"--path={DATA / 'leveldb'}", "--createStreamMs=10"]
+    # kinesalite has one thread, so more connections would only wait.
+    return measure_process(port, command, load, connections=2)
