@@ -5,6 +5,7 @@
 
 pub(crate) mod fields;
 
+use std::iter::repeat_n;
 use std::sync::Arc;
 
 use arrow_array::builder::BooleanBufferBuilder;
@@ -38,6 +39,8 @@ pub(crate) struct Column {
 }
 
 /// The values of a column. Where a row is null, plain types have a zero, and nested types have no parts.
+// A tag of its own is faster to match than one that is hidden in the capacity of a vector.
+#[repr(u8)]
 pub(crate) enum Values {
     Boolean(BooleanBufferBuilder),
     TinyInt(Vec<i8>),
@@ -57,6 +60,7 @@ pub(crate) enum Values {
     Array(Spans, Box<Column>),
     /// Keys and values.
     Map(Spans, Box<(Column, Column)>),
+    /// The fields can lack the last rows if the struct is null in them.
     Struct(Box<Fields>),
 }
 
@@ -73,6 +77,12 @@ impl Spans {
     pub(crate) fn push(&mut self, end: usize) {
         let end = i32::try_from(end).expect("a batch is far smaller than 2 GiB");
         self.0.push(end);
+    }
+
+    #[inline(always)]
+    fn push_empty(&mut self, rows: usize) {
+        let end = self.0.last().copied().unwrap_or(0);
+        self.0.extend(repeat_n(end, rows));
     }
 
     fn end(&self, rows: usize) -> usize {
@@ -203,22 +213,28 @@ impl Column {
     }
 
     pub(crate) fn push_null(&mut self) {
+        self.push_nulls(1);
+    }
+
+    #[inline(always)]
+    fn push_nulls(&mut self, count: usize) {
         match &mut self.values {
-            Values::Boolean(values) => values.append(false),
-            Values::TinyInt(values) => values.push(0),
-            Values::SmallInt(values) => values.push(0),
-            Values::IntOrDate(values) => values.push(0),
-            Values::BigInt(values) | Values::Micros(values) => values.push(0),
-            Values::Float(values) => values.push(0.0),
-            Values::Double(values) => values.push(0.0),
-            Values::Decimal(values) => values.push(0),
-            Values::Bytes(spans, bytes) => spans.push(bytes.len()),
-            Values::Fixed(bytes, length) => bytes.resize(bytes.len() + *length, 0),
-            Values::Array(spans, element) => spans.push(element.len()),
-            Values::Map(spans, entry) => spans.push(entry.0.len()),
-            Values::Struct(fields) => fields.columns.iter_mut().for_each(Column::push_null),
+            Values::Boolean(values) => values.append_n(count, false),
+            Values::TinyInt(values) => push_zeros(values, count),
+            Values::SmallInt(values) => push_zeros(values, count),
+            Values::IntOrDate(values) => push_zeros(values, count),
+            Values::BigInt(values) | Values::Micros(values) => push_zeros(values, count),
+            Values::Float(values) => push_zeros(values, count),
+            Values::Double(values) => push_zeros(values, count),
+            Values::Decimal(values) => push_zeros(values, count),
+            Values::Fixed(bytes, length) => push_zeros(bytes, count * *length),
+            Values::Bytes(spans, _) | Values::Array(spans, _) | Values::Map(spans, _) => {
+                spans.push_empty(count);
+            }
+            // Its fields get their nulls later, many at once.
+            Values::Struct(_) => {}
         }
-        self.nulls.append_null();
+        self.nulls.append_nulls(count);
     }
 
     /// Truncates the column to `rows`, of which it has at least as many. There may be parts after the last row,
@@ -248,7 +264,9 @@ impl Column {
                 entry.1.truncate(spans.end(rows));
             }
             Values::Struct(fields) => {
-                fields.columns.iter_mut().for_each(|column| column.truncate(rows));
+                for column in &mut fields.columns {
+                    column.truncate(rows.min(column.len()));
+                }
             }
         }
         self.nulls.truncate(rows);
@@ -298,7 +316,7 @@ impl Column {
 
     /// Removes all rows, and returns them as an array.
     pub(crate) fn finish(&mut self) -> Result<ArrayRef, ArrowError> {
-        let nulls = self.nulls.finish();
+        let (rows, nulls) = (self.len(), self.nulls.finish());
         Ok(match (&mut self.values, &self.arrow) {
             (Values::Boolean(values), _) => Arc::new(BooleanArray::new(values.finish(), nulls)),
             (Values::TinyInt(values), _) => {
@@ -367,6 +385,7 @@ impl Column {
                 Arc::new(MapArray::try_new(field.clone(), spans, entries, nulls, false)?)
             }
             (Values::Struct(inner), DataType::Struct(fields)) => {
+                inner.pad(rows);
                 let parts = inner.columns.iter_mut().map(Column::finish);
                 let parts = parts.collect::<Result<Vec<_>, _>>()?;
                 Arc::new(StructArray::try_new(fields.clone(), parts, nulls)?)
@@ -378,6 +397,11 @@ impl Column {
 
 fn type_mismatch() -> ArrowError {
     ArrowError::SchemaError("a column has another type than its schema".to_owned())
+}
+
+#[inline(always)]
+fn push_zeros<T: Clone + Default>(values: &mut Vec<T>, count: usize) {
+    values.extend(repeat_n(T::default(), count));
 }
 
 /// Takes the values out, and reserves capacity for as many again.

@@ -5,6 +5,10 @@
 
 #![expect(clippy::missing_errors_doc, reason = "the only error is invalid JSON")]
 
+mod short_number;
+
+use short_number::{short_double, short_integer};
+
 /// The deepest nesting of a record.
 const DEPTH_MAX: usize = 128;
 
@@ -17,6 +21,7 @@ pub struct SyntaxError {
 }
 
 /// A position in a text.
+#[derive(Clone)]
 pub struct Scanner<'a> {
     text: &'a str,
     bytes: &'a [u8],
@@ -36,24 +41,6 @@ pub enum Scalar<'a> {
     Nested(&'a str),
 }
 
-/// A number without an exponent.
-struct ShortNumber {
-    is_negative: bool,
-    /// All digits, also those after the point.
-    digits: i64,
-    fraction_digits: usize,
-    /// The position after the number.
-    end: usize,
-}
-
-/// The powers that a double represents exactly, as far as a number of 18 digits needs them.
-const POWERS_OF_TEN: [f64; 18] = [
-    1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16,
-    1e17,
-];
-/// The largest integer up to which a double represents all integers exactly.
-const DOUBLE_DIGITS_MAX: i64 = 1 << 53;
-
 impl<'a> Scanner<'a> {
     #[inline]
     pub fn new(text: &'a str) -> Scanner<'a> {
@@ -63,6 +50,12 @@ impl<'a> Scanner<'a> {
     #[inline]
     pub fn position(&self) -> usize {
         self.at
+    }
+
+    /// Continues where a clone has stopped.
+    #[inline]
+    pub fn move_to(&mut self, clone: &Scanner<'a>) {
+        (self.at, self.depth) = (clone.at, clone.depth);
     }
 
     /// Skips the mark with which files from Windows begin.
@@ -129,16 +122,19 @@ impl<'a> Scanner<'a> {
     }
 
     /// Consumes `text` if it is next.
-    #[inline]
+    #[inline(always)]
     pub fn take_text(&mut self, text: &[u8]) -> bool {
         let end = self.at + text.len();
         let Some(next) = self.bytes.get(self.at..end) else { return false };
-        let is_next = match (next.first_chunk::<8>(), next.last_chunk::<8>()) {
-            // Comparing two words, which may overlap, is faster than calling memcmp.
-            (Some(first), Some(last)) if text.len() <= 16 => {
-                text.first_chunk() == Some(first) && text.last_chunk() == Some(last)
-            }
-            _ => next == text,
+        // Comparing both ends, which may overlap, is faster than calling memcmp.
+        let is_next = if (8..=16).contains(&text.len()) {
+            have_same_ends::<8>(next, text)
+        } else if (17..=32).contains(&text.len()) {
+            have_same_ends::<16>(next, text)
+        } else if (4..8).contains(&text.len()) {
+            have_same_ends::<4>(next, text)
+        } else {
+            next == text
         };
         if is_next {
             self.at = end;
@@ -183,51 +179,18 @@ impl<'a> Scanner<'a> {
     /// 18 digits.
     #[inline(always)]
     pub fn take_integer<T: TryFrom<i64>>(&mut self) -> Option<T> {
-        let number = self.short_number().filter(|number| number.fraction_digits == 0)?;
-        let digits = if number.is_negative { -number.digits } else { number.digits };
-        let value = T::try_from(digits).ok()?;
-        self.at = number.end;
+        let (value, length) = short_integer(self.bytes.get(self.at..)?)?;
+        let value = T::try_from(value).ok()?;
+        self.at += length;
         Some(value)
     }
 
     /// Reads the next number. Returns `None`, and consumes nothing, if it has an exponent or many digits.
     #[inline(always)]
     pub fn take_double(&mut self) -> Option<f64> {
-        let number = self.short_number()?;
-        // Both operands are exact, so the quotient is the nearest double.
-        let power = POWERS_OF_TEN.get(number.fraction_digits)?;
-        let digits = (number.digits <= DOUBLE_DIGITS_MAX).then_some(number.digits as f64)?;
-        self.at = number.end;
-        Some(if number.is_negative { -digits / power } else { digits / power })
-    }
-
-    /// Parses a number without an exponent, and with at most 18 digits, if it is next.
-    #[inline(always)]
-    fn short_number(&self) -> Option<ShortNumber> {
-        let is_negative = self.bytes.get(self.at) == Some(&b'-');
-        let start = self.at + usize::from(is_negative);
-        let (mut end, mut point, mut digits) = (start, None, 0_i64);
-        loop {
-            match self.bytes.get(end) {
-                Some(digit @ b'0'..=b'9') => {
-                    digits = digits.wrapping_mul(10).wrapping_add(i64::from(digit - b'0'));
-                }
-                Some(b'.') if point.is_none() => point = Some(end),
-                Some(b'.' | b'e' | b'E') => return None,
-                _ => break,
-            }
-            end += 1;
-        }
-        let whole_digits = point.unwrap_or(end) - start;
-        let fraction_digits = point.map_or(0, |point| end - point - 1);
-        let has_digits = 0 < whole_digits && point.is_none_or(|_| 0 < fraction_digits);
-        let has_zeros = 1 < whole_digits && self.bytes[start] == b'0';
-        (has_digits && !has_zeros && whole_digits + fraction_digits <= 18).then_some(ShortNumber {
-            is_negative,
-            digits,
-            fraction_digits,
-            end,
-        })
+        let (value, length) = short_double(self.bytes.get(self.at..)?)?;
+        self.at += length;
+        Some(value)
     }
 
     /// Reads the next string. `scratch` contains the result if the string has escapes.
@@ -403,6 +366,11 @@ impl<'a> Scanner<'a> {
     pub fn error(&self, what: &'static str) -> SyntaxError {
         SyntaxError { position: self.at, what }
     }
+}
+
+#[inline(always)]
+fn have_same_ends<const N: usize>(one: &[u8], other: &[u8]) -> bool {
+    one.first_chunk::<N>() == other.first_chunk() && one.last_chunk::<N>() == other.last_chunk()
 }
 
 /// The number of bytes before the first quote, backslash or control character.

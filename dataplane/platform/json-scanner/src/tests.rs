@@ -56,6 +56,20 @@ fn common_numbers_are_read_in_one_pass() {
 }
 
 #[test]
+fn a_text_is_taken_only_if_each_byte_is_next() {
+    for length in 1..40 {
+        let text = "a".repeat(length);
+        assert!(Scanner::new(&text).take_text(text.as_bytes()));
+        assert!(!Scanner::new(&text[1..]).take_text(text.as_bytes()));
+        for place in 0..length {
+            let mut other = text.clone().into_bytes();
+            other[place] = b'b';
+            assert!(!Scanner::new(&text).take_text(&other), "byte {place} of {length}");
+        }
+    }
+}
+
+#[test]
 fn the_depth_of_nesting_is_limited() {
     assert!(skip(&("[".repeat(128) + &"]".repeat(128))).is_ok());
     let error = skip(&"[".repeat(100_000)).unwrap_err();

@@ -95,6 +95,8 @@ pub(crate) struct Fields {
 struct SeenKey {
     /// The text before a value, as in `, "id": `. Most producers write all records in the same way.
     text: Box<[u8]>,
+    /// True if the text has no comma.
+    is_first: bool,
     /// The index of the value's column, or `NO_COLUMN`.
     column: usize,
 }
@@ -131,10 +133,15 @@ impl Fields {
         row: usize,
     ) -> Result<(), Fault> {
         json.enter()?;
-        let (mut position, mut filled) = (0, 0);
-        let mut separator = b'"';
-        while let Some(index) = self.next_value(json, context, &mut position, separator)? {
-            separator = b',';
+        let (mut position, mut filled, mut is_first) = (0, 0, true);
+        loop {
+            let usual = self.read_usual(json, row, position, is_first);
+            (position, filled) = (position + usual, filled + usual);
+            is_first &= usual == 0;
+            let Some(index) = self.next_value(json, context, &mut position, is_first)? else {
+                break;
+            };
+            is_first = false;
             let Some(column) = self.columns.get_mut(index) else {
                 json.skip(context.scratch)?;
                 continue;
@@ -154,6 +161,33 @@ impl Fields {
             return Ok(());
         }
         self.end_row(row)
+    }
+
+    /// The fast path of [`read`](Self::read): reads members as long as they follow the cached order from `position`
+    /// on, and have common values. Returns their number.
+    // Without the other cases around it, the loop keeps its variables in registers.
+    #[inline(never)]
+    fn read_usual(
+        &mut self,
+        json: &mut Scanner<'_>,
+        row: usize,
+        position: usize,
+        is_first: bool,
+    ) -> usize {
+        let (mut ahead, mut count) = (json.clone(), 0);
+        for seen in self.order.get(position..).unwrap_or_default() {
+            let Some(column) = self.columns.get_mut(seen.column) else { break };
+            let is_read = seen.is_first == (is_first && count == 0)
+                && column.len() == row
+                && ahead.take_text(&seen.text)
+                && column.read_common(&mut ahead);
+            if !is_read {
+                break;
+            }
+            json.move_to(&ahead);
+            count += 1;
+        }
+        count
     }
 
     /// Reads the next array as row `row` of each column. Its parts are the values of the columns in their order.
@@ -182,6 +216,15 @@ impl Fields {
         Ok(true)
     }
 
+    /// Adds the nulls of the rows in which the whole struct was null, up to `rows`.
+    #[inline]
+    pub(super) fn pad(&mut self, rows: usize) {
+        let missing = self.columns.first().map_or(0, |column| rows - column.len());
+        if 0 < missing {
+            self.columns.iter_mut().for_each(|column| column.push_nulls(missing));
+        }
+    }
+
     /// Adds nulls to the columns that have no value for row `row`.
     fn end_row(&mut self, row: usize) -> Result<(), Fault> {
         for (column, name) in self.columns.iter_mut().zip(&self.names) {
@@ -194,17 +237,17 @@ impl Fields {
     }
 
     /// Moves to the next value, and returns the index of its column, or `NO_COLUMN`. Returns `None` at the end of the
-    /// object. `position` is the expected index in the cached order, and `separator` the expected next character.
+    /// object. `position` is the expected index in the cached order.
     #[inline]
     fn next_value(
         &mut self,
         json: &mut Scanner<'_>,
         context: &mut ReadContext<'_>,
         position: &mut usize,
-        separator: u8,
+        is_first: bool,
     ) -> Result<Option<usize>, Fault> {
         // A cached text that begins with the right separator is valid here.
-        if json.peek() == Some(separator) {
+        if json.peek() == Some(if is_first { b'"' } else { b',' }) {
             let ahead = self.order.get(*position..).unwrap_or_default();
             for (skipped, seen) in ahead.iter().take(AHEAD_MAX).enumerate() {
                 if json.take_text(&seen.text) {
@@ -213,7 +256,7 @@ impl Fields {
                 }
             }
         }
-        self.look_up_value(json, context, position, separator == b'"')
+        self.look_up_value(json, context, position, is_first)
     }
 
     /// The same for a value whose key is not where it was in earlier records.
@@ -236,7 +279,7 @@ impl Fields {
         json.peek();
         let text = json.text_from(start);
         if text.len() <= ORDER_TEXT_BYTES_MAX && self.order.len() < ORDER_MAX {
-            self.order.insert(*position, SeenKey { text: text.into(), column });
+            self.order.insert(*position, SeenKey { text: text.into(), is_first, column });
             *position += 1;
         }
         Ok(Some(column))
@@ -258,6 +301,7 @@ impl Column {
     /// Reads the next value as a row. After an error, a part of the row may have been added.
     #[inline(always)]
     fn read(&mut self, json: &mut Scanner<'_>, context: &mut ReadContext<'_>) -> Result<(), Fault> {
+        json.peek();
         if self.read_common(json) { Ok(()) } else { self.read_any(json, context) }
     }
 
@@ -273,8 +317,12 @@ impl Column {
             Values::Struct(fields) => {
                 let row = self.nulls.len();
                 match json.peek() {
-                    Some(b'{') => fields.read(json, context, row)?,
+                    Some(b'{') => {
+                        fields.pad(row);
+                        fields.read(json, context, row)?;
+                    }
                     Some(b'[') if context.dialect.has_positions() => {
+                        fields.pad(row);
                         if !fields.read_positions(json, context, row)? {
                             self.push_null();
                             return Ok(());
@@ -295,18 +343,13 @@ impl Column {
         }
     }
 
-    /// Reads the next value in one pass if it has the most common form for the column's type: a string without
-    /// escapes, a short number, or a boolean. Returns false, and changes nothing, for all others.
+    /// Adds the next value in one pass if it has the most common form for the column's type: a string without
+    /// escapes, a short number, a boolean, or null. Returns false, and changes nothing, for all others.
     #[inline(always)]
     fn read_common(&mut self, json: &mut Scanner<'_>) -> bool {
-        json.peek();
-        let is_read = match (&mut self.values, &self.type_) {
+        let value = match (&mut self.values, &self.type_) {
             (Values::Bytes(spans, bytes), HiveType::String) => {
-                if !json.take_plain_string(bytes) {
-                    return false;
-                }
-                spans.push(bytes.len());
-                Some(())
+                json.take_plain_string(bytes).then(|| spans.push(bytes.len()))
             }
             (Values::TinyInt(values), _) => json.take_integer().map(|value| values.push(value)),
             (Values::SmallInt(values), _) => json.take_integer().map(|value| values.push(value)),
@@ -318,10 +361,12 @@ impl Column {
             (Values::Boolean(values), _) => json.take_boolean().map(|value| values.append(value)),
             _ => None,
         };
-        if is_read.is_some() {
-            self.nulls.append_non_null();
+        match value {
+            Some(()) => self.nulls.append_non_null(),
+            None if json.take_text(b"null") => self.push_null(),
+            None => return false,
         }
-        is_read.is_some()
+        true
     }
 
     fn read_array(
@@ -453,3 +498,6 @@ fn shown(scalar: Scalar<'_>) -> String {
         Scalar::String(text) => format!("{:?}", cut(text)),
     }
 }
+
+#[cfg(test)]
+mod tests;
