@@ -3,31 +3,44 @@
 
     cargo build --release -p dataplane && e2e/setup.sh && e2e/.venv/bin/python dataplane/bench/delivery.py
 
-- JSON from a stream to Parquet with Snappy in S3: MB of JSON per processor second, compared with DuckDB, which converts
-  the same lines from file to file with one thread, the same columns and the same compression; three rounds;
-- time from the response of PutRecord until the object is listed, with a buffer of one second;
-- memory while 500 partitions are being filled.
+Its arguments are the parts to run, by default all:
+
+- flights, tweets: JSON from a stream to Parquet in S3, with the default settings. Leat's processor time includes its
+  start, the log and the upload. DuckDB is warm, and converts the same lines from file to file with one thread, the same
+  columns and Snappy. The figures are medians of three rounds in turn, and the files of both must have the same rows.
+- freshness: the time from the response of PutRecord until the object is listed, with a buffer of one second.
+- partitions: memory while 500 partitions are being filled with generated records.
+
+The variable LEAT names another build of the program.
 """
 
-import io
 import json
 import os
 import pathlib
 import random
 import re
-import resource
 import shutil
 import socket
+import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Callable
+from functools import partial
 
 import boto3
+import datasets
+import duckdb
 import pyarrow.parquet
 from botocore.client import BaseClient
+from duckdb.sqltypes import DuckDBPyType
+
+Columns = dict[str, DuckDBPyType]
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+LEAT = os.environ.get("LEAT", ROOT / "target/release/leat")
 DATA = ROOT / "target/delivery"
+LEAT_FILES, DUCKDB_FILE = DATA / "leat-files", DATA / "duckdb.parquet"
 KEYS = {"AWS_ACCESS_KEY_ID": "leatkey", "AWS_SECRET_ACCESS_KEY": "leatsecret", "AWS_REGION": "us-east-1",
         "AWS_DEFAULT_REGION": "us-east-1"}
 RECORDS, BATCH = 1_000_000, 500
@@ -88,7 +101,7 @@ class Leat:
 
     def __enter__(self):
         self.process = subprocess.Popen(
-            [ROOT / "target/release/leat", "standalone", "--data-dir", DATA / "leat", "--listen", "127.0.0.1:0",
+            [LEAT, "standalone", "--data-dir", DATA / "leat", "--listen", "127.0.0.1:0",
              "-f", self.file], stderr=subprocess.PIPE, text=True, env=os.environ | {"AWS_ENDPOINT_URL_S3": self.s3})
         for line in self.process.stderr:
             if found := re.search(r"serving .* on (http\S+) after", line):
@@ -124,65 +137,74 @@ def listed(client, prefix):
     return [entry for page in pages for entry in page.get("Contents", [])]
 
 
-def columns_of_duckdb():
-    kinds = {"string": "VARCHAR", "array<string>": "VARCHAR[]"}
-    return {name: kinds.get(kind, kind.upper()) for name, kind in COLUMNS.items()}
-
-
-def fill_source(endpoint: str) -> None:
+def fill_source(endpoint: str, records: list[bytes]) -> None:
+    shutil.rmtree(DATA / "leat", ignore_errors=True)
     with Leat(endpoint, [SOURCE]) as leat:
         kinesis = boto3.client("kinesis", endpoint_url=leat.endpoint)
-        batch = []
-        for line in lines():
-            batch.append({"Data": line.encode(), "PartitionKey": "k"})
-            if len(batch) == BATCH:
-                assert kinesis.put_records(StreamName="lines", Records=batch)["FailedRecordCount"] == 0
-                batch = []
+        for start in range(0, len(records), BATCH):
+            batch = [{"Data": record, "PartitionKey": "k"} for record in records[start:start + BATCH]]
+            assert kinesis.put_records(StreamName="lines", Records=batch)["FailedRecordCount"] == 0
 
 
-def convert_with_leat(endpoint: str, client: BaseClient, name: str) -> float:
+def convert_with_leat(endpoint: str, client: BaseClient, columns: Columns, buffer_seconds: int, count: int) -> float:
     """Delivers the whole source with a new delivery stream, and returns the processor seconds."""
-    columns = ", ".join(f"{{name: {column}, type: '{kind}'}}" for column, kind in COLUMNS.items())
+    name = f"parquet-{time.time_ns()}"
+    schema = json.dumps([{"name": column, "type": datasets.hive_type(kind)} for column, kind in columns.items()])
     spec = f"""source: {{stream: {{name: lines, startingPosition: TRIM_HORIZON}}}}
-  buffering: {{sizeMiB: 64, intervalSeconds: 15}}
-  formatConversion: {{schema: {{columns: [{columns}]}}}}"""
+  buffering: {{intervalSeconds: {buffer_seconds}}}
+  formatConversion: {{schema: {{columns: {schema}}}}}"""
+    shutil.rmtree(LEAT_FILES, ignore_errors=True)
+    LEAT_FILES.mkdir()
     with Leat(endpoint, [SOURCE, STREAM.format(name=name, spec=spec, prefix=f"{name}/")]) as leat:
+        # The processors of a small machine share a core, so downloads would slow the conversion down.
+        time.sleep(buffer_seconds + 3)
         rows, seen = 0, set()
-        while rows < RECORDS:
+        while rows < count:
             time.sleep(1)
+            assert not listed(client, "errors/"), "Leat rejected records"
             for key in {entry["Key"] for entry in listed(client, f"{name}/")} - seen:
-                body = client.get_object(Bucket="lake", Key=key)["Body"].read()
-                rows += pyarrow.parquet.read_metadata(io.BytesIO(body)).num_rows
+                file = LEAT_FILES / f"{len(seen)}.parquet"
+                client.download_file("lake", key, file)
+                rows += pyarrow.parquet.read_metadata(file).num_rows
                 seen.add(key)
-        assert rows == RECORDS, rows
         return leat.processor_seconds()
 
 
-def convert_with_duckdb(file: pathlib.Path) -> float:
-    """Converts the file, and returns the processor seconds."""
-    program = f"""import duckdb
-duckdb.execute("SET threads = 1")
-duckdb.execute("COPY (SELECT * FROM read_json('{file}', format = 'newline_delimited', columns = {columns_of_duckdb()})) "
-               "TO '{DATA}/duckdb.parquet' "
-               "(FORMAT parquet, COMPRESSION snappy)")"""
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    subprocess.run([sys.executable, "-c", program], check=True)
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return after.ru_utime - before.ru_utime + after.ru_stime - before.ru_stime
+def convert_with_duckdb(file: pathlib.Path, columns: Columns) -> float:
+    """Converts the file twice, and returns the processor seconds of the second time."""
+    kinds = {name: str(kind) for name, kind in columns.items()}
+    copy = f"""COPY (FROM read_json('{file}', format = 'newline_delimited', columns = {kinds}))
+               TO '{DUCKDB_FILE}' (FORMAT parquet, COMPRESSION snappy)"""
+    with duckdb.connect(config={"threads": 1}) as database:
+        database.execute(copy)
+        before = time.process_time()
+        database.execute(copy)
+        return time.process_time() - before
 
 
-def convert(endpoint: str, client: BaseClient) -> None:
-    file = DATA / "lines.json"
-    with open(file, "w", encoding="utf-8") as out:
-        out.writelines(lines())
-    megabytes = file.stat().st_size / 1e6
-    fill_source(endpoint)
-    print(f"{megabytes:.0f} MB of JSON to Parquet, in MB for each processor second, start and all included")
-    for number in range(ROUNDS):
-        duckdb_seconds = convert_with_duckdb(file)
-        leat_seconds = convert_with_leat(endpoint, client, f"parquet-{number}")
-        print(f"  leat {megabytes / leat_seconds:.0f}, DuckDB {megabytes / duckdb_seconds:.0f}: "
-              f"ratio {duckdb_seconds / leat_seconds:.2f}", flush=True)
+def check_rows() -> None:
+    ours, theirs = (duckdb.sql(f"SELECT count(*), sum(hash(row)) FROM '{files}' row").fetchall()
+                    for files in (LEAT_FILES / "*.parquet", DUCKDB_FILE))
+    assert ours == theirs, "the files of Leat and DuckDB have different rows"
+
+
+def convert(endpoint: str, client: BaseClient, data_set: Callable[[], list[bytes]]) -> None:
+    records, file = data_set(), DATA / "lines.json"
+    megabytes = file.write_bytes(b"".join(records)) / 1e6
+    columns = datasets.columns_of(file)
+    fill_source(endpoint, records)
+    print(f"{data_set.__name__}: {len(records):,} records, {megabytes:.0f} MB of JSON")
+    for buffer_seconds in (3, 15):
+        rounds = []
+        for _ in range(ROUNDS):
+            theirs = convert_with_duckdb(file, columns)
+            ours = convert_with_leat(endpoint, client, columns, buffer_seconds, len(records))
+            size = sum(file.stat().st_size for file in LEAT_FILES.iterdir())
+            rounds.append((megabytes / ours, megabytes / theirs, theirs / ours, size / 1e6))
+        check_rows()
+        ours, theirs, ratio, size = map(statistics.median, zip(*rounds))
+        print(f"  buffer of {buffer_seconds} s: Leat {ours:.0f} MB for each processor second, DuckDB {theirs:.0f}, "
+              f"ratio {ratio:.2f}; files of {size:.1f} MB and {DUCKDB_FILE.stat().st_size / 1e6:.1f} MB", flush=True)
 
 
 def freshness(endpoint, client):
@@ -237,15 +259,20 @@ def partitions(endpoint, client):
     print(f"memory   {idle:.0f} MiB idle, at most {most:.0f} MiB with {PARTITIONS} partitions of Parquet being filled")
 
 
+PARTS = {"flights": partial(convert, data_set=datasets.flights), "tweets": partial(convert, data_set=datasets.tweets),
+         "freshness": freshness, "partitions": partitions}
+
+
 def main():
+    if not set(sys.argv[1:]) <= PARTS.keys():
+        sys.exit(__doc__)
     os.environ.update(KEYS)
     shutil.rmtree(DATA, ignore_errors=True)
     DATA.mkdir(parents=True)
     server, endpoint, client = start_s3()
     try:
-        convert(endpoint, client)
-        freshness(endpoint, client)
-        partitions(endpoint, client)
+        for name in sys.argv[1:] or PARTS:
+            PARTS[name](endpoint, client)
     finally:
         server.kill()
 
