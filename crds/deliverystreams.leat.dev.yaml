@@ -2598,8 +2598,8 @@ spec:
                             type: string
                           dictionaryKeyThreshold:
                             description: |-
-                              The maximum fraction of distinct values for which a column gets a dictionary, 0 to 1. 0 when
-                              not set: no dictionaries.
+                              The maximum fraction of distinct values for which a column of texts gets a dictionary, 0 to 1.
+                              0.8 when not set. With 0, there are no dictionaries.
                             format: double
                             maximum: 1.0
                             minimum: 0.0
@@ -2660,7 +2660,7 @@ spec:
                             nullable: true
                             type: string
                           enableDictionaryCompression:
-                            description: True to write dictionaries for columns. false when not set.
+                            description: True to store the repeated values of a column once, in a dictionary. true when not set.
                             nullable: true
                             type: boolean
                           maxPaddingBytes:

@@ -140,17 +140,18 @@ impl Converter {
     /// The file's writer failed. The records are not the cause.
     pub fn begin(&self) -> Result<File, FileError> {
         let plan = self.plan.clone();
+        let rows = Rows::new(&plan);
         let sink = match &plan.output {
             Output::Parquet(settings) => {
                 let schema = plan.schema.arrow.clone();
-                Sink::Parquet(Box::new(ParquetFile::new(schema, settings)?))
+                Sink::Parquet(Box::new(ParquetFile::new(schema, rows.width, settings)?))
             }
             Output::Orc(settings) => {
                 Sink::Orc(Box::new(OrcFile::new(&plan.schema.columns, settings.clone())))
             }
         };
         Ok(File {
-            rows: Rows::new(&plan),
+            rows,
             plan,
             sink,
             batch_bytes: 0,
@@ -352,7 +353,7 @@ impl File {
     fn write_batch(&mut self) {
         let written = self.take_batch().and_then(|batch| match &mut self.sink {
             _ if self.failed.is_some() => Ok(()),
-            Sink::Parquet(file) => Ok(file.write(&batch)?),
+            Sink::Parquet(file) => Ok(file.write(batch)?),
             Sink::Orc(file) => Ok(file.write(&batch)?),
         });
         if let Err(error) = written {

@@ -5,13 +5,15 @@
 //!         └─ row index, streams of each column, their directory
 //! ```
 //!
-//! Values are written without dictionaries, and numbers are encoded with version 2 of run length encoding.
+//! Texts can have dictionaries, and numbers are encoded with version 2 of run length encoding.
 
 mod blocks;
 mod column;
 mod proto;
 mod rle;
 mod statistics;
+mod stream;
+mod texts;
 
 use std::io;
 
@@ -42,13 +44,13 @@ pub(crate) struct OrcSettings {
     stripe_bytes: usize,
     /// The number of rows between entries of the index.
     stride: usize,
+    dictionary_threshold: f64,
 }
 
 impl OrcSettings {
-    /// Ignores the settings for block file systems, because they have no effect on objects. Also ignores the
-    /// threshold for dictionaries, because dictionaries are optional below it.
+    /// Ignores the settings for block file systems, because they have no effect on objects.
     pub(crate) fn new(orc: &OrcFormat) -> Result<OrcSettings, ConversionError> {
-        let OrcFormat { stripe_size_mib, row_index_stride, .. } = *orc;
+        let OrcFormat { stripe_size_mib, row_index_stride, dictionary_threshold, .. } = *orc;
         check_range("output.orc.stripeSizeMiB", stripe_size_mib, 8, 1024)?;
         check_range("output.orc.rowIndexStride", row_index_stride, 1000, 1_000_000)?;
         if orc.version == OrcVersion::V0_11 {
@@ -65,7 +67,12 @@ impl OrcSettings {
             OrcCompression::Uncompressed => Codec::None,
         };
         let stripe_bytes = stripe_size_mib as usize * 1024 * 1024;
-        Ok(OrcSettings { codec, stripe_bytes, stride: row_index_stride as usize })
+        Ok(OrcSettings {
+            codec,
+            stripe_bytes,
+            stride: row_index_stride as usize,
+            dictionary_threshold,
+        })
     }
 }
 
@@ -162,7 +169,7 @@ impl OrcFile {
             self.root.end_group();
         }
         let (mut index, mut data) = (Vec::new(), Vec::new());
-        self.root.finish_stripe(self.settings.codec, &mut index, &mut data)?;
+        self.root.finish_stripe(&self.settings, &mut index, &mut data)?;
         let offset = self.bytes.len();
         let mut footer = Message::default();
         let mut lengths = [0, 0];

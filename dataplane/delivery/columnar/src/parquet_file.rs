@@ -23,8 +23,16 @@ use crate::{CREATED_BY, check_range};
 /// The name of the root that Hive uses.
 const SCHEMA_ROOT: &str = "hive_schema";
 
+/// The memory that the writer takes for the dictionary of a column, however few values the column has.
+const DICTIONARY_BYTES: usize = 72 << 10;
+
 pub(crate) struct ParquetFile {
     writer: ArrowWriter<Vec<u8>>,
+    /// The first rows, while they take less memory than their dictionaries would. With many partitions, most files are
+    /// this small.
+    held: Vec<RecordBatch>,
+    held_bytes: usize,
+    held_bytes_max: usize,
     /// True if byte arrays in the file are timestamps.
     has_int96: bool,
 }
@@ -33,6 +41,7 @@ pub(crate) struct ParquetFile {
 #[derive(Clone, Debug)]
 pub(crate) struct ParquetSettings {
     properties: WriterProperties,
+    has_dictionaries: bool,
     /// True if there are timestamps that are written as INT96.
     has_int96: bool,
 }
@@ -76,7 +85,7 @@ impl ParquetSettings {
                 has_int96 = true;
             }
         }
-        Ok(ParquetSettings { properties: properties.build(), has_int96 })
+        Ok(ParquetSettings { properties: properties.build(), has_dictionaries, has_int96 })
     }
 
     /// The settings of files for an Iceberg table. The table's properties may select a compression.
@@ -100,7 +109,11 @@ impl ParquetSettings {
             // Write one row group, because a file has only the records of one batch.
             .set_max_row_group_row_count(None)
             .set_statistics_enabled(EnabledStatistics::Page);
-        Ok(ParquetSettings { properties: properties.build(), has_int96: false })
+        Ok(ParquetSettings {
+            properties: properties.build(),
+            has_dictionaries: true,
+            has_int96: false,
+        })
     }
 }
 
@@ -143,6 +156,7 @@ fn decimal(stored: PhysicalType, bytes: &[u8]) -> Vec<u8> {
 impl ParquetFile {
     pub(crate) fn new(
         schema: Arc<Schema>,
+        leaf_count: usize,
         settings: &ParquetSettings,
     ) -> Result<ParquetFile, ParquetError> {
         // Without arrow's own metadata, all readers interpret the file in the same way.
@@ -151,20 +165,35 @@ impl ParquetFile {
             .with_schema_root(SCHEMA_ROOT.to_owned())
             .with_skip_arrow_metadata(true);
         let writer = ArrowWriter::try_new_with_options(Vec::new(), schema, options)?;
-        Ok(ParquetFile { writer, has_int96: settings.has_int96 })
+        let dictionaries = if settings.has_dictionaries { leaf_count } else { 0 };
+        Ok(ParquetFile {
+            writer,
+            held: Vec::new(),
+            held_bytes: 0,
+            held_bytes_max: dictionaries * DICTIONARY_BYTES,
+            has_int96: settings.has_int96,
+        })
     }
 
     /// Adds rows to the current row group, which ends at the block size.
-    pub(crate) fn write(&mut self, batch: &RecordBatch) -> Result<(), ParquetError> {
-        self.writer.write(batch)
+    pub(crate) fn write(&mut self, batch: RecordBatch) -> Result<(), ParquetError> {
+        self.held_bytes += batch.get_array_memory_size();
+        self.held.push(batch);
+        if self.held_bytes < self.held_bytes_max { Ok(()) } else { self.write_held() }
+    }
+
+    fn write_held(&mut self) -> Result<(), ParquetError> {
+        (self.held_bytes, self.held_bytes_max) = (0, 0);
+        self.held.drain(..).try_for_each(|batch| self.writer.write(&batch))
     }
 
     pub(crate) fn memory_bytes(&self) -> usize {
-        self.writer.bytes_written() + self.writer.memory_size()
+        self.held_bytes + self.writer.bytes_written() + self.writer.memory_size()
     }
 
     /// Finishes the file, and returns its bytes and the metrics of its columns.
     pub(crate) fn finish(mut self) -> Result<(Vec<u8>, Vec<ColumnMetrics>), ParquetError> {
+        self.write_held()?;
         // A buffer that grows by doubling would copy the file once more.
         let row_group_bytes = self.writer.in_progress_size();
         self.writer.inner_mut().reserve(row_group_bytes);

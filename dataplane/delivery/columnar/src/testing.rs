@@ -39,7 +39,7 @@ pub(crate) fn conversion(input: &str, output: &str) -> ConversionSettings {
             },
             block_size_mib: number(&parquet["blockSizeMiB"], default.block_size_mib),
             page_size_kib: number(&parquet["pageSizeKiB"], default.page_size_kib),
-            has_dictionaries: is(&parquet["enableDictionaryCompression"], false),
+            has_dictionaries: is(&parquet["enableDictionaryCompression"], default.has_dictionaries),
             version: match parquet["writerVersion"].as_str() {
                 Some("V2") => ParquetVersion::V2,
                 _ => ParquetVersion::V1,
@@ -68,6 +68,9 @@ pub(crate) fn orc_format(orc: &Value) -> OrcFormat {
             Some("V0_11") => OrcVersion::V0_11,
             _ => OrcVersion::V0_12,
         },
+        dictionary_threshold: orc["dictionaryKeyThreshold"]
+            .as_f64()
+            .unwrap_or(default.dictionary_threshold),
         bloom_filter_columns: columns.map(|name| name.as_str().unwrap().to_owned()).collect(),
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Each, Mapping, Nested, OneOf, Within, at_least, shapes};
+use conversion_settings::{OrcFormat, ParquetFormat};
 use resource_rules::delivery::GlueTableSettings;
 use resources::delivery_stream::{
     ConversionInput, ConversionOutput, ConversionSchema, FormatConversion, GlueTable, HiveJson,
@@ -18,6 +19,8 @@ const MEMBER: &str = "DataFormatConversionConfiguration";
 /// The conversion that a disabled configuration had. It can contain settings that the AWS API does not have.
 const DISABLED: &str = "DataFormatConversionConfiguration.Disabled";
 const ROLE_MEMBER: &str = "DataFormatConversionConfiguration.RoleARN";
+/// Set if the request left out the setting for dictionaries, so that descriptions leave it out too.
+const DICTIONARIES_OMITTED: &str = "DataFormatConversionConfiguration.DictionariesOmitted";
 /// AWS accepts format conversion only with batches of at least this size.
 const BATCH_MIB_MIN: u32 = 64;
 const KIB: i64 = 1 << 10;
@@ -101,6 +104,17 @@ fn bytes(units: Option<u32>, unit: i64) -> Option<i64> {
     units.map(|units| i64::from(units) * unit)
 }
 
+/// Applies AWS's default, which differs from that of a manifest. Returns false if `output` has a value already.
+fn default_to_no_dictionaries(output: &mut ConversionOutput) -> bool {
+    let before = output.clone();
+    if let Some(orc) = &mut output.orc {
+        orc.dictionary_key_threshold.get_or_insert(0.0);
+    } else {
+        output.parquet.get_or_insert_default().enable_dictionary_compression.get_or_insert(false);
+    }
+    *output != before
+}
+
 impl DataFormatConversion {
     pub(crate) fn apply(
         given: Option<&DataFormatConversion>,
@@ -134,15 +148,19 @@ impl DataFormatConversion {
         let FormatConversion { schema: known, output: known_output, .. } =
             before.unwrap_or_default();
         let glue = schema.glue(known.glue.unwrap_or_default(), &draft.identity.region)?;
-        let mut output = output.Serializer.as_ref().map(Serializer::to_spec).transpose()?;
-        if let Some(parquet) = output.as_mut().and_then(|output| output.parquet.as_mut()) {
+        let mut output = output.Serializer.clone().unwrap_or_default().to_spec()?;
+        draft.remove_aws_only(DICTIONARIES_OMITTED);
+        if default_to_no_dictionaries(&mut output) {
+            draft.set_aws_only(DICTIONARIES_OMITTED, Some(&true));
+        }
+        if let Some(parquet) = &mut output.parquet {
             // The AWS API does not have this setting.
             let known = known_output.and_then(|output| output.parquet);
             parquet.timestamp_type = known.and_then(|parquet| parquet.timestamp_type);
         }
         draft.spec().format_conversion = Some(FormatConversion {
             input: input.Deserializer.as_ref().map(Deserializer::to_spec).transpose()?,
-            output,
+            output: Some(output),
             schema: ConversionSchema { glue: Some(glue), ..ConversionSchema::default() },
         });
         Ok(())
@@ -186,14 +204,17 @@ impl DataFormatConversion {
             return described.aws_only(MEMBER);
         };
         let input = conversion.input.clone().unwrap_or_default();
-        let output = conversion.output.clone().unwrap_or_default();
+        let mut serializer = Serializer::of(conversion.output.clone().unwrap_or_default());
+        if described.aws_only(DICTIONARIES_OMITTED) == Some(true) {
+            serializer.omit_no_dictionaries();
+        }
         Some(DataFormatConversion {
             SchemaConfiguration: Some(SchemaConfiguration::describe(described, &conversion.schema)),
             InputFormatConfiguration: Some(InputFormatConfiguration {
                 Deserializer: Some(Deserializer::of(input)),
             }),
             OutputFormatConfiguration: Some(OutputFormatConfiguration {
-                Serializer: Some(Serializer::of(output)),
+                Serializer: Some(serializer),
             }),
             Enabled: Some(true),
         })
@@ -299,6 +320,16 @@ impl Serializer {
         let parquet = parquet.or_else(|| orc.is_none().then(Parquet::default));
         Serializer { ParquetSerDe: parquet.map(ParquetSerDe::of), OrcSerDe: orc.map(OrcSerDe::of) }
     }
+
+    /// Reverts [`default_to_no_dictionaries`], unless somebody has edited the resource since.
+    fn omit_no_dictionaries(&mut self) {
+        if let Some(parquet) = &mut self.ParquetSerDe {
+            parquet.EnableDictionaryCompression.take_if(|is_enabled| !*is_enabled);
+        }
+        if let Some(orc) = &mut self.OrcSerDe {
+            orc.DictionaryKeyThreshold.take_if(|threshold| *threshold == 0.0);
+        }
+    }
 }
 
 impl ParquetSerDe {
@@ -320,7 +351,9 @@ impl ParquetSerDe {
             BlockSizeBytes: bytes(parquet.block_size_mib, MIB),
             PageSizeBytes: bytes(parquet.page_size_kib, KIB),
             Compression: parquet.compression.and_then(|it| enum_name(&it)),
-            EnableDictionaryCompression: parquet.enable_dictionary_compression,
+            EnableDictionaryCompression: parquet
+                .enable_dictionary_compression
+                .or(Some(ParquetFormat::default().has_dictionaries)),
             MaxPaddingBytes: bytes(parquet.max_padding_bytes, 1),
             WriterVersion: parquet.writer_version.and_then(|it| enum_name(&it)),
         }
@@ -355,7 +388,9 @@ impl OrcSerDe {
             Compression: orc.compression.and_then(|it| enum_name(&it)),
             BloomFilterColumns: orc.bloom_filter_columns,
             BloomFilterFalsePositiveProbability: orc.bloom_filter_false_positive_probability,
-            DictionaryKeyThreshold: orc.dictionary_key_threshold,
+            DictionaryKeyThreshold: orc
+                .dictionary_key_threshold
+                .or(Some(OrcFormat::default().dictionary_threshold)),
             FormatVersion: orc.format_version.and_then(|it| enum_name(&it)),
         }
     }

@@ -75,6 +75,8 @@ pub struct OrcFormat {
     /// The number of rows between entries of the index.
     pub row_index_stride: u32,
     pub version: OrcVersion,
+    /// The largest fraction of distinct texts for which a column gets a dictionary.
+    pub dictionary_threshold: f64,
     pub bloom_filter_columns: Vec<String>,
 }
 
@@ -137,7 +139,7 @@ impl Default for ParquetFormat {
             compression: ParquetCompression::Snappy,
             block_size_mib: 256,
             page_size_kib: 1024,
-            has_dictionaries: false,
+            has_dictionaries: true,
             version: ParquetVersion::V1,
             timestamps: ParquetTimestamps::Int96,
         }
@@ -151,6 +153,7 @@ impl Default for OrcFormat {
             stripe_size_mib: 64,
             row_index_stride: 10_000,
             version: OrcVersion::V0_12,
+            dictionary_threshold: 0.8,
             bloom_filter_columns: Vec::new(),
         }
     }

@@ -44,7 +44,14 @@ fn the_same_records_result_in_the_same_bytes() {
 fn parquet_files_follow_the_settings() {
     let gzip = Compression::GZIP(Default::default());
     for (parquet, compression, dictionary, encoding, version) in [
-        ("{}", Compression::SNAPPY, false, Encoding::PLAIN, 1),
+        ("{}", Compression::SNAPPY, true, Encoding::RLE_DICTIONARY, 1),
+        (
+            r#"{"enableDictionaryCompression":false}"#,
+            Compression::SNAPPY,
+            false,
+            Encoding::PLAIN,
+            1,
+        ),
         (
             r#"{"compression":"GZIP","enableDictionaryCompression":true}"#,
             gzip,
@@ -53,13 +60,14 @@ fn parquet_files_follow_the_settings() {
             1,
         ),
         (
-            r#"{"compression":"UNCOMPRESSED","writerVersion":"V2","pageSizeKiB":64}"#,
+            r#"{"compression":"UNCOMPRESSED","writerVersion":"V2","pageSizeKiB":64,
+                "enableDictionaryCompression":false}"#,
             { Compression::UNCOMPRESSED },
             false,
             Encoding::DELTA_BINARY_PACKED,
             2,
         ),
-        (r#"{"maxPaddingBytes":8388608}"#, Compression::SNAPPY, false, Encoding::PLAIN, 1),
+        (r#"{"maxPaddingBytes":8388608}"#, Compression::SNAPPY, true, Encoding::RLE_DICTIONARY, 1),
     ] {
         let (_, file) = sample(&format!(r#"{{"parquet":{parquet}}}"#), 10_000);
         let reader = SerializedFileReader::new(file.clone()).unwrap();
@@ -91,7 +99,7 @@ fn timestamps_are_int96_unless_int64_is_configured() {
     for (parquet, want) in [
         ("{}", PhysicalType::INT96),
         (r#"{"writerVersion":"V2"}"#, PhysicalType::INT96),
-        (r#"{"writerVersion":"V2","enableDictionaryCompression":true}"#, PhysicalType::INT96),
+        (r#"{"writerVersion":"V2","enableDictionaryCompression":false}"#, PhysicalType::INT96),
         (r#"{"timestampType":"INT64"}"#, PhysicalType::INT64),
     ] {
         let output = conversion("{}", &format!(r#"{{"parquet":{parquet}}}"#));
@@ -120,13 +128,24 @@ fn a_row_group_ends_at_the_block_size() {
     let output = r#"{"parquet":{"compression":"UNCOMPRESSED","blockSizeMiB":64}}"#;
     let converter = Converter::new(&conversion("{}", output), &columns("s string")).unwrap();
     let mut file = converter.begin().unwrap();
-    let record = format!(r#"{{"s":"{}"}}"#, "x".repeat(1_000_000));
-    for _ in 0..150 {
+    for row in 0..150 {
+        let record = format!(r#"{{"s":"{row:03}{}"}}"#, "x".repeat(999_997));
         file.push(record.as_bytes()).unwrap();
     }
     let reader = SerializedFileReader::new(file.finish().unwrap()).unwrap();
     let sizes = reader.metadata().row_groups().iter().map(|group| group.num_rows());
     assert_eq!(sizes.collect::<Vec<_>>(), [67, 67, 16]);
+}
+
+#[test]
+fn small_files_take_no_memory_for_dictionaries() {
+    let converter = Converter::new(&conversion("{}", PARQUET), &columns("a int; b int")).unwrap();
+    let mut file = converter.begin().unwrap();
+    for row in 0..2 * BATCH_ROWS {
+        file.push(format!(r#"{{"a":{row},"b":1}}"#).as_bytes()).unwrap();
+    }
+    assert!((16 << 10..32 << 10).contains(&file.memory_bytes()), "{}", file.memory_bytes());
+    assert_eq!(read_rows(&file.finish().unwrap()).len(), 2 * BATCH_ROWS);
 }
 
 #[test]

@@ -10,25 +10,22 @@ use arrow_array::types::{
 };
 use arrow_array::{Array, ArrayRef};
 
-use super::blocks::{Blocks, Codec};
+use super::OrcSettings;
+use super::blocks::Blocks;
 use super::proto::{Message, push_varint, wide_zigzag};
-use super::rle::{BitRuns, ByteRuns, IntegerRuns, Position};
+use super::rle::{BitRuns, ByteRuns, IntegerRuns};
 use super::statistics::{self, Statistics};
+use super::stream::{Stream, StreamKind, StreamPosition};
+use super::texts::Texts;
 use crate::hive_type::HiveType;
 use crate::timestamp::MICROS_PER_SECOND;
 
 /// The seconds from 1970 to 2015, because ORC timestamps count from 2015.
 const EPOCH_SECONDS: i64 = 1_420_070_400;
-
-/// The content of a stream. The values are the numbers of the format.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StreamKind {
-    Present = 0,
-    Data = 1,
-    Length = 2,
-    Secondary = 5,
-    RowIndex = 6,
-}
+/// The numbers of encodings.
+const DIRECT: u64 = 0;
+const DIRECT_V2: u64 = 2;
+const DICTIONARY_V2: u64 = 3;
 
 pub(super) struct OrcColumn {
     /// The number of the column. A nested column has a lower number than its parts.
@@ -37,6 +34,8 @@ pub(super) struct OrcColumn {
     present: BitRuns,
     has_null: bool,
     values: Values,
+    /// The number of entries, if the column has a dictionary in the stripe that ended last.
+    dictionary_size: Option<usize>,
     /// The row groups of the current stripe.
     groups: Vec<Group>,
     group: Statistics,
@@ -49,7 +48,7 @@ enum Values {
     Bytes(ByteRuns),
     Integers(IntegerRuns),
     Floats(Vec<u8>),
-    Texts { data: Vec<u8>, lengths: IntegerRuns },
+    Texts(Texts),
     Decimals { data: Vec<u8>, scales: IntegerRuns },
     Timestamps { seconds: IntegerRuns, nanos: IntegerRuns },
     List { lengths: IntegerRuns, element: Box<OrcColumn> },
@@ -62,21 +61,6 @@ struct Group {
     present: StreamPosition,
     positions: Vec<StreamPosition>,
     statistics: Statistics,
-}
-
-/// The position of a value in a stream that is not compressed yet.
-#[derive(Clone, Copy)]
-enum StreamPosition {
-    Bytes(usize),
-    Run(Position),
-    Bits(Position, usize),
-}
-
-/// A stream of a column, in the format of the file.
-pub(super) struct Stream {
-    pub(super) column: u32,
-    pub(super) kind: StreamKind,
-    pub(super) blocks: Blocks,
 }
 
 impl OrcColumn {
@@ -103,7 +87,7 @@ impl OrcColumn {
             | HiveType::Char(_)
             | HiveType::Binary
             | HiveType::Uuid
-            | HiveType::Fixed(_) => Values::Texts { data: Vec::new(), lengths: lengths() },
+            | HiveType::Fixed(_) => Values::Texts(Texts::default()),
             HiveType::Timestamp | HiveType::TimestampTz => {
                 let seconds = IntegerRuns::signed();
                 Values::Timestamps { seconds, nanos: IntegerRuns::unsigned() }
@@ -128,6 +112,7 @@ impl OrcColumn {
             present: BitRuns::default(),
             has_null: false,
             values,
+            dictionary_size: None,
             groups: Vec::new(),
             group: statistics(),
             stripe: statistics(),
@@ -181,15 +166,14 @@ impl OrcColumn {
                 data.extend_from_slice(&value.to_le_bytes());
                 statistics.add_double(value);
             }),
-            (Values::Texts { data, lengths }, type_) => {
+            (Values::Texts(texts), type_) => {
                 let is_binary = *type_ == HiveType::Binary;
                 for row in present {
                     let value = match is_binary {
                         true => array.as_binary::<i32>().value(row),
                         false => array.as_string::<i32>().value(row).as_bytes(),
                     };
-                    data.extend_from_slice(value);
-                    lengths.push(value.len() as i64);
+                    texts.push(value);
                     statistics.add_text(value);
                 }
             }
@@ -220,6 +204,9 @@ impl OrcColumn {
             positions: self.positions(),
             statistics: self.group.take(),
         });
+        if let Values::Texts(texts) = &mut self.values {
+            texts.begin_group();
+        }
         self.each_part(&mut OrcColumn::begin_group);
     }
 
@@ -235,11 +222,11 @@ impl OrcColumn {
     /// Ends the stripe, and returns the streams of its index and data, column by column.
     pub(super) fn finish_stripe(
         &mut self,
-        codec: Codec,
+        settings: &OrcSettings,
         index: &mut Vec<Stream>,
         data: &mut Vec<Stream>,
     ) -> io::Result<()> {
-        let column = self.id;
+        let (column, codec) = (self.id, settings.codec);
         let mut indexed = Vec::new();
         let present = self.present.finish();
         // The stream Present is optional if no value is null.
@@ -247,7 +234,7 @@ impl OrcColumn {
             indexed.push((StreamKind::Present, Blocks::new(codec, present)?));
         }
         let has_present = !indexed.is_empty();
-        for (kind, content) in self.take_streams() {
+        for (kind, content) in self.take_streams(settings.dictionary_threshold) {
             indexed.push((kind, Blocks::new(codec, content)?));
         }
         let mut rows = Message::default();
@@ -269,7 +256,7 @@ impl OrcColumn {
         let mut finished = Ok(());
         self.each_part(&mut |part| {
             if finished.is_ok() {
-                finished = part.finish_stripe(codec, index, data);
+                finished = part.finish_stripe(settings, index, data);
             }
         });
         finished
@@ -295,7 +282,13 @@ impl OrcColumn {
             Values::Bits(_) | Values::Bytes(_) | Values::Floats(_) | Values::Struct(_)
         );
         let mut message = Message::default();
-        message.uint(1, if is_direct { 0 } else { 2 });
+        match self.dictionary_size {
+            Some(size) => {
+                message.uint(1, DICTIONARY_V2);
+                message.uint(2, size as u64);
+            }
+            None => message.uint(1, if is_direct { DIRECT } else { DIRECT_V2 }),
+        }
         messages.push(message);
         self.each_part(&mut |part| part.encodings(messages));
     }
@@ -307,7 +300,7 @@ impl OrcColumn {
             Values::Bytes(bytes) => bytes.size(),
             Values::Integers(runs) => runs.size(),
             Values::Floats(data) => data.len(),
-            Values::Texts { data, lengths } => data.len() + lengths.size(),
+            Values::Texts(texts) => texts.size(),
             Values::Decimals { data, scales } => data.len() + scales.size(),
             Values::Timestamps { seconds, nanos } => seconds.size() + nanos.size(),
             Values::List { lengths, element } => lengths.size() + element.size(),
@@ -339,7 +332,7 @@ impl OrcColumn {
             Values::Bytes(bytes) => vec![StreamPosition::Run(bytes.position())],
             Values::Integers(runs) => vec![StreamPosition::Run(runs.position())],
             Values::Floats(data) => vec![StreamPosition::Bytes(data.len())],
-            Values::Texts { data, lengths: runs } | Values::Decimals { data, scales: runs } => {
+            Values::Decimals { data, scales: runs } => {
                 vec![StreamPosition::Bytes(data.len()), StreamPosition::Run(runs.position())]
             }
             Values::Timestamps { seconds, nanos } => {
@@ -348,19 +341,28 @@ impl OrcColumn {
             Values::List { lengths, .. } | Values::Map { lengths, .. } => {
                 vec![StreamPosition::Run(lengths.position())]
             }
-            Values::Struct(_) => Vec::new(),
+            // The positions of texts depend on their encoding, which is chosen later.
+            Values::Texts(_) | Values::Struct(_) => Vec::new(),
         }
     }
 
-    fn take_streams(&mut self) -> Vec<(StreamKind, Vec<u8>)> {
+    fn take_streams(&mut self, dictionary_threshold: f64) -> Vec<(StreamKind, Vec<u8>)> {
         use StreamKind::{Data, Length, Secondary};
         match &mut self.values {
             Values::Bits(bits) => vec![(Data, bits.finish())],
             Values::Bytes(bytes) => vec![(Data, bytes.finish())],
             Values::Integers(runs) => vec![(Data, runs.finish())],
             Values::Floats(data) => vec![(Data, std::mem::take(data))],
-            Values::Texts { data, lengths } => {
-                vec![(Data, std::mem::take(data)), (Length, lengths.finish())]
+            Values::Texts(texts) => {
+                // The format has no dictionaries for binary values.
+                let is_binary = self.type_ == HiveType::Binary;
+                let threshold = if is_binary { 0.0 } else { dictionary_threshold };
+                let encoded = std::mem::take(texts).encode(threshold);
+                for (group, positions) in self.groups.iter_mut().zip(encoded.positions) {
+                    group.positions = positions;
+                }
+                self.dictionary_size = encoded.dictionary_size;
+                encoded.streams
             }
             Values::Decimals { data, scales } => {
                 vec![(Data, std::mem::take(data)), (Secondary, scales.finish())]
@@ -373,18 +375,6 @@ impl OrcColumn {
             }
             Values::Struct(_) => Vec::new(),
         }
-    }
-}
-
-impl StreamPosition {
-    fn push_positions(self, blocks: &Blocks, positions: &mut Vec<u64>) {
-        let (position, skipped, bits) = match self {
-            StreamPosition::Bytes(position) => (position, None, None),
-            StreamPosition::Run((position, values)) => (position, Some(values), None),
-            StreamPosition::Bits((position, values), bits) => (position, Some(values), Some(bits)),
-        };
-        blocks.push_position(position, positions);
-        positions.extend([skipped, bits].into_iter().flatten().map(|count| count as u64));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use super::column::StreamKind;
+use super::stream::StreamKind;
 
 /// Formats each row as in `a=1 b=null`.
 pub(crate) fn rows(file: &[u8]) -> Vec<String> {
@@ -175,7 +175,12 @@ impl OrcReader<'_> {
             5 => floats(&data).iter().map(|value| format!("{value:?}")).collect(),
             6 => doubles(&data).iter().map(|value| format!("{value:?}")).collect(),
             7 | 16 | 17 => {
-                let texts = split(&data, &lengths);
+                let dictionary = stream(StreamKind::DictionaryData);
+                let mut texts = split(dictionary.as_ref().unwrap_or(&data), &lengths);
+                if dictionary.is_some() {
+                    assert!(texts.is_sorted());
+                    texts = integers(&data, false).iter().map(|id| texts[*id as usize]).collect();
+                }
                 texts
                     .iter()
                     .map(|text| format!("{:?}", std::str::from_utf8(text).unwrap()))

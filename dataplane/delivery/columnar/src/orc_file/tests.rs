@@ -4,8 +4,8 @@ use arrow_array::{ArrayRef, Int64Array, StringArray};
 use expect_test::{Expect, expect};
 use proptest::prelude::*;
 
-use super::column::StreamKind;
 use super::read::{self, OrcReader};
+use super::stream::StreamKind;
 use super::*;
 use crate::testing::orc_format;
 
@@ -74,6 +74,8 @@ fn the_index_contains_the_starts_of_row_groups() {
         r#"{"rowIndexStride":1000,"compression":"NONE"}"#,
         r#"{"rowIndexStride":1000,"compression":"ZLIB"}"#,
         r#"{"rowIndexStride":1000}"#,
+        r#"{"rowIndexStride":1000,"dictionaryKeyThreshold":0}"#,
+        r#"{"rowIndexStride":1000,"dictionaryKeyThreshold":0,"compression":"NONE"}"#,
     ] {
         let rows = sample(20_500);
         let file = write(orc, &rows, 7_777);
@@ -101,8 +103,9 @@ fn the_index_contains_the_starts_of_row_groups() {
                 let all_present = read::bytes(&all(StreamKind::Present));
                 assert_eq!(all_present[before / 8..], *present, "{orc} group {group}");
                 assert_eq!(before % 8, bits_before);
-                let kind = if column == 1 { StreamKind::Data } else { StreamKind::Length };
-                if column == 2 {
+                let has_lengths = column == 2 && orc.contains("dictionaryKeyThreshold");
+                let kind = if has_lengths { StreamKind::Length } else { StreamKind::Data };
+                if has_lengths {
                     let text = from(StreamKind::Data, &mut positions);
                     assert!(all(StreamKind::Data).ends_with(&text));
                     let length = rows[before..].iter().flat_map(|row| &row.1).map(String::len);
@@ -132,6 +135,22 @@ fn a_stripe_ends_at_the_configured_size() {
 }
 
 #[test]
+fn a_column_has_a_dictionary_up_to_the_threshold() {
+    for (orc, distinct, want) in [
+        ("{}", 80, true),
+        ("{}", 81, false),
+        (r#"{"dictionaryKeyThreshold":0}"#, 1, false),
+        (r#"{"dictionaryKeyThreshold":1}"#, 100, true),
+    ] {
+        let rows: Vec<_> = (0..100).map(|row| (None, Some((row % distinct).to_string()))).collect();
+        let file = write(orc, &rows, 30);
+        let reader = OrcReader::open(&file);
+        let dictionary = reader.stream(&reader.stripes[0], 2, StreamKind::DictionaryData);
+        assert_eq!(dictionary.is_some(), want, "{orc}, {distinct} texts");
+    }
+}
+
+#[test]
 fn invalid_settings_are_refused() {
     for (orc, want) in [
         (r#"{"stripeSizeMiB":7}"#, "output.orc.stripeSizeMiB: 7 is not within 8 to 1024"),
@@ -158,7 +177,7 @@ proptest! {
     #[test]
     fn rows_are_read_back_unchanged(
         rows in proptest::collection::vec(
-            (proptest::option::of(any::<i64>()), proptest::option::of("\\PC{0,8}")), 0..200,
+            (proptest::option::of(any::<i64>()), proptest::option::of("\\PC{0,8}|[ab]{0,2}")), 0..200,
         ),
         batch_rows in 1_usize..50,
     ) {

@@ -15,7 +15,9 @@ fn file(columns: &serde_json::Value, compression: &str, rows: &[serde_json::Valu
         "UNCOMPRESSED" => ParquetCompression::Uncompressed,
         _ => ParquetCompression::Snappy,
     };
-    let format = ParquetFormat { compression, has_dictionaries: true, ..ParquetFormat::default() };
+    // Files with and without dictionaries can be merged.
+    let has_dictionaries = rows.len().is_multiple_of(3);
+    let format = ParquetFormat { compression, has_dictionaries, ..ParquetFormat::default() };
     let output = FileFormat::Parquet(format);
     let settings = ConversionSettings { output, ..ConversionSettings::default() };
     let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();

@@ -94,7 +94,8 @@ async fn settings_that_aws_does_not_have_are_left_out() {
     let conversion = format!("{extended}/DataFormatConversionConfiguration");
     check(columns.clone(), &format!("{conversion}/SchemaConfiguration"), json!({})).await;
     let serializer = format!("{conversion}/OutputFormatConfiguration/Serializer");
-    check(columns.clone(), &serializer, json!({"ParquetSerDe": {}})).await;
+    let parquet = json!({"ParquetSerDe": {"EnableDictionaryCompression": true}});
+    check(columns.clone(), &serializer, parquet).await;
     let mib = format!("{extended}/BufferingHints/SizeInMBs");
     check(columns, &mib, json!(128)).await;
     let s3 = json!({"s3": {"bucket": "lake"}});

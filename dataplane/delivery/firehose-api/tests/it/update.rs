@@ -198,6 +198,7 @@ async fn settings_that_only_the_resource_has_survive_updates() {
     let conversion_spec = stream.spec.format_conversion.as_mut().unwrap();
     conversion_spec.schema.glue.as_mut().unwrap().endpoint = Some("http://glue:5000".into());
     let parquet = conversion_spec.output.as_mut().unwrap().parquet.as_mut().unwrap();
+    assert_eq!(parquet.enable_dictionary_compression, Some(false), "AWS's default");
     parquet.timestamp_type = Some(ParquetTimestampType::Int64);
     let before = (stream.spec.processing.clone(), stream.spec.format_conversion.clone());
     fixture.catalog.replace(stream).await.unwrap();

@@ -122,6 +122,9 @@ fn orc_format(given: &spec::Orc) -> OrcFormat {
             Some(spec::OrcVersion::V0_11) => OrcVersion::V0_11,
             Some(spec::OrcVersion::V0_12) => OrcVersion::V0_12,
         },
+        dictionary_threshold: given
+            .dictionary_key_threshold
+            .unwrap_or(default.dictionary_threshold),
         bloom_filter_columns: given.bloom_filter_columns.clone().unwrap_or_default(),
     }
 }

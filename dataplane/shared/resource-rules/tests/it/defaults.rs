@@ -24,7 +24,6 @@ const WITHOUT_EFFECT: &[&str] = &[
     "destination.kafka.tls.insecureSkipVerify",
     "formatConversion.output.orc.blockSizeMiB",
     "formatConversion.output.orc.bloomFilterFalsePositiveProbability",
-    "formatConversion.output.orc.dictionaryKeyThreshold",
     "formatConversion.output.orc.enablePadding",
     "formatConversion.output.orc.paddingTolerance",
     "formatConversion.output.parquet.maxPaddingBytes",

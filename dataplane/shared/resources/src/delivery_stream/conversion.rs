@@ -105,7 +105,7 @@ pub struct Parquet {
     #[serde(rename = "pageSizeKiB", skip_serializing_if = "Option::is_none")]
     pub page_size_kib: Option<u32>,
 
-    /// True to write dictionaries for columns. false when not set.
+    /// True to store the repeated values of a column once, in a dictionary. true when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enable_dictionary_compression: Option<bool>,
 
@@ -198,8 +198,8 @@ pub struct Orc {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bloom_filter_false_positive_probability: Option<f64>,
 
-    /// The maximum fraction of distinct values for which a column gets a dictionary, 0 to 1. 0 when
-    /// not set: no dictionaries.
+    /// The maximum fraction of distinct values for which a column of texts gets a dictionary, 0 to 1.
+    /// 0.8 when not set. With 0, there are no dictionaries.
     #[schemars(range(min = 0.0, max = 1.0))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dictionary_key_threshold: Option<f64>,
