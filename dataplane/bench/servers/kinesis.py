@@ -35,7 +35,7 @@ def measure_stream(endpoint: str, processes: list[int], load: Load, connections:
         return float(bench(endpoint, records, f"--connections={connections}")["megabytes_per_second"])
 
     result = measure(processes, load, write)
-    single = bench(endpoint, min(SINGLE_WRITES, load.measured // 100), "--batch=1", "--connections=1")
+    single = bench(endpoint, min(SINGLE_WRITES, load.measured // 100), "--put-record", "--connections=1")
     return result._replace(single_write_p99_milliseconds=single["put_records_milliseconds"]["p99"])
 
 

@@ -14,12 +14,16 @@ fn leat_bench_puts_records_and_reads_them_back() {
     let leat = Leat::start(&Start::on(directory.path())).unwrap();
     let endpoint = leat.endpoint();
     let args = ["--endpoint", &endpoint, "--create", "--records", "2000", "--check", "--json"];
-    let output = bench(&e2e::program(), &args);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let measured: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(measured["records"], 2000);
-    assert_eq!(measured["check"]["read"], 2000);
-    assert_eq!(measured["check"]["missing"], 0);
+    for (operation, options) in [("PutRecords", &[][..]), ("PutRecord", &["--put-record"])] {
+        let output =
+            bench(&e2e::program(), &[&args[..], &["--stream", operation], options].concat());
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let measured: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(measured["operation"], operation);
+        assert_eq!(measured["records"], 2000);
+        assert_eq!(measured["check"]["read"], 2000);
+        assert_eq!(measured["check"]["missing"], 0);
+    }
 }
 
 #[test]

@@ -30,6 +30,9 @@ pub(crate) struct Args {
     /// The number of records in each PutRecords call.
     #[arg(long, value_name = "COUNT", default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..=500))]
     pub(crate) batch: u32,
+    /// Write each record with its own PutRecord call, instead of PutRecords.
+    #[arg(long, conflicts_with = "batch")]
+    pub(crate) put_record: bool,
     /// The number of concurrent connections.
     #[arg(long, value_name = "COUNT", default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=1024))]
     pub(crate) connections: u32,
@@ -53,6 +56,31 @@ pub(crate) struct Args {
     pub(crate) unsigned_body: bool,
     #[command(flatten)]
     pub(crate) client: ClientArgs,
+}
+
+impl Args {
+    pub(crate) fn operation(&self) -> Operation {
+        if self.put_record { Operation::PutRecord } else { Operation::PutRecords }
+    }
+
+    pub(crate) fn records_per_call(&self) -> u32 {
+        if self.put_record { 1 } else { self.batch }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Operation {
+    PutRecord,
+    PutRecords,
+}
+
+impl Operation {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Operation::PutRecord => "PutRecord",
+            Operation::PutRecords => "PutRecords",
+        }
+    }
 }
 
 #[cfg(test)]

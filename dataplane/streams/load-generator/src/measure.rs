@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use crate::args::Args;
+use crate::args::{Args, Operation};
 use crate::check;
 use crate::record::fill_record;
 
@@ -28,6 +28,7 @@ struct Outcome {
     records: u64,
     record_bytes: u32,
     connections: u32,
+    operation: &'static str,
     batch: u32,
     seconds: f64,
     records_per_second: f64,
@@ -87,8 +88,9 @@ async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
             next: Arc::clone(&next),
             records: args.records,
             size: args.size as usize,
-            batch: u64::from(args.batch),
-            repeated_first: args.repeat.then_some(u64::from(number * args.batch)),
+            operation: args.operation(),
+            batch: u64::from(args.records_per_call()),
+            repeated_first: args.repeat.then_some(u64::from(number * args.records_per_call())),
             last_request: None,
             schedule: args.rate.map(|rate| Schedule { started, rate }),
             progress: progress.clone(),
@@ -118,7 +120,8 @@ async fn measure(client: &Client, args: &Args) -> anyhow::Result<Outcome> {
         records: args.records,
         record_bytes: args.size,
         connections: args.connections,
-        batch: args.batch,
+        operation: args.operation().name(),
+        batch: args.records_per_call(),
         seconds,
         records_per_second: args.records as f64 / seconds,
         megabytes_per_second: args.records as f64 * f64::from(args.size) / seconds / 1e6,
@@ -154,13 +157,14 @@ fn print(outcome: &Outcome, as_json: bool) -> anyhow::Result<()> {
     writeln!(
         out,
         "{} records of {} bytes in {:.2} s: {:.0} records/s, {:.1} MB/s\n\
-         PutRecords of {}, {} connections: p50 {p50:.2} ms, p90 {p90:.2}, p99 {p99:.2}, p99.9 {p99_9:.2}, max {max:.2}\n\
+         {} of {}, {} connections: p50 {p50:.2} ms, p90 {p90:.2}, p99 {p99:.2}, p99.9 {p99_9:.2}, max {max:.2}\n\
          {} records were sent again after an error",
         outcome.records,
         outcome.record_bytes,
         outcome.seconds,
         outcome.records_per_second,
         outcome.megabytes_per_second,
+        outcome.operation,
         outcome.batch,
         outcome.connections,
         outcome.retried_records,
@@ -179,6 +183,7 @@ struct Connection {
     next: Arc<AtomicU64>,
     records: u64,
     size: usize,
+    operation: Operation,
     batch: u64,
     /// The number of the first record of every request, with `--repeat`.
     repeated_first: Option<u64>,
@@ -205,7 +210,7 @@ impl Schedule {
 
 /// The measurements of one connection.
 struct ConnectionTotals {
-    /// The latencies of PutRecords calls in microseconds.
+    /// The latencies of the calls in microseconds.
     latencies: Histogram<u64>,
     retried: u64,
 }
@@ -255,12 +260,13 @@ impl Connection {
         loop {
             let body = self.body(&numbers);
             let started = Instant::now();
-            let result = self.client.send_hashed("PutRecords", &[], body).await;
+            let result = self.client.send_hashed(self.operation.name(), &[], body).await;
             let micros = u64::try_from((delay + started.elapsed()).as_micros())?;
             delay = Duration::ZERO;
             totals.latencies.record(micros.max(1))?;
             let before = numbers.len();
             let why = match result {
+                Ok(_) if self.operation == Operation::PutRecord => return Ok(()),
                 // The client often shares its processors with the server, so it decodes no more than it needs.
                 Ok(reply) if reply.starts_with(b"{\"FailedRecordCount\":0,") => {
                     return Ok(());
@@ -283,7 +289,7 @@ impl Connection {
             };
             failed_attempts = if numbers.len() < before { 0 } else { failed_attempts + 1 };
             if FAILED_ATTEMPTS_MAX < failed_attempts {
-                bail!("PutRecords keeps failing: {why}");
+                bail!("{} keeps failing: {why}", self.operation.name());
             }
             totals.retried += numbers.len() as u64;
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -300,20 +306,24 @@ impl Connection {
     fn encode(&self, numbers: &[u64]) -> Vec<u8> {
         let record_bytes =
             STANDARD.encoded_length(self.size) + "{'PartitionKey':'','Data':''},".len() + 20;
-        let mut body =
-            format!("{{\"StreamName\":{},\"Records\":[", Value::from(&*self.stream)).into_bytes();
+        let (mut before, end): (&[u8], &[u8]) = match self.operation {
+            Operation::PutRecord => (b",", b"}"),
+            Operation::PutRecords => (b",\"Records\":[{", b"}]}"),
+        };
+        let mut body = format!("{{\"StreamName\":{}", Value::from(&*self.stream)).into_bytes();
         body.reserve(numbers.len() * record_bytes);
         let mut record = vec![0; self.size];
         for number in numbers {
-            body.extend_from_slice(b"{\"PartitionKey\":\"");
+            body.extend_from_slice(before);
+            body.extend_from_slice(b"\"PartitionKey\":\"");
             serde_json::to_writer(&mut body, number).expect("a number has a JSON form");
             body.extend_from_slice(b"\",\"Data\":\"");
             fill_record(*number, &mut record);
             STANDARD.encode_append(&record, &mut body);
-            body.extend_from_slice(b"\"},");
+            body.push(b'"');
+            before = b"},{";
         }
-        body.pop();
-        body.extend_from_slice(b"]}");
+        body.extend_from_slice(end);
         body
     }
 }
