@@ -15,6 +15,8 @@ use tokio::net::TcpStream;
 
 use crate::tls::NodeTls;
 
+/// The size of socket writes. With the default of rustls, 64 KiB, the kernel needs more time for each byte.
+const WRITE_BYTES_MAX: usize = 256 << 10;
 /// The timeout for connecting to a pod.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
@@ -76,7 +78,8 @@ impl Connect for PodConnector {
                 let socket = TcpStream::connect((host.as_str(), WIRE_PORT)).await?;
                 let socket = set_up_socket(socket)?;
                 let name = ServerName::try_from(host.clone()).map_err(io::Error::other)?;
-                let connection = self.tls.connector().connect(name, socket).await?;
+                let mut connection = self.tls.connector().connect(name, socket).await?;
+                connection.get_mut().1.set_buffer_limit(Some(WRITE_BYTES_MAX));
                 Ok(Box::new(connection) as Box<dyn Connection>)
             };
             let connected = tokio::time::timeout(CONNECT_MAX, connected).await;

@@ -240,8 +240,8 @@ struct PodTransport {
 }
 
 impl Transport for PodTransport {
-    fn send(&self, pod: &str, log: LogId, bytes: Bytes) {
-        let (from, to) = (self.from, pod_number(pod));
+    fn send(&self, pod: &str, log: LogId, parts: Vec<Bytes>) {
+        let (from, to, bytes) = (self.from, pod_number(pod), Bytes::from(parts.concat()));
         let MessageSummary { kind, term, .. } =
             MessageSummary::of(&bytes).expect("a replica sends valid messages");
         trace((kind, from, to, term, log.0 % 1_000, bytes.len()));
@@ -251,7 +251,7 @@ impl Transport for PodTransport {
             ensure!(leader == from, "pods {leader} and {from} both lead term {term}");
         }
         match &self.links {
-            Some(links) => links.send(pod, log, bytes),
+            Some(links) => links.send(pod, log, parts),
             None => self.network.send(Packet { from, to, kind, log, bytes }),
         }
     }

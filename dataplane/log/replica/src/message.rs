@@ -14,6 +14,7 @@
 //! [`decode`] refuses.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
+use crc_fast::{CrcAlgorithm, Digest};
 use membership::Members;
 use model::UnixMillis;
 use raft::eraftpb::{Entry, Message, MessageType};
@@ -26,6 +27,8 @@ use crate::reset::Reset;
 
 const FIXED_BYTES: usize = 87;
 const ENTRY_BYTES: usize = 8 + EntryHeader::BYTES + 4;
+/// A smaller payload is copied into its message. Otherwise it would keep a much larger buffer in memory.
+const SHARED_BYTES_MIN: usize = 16 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MessageKind {
@@ -167,10 +170,13 @@ pub(crate) struct Received {
     pub(crate) message: Message,
 }
 
-pub(crate) fn encode(message: &Message, log: LogId, clock: UnixMillis) -> Bytes {
+/// Returns the parts of the message. The messages to all followers share the large payloads.
+pub(crate) fn encode(message: &Message, log: LogId, clock: UnixMillis) -> Vec<Bytes> {
     let kind = KINDS.iter().position(|(_, known)| *known == message.msg_type);
     let reset = &message.get_snapshot().data;
-    let entries: usize = message.entries.iter().map(|entry| ENTRY_BYTES + entry.data.len()).sum();
+    let lengths = message.entries.iter().map(|entry| entry.data.len());
+    let copied: usize = lengths.filter(|length| *length < SHARED_BYTES_MIN).sum();
+    let entries = message.entries.len() * ENTRY_BYTES + copied;
     let mut bytes =
         BytesMut::with_capacity(FIXED_BYTES + message.context.len() + entries + reset.len());
     bytes.put_u32_le(0);
@@ -185,16 +191,32 @@ pub(crate) fn encode(message: &Message, log: LogId, clock: UnixMillis) -> Bytes 
     }
     bytes.put_u8(u8::try_from(message.context.len()).expect("a number or a word"));
     bytes.put_slice(&message.context);
+    // Each piece of `bytes`, with the shared payload that follows it.
+    let mut pieces = Vec::new();
     for entry in &message.entries {
         bytes.put_u64_le(entry.term);
         EntryHeader::of(entry).encode(&mut bytes);
         bytes.put_u32_le(u32::try_from(entry.data.len()).expect("an entry fits into a batch"));
-        bytes.put_slice(&entry.data);
+        if entry.data.len() < SHARED_BYTES_MIN {
+            bytes.put_slice(&entry.data);
+        } else {
+            pieces.push((bytes.split(), entry.data.clone()));
+        }
     }
     bytes.put_slice(reset);
-    let checksum = crc_fast::crc32_iscsi(&bytes[4..]);
-    bytes[..4].copy_from_slice(&checksum.to_le_bytes());
-    bytes.freeze()
+    pieces.push((bytes, Bytes::new()));
+    set_checksum(&mut pieces);
+    let parts = pieces.into_iter().flat_map(|(piece, payload)| [piece.freeze(), payload]);
+    parts.filter(|part| !part.is_empty()).collect()
+}
+
+fn set_checksum(pieces: &mut [(BytesMut, Bytes)]) {
+    let mut digest = Digest::new(CrcAlgorithm::Crc32Iscsi);
+    for (index, (piece, payload)) in pieces.iter().enumerate() {
+        digest.update(if index == 0 { &piece[4..] } else { piece });
+        digest.update(payload);
+    }
+    pieces[0].0[..4].copy_from_slice(&digest.finalize().to_le_bytes()[..4]);
 }
 
 /// Returns `None` for a damaged or impossible message.
@@ -290,8 +312,12 @@ mod tests {
         }
     }
 
+    fn encode_whole(message: &Message) -> Bytes {
+        encode(message, LogId(4), UnixMillis(8)).concat().into()
+    }
+
     fn round_trip(message: &Message) -> Option<Message> {
-        let received = decode(encode(message, LogId(4), UnixMillis(8)), &FORMAT)?;
+        let received = decode(encode_whole(message), &FORMAT)?;
         assert_eq!((received.log, received.clock), (LogId(4), UnixMillis(8)));
         Some(received.message)
     }
@@ -316,19 +342,36 @@ mod tests {
     }
 
     #[test]
+    fn only_large_payloads_are_shared() {
+        const MIN: usize = SHARED_BYTES_MIN;
+        for lengths in [[MIN, 0, MIN + 1], [MIN - 1, MIN, 1], [MIN; 3]] {
+            let mut message = append(&[3, 5, 5]);
+            for (entry, length) in message.entries.iter_mut().zip(lengths) {
+                entry.data = vec![entry.index as u8; length].into();
+            }
+            let parts = encode(&message, LogId(4), UnixMillis(8));
+            for Entry { data, .. } in &message.entries {
+                let is_shared = parts.iter().any(|part| part.as_ptr() == data.as_ptr());
+                assert_eq!(is_shared, MIN <= data.len());
+            }
+            assert_eq!(round_trip(&message), Some(message));
+        }
+    }
+
+    #[test]
     fn messages_for_writes_and_reads_cannot_wait() {
         let heartbeat = Message { msg_type: MessageType::MsgHeartbeat, ..append(&[]) };
         let confirmation = Message { context: "1".into(), ..heartbeat.clone() };
         for (message, can_wait) in [(heartbeat, true), (confirmation, false), (append(&[]), false)]
         {
-            let summary = MessageSummary::of(&encode(&message, LogId(4), UnixMillis(8)));
+            let summary = MessageSummary::of(&encode(&message, LogId(4), UnixMillis(8))[0]);
             assert_eq!(summary.unwrap().can_wait, can_wait, "{message:?}");
         }
     }
 
     #[test]
     fn damaged_and_shortened_messages_are_refused() {
-        let bytes = encode(&append(&[3, 5]), LogId(4), UnixMillis(8));
+        let bytes = encode_whole(&append(&[3, 5]));
         for at in 0..bytes.len() {
             let mut damaged = bytes.to_vec();
             damaged[at] ^= 1;

@@ -91,7 +91,7 @@ impl PodHeartbeats {
     }
 
     /// Sends the heartbeats, and wakes the replicas that rely on a silent pod. Never ends.
-    pub async fn run(&self, clock: &dyn Clock, send: impl Fn(&str, Bytes)) {
+    pub async fn run(&self, clock: &dyn Clock, send: impl Fn(&str, Vec<Bytes>)) {
         let (mut time, mut instant) = (clock.now(), Instant::now());
         for tick in (0..SILENCE_TICKS).cycle() {
             while !self.state().has_work() {

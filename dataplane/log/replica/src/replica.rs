@@ -54,19 +54,14 @@ pub struct ReplicaOptions {
 pub enum ReplicaEvent {
     Send {
         pod: Arc<str>,
-        message: Bytes,
+        /// The receiver needs the concatenation of these parts.
+        message: Vec<Bytes>,
     },
     /// The next entry is committed, and durable here. The caller applies its command, if there is one that the state
     /// machine does not include yet, and then calls [`Replica::set_applied`].
-    Committed {
-        entry: AppendedEntry,
-        term: u64,
-        command: Option<Bytes>,
-    },
+    Committed { entry: AppendedEntry, term: u64, command: Option<Bytes> },
     /// The caller replaces its state machine. Entries have been skipped, so the outcome of proposals is unknown.
-    Reset {
-        image: Bytes,
-    },
+    Reset { image: Bytes },
 }
 
 /// Why a replica cannot go on.

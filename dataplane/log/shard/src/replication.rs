@@ -18,8 +18,8 @@ type Incoming = (Arc<str>, Bytes);
 
 /// Carries messages to [`Replication::deliver`] of other pods. It may lose, repeat and reorder them.
 pub trait Transport: Send + Sync + 'static {
-    /// Never waits.
-    fn send(&self, pod: &str, log: LogId, message: Bytes);
+    /// Never waits. The first part of a message has all that precedes its entries.
+    fn send(&self, pod: &str, log: LogId, message: Vec<Bytes>);
 }
 
 pub struct Replication {

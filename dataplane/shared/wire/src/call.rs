@@ -1,7 +1,9 @@
 //! Requests to a node.
 
-use bytes::buf::Chain;
+use std::{iter, slice};
+
 use bytes::{Buf, BufMut, Bytes};
+use bytes_utils::SegmentedBuf;
 use model::{Offset, Passed, UnixMillis};
 
 use crate::body::{
@@ -98,7 +100,8 @@ pub enum Call {
     Deliver {
         from: String,
         log: u64,
-        message: Bytes,
+        /// The parts are sent without a copy, and arrive as one.
+        message: Vec<Bytes>,
     },
 }
 
@@ -150,16 +153,16 @@ impl Call {
         }
     }
 
-    /// The frame of this call. Records are not copied: they are the second part of the chain.
+    /// The frame of this call. Records are not copied.
     #[must_use]
-    pub fn encode(&self, id: u64) -> Chain<Bytes, Bytes> {
+    pub fn encode(&self, id: u64) -> impl Buf + use<> {
         let frame = |kind| begin(id, kind, BODY_BYTES);
         let of = |kind, shard: &ShardRef| {
             let mut body = frame(kind);
             put_shard(&mut body, *shard);
             body
         };
-        let mut carried = Bytes::new();
+        let mut carried: &[Bytes] = &[];
         let body = match self {
             Call::Hello { oldest, newest } => {
                 let mut body = frame(kind::HELLO);
@@ -171,7 +174,7 @@ impl Call {
                 let mut body = of(kind::APPEND, shard);
                 body.put_u32_le(*record_count);
                 put_bytes_length(&mut body, records.len());
-                carried = records.clone();
+                carried = slice::from_ref(records);
                 body
             }
             Call::Read(read) => {
@@ -248,12 +251,13 @@ impl Call {
                 let mut body = frame(kind::DELIVER);
                 put_bytes(&mut body, from.as_bytes());
                 body.put_u64_le(*log);
-                put_bytes_length(&mut body, message.len());
-                carried = message.clone();
+                put_bytes_length(&mut body, message.iter().map(Bytes::len).sum());
+                carried = message;
                 body
             }
         };
-        end(body, carried.len()).chain(carried)
+        let head = end(body, carried.iter().map(Bytes::len).sum());
+        SegmentedBuf::from_iter(iter::once(head).chain(carried.iter().cloned()))
     }
 }
 
@@ -274,7 +278,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
     }
     if kind == kind::DELIVER {
         let (from, log) = (get_text(body, POD_BYTES_MAX)?, get_u64(body)?);
-        return Some(Call::Deliver { from, log, message: get_bytes(body)? });
+        return Some(Call::Deliver { from, log, message: vec![get_bytes(body)?] });
     }
     let shard = get_shard(body)?;
     Some(match kind {

@@ -57,7 +57,7 @@ fn call() -> impl Strategy<Value = Call> {
         (text, any::<u64>(), bytes()).prop_map(|(from, log, message)| Call::Deliver {
             from,
             log,
-            message
+            message: vec![message]
         }),
         (shard(), any::<(u64, u64)>(), proptest::collection::vec(hash_key(), 0..20)).prop_map(
             |(shard, (bytes, records), samples)| {
@@ -163,6 +163,14 @@ fn whole(call: &Call, id: u64) -> BytesMut {
 }
 
 proptest! {
+    #[test]
+    fn the_parts_of_a_message_arrive_as_one(parts in proptest::collection::vec(bytes(), 0..5)) {
+        let deliver = |message| Call::Deliver { from: "pod".into(), log: 7, message };
+        let want = deliver(vec![parts.concat().into()]);
+        let frame = Frame::take(&mut whole(&deliver(parts), 0)).unwrap().unwrap();
+        prop_assert_eq!(frame.call(), Ok(want));
+    }
+
     #[test]
     fn calls_and_replies_survive_encoding_and_decoding(
         calls in proptest::collection::vec((call(), reply()), 1..5), cut in any::<usize>()

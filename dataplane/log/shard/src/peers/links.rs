@@ -47,7 +47,7 @@ impl<C: Connect, F: Fn(&str) -> C> Links<F> {
 }
 
 impl<C: Connect, F: Fn(&str) -> C + Send + Sync + 'static> Transport for Links<F> {
-    fn send(&self, pod: &str, log: LogId, message: Bytes) {
+    fn send(&self, pod: &str, log: LogId, message: Vec<Bytes>) {
         let mut pods = self.pods.lock().unwrap_or_else(PoisonError::into_inner);
         if !pods.contains_key(pod) {
             let link = |bytes_max| Link::new((self.connect)(pod), bytes_max, &self.runtime);
@@ -55,12 +55,12 @@ impl<C: Connect, F: Fn(&str) -> C + Send + Sync + 'static> Transport for Links<F
                 PodLinks { control: link(CONTROL_BYTES_MAX), entries: link(ENTRIES_BYTES_MAX) };
             pods.insert(pod.to_owned(), links);
         }
-        let summary = MessageSummary::of(&message);
+        let summary = MessageSummary::of(&message[0]);
         let link = match summary.map(|summary| summary.kind) {
             Some(MessageKind::Append | MessageKind::Reset) => &pods[pod].entries,
             _ => &pods[pod].control,
         };
-        let bytes = self.from.len() + message.len();
+        let bytes = self.from.len() + message.iter().map(Bytes::len).sum::<usize>();
         let linger = if summary.is_some_and(|it| it.can_wait) { LINGER } else { Duration::ZERO };
         link.send(Call::Deliver { from: self.from.clone(), log: log.0, message }, bytes, linger);
     }
@@ -81,6 +81,7 @@ pub async fn serve_replicas(
         let Call::Deliver { from, log, message } = frame.call().map_err(invalid_data)? else {
             return Err(invalid_data("a pod may only send the messages of its replicas"));
         };
+        let [message] = message.try_into().expect("a message arrives in one part");
         replication.deliver(from.into(), LogId(log), message);
     }
     Ok(())

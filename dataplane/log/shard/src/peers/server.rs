@@ -285,10 +285,12 @@ fn log_info(handle: &ShardHandle) -> Result<LogInfo, Refusal> {
     Ok(LogInfo { id: log.ok_or_else(refusal)?.0, members: machine.members().cloned(), replica })
 }
 
-async fn append(handle: &ShardHandle, record_count: u32, records: Bytes) -> Reply {
-    let Some(records) = RecordBuffer::from_encoded(&records, record_count) else {
+async fn append(handle: &ShardHandle, record_count: u32, encoded: Bytes) -> Reply {
+    let Some(records) = RecordBuffer::from_encoded(&encoded, record_count) else {
         return Reply::Refused(Refusal::Failed("the records do not parse".into()));
     };
+    // The next frame can then use this memory while it is still in the cache.
+    drop(encoded);
     match handle.append(records).await {
         Ok(appended) => Reply::Appended { first: appended.first, timestamp: appended.timestamp },
         Err(error) => Reply::Refused(convert::refusal_of_append(error)),
