@@ -90,6 +90,9 @@ spec:
               fieldPath: metadata.namespace
         - name: RUST_LOG
           value: {{ .Values.log | quote }}
+        # The milliseconds for which the allocator keeps free memory. Its default causes many page faults under load.
+        - name: MIMALLOC_PURGE_DELAY
+          value: "10000"
         ports:
         - name: aws
           containerPort: 4567

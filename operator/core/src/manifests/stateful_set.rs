@@ -32,6 +32,9 @@ const CONFIG_DIR: &str = "/etc/leat/node";
 const USER: i64 = 65532;
 /// Longer than the process needs to finish requests in progress.
 const GRACE_SECONDS: i64 = 30;
+/// The allocator returns free memory to the kernel after this time. With its default of a second, a busy pod has page faults
+/// for the same buffers again and again. The chart sets the same for gateways.
+const PURGE_DELAY_MILLISECONDS: u32 = 10_000;
 
 pub(super) fn stateful_set(set: &NodeSet, settings: &Settings) -> StatefulSet {
     let when_scaled = if set.retains_volumes { "Retain" } else { "Delete" };
@@ -181,10 +184,7 @@ fn container(set: &NodeSet, settings: &Settings) -> Container {
         image: Some(set.settings.image.clone().unwrap_or_else(|| settings.image.clone())),
         image_pull_policy: Some(settings.image_pull_policy.clone()),
         args: Some(args(set, settings)),
-        env: Some(vec![
-            of_pod("POD_NAME", "metadata.name"),
-            of_pod("POD_NAMESPACE", "metadata.namespace"),
-        ]),
+        env: Some(environment(set.role)),
         ports: Some(super::ports(set.role).map(|(name, number)| port(name, number)).collect()),
         resources: Some(set.settings.resources.clone().unwrap_or_else(resources)),
         volume_mounts: Some(vec![
@@ -232,6 +232,19 @@ fn resources() -> ResourceRequirements {
         limits: Some(quantities(&[("memory", "1Gi")])),
         ..ResourceRequirements::default()
     }
+}
+
+fn environment(role: PodRole) -> Vec<EnvVar> {
+    let mut variables =
+        vec![of_pod("POD_NAME", "metadata.name"), of_pod("POD_NAMESPACE", "metadata.namespace")];
+    if role == PodRole::Stream {
+        variables.push(EnvVar {
+            name: "MIMALLOC_PURGE_DELAY".to_owned(),
+            value: Some(PURGE_DELAY_MILLISECONDS.to_string()),
+            value_from: None,
+        });
+    }
+    variables
 }
 
 fn of_pod(name: &str, field_path: &str) -> EnvVar {

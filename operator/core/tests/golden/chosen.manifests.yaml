@@ -229,7 +229,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    leat.dev/applied: 3a0902b4
+    leat.dev/applied: 081859c6
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: orders-stream
@@ -292,6 +292,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: MIMALLOC_PURGE_DELAY
+          value: '10000'
         image: registry.example/leat:2
         imagePullPolicy: IfNotPresent
         livenessProbe:

@@ -228,7 +228,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    leat.dev/applied: 0bae7382
+    leat.dev/applied: bd3eb1eb
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: clicks-stream
@@ -288,6 +288,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: MIMALLOC_PURGE_DELAY
+          value: '10000'
         image: leat:test
         imagePullPolicy: IfNotPresent
         livenessProbe:

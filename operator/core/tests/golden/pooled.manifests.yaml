@@ -228,7 +228,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    leat.dev/applied: f3262af7
+    leat.dev/applied: 3bb0d028
   labels:
     app.kubernetes.io/component: stream
     app.kubernetes.io/instance: small-pool
@@ -288,6 +288,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: MIMALLOC_PURGE_DELAY
+          value: '10000'
         image: leat:test
         imagePullPolicy: IfNotPresent
         livenessProbe:
