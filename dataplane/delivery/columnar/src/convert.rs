@@ -13,7 +13,7 @@ use crate::column::fields::{Fault, Fields, ReadContext, VALUES_MAX};
 use crate::dialect::Dialect;
 use crate::error::{ConversionError, FileError, Refused, RefusedCode};
 use crate::orc_file::{OrcFile, OrcSettings};
-use crate::parquet_file::{ParquetFile, ParquetSettings};
+use crate::parquet_file::{LARGE_BATCH_ROWS, ParquetFile, ParquetSettings};
 use crate::parquet_int96;
 use crate::schema::FileSchema;
 
@@ -23,6 +23,8 @@ pub const RECORD_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The number of rows, and their size in memory, at which a batch is written to the file.
 const BATCH_ROWS: usize = 1024;
 const BATCH_BYTES: usize = 8 * 1024 * 1024;
+/// From this number of rows on, a file has large batches. With many partitions, they would take too much memory in small files.
+const LARGE_FILE_ROWS: u64 = 16 * 1024;
 /// The estimated memory for a value in addition to its text. The largest values of fixed size are decimals.
 const VALUE_BYTES: usize = 16;
 
@@ -290,7 +292,9 @@ impl File {
         let values = self.rows.read(record).map_err(|fault| refused(index, fault))?;
         self.source_bytes += record.len() as u64;
         self.batch_bytes += record.len() + values * VALUE_BYTES;
-        if BATCH_ROWS <= self.rows.count || BATCH_BYTES <= self.batch_bytes {
+        let rows_max =
+            if self.written_rows < LARGE_FILE_ROWS { BATCH_ROWS } else { LARGE_BATCH_ROWS };
+        if rows_max <= self.rows.count || BATCH_BYTES <= self.batch_bytes {
             self.write_batch();
         }
         Ok(())

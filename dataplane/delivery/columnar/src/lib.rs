@@ -22,6 +22,7 @@ mod orc_file;
 mod parquet_file;
 mod parquet_int96;
 mod parquet_merge;
+mod parquet_order;
 mod schema;
 #[cfg(test)]
 mod testing;

@@ -18,16 +18,21 @@ use parquet::file::statistics::Statistics;
 
 use crate::error::ConversionError;
 use crate::parquet_int96;
+use crate::parquet_order::declare_type_order;
 use crate::{CREATED_BY, check_range};
 
 /// The name of the root that Hive uses.
 const SCHEMA_ROOT: &str = "hive_schema";
+
+/// The writer encodes a batch column by column. With more rows, it loads each dictionary into the cache less often.
+pub(crate) const LARGE_BATCH_ROWS: usize = 4096;
 
 /// The memory that the writer takes for the dictionary of a column, however few values the column has.
 const DICTIONARY_BYTES: usize = 72 << 10;
 
 pub(crate) struct ParquetFile {
     writer: ArrowWriter<Vec<u8>>,
+    leaf_count: usize,
     /// The first rows, while they take less memory than their dictionaries would. With many partitions, most files are
     /// this small.
     held: Vec<RecordBatch>,
@@ -67,6 +72,7 @@ impl ParquetSettings {
         let mut properties = WriterProperties::builder()
             .set_created_by(CREATED_BY.to_owned())
             .set_writer_version(version)
+            .set_write_batch_size(LARGE_BATCH_ROWS)
             .set_compression(compression)
             .set_dictionary_enabled(has_dictionaries)
             .set_data_page_size_limit(page_size_kib as usize * 1024)
@@ -106,6 +112,7 @@ impl ParquetSettings {
         let properties = WriterProperties::builder()
             .set_created_by(CREATED_BY.to_owned())
             .set_compression(compression)
+            .set_write_batch_size(LARGE_BATCH_ROWS)
             // Write one row group, because a file has only the records of one batch.
             .set_max_row_group_row_count(None)
             .set_statistics_enabled(EnabledStatistics::Page);
@@ -124,19 +131,35 @@ fn metrics_of(column: &ColumnChunkMetaData) -> Option<ColumnMetrics> {
     let id = about.has_id().then(|| about.id())?;
     let statistics = column.statistics();
     // Repeated values have no bounds, because lists have no order.
-    let bound = |bytes: fn(&Statistics) -> Option<&[u8]>| {
+    let bound = |bytes: fn(&Statistics) -> Option<&[u8]>, zero: f64| {
         let bytes = statistics.filter(|_| descriptor.max_rep_level() == 0).and_then(bytes)?;
         let is_decimal = matches!(descriptor.logical_type_ref(), Some(LogicalType::Decimal { .. }));
-        Some(if is_decimal { decimal(descriptor.physical_type(), bytes) } else { bytes.to_vec() })
+        match descriptor.physical_type() {
+            PhysicalType::FLOAT => {
+                let value = f32::from_le_bytes(bytes.try_into().ok()?);
+                Some((float_bound(value.into(), zero)? as f32).to_le_bytes().into())
+            }
+            PhysicalType::DOUBLE => {
+                let value = f64::from_le_bytes(bytes.try_into().ok()?);
+                Some(float_bound(value, zero)?.to_le_bytes().into())
+            }
+            stored if is_decimal => Some(decimal(stored, bytes)),
+            _ => Some(bytes.to_vec()),
+        }
     };
     Some(ColumnMetrics {
         id,
         bytes: u64::try_from(column.compressed_size()).unwrap_or(0),
         values: u64::try_from(column.num_values()).unwrap_or(0),
         nulls: statistics.and_then(Statistics::null_count_opt),
-        lower: bound(Statistics::min_bytes_opt),
-        upper: bound(Statistics::max_bytes_opt),
+        lower: bound(Statistics::min_bytes_opt, -0.0),
+        upper: bound(Statistics::max_bytes_opt, 0.0),
     })
+}
+
+/// Iceberg allows no NaN as a bound. A zero is replaced by `zero`, so that a search for either zero reads the file.
+fn float_bound(value: f64, zero: f64) -> Option<f64> {
+    (!value.is_nan()).then_some(if value == 0.0 { zero } else { value })
 }
 
 /// Converts a decimal to Iceberg's form. Parquet stores decimals with few digits as integers, whose lowest byte
@@ -168,6 +191,7 @@ impl ParquetFile {
         let dictionaries = if settings.has_dictionaries { leaf_count } else { 0 };
         Ok(ParquetFile {
             writer,
+            leaf_count,
             held: Vec::new(),
             held_bytes: 0,
             held_bytes_max: dictionaries * DICTIONARY_BYTES,
@@ -201,7 +225,8 @@ impl ParquetFile {
         let groups = self.writer.flushed_row_groups().iter();
         let columns = groups.flat_map(|group| group.columns()).filter_map(metrics_of).collect();
         let file = self.writer.into_inner()?;
-        let file = if self.has_int96 { parquet_int96::declare_timestamps(file)? } else { file };
+        let mut file = if self.has_int96 { parquet_int96::declare_timestamps(file)? } else { file };
+        declare_type_order(&mut file, self.leaf_count)?;
         Ok((file, columns))
     }
 }

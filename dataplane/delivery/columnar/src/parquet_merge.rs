@@ -16,6 +16,8 @@ use parquet::file::metadata::{
 };
 use parquet::schema::types::SchemaDescPtr;
 
+use crate::parquet_order::declare_type_order;
+
 /// The first bytes of a file.
 pub const PARQUET_HEAD: &[u8] = b"PAR1";
 /// The number of bytes at the end of a file that contain the length of its footer.
@@ -104,7 +106,7 @@ impl ParquetMerge {
         let by = i64::try_from(self.end.max(head) - head).map_err(|_| MergeError::Many)?;
         let first = self.row_groups.len();
         for (at, row_group) in metadata.row_groups().iter().enumerate() {
-            let number = i16::try_from(first + at).map_err(|_| MergeError::Many)?;
+            let number = i32::try_from(first + at).map_err(|_| MergeError::Many)?;
             let moved = move_row_group(row_group, by, &body, number);
             match moved {
                 Ok(row_group) => self.row_groups.push(row_group),
@@ -131,6 +133,7 @@ impl ParquetMerge {
         let metadata = ParquetMetaData::new(file, self.row_groups);
         let mut footer = Vec::new();
         ParquetMetaDataWriter::new(&mut footer, &metadata).finish()?;
+        declare_type_order(&mut footer, metadata.file_metadata().schema_descr().num_columns())?;
         Ok(footer)
     }
 }
@@ -140,7 +143,7 @@ fn move_row_group(
     row_group: &RowGroupMetaData,
     by: i64,
     body: &Range<u64>,
-    number: i16,
+    number: i32,
 ) -> Result<RowGroupMetaData, MergeError> {
     let new_offset = |offset: i64| {
         let is_inside = u64::try_from(offset).is_ok_and(|offset| body.contains(&offset));

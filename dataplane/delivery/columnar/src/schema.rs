@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use arrow_schema::extension::EXTENSION_TYPE_NAME_KEY;
-use arrow_schema::{DataType, Field, Fields, Schema, TimeUnit};
+use arrow_schema::{DataType, Field, Fields, Metadata, Schema, TimeUnit};
 use conversion_settings::ColumnSettings;
 use iceberg_table::Type;
 use parquet::arrow::PARQUET_FIELD_ID_META_KEY;
@@ -140,7 +140,7 @@ fn table_field(field: &iceberg_table::Field) -> Field {
     let id = (PARQUET_FIELD_ID_META_KEY.to_owned(), field.id.to_string());
     let uuid = (EXTENSION_TYPE_NAME_KEY.to_owned(), "arrow.uuid".to_owned());
     let is_uuid = field.type_ == Type::Uuid;
-    let about = [Some(id), is_uuid.then_some(uuid)].into_iter().flatten().collect();
+    let about: Metadata = [Some(id), is_uuid.then_some(uuid)].into_iter().flatten().collect();
     Field::new(&field.name, type_, !field.is_required).with_metadata(about)
 }
 

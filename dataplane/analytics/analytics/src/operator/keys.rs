@@ -95,3 +95,63 @@ pub(super) fn sort_rows(
     })?;
     Ok(sorter)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use arrow_array::{
+        BooleanArray, Decimal128Array, Float64Array, Int64Array, LargeBinaryArray,
+        LargeStringArray, StructArray,
+    };
+    use arrow_schema::{DataType, Field};
+
+    use super::*;
+
+    /// Checkpoints contain encoded keys, but a new version of Arrow may change the encoding. That would need a migration.
+    #[test]
+    fn keys_have_the_encoding_of_released_checkpoints() {
+        let texts: ArrayRef =
+            Arc::new(LargeStringArray::from(vec![Some("nine byte"), Some(""), None]));
+        let field = Arc::new(Field::new("a", DataType::LargeUtf8, true));
+        let nulls = Some(vec![false, true, true].into());
+        let columns: [ArrayRef; _] = [
+            Arc::new(BooleanArray::from(vec![Some(true), None])),
+            Arc::new(Int64Array::from(vec![Some(-2), None])),
+            Arc::new(Decimal128Array::from(vec![258])),
+            Arc::new(Float64Array::from(vec![-1.5, f64::NAN])),
+            Arc::new(LargeBinaryArray::from_vec(vec![&[7; 33]])),
+            Arc::clone(&texts),
+            Arc::new(StructArray::new([field].into(), vec![texts], nulls)),
+        ];
+        let mut lines = Vec::new();
+        for options in [SortOptions::default(), !SortOptions::default()] {
+            for column in &columns {
+                let field = SortField::new_with_options(column.data_type().clone(), options);
+                let converter = RowConverter::new(vec![field]).unwrap();
+                let keys = converter.convert_columns(std::slice::from_ref(column)).unwrap();
+                let hex = |key: &[u8]| key.iter().map(|byte| format!("{byte:02x}")).collect();
+                lines.push(
+                    keys.iter().map(|key| hex(key.data())).collect::<Vec<String>>().join(" "),
+                );
+            }
+        }
+        let released = [
+            "0101 0000",
+            "017ffffffffffffffe 000000000000000000",
+            "0180000000000000000000000000000102",
+            "014007ffffffffffff 01fff8000000000000",
+            "020707070707070707ff0707070707070707ff0707070707070707ff0707070707070707ff070000000000000000000000000000000000000000000000000000000000000001",
+            "026e696e6520627974ff650000000000000001 01 00",
+            "0000 0101 0100",
+            "01fe ff00",
+            "018000000000000001 ff0000000000000000",
+            "017ffffffffffffffffffffffffffffefd",
+            "01bff8000000000000 010007ffffffffffff",
+            "fdf8f8f8f8f8f8f8f800f8f8f8f8f8f8f8f800f8f8f8f8f8f8f8f800f8f8f8f8f8f8f8f800f8fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe",
+            "fd9196919adf9d868b009afffffffffffffffe fe ff",
+            "ffff 01fe 01ff",
+        ];
+        assert_eq!(lines, released);
+    }
+}

@@ -198,3 +198,25 @@ fn types_that_hive_lacks_are_replaced() {
         .assert_eq(&rows.join("\n"));
     }
 }
+
+#[test]
+fn bounds_include_both_zeros_and_are_never_nan() {
+    let converter =
+        converter(&[field(1, "f", r#""float""#), field(2, "d", r#""double""#)].join(","));
+    for (values, want) in [
+        (&[r#""NaN""#][..], [None, None]),
+        (&["2.5", r#""NaN""#, "-1"], [Some(-1.0), Some(2.5)]),
+        (&["0.0"], [Some(-0.0), Some(0.0)]),
+        (&["-0.0"], [Some(-0.0), Some(0.0)]),
+    ] {
+        let mut file = converter.begin().unwrap();
+        for value in values {
+            file.push(format!(r#"{{"f":{value},"d":{value}}}"#).as_bytes()).unwrap();
+        }
+        let (_, columns) = file.finish_for_table().unwrap();
+        let found: Vec<_> = columns.into_iter().map(|it| [it.lower, it.upper]).collect();
+        let floats = want.map(|bound| bound.map(|it| Value::Float(it).to_bytes()));
+        let doubles = want.map(|bound| bound.map(|it| Value::Double(it.into()).to_bytes()));
+        assert_eq!(found, [floats, doubles], "{values:?}");
+    }
+}

@@ -3,6 +3,7 @@ use conversion_settings::{
     ColumnSettings, ConversionSettings, FileFormat, ParquetCompression, ParquetFormat,
 };
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
+use parquet::basic::ColumnOrder;
 use proptest::prelude::*;
 use serde_json::json;
 
@@ -76,6 +77,21 @@ fn a_merged_file_has_the_rows_of_all() {
         assert_eq!(read_rows, read(&part(0..30)).1, "{compression}");
         let again = merge(&[merged, part(30..40)]).unwrap();
         assert_eq!(read(&again), (4, read(&part(0..40)).1), "{compression}");
+    }
+}
+
+#[test]
+fn all_columns_have_the_order_that_older_readers_know() {
+    for last in ["double", "timestamp"] {
+        let nested = "map<double,struct<a:float,b:array<int>>>";
+        let columns = json!([{"name": "m", "type": nested}, {"name": "last", "type": last}]);
+        let written = file(&columns, "SNAPPY", &[json!({"last": 1})]);
+        for file in [merge(&[written.clone(), written.clone()]).unwrap(), written] {
+            let metadata = ParquetMetaDataReader::new().parse_and_finish(&file).unwrap();
+            let orders = metadata.file_metadata().column_orders().unwrap();
+            let known = orders.iter().filter(|it| matches!(it, ColumnOrder::TYPE_DEFINED_ORDER(_)));
+            assert_eq!(known.count(), 4, "{orders:?}");
+        }
     }
 }
 
