@@ -36,7 +36,10 @@ impl QueryInput {
         let samples: Vec<&str> = samples.iter().map(String::as_str).collect();
         // A few records in another format do not matter.
         let found = discover_for_query(&samples).or_else(|| {
-            let is_json = |text: &&str| serde_json::from_str::<Value>(text).is_ok();
+            let is_json = |text: &&str| {
+                let mut values = serde_json::Deserializer::from_str(text).into_iter::<Value>();
+                !text.trim().is_empty() && values.all(|value| value.is_ok())
+            };
             discover_for_query(&samples.iter().copied().filter(is_json).collect::<Vec<&str>>())
         });
         let (format, columns) = found.ok_or_else(|| match samples.is_empty() {
@@ -137,5 +140,18 @@ impl Query {
         let all = progress.all_rows().map_err(|error| error.to_string())?;
         let results = all.into_iter().filter(|(name, _)| name == RESULT).map(|(_, rows)| rows);
         Ok((results.collect(), progress.errors.into_iter().map(|error| error.message).collect()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_with_several_values_counts_beside_one_that_is_no_json() {
+        let samples =
+            [r#"{"page": "/"} {"page": "/a"}"#, r#"{"n": 1}"#, "hello"].map(str::to_owned);
+        let columns = QueryInput::discover("views", &samples).unwrap().columns;
+        assert_eq!(columns.iter().map(|it| &it.name[..]).collect::<Vec<_>>(), ["page", "n"]);
     }
 }

@@ -256,19 +256,30 @@ impl Case {
             }
             (Err(error), None) => return Ok(Outcome::Failed(self.refusal(&error))),
         };
+        let found = self.output(&prepared, batch, storage, between)?;
+        Ok(self.compare(&prepared.application, &found))
+    }
+
+    fn output(
+        &self,
+        prepared: &Prepared<'_>,
+        batch: usize,
+        storage: &StateStorage,
+        between: impl Fn(&Prepared<'_>, Engine) -> Engine,
+    ) -> Result<Found, CaseError> {
         let mut engine = prepared.engine(storage)?;
         let mut found = Found::default();
         for (number, records) in prepared.records.chunks(batch).enumerate() {
             let refused = prepared.push(&mut engine, records).into_iter();
             found.refused.extend(refused.map(|(at, why)| (number * batch + at + 1, why)));
             found.add(engine.advance(records.last().map_or(0, |(_, record)| record.time))?)?;
-            engine = between(&prepared, engine);
+            engine = between(prepared, engine);
         }
         if let Some(clock) = &self.input.clock {
             engine.observe(&SourceEvent::End);
             found.add(engine.advance(moment(clock)?)?)?;
         }
-        Ok(self.compare(&prepared.application, &found))
+        Ok(found)
     }
 
     /// Plans the application. Returns the reason if its code is refused.

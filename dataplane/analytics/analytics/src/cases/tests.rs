@@ -3,6 +3,8 @@ use std::path::Path;
 
 use super::*;
 
+mod reference;
+
 /// The cases of this crate, and those in the folder that the variable `CASES` names.
 fn cases() -> impl Iterator<Item = Case> {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("cases");

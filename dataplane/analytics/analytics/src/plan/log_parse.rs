@@ -90,7 +90,7 @@ pub(super) fn pattern(
             if !regex.contains('(') {
                 return Err(SqlError::new(format!("the log format {format} is not supported")));
             }
-            let count = regex.matches("(").count();
+            let count = regex.matches("(").count() - regex.matches("(?:").count();
             (regex, numbered(count))
         }
         ("W3C_LOG_PARSE", _) => return usage("a text, and a format in quotes"),
@@ -147,7 +147,7 @@ fn format_regex(format: &str) -> String {
         regex.push_str(match letters.next() {
             Some('t') => r"\[([^\]]*)\]",
             _ if before.is_empty() && regex.is_empty() && letters.as_str().is_empty() => "(.*)",
-            _ if before.ends_with('"') => r#"([^"]*)"#,
+            _ if before.ends_with('"') => r#"((?:\\.|[^"])*)"#,
             _ => r"(\S*)",
         });
         rest = letters.as_str();
@@ -212,5 +212,8 @@ mod tests {
                 "COLUMN7=12",
             ],
         );
+        let format = [text(r#""%r" %b"#)];
+        check("W3C_LOG_PARSE", &format, r#""GET /\"a" 1"#, &[r#"COLUMN1=GET /\"a"#, "COLUMN2=1"]);
+        check("W3C_LOG_PARSE", &format, r#""GET /\" 1"#, &[r"COLUMN1=GET /\", "COLUMN2=1"]);
     }
 }

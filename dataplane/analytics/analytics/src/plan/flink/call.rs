@@ -201,14 +201,27 @@ impl Binder<'_> {
         Ok(self.add_window_call(WindowFunction::Aggregate(call), Type::BigInt, frame))
     }
 
-    fn written_window<'b>(&self, window: &'b WindowType) -> Result<&'b WindowSpec, SqlError>
-    where
-        Self: 'b,
-    {
-        match window {
-            WindowType::WindowSpec(written) => Ok(written),
-            WindowType::NamedWindow(name) => self.named_window(name),
+    /// The window with the clauses of the named windows that it extends.
+    fn written_window(&self, window: &WindowType) -> Result<WindowSpec, SqlError> {
+        let mut whole = match window {
+            WindowType::WindowSpec(written) => written.clone(),
+            WindowType::NamedWindow(name) => self.named_window(name)?.clone(),
+        };
+        for _ in 0..=self.named_windows.len() {
+            let Some(name) = &whole.window_name else { return Ok(whole) };
+            let mut base = self.named_window(name)?.clone();
+            if !whole.partition_by.is_empty()
+                || (!whole.order_by.is_empty() && !base.order_by.is_empty())
+                || (whole.window_frame.is_some() && base.window_frame.is_some())
+            {
+                return Err(SqlError::new(format!("a window cannot replace a clause of {name}"))
+                    .at(name.span)
+                    .hint("Write the whole window in the parentheses"));
+            }
+            base.order_by.extend(whole.order_by);
+            whole = WindowSpec { window_frame: whole.window_frame.or(base.window_frame), ..base };
         }
+        Err(SqlError::new("a window cannot extend itself"))
     }
 
     fn order_by_time(&mut self, time: &Expression) -> Result<(), SqlError> {
@@ -247,7 +260,7 @@ impl Binder<'_> {
                 Position::Back(count) => (Extent::Rows(count), false),
                 _ => (Extent::Unlimited, false),
             },
-            _ => self.extent(written)?,
+            _ => self.extent(&written)?,
         };
         Ok(self.add_window_call(function, kind, Frame { partition, extent, has_peers }))
     }

@@ -112,8 +112,8 @@ fn interval(
     });
     let limited = rest.iter().filter_map(|condition| {
         let Node::Call(function, sides) = &condition.node else { return None };
-        let ((one, first), (other, second)) =
-            (time_and_offset(&sides[0])?, time_and_offset(&sides[1])?);
+        let [left, right] = &sides[..] else { return None };
+        let ((one, first), (other, second)) = (time_and_offset(left)?, time_and_offset(right)?);
         let is = |others: [&crate::expression::Function; 2]| others.contains(function);
         let is_less = is([&compare::LESS, &compare::LESS_OR_EQUAL]);
         if !is_less && !is([&compare::GREATER, &compare::GREATER_OR_EQUAL]) {
