@@ -351,25 +351,27 @@ spec:
                       nullable: true
                       type: array
                     motion:
-                      description: 'Built-in motion detection: finds pictures that differ from the previous ones.'
+                      description: 'Built-in motion detection: finds objects that move in front of a fixed camera.'
                       nullable: true
                       properties:
                         areaPercentMax:
                           description: |-
                             The maximum part of the area that can change, in percent. A larger change is a change of
                             light, not motion. 90 when not set.
-                          format: uint32
+                          format: double
                           maximum: 100.0
                           minimum: 1.0
                           nullable: true
-                          type: integer
+                          type: number
                         areaPercentMin:
-                          description: The minimum part of the area that must change, in percent. 1 when not set.
-                          format: uint32
+                          description: |-
+                            The area that the smallest object covers, in percent of the picture without masks. A person
+                            covers about half of the bounding box. 0.1 when not set.
+                          format: double
                           maximum: 100.0
                           minimum: 0.0
                           nullable: true
-                          type: integer
+                          type: number
                         sensitivityPercent:
                           description: |-
                             The sensitivity to changes of a pixel, 1 to 100: with 100, the smallest changes count. 50
@@ -1332,7 +1334,9 @@ spec:
                     type: string
                 type: object
               tracks:
-                description: The tracks that a producer must send. Up to three tracks of any type when not set.
+                description: |-
+                  Not implemented: `leat standalone` refuses this field, and on Kubernetes it has no effect. A
+                  producer can send up to three tracks of any type.
                 items:
                   description: A track of the media.
                   properties:

@@ -413,7 +413,7 @@ spec:
                     nullable: true
                     type: string
                   metricsLevel:
-                    description: The granularity of metrics. APPLICATION when not set.
+                    description: Has no effect. Leat only stores the value, and returns it in AWS's API.
                     enum:
                     - APPLICATION
                     - TASK
@@ -905,7 +905,7 @@ spec:
                               - functionArn
                               type: object
                             vrl:
-                              description: A program in Vector Remap Language that runs in the pod.
+                              description: 'Not implemented: a delivery stream with Vector Remap Language does not run. Use `jq`.'
                               nullable: true
                               properties:
                                 program:

@@ -1327,7 +1327,9 @@ spec:
                     - message: set tables, or routing to find them in the records
                       rule: has(self.tables) || has(self.routing)
                   kafka:
-                    description: Messages in Apache Kafka.
+                    description: |-
+                      Not implemented: a delivery stream to Apache Kafka does not run. Read the stream with Kafka
+                      Connect or Flink instead.
                     nullable: true
                     properties:
                       bootstrapServers:
@@ -3444,7 +3446,7 @@ spec:
                         - functionArn
                         type: object
                       vrl:
-                        description: A program in Vector Remap Language that runs in the pod.
+                        description: 'Not implemented: a delivery stream with Vector Remap Language does not run. Use `jq`.'
                         nullable: true
                         properties:
                           program:

@@ -106,7 +106,8 @@ pub struct VideoStreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub media_type: Option<String>,
 
-    /// The tracks that a producer must send. Up to three tracks of any type when not set.
+    /// Not implemented: `leat standalone` refuses this field, and on Kubernetes it has no effect. A
+    /// producer can send up to three tracks of any type.
     #[schemars(length(min = 1, max = 3))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tracks: Option<Vec<Track>>,

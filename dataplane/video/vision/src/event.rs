@@ -61,6 +61,8 @@ struct Visit {
     has_appeared: bool,
     zones: Vec<Option<InZone>>,
     lines: Vec<AtLine>,
+    /// Crossed lines and left zones. They wait until the object is confirmed.
+    moves: Vec<EventType>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -109,7 +111,10 @@ impl Events {
                 0 => self.locate(&mut visit, now_ms, track),
                 _ => Vec::new(),
             };
+            visit.moves.retain(|earlier| !moves.contains(earlier));
+            visit.moves.extend(moves);
             if track.is_confirmed {
+                let moves = std::mem::take(&mut visit.moves);
                 let object = self.object(&visit, now_ms, track);
                 let happened = self.happened(&mut visit, now_ms, &object, moves);
                 let event = |event_type| Event { event_type, object: object.clone() };

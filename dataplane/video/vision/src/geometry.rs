@@ -59,6 +59,16 @@ impl BoundingBox {
         self.width * self.height
     }
 
+    /// The area in percent of the picture.
+    pub(crate) fn area_percent(&self) -> f64 {
+        self.area() / 100.0
+    }
+
+    /// True if a part of the object can be outside the picture.
+    pub(crate) fn touches_edge(&self) -> bool {
+        self.left.min(self.top) < 1.0 || 99.0 < self.right().max(self.bottom())
+    }
+
     pub(crate) fn common_area(&self, other: &BoundingBox) -> f64 {
         let width = self.right().min(other.right()) - self.left.max(other.left);
         let height = self.bottom().min(other.bottom()) - self.top.max(other.top);

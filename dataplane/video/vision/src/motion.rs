@@ -1,13 +1,19 @@
 //! Finds what moves, by comparing pictures with the background that it learns from them.
 //!
 //! ```text
-//!  picture ─► small grey picture ─► compared with the background ─► changed pixels ─► regions ─► objects
-//!                                        ▲                                                 │
-//!                                        └───────── learns all pixels without objects ◄────┘
+//!  picture ─► reduced ─► stabilised ─► compared with the background ─► regions ─► those with an outline ─► objects
+//!                                             ▲                                                              │
+//!                                             └──── follows the light, learns all pixels without objects ◄───┘
 //! ```
+//!
+//! The tracker then drops the objects that do not move. `dataplane/bench/motion` measures both on real footage.
 
 mod background;
+mod classify;
+mod light;
+mod plane;
 mod regions;
+mod stabilise;
 
 use pictures::Picture;
 use resources::video_stream::MotionDetector;
@@ -15,12 +21,15 @@ use resources::video_stream::MotionDetector;
 use crate::geometry::{BoundingBox, Polygon, Position};
 use crate::object::{DetectedObject, MOTION};
 use background::Background;
+use classify::{Change, classify};
+use plane::Plane;
 use regions::{Region, find_regions, without_specks};
+use stabilise::stabilise;
 
-/// The width of the pictures that are compared. In larger ones, noise and compression change more pixels.
-const WIDTH: usize = 160;
 /// Fewer pixels are noise, whatever the settings.
-const PIXELS_MIN: usize = 6;
+const PIXELS_MIN: usize = 12;
+/// A box that overlaps another one and has at most this part of its area belongs to the same object.
+const PART_MAX: f64 = 0.25;
 /// After a longer pause, the background is learned at the rate of this one.
 const PAUSE_MS_MAX: i64 = 60_000;
 
@@ -39,11 +48,11 @@ pub struct Motion {
 
 impl Motion {
     pub(crate) fn new(settings: &MotionDetector, excluded: Vec<Polygon>) -> Motion {
-        let part = |percent: u32| f64::from(percent) / 100.0;
+        let (percent_min, percent_max) = settings.area_percents();
         Motion {
             contrast_min: contrast_min(settings.sensitivity_percent.unwrap_or(50)),
-            area_min: part(settings.area_percent_min.unwrap_or(1)),
-            area_max: part(settings.area_percent_max.unwrap_or(90)),
+            area_min: percent_min / 100.0,
+            area_max: percent_max / 100.0,
             excluded,
             background: None,
             time_ms: 0,
@@ -55,35 +64,44 @@ impl Motion {
         if picture.width == 0 || picture.height == 0 {
             return Vec::new();
         }
-        let width = picture.width.min(WIDTH);
-        let height = ((picture.height * width + picture.width / 2) / picture.width).max(1);
-        let grey = picture.scaled(width, height).y;
-        let elapsed_ms = (time_ms - self.time_ms).clamp(0, PAUSE_MS_MAX);
+        let picture = Plane::of(picture);
+        let Plane { width, height, .. } = picture;
+        let elapsed_ms = time_ms.saturating_sub(self.time_ms).clamp(0, PAUSE_MS_MAX);
         self.time_ms = time_ms;
-        let known = self.background.take().filter(|it| it.size() == (width, height));
-        let Some(mut background) = known else {
-            let is_analysed = self.analysed_pixels(width, height);
-            self.background = Some(Background::new(width, &grey, is_analysed));
-            return Vec::new();
+        let fits = |it: &&mut Background| (it.mean.width, it.mean.height) == (width, height);
+        let Some(background) = self.background.as_mut().filter(fits) else {
+            return self.restart(picture);
         };
-        let changed = background.compare(&grey, self.contrast_min);
-        let changed = without_specks(&changed, width);
+        let picture = stabilise(picture, &background.mean);
+        let changed = without_specks(&background.compare(&picture, self.contrast_min), width);
         let total = background.analysed_count().max(1) as f64;
         let part = |pixels: usize| pixels as f64 / total;
-        let mut found = Vec::new();
-        let changed_part = part(changed.iter().filter(|it| **it).count());
-        if self.area_max < changed_part || background.is_other_scene(&changed) {
-            background.restart(&grey);
-        } else {
-            let mut regions = find_regions(&changed, width);
-            regions.retain(|region| PIXELS_MIN <= region.pixels.len());
-            regions.retain(|region| self.area_min <= part(region.pixels.len()));
-            regions.retain(|region| !background.absorb_if_uncovered(region, &changed, &grey));
-            background.learn(&grey, &regions, self.contrast_min, elapsed_ms);
-            found = regions.iter().map(|region| object(region, width, height)).collect();
+        if self.area_max < part(changed.iter().filter(|it| **it).count()) {
+            return self.restart(picture);
         }
-        self.background = Some(background);
-        found
+        let mut regions = find_regions(&changed, width);
+        regions
+            .retain(|it| PIXELS_MIN <= it.pixels.len() && self.area_min <= part(it.pixels.len()));
+        let (mut found, mut objects, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for region in regions {
+            match classify(&region, &picture, background, self.contrast_min) {
+                Change::Background => others.push(region),
+                change => {
+                    found.push(object(&region, &picture, change == Change::Distinct));
+                    objects.push(region);
+                }
+            }
+        }
+        background.learn(&picture, &objects, self.contrast_min, elapsed_ms as f32);
+        others.iter().for_each(|region| background.absorb(region, &picture));
+        join_parts(found)
+    }
+
+    /// Takes a picture as the new background, in which nothing moves.
+    fn restart(&mut self, picture: Plane) -> Vec<DetectedObject> {
+        let is_analysed = self.analysed_pixels(picture.width, picture.height);
+        self.background = Some(Background::new(picture, is_analysed));
+        Vec::new()
     }
 
     /// True for each pixel that is not in an excluded zone.
@@ -102,7 +120,24 @@ fn contrast_min(sensitivity_percent: u32) -> f32 {
     3.0 * 20.0_f32.powf(missing)
 }
 
-fn object(region: &Region, width: usize, height: usize) -> DetectedObject {
+/// A large object often falls apart, where it has the brightness of the background.
+fn join_parts(mut parts: Vec<DetectedObject>) -> Vec<DetectedObject> {
+    parts.sort_by(|a, b| b.bounds.area().total_cmp(&a.bounds.area()));
+    let mut objects: Vec<(BoundingBox, DetectedObject)> = Vec::new();
+    for part in parts {
+        let whole = objects.iter_mut().find(|(main, _)| {
+            part.bounds.area() <= PART_MAX * main.area() && 0.0 < part.bounds.common_area(main)
+        });
+        match whole {
+            Some((_, whole)) => whole.bounds = whole.bounds.around(&part.bounds),
+            None => objects.push((part.bounds, part)),
+        }
+    }
+    objects.into_iter().map(|(_, object)| object).collect()
+}
+
+fn object(region: &Region, picture: &Plane, is_distinct: bool) -> DetectedObject {
+    let Plane { width, height, .. } = *picture;
     let percent = |at: usize, of: usize| at as f64 / of as f64 * 100.0;
     let bounds = BoundingBox::from_edges(
         percent(region.columns.start, width),
@@ -110,5 +145,5 @@ fn object(region: &Region, width: usize, height: usize) -> DetectedObject {
         percent(region.columns.end, width),
         percent(region.rows.end, height),
     );
-    DetectedObject { class: MOTION.to_owned(), confidence_percent: None, bounds }
+    DetectedObject { class: MOTION.to_owned(), confidence_percent: None, bounds, is_distinct }
 }

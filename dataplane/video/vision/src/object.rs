@@ -12,6 +12,8 @@ pub struct DetectedObject {
     /// `None` for motion.
     pub confidence_percent: Option<f64>,
     pub bounds: BoundingBox,
+    /// False for motion that can also be rain or leaves.
+    pub is_distinct: bool,
 }
 
 /// An object that was found again in later pictures.

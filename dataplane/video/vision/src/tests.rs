@@ -2,9 +2,10 @@
 
 use resources::video_stream::{Detector, MotionDetector, Point, Zone};
 
-use crate::{BoundingBox, Detection, Event, Method, TrackedObject};
+use crate::{Detection, Event, Method, TrackedObject};
 
 mod events;
+mod outdoors;
 mod records;
 mod scene;
 
@@ -54,11 +55,15 @@ struct Score {
 }
 
 impl Score {
-    fn add(&mut self, time_ms: i64, expected: &[(usize, BoundingBox)], found: &[TrackedObject]) {
+    fn add(&mut self, time_ms: i64, scene: &Scene, found: &[TrackedObject]) {
+        // An object that is mostly outside the picture need not be found, but finding it is right.
+        let mut expected = scene.objects(time_ms, ..0.6);
+        expected.retain(|(_, bounds)| found.iter().any(|it| 0.5 <= it.bounds.overlap(bounds)));
+        expected.extend(scene.objects(time_ms, 0.6..));
         self.expected += expected.len();
         self.found += found.len();
         let mut open: Vec<&TrackedObject> = found.iter().collect();
-        for (shape, bounds) in expected {
+        for (shape, bounds) in &expected {
             let overlaps = open.iter().enumerate().map(|(at, it)| (it.bounds.overlap(bounds), at));
             let best = overlaps.max_by(|a, b| a.0.total_cmp(&b.0));
             if let Some((_, at)) = best.filter(|best| 0.5 <= best.0) {
@@ -97,9 +102,7 @@ impl Score {
 
 fn check_scene(name: &str, scene: &Scene, detector: &Detector, step_ms: i64) {
     let mut score = Score::default();
-    watch(scene, detector, step_ms, |time_ms, _, seen| {
-        score.add(time_ms, &scene.objects(time_ms), seen)
-    });
+    watch(scene, detector, step_ms, |time_ms, _, seen| score.add(time_ms, scene, seen));
     score.check(name);
 }
 
@@ -156,7 +159,7 @@ fn an_object_that_stops_becomes_background() {
     watch(&scene, &motion(MotionDetector::default()), STEP_MS, |time_ms, _, seen| match time_ms {
         12_000..30_000 if !seen.is_empty() => standing_ms.push(time_ms),
         12_000..30_000 => {}
-        _ => score.add(time_ms, &scene.objects(time_ms), seen),
+        _ => score.add(time_ms, &scene, seen),
     });
     // It is still seen long enough for an alert about people who stay.
     let last_ms = *standing_ms.last().unwrap();
@@ -201,8 +204,8 @@ fn the_area_decides_about_size() {
     // 1.7 % of the picture.
     let scene = Scene::new(vec![Shape::rectangle([50.0, 80.0], 210.0, path)], 10_000);
     let with = |min| MotionDetector { area_percent_min: Some(min), ..Default::default() };
-    check_moves(&scene, with(1), true);
-    check_moves(&scene, with(3), false);
+    check_moves(&scene, with(1.5), true);
+    check_moves(&scene, with(2.5), false);
 }
 
 #[test]
@@ -212,11 +215,11 @@ fn larger_changes_than_the_maximum_are_light() {
     let scene = Scene::new(vec![Shape::rectangle([400.0, 230.0], 215.0, path)], 10_000);
     let with = |max| MotionDetector {
         area_percent_max: Some(max),
-        area_percent_min: Some(15),
+        area_percent_min: Some(15.0),
         ..Default::default()
     };
-    check_moves(&scene, with(90), true);
-    check_moves(&scene, with(10), false);
+    check_moves(&scene, with(90.0), true);
+    check_moves(&scene, with(10.0), false);
 }
 
 #[test]
@@ -247,6 +250,6 @@ fn what_does_not_leave_its_place_is_no_object() {
 fn noise_is_no_motion() {
     let mut scene = Scene::new(Vec::new(), 20_000);
     scene.clouds = 0.4;
-    let settings = MotionDetector { area_percent_min: Some(0), ..Default::default() };
+    let settings = MotionDetector { area_percent_min: Some(0.0), ..Default::default() };
     assert_eq!(moving_pictures(&scene, &motion(settings)), 0);
 }

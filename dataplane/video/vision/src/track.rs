@@ -2,11 +2,13 @@
 
 mod axis;
 mod blobs;
+mod confirm;
 
-use crate::geometry::{BoundingBox, Position};
+use crate::geometry::BoundingBox;
 use crate::object::{DetectedObject, Speed};
 use axis::Axis;
 use blobs::{Blob, match_blobs};
+use confirm::{Clutter, Path, has_moved};
 
 #[cfg(test)]
 mod tests;
@@ -21,8 +23,12 @@ const PAUSE_MS_MAX: i64 = 10_000;
 const SINGLE_PICTURE_MS: i64 = 1_000;
 /// The highest distance of an object from its expected place, in standard deviations.
 const DEVIATIONS_MAX: f64 = 3.0;
-/// What moves must have gone this part of its size. Trees in the wind, and places where the light changes, do not.
-const MOVED: f64 = 0.15;
+/// Added for motion that can be rain, so that a track prefers a distinct object.
+const FAINT_MISFIT: f64 = 4.0;
+/// From this percentage of the picture on, a single picture of faint motion is enough if pictures are far apart.
+const LARGE_PERCENT: f64 = 2.0;
+/// Motion in this percentage of the picture needs no direction: a visitor walks towards a door camera, and waits.
+const CLOSE_PERCENT: f64 = 20.0;
 /// For how long objects that touch each other are followed by their expected places.
 const GUESSED_MS_MAX: i64 = 4_000;
 /// More tracks than this are not followed: no picture has so many objects that matter.
@@ -44,8 +50,9 @@ pub(crate) struct Track {
     guessed_ms: i64,
     misses: u32,
     sightings: u32,
-    /// The centre of the object when it was first seen.
-    origin: Position,
+    path: Path,
+    /// The first place at which the object was distinct.
+    first_distinct: Option<BoundingBox>,
     x: Axis,
     y: Axis,
 }
@@ -53,9 +60,12 @@ pub(crate) struct Track {
 impl Track {
     fn new(id: u64, object: DetectedObject) -> Track {
         let centre = object.bounds.centre();
-        let (x, y) = (Axis::new(centre.x), Axis::new(centre.y));
+        let size = object.bounds.area().sqrt();
+        let (x, y) = (Axis::new(centre.x, size), Axis::new(centre.y, size));
         Track {
             id,
+            path: Path::new(object.bounds),
+            first_distinct: None,
             object,
             is_confirmed: false,
             seen_ms: 0,
@@ -63,7 +73,6 @@ impl Track {
             guessed_ms: 0,
             misses: 0,
             sightings: 1,
-            origin: centre,
             x,
             y,
         }
@@ -106,9 +115,15 @@ impl Track {
         ];
         let growth =
             (other.width / own.width).ln().powi(2) + (other.height / own.height).ln().powi(2);
+        // Otherwise the track of an object that has left would go on with rain or leaves.
+        let is_stray = self.is_confirmed
+            && !object.is_distinct
+            && self.expected().around(own).common_area(other) <= 0.0;
         let is_possible = object.class == self.object.class
+            && !is_stray
             && x.deviations.powi(2) + y.deviations.powi(2) + growth <= DEVIATIONS_MAX.powi(2);
-        is_possible.then_some(x.value + y.value + growth)
+        let doubt = if object.is_distinct { 0.0 } else { FAINT_MISFIT };
+        is_possible.then_some(x.value + y.value + growth + doubt)
     }
 
     fn see(&mut self, Blob { object, is_guess }: Blob) {
@@ -122,11 +137,18 @@ impl Track {
         self.seen_ms += std::mem::take(&mut self.missed_ms);
     }
 
-    fn has_moved(&self) -> bool {
-        let BoundingBox { width, height, .. } = self.object.bounds;
-        let centre = self.object.bounds.centre();
-        let (x, y) = (centre.x - self.origin.x, centre.y - self.origin.y);
-        MOVED * width <= x.abs() || MOVED * height <= y.abs()
+    /// True if this region of motion is certainly an object. `elapsed_ms` is the time between two pictures.
+    fn is_moving_object(&self, clutter: &Clutter, elapsed_ms: i64) -> bool {
+        let bounds = &self.object.bounds;
+        let is_clear = self.object.is_distinct || LARGE_PERCENT <= bounds.area_percent();
+        let steps = clutter.steps_needed(bounds);
+        steps <= self.path.steps
+            || self
+                .first_distinct
+                .is_some_and(|first| self.object.is_distinct && has_moved(&first, bounds))
+            || (CLOSE_PERCENT <= bounds.area_percent() && steps < self.sightings)
+            || (is_clear && SINGLE_PICTURE_MS < elapsed_ms)
+            || PAUSE_MS_MAX < elapsed_ms
     }
 
     fn is_over(&self) -> bool {
@@ -148,12 +170,13 @@ pub(crate) struct Tracker {
     pub(crate) tracks: Vec<Track>,
     /// True for motion, where objects that touch each other are found as one.
     has_blobs: bool,
+    clutter: Clutter,
     id: u64,
 }
 
 impl Tracker {
     pub(crate) fn new(has_blobs: bool) -> Tracker {
-        Tracker { tracks: Vec::new(), has_blobs, id: 0 }
+        Tracker { tracks: Vec::new(), has_blobs, clutter: Clutter::default(), id: 0 }
     }
 
     /// Follows the objects into the next picture. Returns the confirmed tracks that have ended.
@@ -185,9 +208,21 @@ impl Tracker {
             self.id = (self.id + 1).max(u64::try_from(time_ms).unwrap_or(0));
             self.tracks.push(Track::new(self.id, object));
         }
-        for track in &mut self.tracks {
-            let is_certain = 1 < track.sightings && (!self.has_blobs || track.has_moved());
-            track.is_confirmed |= is_certain || SINGLE_PICTURE_MS < elapsed_ms;
+        self.clutter.advance(elapsed_ms);
+        for track in self.tracks.iter_mut().filter(|it| !it.is_confirmed) {
+            let bounds = track.object.bounds;
+            let is_regular = track.misses == 0 && track.path.extend(bounds);
+            if track.object.is_distinct {
+                track.first_distinct.get_or_insert(bounds);
+            } else if !is_regular {
+                self.clutter.add(bounds);
+            }
+        }
+        for track in self.tracks.iter_mut().filter(|it| !it.is_confirmed && it.misses == 0) {
+            track.is_confirmed = match self.has_blobs {
+                true => track.is_moving_object(&self.clutter, elapsed_ms),
+                false => 1 < track.sightings || SINGLE_PICTURE_MS < elapsed_ms,
+            };
         }
         let (over, open) = self.tracks.drain(..).partition(Track::is_over);
         self.tracks = open;

@@ -137,7 +137,7 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
 }
 
 fn check_motion(path: &str, motion: &MotionDetector, refusals: &mut Refusals) {
-    let (min, max) = (motion.area_percent_min.unwrap_or(1), motion.area_percent_max.unwrap_or(90));
+    let (min, max) = motion.area_percents();
     if max < min {
         let what = format!("{min}; set at most areaPercentMax, which is {max}");
         refusals.refuse(format!("{path}.motion.areaPercentMin"), what);

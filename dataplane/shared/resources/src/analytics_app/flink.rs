@@ -93,7 +93,7 @@ pub struct FlinkApp {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log_level: Option<LogLevel>,
 
-    /// The granularity of metrics. APPLICATION when not set.
+    /// Has no effect. Leat only stores the value, and returns it in AWS's API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metrics_level: Option<MetricsLevel>,
 }
@@ -173,7 +173,7 @@ pub enum LogLevel {
     Debug,
 }
 
-/// The granularity of metrics. APPLICATION when not set.
+/// Has no effect. Leat only stores the value, and returns it in AWS's API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum MetricsLevel {

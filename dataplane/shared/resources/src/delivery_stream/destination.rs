@@ -69,7 +69,8 @@ pub struct Destination {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stream: Option<StreamDestination>,
 
-    /// Messages in Apache Kafka.
+    /// Not implemented: a delivery stream to Apache Kafka does not run. Read the stream with Kafka
+    /// Connect or Flink instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kafka: Option<KafkaDestination>,
 }

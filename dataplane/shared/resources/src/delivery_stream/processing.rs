@@ -103,7 +103,7 @@ pub struct Transform {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub webhook: Option<WebhookTransform>,
 
-    /// A program in Vector Remap Language that runs in the pod.
+    /// Not implemented: a delivery stream with Vector Remap Language does not run. Use `jq`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vrl: Option<Program>,
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::pods::{ClientTls, SecretRef, StreamRef};
 
 /// Analyses pictures or sound, and writes a record for each detection to a Stream.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
@@ -24,7 +24,7 @@ pub struct Detector {
     #[schemars(length(min = 1, max = 63), extend("pattern" = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
     pub name: String,
 
-    /// Built-in motion detection: finds pictures that differ from the previous ones.
+    /// Built-in motion detection: finds objects that move in front of a fixed camera.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub motion: Option<MotionDetector>,
 
@@ -108,8 +108,8 @@ impl AudioDetector {
     }
 }
 
-/// Finds pictures that differ from the previous ones.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// Finds objects that move in front of a fixed camera.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "!has(self.areaPercentMin) || !has(self.areaPercentMax) || \
@@ -123,16 +123,25 @@ pub struct MotionDetector {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sensitivity_percent: Option<u32>,
 
-    /// The minimum part of the area that must change, in percent. 1 when not set.
+    /// The area that the smallest object covers, in percent of the picture without masks. A person
+    /// covers about half of the bounding box. 0.1 when not set.
     #[schemars(range(min = 0, max = 100))]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub area_percent_min: Option<u32>,
+    pub area_percent_min: Option<f64>,
 
     /// The maximum part of the area that can change, in percent. A larger change is a change of
     /// light, not motion. 90 when not set.
     #[schemars(range(min = 1, max = 100))]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub area_percent_max: Option<u32>,
+    pub area_percent_max: Option<f64>,
+}
+
+impl MotionDetector {
+    /// The smallest and the largest area, in percent.
+    #[must_use]
+    pub fn area_percents(&self) -> (f64, f64) {
+        (self.area_percent_min.unwrap_or(0.1), self.area_percent_max.unwrap_or(90.0))
+    }
 }
 
 /// A model on a server with version 2 of the Open Inference Protocol.

@@ -79,7 +79,12 @@ impl Selection {
             });
             if !is_duplicate && objects.len() < OBJECTS_MAX {
                 let confidence_percent = Some(percent(candidate.confidence));
-                objects.push(DetectedObject { class, confidence_percent, bounds });
+                objects.push(DetectedObject {
+                    class,
+                    confidence_percent,
+                    bounds,
+                    is_distinct: true,
+                });
             }
         }
         objects
@@ -99,7 +104,12 @@ impl Selection {
             let confidence = probability(*score);
             let class = self.class(class).filter(|_| self.is_certain(confidence))?;
             let confidence_percent = Some(percent(confidence));
-            Some(DetectedObject { class, confidence_percent, bounds: BoundingBox::PICTURE })
+            Some(DetectedObject {
+                class,
+                confidence_percent,
+                bounds: BoundingBox::PICTURE,
+                is_distinct: true,
+            })
         };
         scores.iter().enumerate().filter_map(object).take(OBJECTS_MAX).collect()
     }

@@ -5,7 +5,7 @@ use std::ops::Range;
 /// Pixels within this distance belong together. It is larger between rows, because people often have a part in the colour of
 /// what is behind them.
 const COLUMNS_JOINED: usize = 2;
-const ROWS_JOINED: usize = 3;
+const ROWS_JOINED: usize = 4;
 
 /// Changed pixels that belong together.
 #[derive(Debug)]
@@ -34,15 +34,15 @@ fn around(
 /// Removes single changed pixels, and fills gaps: a pixel is changed if most pixels around it are.
 pub(super) fn without_specks(changed: &[bool], width: usize) -> Vec<bool> {
     let size = (width, changed.len() / width);
-    let is_changed = |at: usize| {
-        let (mut count, mut total) = (0, 0);
-        for row in around(at, size, (1, 1)) {
-            total += row.len();
-            count += changed[row].iter().filter(|it| **it).count();
-        }
-        total < 2 * count
+    // Few pixels are changed, so these add to the counts around them.
+    let mut counts = vec![0_u8; changed.len()];
+    for at in (0..changed.len()).filter(|at| changed[*at]) {
+        around(at, size, (1, 1)).flatten().for_each(|near| counts[near] += 1);
+    }
+    let is_changed = |(at, count): (usize, u8)| {
+        0 < count && around(at, size, (1, 1)).flatten().count() < 2 * usize::from(count)
     };
-    (0..changed.len()).map(is_changed).collect()
+    counts.into_iter().enumerate().map(is_changed).collect()
 }
 
 pub(super) fn find_regions(changed: &[bool], width: usize) -> Vec<Region> {
@@ -74,6 +74,24 @@ pub(super) fn find_regions(changed: &[bool], width: usize) -> Vec<Region> {
         regions.push(Region { pixels, columns, rows });
     }
     regions
+}
+
+impl Region {
+    /// The first and the last pixel of each row and column. The borders of holes and of the picture are no outline.
+    pub(super) fn outline(&self, width: usize, height: usize) -> Vec<usize> {
+        let mut ends = vec![None; self.columns.len() + self.rows.len()];
+        for &at in &self.pixels {
+            let (column, row) = (at % width - self.columns.start, at / width - self.rows.start);
+            for line in [column, self.columns.len() + row] {
+                let [first, last] = ends[line].unwrap_or([at, at]);
+                ends[line] = Some([first.min(at), last.max(at)]);
+            }
+        }
+        let is_inner = |at: &usize| {
+            (1..width - 1).contains(&(at % width)) && (1..height - 1).contains(&(at / width))
+        };
+        ends.into_iter().flatten().flatten().filter(is_inner).collect()
+    }
 }
 
 #[cfg(test)]

@@ -8,7 +8,12 @@ use crate::{BoundingBox, Crossing, DetectedObject, Detection, Event, EventType};
 /// An object of 10 × 20 % that stands at a point.
 fn person(x: f64, y: f64) -> DetectedObject {
     let bounds = BoundingBox::from_edges(x - 5.0, y - 20.0, x + 5.0, y);
-    DetectedObject { class: "person".to_owned(), confidence_percent: Some(90.0), bounds }
+    DetectedObject {
+        class: "person".to_owned(),
+        confidence_percent: Some(90.0),
+        bounds,
+        is_distinct: true,
+    }
 }
 
 fn name(event: &Event) -> String {

@@ -36,6 +36,7 @@ fn check_record(format: &str, want: &Expect) {
             class: "person".to_owned(),
             confidence_percent: Some(87.123),
             bounds,
+            is_distinct: true,
         }];
         let offset_ms = 500 * at;
         for event in detection.follow(START_MS + offset_ms, objects) {
@@ -68,7 +69,7 @@ fn a_record_describes_an_event() {
           "secondsSeen": 0.5,
           "serverTime": "2026-03-01T22:14:05.900Z",
           "speed": {
-            "xPercentPerSecond": -5.89,
+            "xPercentPerSecond": -5.95,
             "yPercentPerSecond": 0.0
           },
           "trackId": 1772403245000,

@@ -1,5 +1,7 @@
 //! Draws scenes: shapes that move over a textured background, with noise, compression artefacts and changing light.
 
+use std::ops::RangeBounds;
+
 use pictures::Picture;
 
 use crate::BoundingBox;
@@ -60,6 +62,12 @@ pub(super) struct Scene {
     pub(super) clouds: f64,
     /// When a lamp is switched on. It lights the left side more.
     pub(super) lamp_ms: Option<i64>,
+    /// The part of the light that the shadow of a cloud takes, while its soft border crosses the picture.
+    pub(super) shadow: f64,
+    /// The streaks of rain in each picture, from the third second on.
+    pub(super) streaks: usize,
+    /// How far the camera shakes, in pixels.
+    pub(super) shake: f64,
 }
 
 impl Scene {
@@ -73,19 +81,40 @@ impl Scene {
             115.0 + waves + stones[y / 8 * (WIDTH / 8) + x / 8]
         };
         let background = (0..WIDTH * HEIGHT).map(level).collect();
-        Scene { length_ms, shapes, background, clouds: 0.0, lamp_ms: None }
+        Scene {
+            length_ms,
+            shapes,
+            background,
+            clouds: 0.0,
+            lamp_ms: None,
+            shadow: 0.0,
+            streaks: 0,
+            shake: 0.0,
+        }
     }
 
-    /// The objects of which most is visible, with their numbers.
-    pub(super) fn objects(&self, time_ms: i64) -> Vec<(usize, BoundingBox)> {
+    /// The objects whose visible part is in this range, with their numbers.
+    pub(super) fn objects(
+        &self,
+        time_ms: i64,
+        visible: impl RangeBounds<f64>,
+    ) -> Vec<(usize, BoundingBox)> {
         let bounds = |shape: &Shape| {
             let [left, top, right, bottom] = shape.edges(time_ms)?;
             let (x, y) = (100.0 / WIDTH as f64, 100.0 / HEIGHT as f64);
             let whole = BoundingBox::from_edges(left * x, top * y, right * x, bottom * y);
-            whole.within_picture().filter(|part| 0.6 * whole.area() <= part.area())
+            whole.within_picture().filter(|part| visible.contains(&(part.area() / whole.area())))
         };
         let shapes = self.shapes.iter().enumerate();
         shapes.filter_map(|(at, shape)| Some((at, bounds(shape)?))).collect()
+    }
+
+    fn draw_rain(&self, levels: &mut [f64], time_ms: i64, random: &mut Random) {
+        for _ in (0..self.streaks).filter(|_| 3_000 <= time_ms) {
+            let start = random.next(levels.len() as f64).abs() as usize;
+            let rows = levels[start..].chunks_mut(WIDTH + 1).take(40);
+            rows.flat_map(|row| row.iter_mut().take(4)).for_each(|level| *level += 70.0);
+        }
     }
 
     pub(super) fn picture(&self, time_ms: i64) -> Picture {
@@ -113,13 +142,22 @@ impl Scene {
             (0..WIDTH / BLOCK * HEIGHT.div_ceil(BLOCK)).map(|_| random.next(2.0)).collect();
         let light = 1.0 - self.clouds * (0.5 + 0.5 * (time_ms as f64 / 5_000.0).sin());
         let is_lit = self.lamp_ms.is_some_and(|lamp_ms| lamp_ms <= time_ms);
-        let pixel = |(at, level): (usize, f64)| {
+        let mut weather = Random((time_ms as u64).pow(3));
+        self.draw_rain(&mut levels, time_ms, &mut weather);
+        let [right, down] = [(); 2].map(|()| weather.next(self.shake) as isize);
+        let border = time_ms as f64 / 10.0 - 400.0;
+        let shade = |x| 1.0 - self.shadow / (1.0 + ((x as f64 - border) / 40.0).exp());
+        let shades: Vec<f64> = (0..WIDTH).map(shade).collect();
+        let pixel = |at: usize| {
             let (x, y) = (at % WIDTH, at / WIDTH);
+            let row = y.saturating_add_signed(down).min(HEIGHT - 1);
+            let column = x.saturating_add_signed(right).min(WIDTH - 1);
+            let level = levels[row * WIDTH + column] * shades[x];
             let lamp = if is_lit { 45.0 - 30.0 * x as f64 / WIDTH as f64 } else { 0.0 };
             let noise = random.next(8.0) + blocks[y / BLOCK * (WIDTH / BLOCK) + x / BLOCK];
             (level * light + lamp + noise).clamp(16.0, 235.0) as u8
         };
-        let y = levels.into_iter().enumerate().map(pixel).collect();
+        let y = (0..levels.len()).map(pixel).collect();
         let colours = vec![128; WIDTH / 2 * HEIGHT / 2];
         Picture {
             width: WIDTH,

@@ -4,6 +4,9 @@
 const SPEED_VARIANCE: f64 = 40.0;
 /// The variance of the speed of a new object.
 const NEW_SPEED_VARIANCE: f64 = 400.0;
+const NEW_SIZES_PER_SECOND: f64 = 1.5;
+/// By perspective, the speed of a fast object changes by this part in a second.
+const SPEED_CHANGE: f64 = 0.7;
 
 #[derive(Clone, Debug)]
 pub(super) struct Axis {
@@ -25,8 +28,12 @@ pub(super) struct Misfit {
 }
 
 impl Axis {
-    pub(super) fn new(position: f64) -> Axis {
-        Axis { speed_variance: NEW_SPEED_VARIANCE, ..Axis::standing(position) }
+    /// Large objects are near, and cross the picture sooner.
+    pub(super) fn new(position: f64, size: f64) -> Axis {
+        Axis {
+            speed_variance: NEW_SPEED_VARIANCE + (NEW_SIZES_PER_SECOND * size).powi(2),
+            ..Axis::standing(position)
+        }
     }
 
     pub(super) fn standing(position: f64) -> Axis {
@@ -34,11 +41,12 @@ impl Axis {
     }
 
     pub(super) fn advance(&mut self, seconds: f64) {
+        let variance = SPEED_VARIANCE + (SPEED_CHANGE * self.speed).powi(2);
         self.position += self.speed * seconds;
         self.position_variance += seconds * (2.0 * self.covariance + seconds * self.speed_variance)
-            + SPEED_VARIANCE * seconds.powi(3) / 3.0;
-        self.covariance += seconds * self.speed_variance + SPEED_VARIANCE * seconds.powi(2) / 2.0;
-        self.speed_variance += SPEED_VARIANCE * seconds;
+            + variance * seconds.powi(3) / 3.0;
+        self.covariance += seconds * self.speed_variance + variance * seconds.powi(2) / 2.0;
+        self.speed_variance += variance * seconds;
     }
 
     /// `error` is the standard deviation of measured positions.
