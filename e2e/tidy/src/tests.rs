@@ -10,6 +10,7 @@ use imports::Imports;
 mod chart;
 mod imports;
 mod manual;
+mod reference;
 
 /// The maximum number of lines in a file, because long files are hard to navigate. Tests may be
 /// longer.
@@ -178,7 +179,8 @@ fn every_file_is_part_of_a_module() {
             ["src/lib.rs", "src/main.rs", "build.rs"].map(|root| folder.join(root)).to_vec();
         let tests = fs::read_dir(folder.join("tests")).into_iter().flatten().flatten();
         open.extend(tests.map(|entry| entry.path().join("main.rs")));
-        let programs = fs::read_dir(folder.join("src/bin")).into_iter().flatten().flatten();
+        let programs = ["src/bin", "examples"].map(|it| fs::read_dir(folder.join(it)));
+        let programs = programs.into_iter().flatten().flatten().flatten();
         open.extend(programs.flat_map(|entry| [entry.path(), entry.path().join("main.rs")]));
         while let Some(file) = open.pop() {
             let Ok(text) = fs::read_to_string(&file) else { continue };
