@@ -4,6 +4,7 @@ import hashlib
 import re
 import socketserver
 import struct
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -34,6 +35,8 @@ class Camera:
     media: Media
     faults: set[str] = field(default_factory=set)
     has_played: bool = False
+    # A live camera sends each frame at its time, and plays for each connection.
+    is_live: bool = False
 
     def sound_rate(self) -> int:
         return int(struct.unpack(">d", self.media.tracks[1][SAMPLE_RATE])[0])
@@ -66,8 +69,10 @@ class Camera:
                 yield bytes([unit[0] & 0xE0 | 28, flags | unit[0] & 31]) + unit[at : at + PAYLOAD_BYTES]
 
     def packets(self, channels: dict[int, int]) -> Iterator[bytes]:
-        numbers = dict.fromkeys(channels, 0)
+        numbers, started = dict.fromkeys(channels, 0), time.monotonic()
         for frame in (frame for frame in self.media.frames if frame.track in channels):
+            if self.is_live:
+                time.sleep(max(started + frame.time_ms / 1000 - time.monotonic(), 0))
             timestamp = frame.time_ms * (90_000 if frame.track == 1 else self.sound_rate()) // 1000 % 2**32
             source = 7 + ("changing source" in self.faults and frame.time_ms > 2500)
             payloads = list(self.payloads(frame))
@@ -107,8 +112,8 @@ class Session(socketserver.StreamRequestHandler):
             head = [f"RTSP/1.0 {status} Status", f"CSeq: {headers['CSeq']}", f"Content-Length: {len(body)}", *more]
             self.wfile.write("\r\n".join([*head, "", body]).encode())
             if (method, status) == ("PLAY", 200):
-                camera.has_played = True
-                self.wfile.write(b"".join(camera.packets(self.channels)))
+                camera.has_played = not camera.is_live
+                self.wfile.writelines(camera.packets(self.channels))
                 return
 
     def answer(self, camera: Camera, method: str, url: str, headers: dict[str, str]) -> tuple[int, list[str], str]:

@@ -1,12 +1,13 @@
 //! The commands and manifests of the manual work on a cluster as pasted. The tests change the namespace and a port only.
 
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use e2e::cluster::{Namespace, leat};
 use e2e::destinations::python_bin;
 use e2e::manual::Page;
 
+use crate::deliveries::host;
 use crate::installed;
 
 /// Runs the `sh` blocks of the pages in the root of the repository, and returns their output. `options` are added to each
@@ -29,11 +30,13 @@ pub(crate) fn run_with(
         kubectl() {{ '{}' $([[ $* == *--all-namespaces* ]] || echo --namespace {}) \"$@\" {options}; }}
         helm() {{ '{}' \"$@\" {options}; }}
         aws() {{ '{}' \"$@\"; }}
+        leat() {{ timeout 300 '{}' \"$@\"; }}
         {}",
         kubectl.get_program().display(),
         namespace.name(),
         helm.display(),
         python_bin("aws").display(),
+        e2e::program().display(),
         commands.join("\n"),
     );
     let output = Command::new("bash")
@@ -50,16 +53,60 @@ pub(crate) fn run_with(
     printed
 }
 
+/// The commands that create a key, and forward a port to the gateway.
+fn access(namespace: &Namespace, port: u16) -> Page {
+    Page::read("docs/kubernetes.md")
+        .section("Give clients access")
+        .replace("=default:", &format!("={}:", namespace.name()))
+        .replace("leat 4567", &format!("leat {port}:4567"))
+        .replace("127.0.0.1:4567", &format!("127.0.0.1:{port}"))
+}
+
+#[test]
+fn the_first_sql_application_works_as_pasted() {
+    let namespace = installed().cluster.namespace("manual").unwrap();
+    let streams = Page::read("docs/kubernetes.md").section("Create streams");
+    let access = access(&namespace, e2e::free_port().unwrap());
+    let examples = Page::read("docs/kubernetes-examples.md");
+    let sql = examples.section("A first SQL application");
+    let printed = run(&namespace, "", &[&streams, &access, &sql, &examples.section("Clean up")]);
+    for line in sql.code("text").next().unwrap().lines() {
+        assert!(printed.contains(line), "{line} is not in {printed}");
+    }
+}
+
+/// The test also sets the camera, waits for its media, and plays without a window.
+#[test]
+fn the_first_camera_works_as_pasted() {
+    let namespace = installed().cluster.namespace("manual").unwrap();
+    let [port, rtsp] = [(); 2].map(|()| e2e::free_port().unwrap());
+    let mut camera = e2e::python("video/video_plain_camera.py");
+    let mut camera = camera.args([host(), rtsp.to_string()]).stdin(Stdio::piped()).spawn().unwrap();
+    let streams = Page::read("docs/kubernetes.md").section("Create streams");
+    let examples = Page::read("docs/kubernetes-examples.md");
+    let wait = "kubectl wait --for=jsonpath='{.status.analysis.fragments}' videostream/gate --timeout=5m
+        for _ in {1..120}; do
+            [ \"$(kubectl get videostream/gate -o jsonpath='{.status.analysis.fragments}')\" = 0 ] || break
+            sleep 1
+        done";
+    let commands = examples
+        .section("A first camera")
+        .replace("camera.example.com:554", &format!("{}:{rtsp}", host()))
+        .replace("change-me", "secret")
+        .replace("127.0.0.1:4567", &format!("127.0.0.1:{port}"))
+        .replace("url=$(", &format!("{wait}\nurl=$("))
+        .replace("ffplay ", "timeout 120 ffprobe -show_streams ");
+    let pages = [&streams, &access(&namespace, port), &commands, &examples.section("Clean up")];
+    let printed = run(&namespace, "", &pages);
+    assert!(printed.contains("codec_name=h264"), "{printed}");
+    assert!(camera.wait().unwrap().success());
+}
+
 #[test]
 fn the_commands_for_kubernetes_work_as_pasted() {
     let namespace = installed().cluster.namespace("manual").unwrap();
     let page = Page::read("docs/kubernetes.md");
-    let port = e2e::free_port().unwrap();
-    let access = page
-        .section("Give clients access")
-        .replace("=default:", &format!("={}:", namespace.name()))
-        .replace("leat 4567", &format!("leat {port}:4567"))
-        .replace("127.0.0.1:4567", &format!("127.0.0.1:{port}"));
+    let access = access(&namespace, e2e::free_port().unwrap());
     let streams = page.section("Create streams");
     let printed = run(&namespace, "", &[&streams, &access]);
     for line in streams.code("text").next().unwrap().lines() {
