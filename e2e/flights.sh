@@ -24,7 +24,7 @@ target/quick/leat standalone --data-dir "$work/data" --listen 127.0.0.1:0 2>"$wo
 leat=$!
 trap 'kill $leat 2>/dev/null; wait $leat 2>/dev/null || true' EXIT
 for _ in $(seq 200); do
-    endpoint=$(sed -n 's/.*serving Kinesis Data Streams on \(http[^ ]*\).*/\1/p' "$work/leat.log")
+    endpoint=$(sed -n 's/.*serving Kinesis .* on \(http[^ ]*\).*/\1/p' "$work/leat.log")
     [ -n "$endpoint" ] && break
     kill -0 $leat 2>/dev/null || { cat "$work/leat.log"; exit 1; }
     sleep 0.05

@@ -31,12 +31,12 @@ pub(crate) enum Command {
     /// Cash registers write sales to a stream, an SQL application sums them up, a delivery stream writes Parquet
     /// files, and a camera at the door raises alerts. Ctrl-C stops the shop.
     Demo(DemoArgs),
-    /// Serve Kinesis Data Streams from a local directory, in this one process.
+    /// Serve Data Streams, Data Firehose, Data Analytics and Video Streams from a local directory, in one process.
     ///
     /// Point any AWS client at it by its endpoint alone:
     ///
     ///   leat standalone --data-dir ./leat-data &
-    ///   export AWS_ENDPOINT_URL_KINESIS=http://127.0.0.1:4567 AWS_REGION=us-east-1
+    ///   export AWS_ENDPOINT_URL=http://127.0.0.1:4567 AWS_REGION=us-east-1
     ///   export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any
     ///   aws kinesis create-stream --stream-name clicks --shard-count 2
     ///
@@ -67,15 +67,19 @@ pub(crate) enum Command {
     #[command(verbatim_doc_comment)]
     Completions { shell: clap_complete::Shell },
     /// Store shards in a pod. Only the operator runs this command.
+    #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     Stream(StreamArgs),
     /// Deliver records from a pod. Only the operator runs this command.
+    #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     Delivery(DeliveryArgs),
     /// Run SQL applications in a pod. Only the operator runs this command.
+    #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     Analytics(DeliveryArgs),
     /// Run the detectors of video streams in a pod. Only the operator runs this command.
+    #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     Video(DeliveryArgs),
     /// Serve the AWS API in a Kubernetes cluster. Other pods store the shards.
@@ -87,12 +91,14 @@ pub(crate) enum Command {
     #[cfg(feature = "kubernetes")]
     Gateway(GatewayArgs),
     /// Fetch the program of an application on Apache Flink into a pod. Only the operator runs this command.
+    #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     FlinkFiles(FlinkFilesArgs),
     /// Lead AWS's host names to Leat within a pod. Only the operator runs this command.
+    #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     AwsNames(AwsNamesArgs),
-    /// Decode one fragment of a video stream. Only Leat itself runs this command.
+    /// Decode fragments of a video stream. Only Leat itself runs this command.
     #[command(name = decoder_process::COMMAND, hide = true)]
     Decode,
     /// Plan or run SQL for the console. Only Leat itself runs this command.
@@ -246,7 +252,7 @@ pub(crate) struct StandaloneArgs {
     #[arg(long, value_name = "MIB")]
     pub(crate) memory_delivery: Option<usize>,
     /// Memory for the state of an SQL application, in MiB. More state is spilled to the data directory.
-    /// Default: a quarter of this machine's.
+    /// Default: a quarter of the memory of the machine or the container.
     #[arg(long, value_name = "MIB")]
     pub(crate) memory_analytics: Option<usize>,
     /// Seconds between two checks of the load of on-demand streams. A shard is split when it received more

@@ -99,6 +99,7 @@ pub(crate) struct Shared {
     pub(crate) region: String,
     pub(crate) keys: Arc<MasterKeys>,
     pub(crate) metrics: Metrics,
+    pub(crate) video_metrics: video_store::Metrics,
     /// The memory limit for the unsent events of an account's subscriptions.
     pub(crate) event_bytes_max: usize,
     /// The load of on-demand streams.
@@ -216,6 +217,7 @@ impl Shared {
             region,
             keys: Arc::default(),
             metrics: Metrics::register(registry),
+            video_metrics: video_store::Metrics::register(registry),
             event_bytes_max: 0,
             load_counters: LoadCounters::default(),
         }

@@ -173,8 +173,7 @@ impl Leat {
         let started = Instant::now();
         loop {
             let log = self.log();
-            let serving =
-                log.lines().find_map(|line| line.split_once("serving Kinesis Data Streams on "));
+            let serving = log.lines().find_map(|line| line.split_once(" Streams on "));
             if let Some((_, rest)) = serving {
                 let endpoint = rest.split_whitespace().next().unwrap_or_default();
                 let address = endpoint.split("://").nth(1).context("an endpoint")?;

@@ -43,7 +43,7 @@ spec:
       insecureSkipVerify: true
     {{- end }}
 ---
-# The pods of streams and delivery streams in all namespaces, by the labels of their Services.
+# The pods of the data plane in all namespaces, by the labels of their Services.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -62,7 +62,7 @@ spec:
       app.kubernetes.io/name: leat
       app.kubernetes.io/managed-by: leat-operator
     matchExpressions:
-    - {key: app.kubernetes.io/component, operator: In, values: [stream, delivery]}
+    - {key: app.kubernetes.io/component, operator: In, values: [stream, delivery, analytics, video]}
   endpoints:
   - port: admin
     path: /metrics

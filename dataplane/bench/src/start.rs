@@ -67,7 +67,7 @@ impl Server {
         let mut lines = BufReader::new(stderr).lines();
         for line in &mut lines {
             let line = line?;
-            let Some((_, rest)) = line.split_once("serving Kinesis Data Streams on ") else {
+            let Some((_, rest)) = line.split_once(" Streams on ") else {
                 continue;
             };
             let endpoint = rest.split_whitespace().next().context("an endpoint")?.to_owned();

@@ -80,6 +80,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
             region: args.region.clone(),
             keys: Arc::clone(&keys),
             metrics: streams_api::Metrics::register(&mut registry),
+            video_metrics: video_store::Metrics::register(&mut registry),
             event_bytes_max: args.memory_events.unwrap_or(Budgets::of_pod().events) << 20,
             load_counters,
         },

@@ -150,6 +150,7 @@ pub(crate) async fn serve(
         region: args.region.clone(),
         keys: Arc::clone(&keys),
         metrics: streams_api::Metrics::register(&mut registry),
+        video_metrics: video_store::Metrics::register(&mut registry),
         event_bytes_max: args.memory_events.unwrap_or(Budgets::of_standalone().events) << 20,
         load_counters: load_counters.clone(),
     };
@@ -188,7 +189,7 @@ pub(crate) async fn serve(
     let delivery_errors = DeliveryErrors::default();
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
-    let video_store = videos.store(&shards, Arc::clone(&context.stores));
+    let video_store = videos.store(&shared, Arc::clone(&context.stores));
     let video_reports = video_tasks::Reports::default();
     let connector = Channels::default();
     let applier = Applier {
@@ -445,7 +446,7 @@ fn announce(args: &StandaloneArgs, address: SocketAddr, started: Duration) {
     let scheme = if args.tls_cert.is_some() { "https" } else { "http" };
     tracing::info!(
         data_dir = %args.data_dir.display(),
-        "serving Kinesis Data Streams on {scheme}://{address} after {} ms",
+        "serving Kinesis Data Streams, Data Firehose, Data Analytics and Video Streams on {scheme}://{address} after {} ms",
         started.as_millis()
     );
     let credentials = match &args.credentials_file {

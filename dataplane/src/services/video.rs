@@ -29,6 +29,7 @@ pub(crate) fn of_namespace(
         clock: Arc::clone(&shared.clock),
         random: rand::random,
         memory: MEMORY.clone(),
+        metrics: shared.video_metrics.clone(),
     })
 }
 

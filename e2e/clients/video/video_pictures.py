@@ -112,6 +112,7 @@ def main(endpoint: str) -> None:
         check_images(endpoint, name, encode(NOISY, codec).body())
     plain = encode(NOISY, h264(6))
     check_images(endpoint, "small-fragments", in_small_fragments(plain, 2))
+    check_images(endpoint, "small-fragments-h265", in_small_fragments(encode(NOISY, f"{X265}:bframes=0"), 2))
     check_missing_frames(endpoint, plain)
     check_detector(endpoint)
     check_gaps(endpoint)

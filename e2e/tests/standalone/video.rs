@@ -80,6 +80,45 @@ fn unusual_video_gives_the_pictures_of_ffmpeg() {
     let directory = tempfile::tempdir().unwrap();
     let leat = leat_with(directory.path(), &(events + &video_stream("watched", spec)));
     succeeds(&mut script("video/video_pictures.py", &leat));
+    assert_eq!(metric(&leat, "fragments_total", "watched"), Some(10));
+    assert!(Some(1_000) < metric(&leat, "bytes_total", "watched"));
+    assert_eq!(metric(&leat, "producers", "watched"), Some(0));
+    assert_eq!(metric(&leat, "camera_connected", "watched"), None);
+    let metrics = leat.get("/metrics").unwrap();
+    for name in ["leat_video_sessions_total{", "leat_video_player_requests_total{"] {
+        assert!(metrics.contains(name), "{metrics}");
+    }
+}
+
+fn metric(leat: &Leat, name: &str, stream: &str) -> Option<u64> {
+    let start = format!("leat_video_{name}{{video_stream=\"{stream}\"}} ");
+    leat.get("/metrics").unwrap().lines().find_map(|line| line.strip_prefix(&start)?.parse().ok())
+}
+
+#[test]
+fn metrics_show_a_camera_and_a_model_server_that_are_down() {
+    let down = format!("127.0.0.1:{}", e2e::free_port().unwrap());
+    let model = format!("{{url: 'http://{down}', model: m, output: {{format: Rows}}}}");
+    let detectors = format!("[{{name: eye, openInference: {model}, stream: {{name: events}}}}]");
+    let resources = [
+        video_stream("events", "shardCount: 1").replace("VideoStream", "Stream"),
+        video_stream("gate", &format!("retentionHours: 1, detectors: {detectors}")),
+        video_stream(
+            "door",
+            &format!("retentionHours: 1, ingest: {{rtsp: {{url: 'rtsp://{down}/a'}}}}"),
+        ),
+    ];
+    let directory = tempfile::tempdir().unwrap();
+    let leat = leat_with(directory.path(), &resources.concat());
+    succeeds(
+        script("video/video_upload.py", &leat).arg("gate").arg(two_fragments(directory.path())),
+    );
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while metric(&leat, "behind_seconds", "gate") < Some(2) {
+        assert!(Instant::now() < deadline, "the delay does not grow");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    assert_eq!(metric(&leat, "camera_connected", "door"), Some(0));
 }
 
 #[test]

@@ -88,7 +88,7 @@ export class Leat {
     this.endpoint = await new Promise((resolve, reject) => {
       const read = (text: Buffer): void => {
         this.output += text;
-        const endpoint = /(?:Data Streams on|open at) (http:\S+)\s/.exec(this.output)?.[1];
+        const endpoint = /(?:Video Streams on|open at) (http:\S+)\s/.exec(this.output)?.[1];
         if (endpoint) resolve(endpoint);
       };
       child.stdout.on("data", read);

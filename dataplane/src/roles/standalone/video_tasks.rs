@@ -49,6 +49,7 @@ pub(super) fn start(
                 () = tokio::time::sleep(REPORT_INTERVAL), if !all.is_empty() => {
                     let progress = all.iter().filter_map(|it| Some((it.uid, tasks.progress(it.uid)?)));
                     reports.send_replace(progress.collect());
+                    tasks.update_metrics(&all);
                 }
                 _ = stopped.changed() => break,
             }

@@ -9,13 +9,13 @@ use connectors::Stores;
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, SystemClock};
 use resource_catalog::{VideoCatalog, VideoStream};
-use shard::Shards;
 use tokio::task::JoinHandle;
 use video_store::{VideoStore, VideoStoreOptions};
 
 use super::deliveries::master_key;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
+use crate::services::Shared;
 use crate::services::buckets::BucketReader;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -57,15 +57,16 @@ enum VideoStepError {
 }
 
 impl Videos {
-    pub(super) fn store(&self, shards: &Shards, stores: Arc<dyn Stores>) -> VideoStore {
+    pub(super) fn store(&self, shared: &Shared, stores: Arc<dyn Stores>) -> VideoStore {
         VideoStore::new(VideoStoreOptions {
             catalog: Arc::clone(&self.catalog),
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
-            shards: shards.clone(),
+            shards: shared.shards.clone(),
             buckets: Arc::new(BucketReader::of_stores(stores)),
             clock: Arc::new(SystemClock),
             random: rand::random,
             memory: Budgets::of_standalone().video_memory(),
+            metrics: shared.video_metrics.clone(),
         })
     }
 

@@ -1,18 +1,18 @@
-//! The child process: it reads one job from standard input, and writes the replies to standard output.
+//! The child process: it reads jobs from standard input, and writes the replies to standard output.
 
 use std::fs::File;
-use std::io::{self, BufWriter, Read, Write};
+use std::io::{self, BufWriter, Write};
 use std::os::fd::AsFd;
 
 use child_process::message;
 use media::Fragment;
-use pictures::{Colours, DecodeError, Footage, Picture, Shown, VideoFragment};
+use pictures::{Colours, DecodeError, Decoder, Footage, Picture, Shown, VideoFragment};
 use sound::Power;
 
 use crate::message::{Job, Reply};
 use crate::sandbox;
 
-/// Restricts this process, and runs one job. The process must have no other thread. `available_bytes` is the
+/// Restricts this process, and runs jobs. The process must have no other thread. `available_bytes` is the
 /// memory of its container or machine.
 ///
 /// # Errors
@@ -25,16 +25,23 @@ pub fn serve(available_bytes: u64) -> io::Result<()> {
         message::write(&mut output, &Reply::Unrestricted(why.to_string()))?;
     }
     let mut input = io::stdin().lock();
-    let job = message::read(&mut input, usize::MAX)?;
-    let mut bytes = Vec::new();
-    input.read_to_end(&mut bytes)?;
-    let end = decode(&job, &bytes, &mut output)?;
-    message::write(&mut output, &Reply::End(end))?;
-    output.flush()
+    let mut decoder = Decoder::default();
+    loop {
+        let job: Job = message::read(&mut input, usize::MAX)?;
+        let bytes = message::read_bytes(&mut input, job.bytes())?;
+        let end = decode(&mut decoder, &job, &bytes, &mut output)?;
+        message::write(&mut output, &Reply::End(end))?;
+        output.flush()?;
+    }
 }
 
 /// The inner error is that of the decoder.
-fn decode(job: &Job, bytes: &[u8], output: &mut impl Write) -> io::Result<Result<(), String>> {
+fn decode(
+    decoder: &mut Decoder,
+    job: &Job,
+    bytes: &[u8],
+    output: &mut impl Write,
+) -> io::Result<Result<(), String>> {
     let mut written = Ok(());
     let mut send = |reply: Reply, planes: &[Vec<u8>]| {
         if written.is_ok() {
@@ -51,10 +58,10 @@ fn decode(job: &Job, bytes: &[u8], output: &mut impl Write) -> io::Result<Result
                 send(Reply::Picture { time_ms, width, height, matrix, is_full_range }, &[y, u, v]);
             };
             let footage = footage(fragments, bytes);
-            let decoded = footage.and_then(|footage| pictures::decode(&footage, times, each));
+            let decoded = footage.and_then(|footage| decoder.decode(&footage, times, each));
             decoded.map_err(|error| error.to_string())
         }
-        Job::Sound => {
+        Job::Sound(_) => {
             let each = |time_ms, Power { squares, samples }| {
                 send(Reply::Power { time_ms, squares, samples: samples as u32 }, &[]);
             };

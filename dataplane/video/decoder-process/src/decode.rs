@@ -8,36 +8,85 @@ use pictures::{Colours, Footage, ImageSettings, PIXELS_MAX, Picture, Shown};
 use sound::Power;
 
 use crate::message::{Job, Reply};
-use crate::process::{DecodeError, Program};
+use crate::process::{DecodeError, Program, Running};
 
 #[cfg(test)]
 mod tests;
 
-/// Decodes the pictures with these times, and passes them to `each` in the order in which they are shown. Damaged ones are
-/// left out.
-///
-/// # Errors
-/// See [`DecodeError`]. The pictures before the error were passed on.
-pub fn pictures(
-    footage: &Footage,
-    times: BTreeSet<i64>,
-    each: impl FnMut(Shown),
-) -> Result<(), DecodeError> {
-    match times.is_empty() {
-        true => Ok(()),
-        false => pictures_from(Program::own(), footage, times, each),
+/// Decodes pictures. It keeps its process between calls, so that a group of pictures is decoded once. The process holds up
+/// to 200 MB for pictures of 4K.
+#[derive(Default)]
+pub struct Decoder {
+    /// The process, and the group of its last picture.
+    paused: Option<(Running, Option<i64>)>,
+}
+
+impl Decoder {
+    #[must_use]
+    pub fn has_process(&self) -> bool {
+        self.paused.is_some()
+    }
+
+    /// True if the decoder has a process that is of no use for the picture with this time.
+    #[must_use]
+    pub fn is_in_other_group(&self, footage: &Footage, time_ms: i64) -> bool {
+        self.paused.as_ref().is_some_and(|(_, group)| *group != footage.group_of(time_ms))
+    }
+
+    /// Decodes the pictures with these times, and passes them to `each` in the order in which they are shown. Damaged ones
+    /// are left out.
+    ///
+    /// # Errors
+    /// See [`DecodeError`]. The pictures before the error were passed on.
+    pub fn pictures(
+        &mut self,
+        footage: &Footage,
+        times: BTreeSet<i64>,
+        each: impl FnMut(Shown),
+    ) -> Result<(), DecodeError> {
+        let (Some(&first), Some(&last)) = (times.first(), times.last()) else { return Ok(()) };
+        if self.is_in_other_group(footage, first) {
+            self.paused = None;
+        }
+        let mut running = match self.paused.take() {
+            Some((running, _)) => running,
+            None => Program::own().start()?,
+        };
+        pictures_from(&mut running, footage, times, each)?;
+        self.paused = running.has_time().then(|| (running, footage.group_of(last)));
+        Ok(())
+    }
+
+    /// Makes an image for each time: the picture that is shown then. `None` means that there is none. After an error, the
+    /// other images remain.
+    pub fn images_at(
+        &mut self,
+        footage: &Footage,
+        times_ms: &[i64],
+        settings: &ImageSettings,
+    ) -> (Vec<Option<Vec<u8>>>, Result<(), DecodeError>) {
+        let mut images = vec![None; times_ms.len()];
+        let wanted: Vec<i64> = times_ms.iter().filter_map(|time| footage.shown_at(*time)).collect();
+        let decoded = self.pictures(footage, wanted.iter().copied().collect(), |shown| {
+            let image = settings.write(&shown.picture).ok();
+            for (slot, _) in images.iter_mut().zip(&wanted).filter(|(_, it)| **it == shown.time_ms)
+            {
+                slot.clone_from(&image);
+            }
+        });
+        (images, decoded)
     }
 }
 
 fn pictures_from(
-    program: Program,
+    running: &mut Running,
     footage: &Footage,
     mut times: BTreeSet<i64>,
     mut each: impl FnMut(Shown),
 ) -> Result<(), DecodeError> {
     let fragments = footage.fragments().map(|it| (it.start_ms, it.bytes.len())).collect();
     let bytes: Vec<&[u8]> = footage.fragments().map(|it| &it.bytes[..]).collect();
-    program.run(&Job::Pictures { fragments, times: times.clone() }, &bytes, |reply, input| {
+    running.run(&Job::Pictures { fragments, times: times.clone() }, &bytes, |reply, input| {
         let Reply::Picture { time_ms, width, height, matrix, is_full_range } = reply else {
             return Err(invalid("it is no picture"));
         };
@@ -67,7 +116,7 @@ pub fn sound(
     mut each: impl FnMut(i64, Power),
 ) -> Result<(), DecodeError> {
     let mut times = parsed.frames.iter().map(|frame| frame.time_ms);
-    Program::own().run(&Job::Sound, &[fragment], |reply, _| match reply {
+    Program::own().start()?.run(&Job::Sound(fragment.len()), &[fragment], |reply, _| match reply {
         Reply::Power { time_ms, squares, samples }
             if (0.0..=samples.into()).contains(&squares) && times.any(|time| time == time_ms) =>
         {
@@ -76,22 +125,4 @@ pub fn sound(
         }
         _ => Err(invalid("it is not the sound of a frame")),
     })
-}
-
-/// Makes an image for each time: the picture that is shown then. `None` means that there is none. After an error, the other
-/// images remain.
-pub fn images_at(
-    footage: &Footage,
-    times_ms: &[i64],
-    settings: &ImageSettings,
-) -> (Vec<Option<Vec<u8>>>, Result<(), DecodeError>) {
-    let mut images = vec![None; times_ms.len()];
-    let wanted: Vec<i64> = times_ms.iter().filter_map(|time| footage.shown_at(*time)).collect();
-    let decoded = pictures(footage, wanted.iter().copied().collect(), |shown| {
-        let image = settings.write(&shown.picture).ok();
-        for (slot, _) in images.iter_mut().zip(&wanted).filter(|(_, it)| **it == shown.time_ms) {
-            slot.clone_from(&image);
-        }
-    });
-    (images, decoded)
 }

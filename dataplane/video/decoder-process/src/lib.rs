@@ -1,11 +1,11 @@
 //! Runs the decoders of video and sound in a child process.
 //!
-//! The decoders have unsafe code, and producers can send any bytes. So each fragment gets a new process, which has no
-//! credentials, cannot open files or sockets, and has limits on memory and time. The server trusts none of its output.
+//! The decoders have unsafe code, and producers can send any bytes. So a process decodes the media of only one video stream.
+//! It has no credentials, cannot open files or sockets, and has limits on memory and time. The server trusts none of its output.
 //!
 //! ```text
-//!  server: pictures, sound, images_at ── job, fragment ──► `leat decode`: serve
-//!                                     ◄── pictures or levels, end ──
+//!  server: Decoder, sound ── job, fragment ──► `leat decode`: serve
+//!                         ◄── pictures or levels, end ──
 //! ```
 //!
 //! All functions block their thread.
@@ -17,5 +17,5 @@ mod process;
 mod sandbox;
 
 pub use child::serve;
-pub use decode::{images_at, pictures, sound};
+pub use decode::{Decoder, sound};
 pub use process::{COMMAND, DecodeError};

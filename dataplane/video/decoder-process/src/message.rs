@@ -7,15 +7,23 @@ use serde::{Deserialize, Serialize};
 /// The limit for a [`Reply`], without the planes of a picture.
 pub(crate) const REPLY_BYTES_MAX: usize = 4 << 10;
 
-/// The bytes of the fragments follow it, until the end of the input.
+/// The bytes of the fragments follow it.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Job {
     /// The start and the size of each fragment, and the times of the pictures.
-    Pictures {
-        fragments: Vec<(i64, usize)>,
-        times: BTreeSet<i64>,
-    },
-    Sound,
+    Pictures { fragments: Vec<(i64, usize)>, times: BTreeSet<i64> },
+    /// The size of the fragment.
+    Sound(usize),
+}
+
+impl Job {
+    /// The number of bytes that follow.
+    pub(crate) fn bytes(&self) -> usize {
+        match self {
+            Job::Pictures { fragments, .. } => fragments.iter().map(|(_, size)| size).sum(),
+            Job::Sound(size) => *size,
+        }
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -26,6 +34,6 @@ pub(crate) enum Reply {
     Picture { time_ms: i64, width: u32, height: u32, matrix: u8, is_full_range: bool },
     /// The sound of one frame.
     Power { time_ms: i64, squares: f64, samples: u32 },
-    /// The last reply. The error is a message for people.
+    /// The last reply to a job. The error is a message for people.
     End(Result<(), String>),
 }

@@ -1,7 +1,6 @@
 //! Starts and ends a child process, and limits the time that the server waits for it.
 
 use std::io::{self, BufReader, Read, Write};
-use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
 use std::process::Command;
 use std::sync::Once;
@@ -42,35 +41,56 @@ impl Program {
         Program { command: own_command(COMMAND), time_max: TIME_MAX }
     }
 
-    /// Runs a job. `each` receives its pictures or levels, and reads what follows them.
+    pub(crate) fn start(self) -> Result<Running, DecodeError> {
+        let (process, stream) = Process::start(self.command).map_err(DecodeError::Start)?;
+        let socket = BufReader::new(Socket { stream, time_left: self.time_max });
+        Ok(Running { process, socket, time_max: self.time_max, worked: Duration::ZERO })
+    }
+}
+
+/// A child process. It is killed when it is dropped.
+pub(crate) struct Running {
+    process: Process,
+    socket: BufReader<Socket>,
+    time_max: Duration,
+    /// The duration of all jobs so far.
+    worked: Duration,
+}
+
+impl Running {
+    /// False if another job could exceed the limit on the processor time.
+    pub(crate) fn has_time(&self) -> bool {
+        self.worked < self.time_max
+    }
+
+    /// Runs a job. `each` receives its pictures or levels, and reads what follows them. No job may follow an error.
     pub(crate) fn run(
-        self,
+        &mut self,
         job: &Job,
         fragments: &[&[u8]],
         mut each: impl FnMut(Reply, &mut BufReader<Socket>) -> io::Result<()>,
     ) -> Result<(), DecodeError> {
-        let (mut process, stream) = Process::start(self.command).map_err(DecodeError::Start)?;
-        let mut socket = Socket { stream, time_left: self.time_max };
-        let exchange = || {
-            message::write(&mut socket, job)?;
-            fragments.iter().try_for_each(|fragment| socket.write_all(fragment))?;
-            socket.stream.shutdown(Shutdown::Write)?;
-            let mut socket = BufReader::new(socket);
+        let (socket, started) = (&mut self.socket, Instant::now());
+        socket.get_mut().time_left = self.time_max;
+        let mut exchange = || {
+            message::write(socket.get_mut(), job)?;
+            fragments.iter().try_for_each(|fragment| socket.get_mut().write_all(fragment))?;
             loop {
-                match message::read(&mut socket, REPLY_BYTES_MAX)? {
+                match message::read(socket, REPLY_BYTES_MAX)? {
                     Reply::End(end) => return Ok(end),
                     Reply::Unrestricted(why) => warn_unrestricted(&why),
-                    reply => each(reply, &mut socket)?,
+                    reply => each(reply, socket)?,
                 }
             }
         };
         let end: io::Result<_> = exchange();
+        self.worked += started.elapsed();
         match end {
             Ok(end) => end.map_err(|why| DecodeError::Media(why.replace(char::is_control, " "))),
             Err(error) => Err(match error.kind() {
                 io::ErrorKind::WouldBlock => DecodeError::TooSlow,
                 io::ErrorKind::InvalidData => DecodeError::Invalid(error),
-                _ => DecodeError::Crashed(process.end()),
+                _ => DecodeError::Crashed(self.process.end()),
             }),
         }
     }

@@ -1,6 +1,7 @@
 //! Decodes selected pictures of footage, and only the frames that they need.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Range;
 
 use media::annex_b::CodecHeader;
@@ -9,9 +10,9 @@ use media::{Sequence, Standard, UnitKind};
 use crate::error::{DecodeError, PIXELS_MAX};
 use crate::footage::{Footage, PICTURES_MAX, VideoFrame};
 use crate::picture::Picture;
-use decoder::{CodedFrame, Decoder};
+use codec::{Codec, CodedFrame};
 
-mod decoder;
+mod codec;
 mod h264;
 mod h265;
 #[cfg(test)]
@@ -28,43 +29,89 @@ pub struct Shown {
     pub picture: Picture,
 }
 
-/// Decodes the pictures with these times, and passes them to `each` in the order in which they are shown. The decoders have
-/// unsafe code, so a server calls this function only through the crate `decoder-process`.
-///
-/// After a damaged frame, pictures are left out up to the next key frame.
-///
-/// # Errors
-/// The first reason why a picture was left out.
-pub fn decode(
-    footage: &Footage,
-    times: &BTreeSet<i64>,
-    each: impl FnMut(Shown),
-) -> Result<(), DecodeError> {
-    let Some((standard, track)) = footage.track() else { return Ok(()) };
-    let header = CodecHeader::of(standard, track);
-    let frames: Vec<_> = footage.frames().collect();
-    let (runs, times, mut result) = plan(&frames, times);
-    let mut selected = Selected { times, decoded: BTreeMap::new(), each };
-    let mut parameter_sets: Vec<&[u8]> = header.units.iter().map(Vec::as_slice).collect();
-    let mut read = 0;
-    for (run, wanted) in runs {
-        // Frames that are not decoded can change the parameters.
-        let before = frames[read..run.start].iter().flat_map(|(_, bytes)| header.units_of(bytes));
-        parameter_sets.extend(before.filter(|unit| standard.kind(unit).is_parameter_set()));
-        read = run.start;
-        let start_ms = frames[run.start].0.time_ms;
-        let mut sets = parameter_sets.clone();
-        let coded = frames[run].iter().map(|(frame, bytes)| CodedFrame {
-            time_ms: frame.time_ms,
-            units: sets.drain(..).chain(header.units_of(bytes)).collect(),
-            is_selected: wanted.contains(&frame.time_ms),
-            is_leading: frame.time_ms < start_ms,
-        });
-        let decoded = decode_run(standard, coded, &mut |shown| selected.add(shown));
-        selected.give_up(&wanted);
-        result = result.and(decoded);
+/// Decodes pictures. The codecs have unsafe code, so a server uses this type only through the crate `decoder-process`.
+#[derive(Default)]
+pub struct Decoder {
+    paused: Option<Paused>,
+}
+
+/// A codec that has decoded the first frames of a group of pictures.
+struct Paused {
+    codec: Box<dyn Codec>,
+    frames: usize,
+    /// Times do not identify the frames, because a producer can send other video with the same times.
+    hash: u64,
+}
+
+impl Decoder {
+    /// Decodes the pictures with these times, and passes them to `each` in the order in which they are shown. Decoding
+    /// continues where the previous call ended, if the pictures follow in the same group.
+    ///
+    /// After a damaged frame, pictures are left out up to the next key frame.
+    ///
+    /// # Errors
+    /// The first reason why a picture was left out.
+    pub fn decode(
+        &mut self,
+        footage: &Footage,
+        times: &BTreeSet<i64>,
+        each: impl FnMut(Shown),
+    ) -> Result<(), DecodeError> {
+        let Some((standard, track)) = footage.track() else { return Ok(()) };
+        let header = CodecHeader::of(standard, track);
+        let frames: Vec<_> = footage.frames().collect();
+        let (runs, times, mut result) = plan(&frames, times);
+        let mut selected = Selected { times, decoded: BTreeMap::new(), each };
+        let mut parameter_sets: Vec<&[u8]> = header.units.iter().map(Vec::as_slice).collect();
+        let mut read = 0;
+        for (run, wanted) in runs {
+            // Frames that are not decoded can change the parameters.
+            let before = frames[read..run.start].iter().flat_map(|(_, it)| header.units_of(it));
+            parameter_sets.extend(before.filter(|unit| standard.kind(unit).is_parameter_set()));
+            read = run.start;
+            let run = &frames[run];
+            let paused = self.paused.take().filter(|it| it.can_continue(run, &wanted));
+            let (mut codec, done, mut sets) = match paused {
+                Some(paused) => (paused.codec, paused.frames, Vec::new()),
+                None => (new_codec(standard), 0, parameter_sets.clone()),
+            };
+            let coded = run[done..].iter().map(|(frame, bytes)| CodedFrame {
+                time_ms: frame.time_ms,
+                units: sets.drain(..).chain(header.units_of(bytes)).collect(),
+                is_selected: wanted.contains(&frame.time_ms),
+                is_leading: frame.time_ms < run[0].0.time_ms,
+            });
+            let decoded = decode_run(&mut *codec, standard, coded, &mut |it| selected.add(it));
+            selected.give_up(&wanted);
+            if decoded.is_ok() {
+                self.paused = Some(Paused { codec, frames: run.len(), hash: hash(run) });
+            }
+            result = result.and(decoded);
+        }
+        result
     }
-    result
+}
+
+impl Paused {
+    fn can_continue(&self, run: &[(&VideoFrame, &[u8])], wanted: &BTreeSet<i64>) -> bool {
+        run.get(..self.frames).is_some_and(|done| {
+            !done.iter().any(|(frame, _)| wanted.contains(&frame.time_ms))
+                && hash(done) == self.hash
+        })
+    }
+}
+
+fn hash(frames: &[(&VideoFrame, &[u8])]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    frames.iter().for_each(|(frame, bytes)| (frame.time_ms, bytes).hash(&mut hasher));
+    hasher.finish()
+}
+
+fn new_codec(standard: Standard) -> Box<dyn Codec> {
+    match standard {
+        Standard::H264 => Box::<h264::H264>::default(),
+        Standard::H265 => Box::<h265::H265>::default(),
+    }
 }
 
 /// Frames from a key frame on, and the times of the selected ones among them.
@@ -96,23 +143,20 @@ fn plan(
     (runs.into_values().collect(), found, result)
 }
 
-/// Decodes frames with a new decoder, up to the first damaged one.
+/// Decodes frames up to the first damaged one.
 fn decode_run<'a>(
+    codec: &mut dyn Codec,
     standard: Standard,
     mut frames: impl Iterator<Item = CodedFrame<'a>>,
     each: &mut dyn FnMut(Shown),
 ) -> Result<(), DecodeError> {
-    let mut decoder: Box<dyn Decoder> = match standard {
-        Standard::H264 => Box::<h264::H264>::default(),
-        Standard::H265 => Box::<h265::H265>::default(),
-    };
     let mut emit = |time_ms, picture| each(Shown { time_ms, picture });
     let run = || {
         let decoded = frames.try_for_each(|frame| {
             check_sizes(standard, &frame.units)?;
-            decoder.push(&frame, &mut emit)
+            codec.push(&frame, &mut emit)
         });
-        decoder.finish(&mut emit);
+        codec.flush(&mut emit);
         decoded
     };
     // Producers can send any bytes to a decoder.

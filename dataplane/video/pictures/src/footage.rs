@@ -151,6 +151,13 @@ impl Footage {
         self.frames().find(|(frame, _)| frame.is_start).map(|(frame, _)| frame.time_ms)
     }
 
+    /// The time of the key frame from which the picture with this time is decoded.
+    #[must_use]
+    pub fn group_of(&self, time_ms: i64) -> Option<i64> {
+        let starts = self.frames().filter(|(frame, _)| frame.is_start && frame.time_ms <= time_ms);
+        starts.map(|(frame, _)| frame.time_ms).last()
+    }
+
     /// True if the picture that is shown at this time can be in the next fragment: as a B-frame, it follows later ones.
     #[must_use]
     pub fn may_need_next(&self, time_ms: i64) -> bool {

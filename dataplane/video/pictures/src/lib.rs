@@ -1,7 +1,7 @@
 //! Decodes the pictures of stored fragments, and writes them as JPEG and PNG.
 //!
 //! ```text
-//!  Footage ─► decode ─► Picture ─► scaled ─► Rgb ─► jpeg, png
+//!  Footage ─► Decoder ─► Picture ─► scaled ─► Rgb ─► jpeg, png
 //! ```
 //!
 //! The crate uses no sockets, files or clocks. Before a decoder receives a header, its sizes are checked, because producers
@@ -14,7 +14,7 @@ mod footage;
 mod images;
 mod picture;
 
-pub use decode::{Shown, decode};
+pub use decode::{Decoder, Shown};
 pub use encode::EncodeError;
 pub use error::{DecodeError, PIXELS_MAX};
 pub use footage::{Footage, VideoFragment};

@@ -87,24 +87,35 @@ impl Picture {
     pub fn to_rgb(&self) -> Rgb {
         let (black, [of_y, r_v, g_u, g_v, b_u]) = self.colours.factors();
         let colours = self.width.div_ceil(2);
-        let mut pixels = Vec::with_capacity(self.width * self.height * 3);
-        for row in 0..self.height {
-            let start = row / 2 * colours;
-            let (u, v) = (&self.u[start..start + colours], &self.v[start..start + colours]);
-            let line = &self.y[row * self.width..][..self.width];
-            for (column, y) in line.iter().enumerate() {
-                let y = (i32::from(*y) - black) * of_y + (1 << 15);
-                let (u, v) = (i32::from(u[column / 2]) - 128, i32::from(v[column / 2]) - 128);
-                let colour = |value: i32| (value >> 16).clamp(0, 255) as u8;
-                pixels.extend_from_slice(&[
-                    colour(y + r_v * v),
-                    colour(y - g_u * u - g_v * v),
-                    colour(y + b_u * u),
-                ]);
+        let mut pixels = vec![[0; 3]; self.width * self.height];
+        // What the colour adds to red, green and blue is the same for 2 × 2 pixels.
+        let mut added = vec![[[0_i16; 3]; 2]; colours];
+        let mut grey = vec![[0_i16; 3]; self.width];
+        let greys: [i16; 256] = std::array::from_fn(|y| sixteenths((y as i32 - black) * of_y) + 8);
+        let rows = pixels.chunks_mut(self.width.max(1)).zip(self.y.chunks(self.width.max(1)));
+        for (row, (pixels, line)) in rows.enumerate() {
+            if row % 2 == 0 {
+                let start = row / 2 * colours;
+                for ((added, u), v) in added.iter_mut().zip(&self.u[start..]).zip(&self.v[start..])
+                {
+                    let (u, v) = (i32::from(*u) - 128, i32::from(*v) - 128);
+                    *added = [[r_v * v, -g_u * u - g_v * v, b_u * u].map(sixteenths); 2];
+                }
+            }
+            grey.iter_mut().zip(line).for_each(|(grey, y)| *grey = [greys[usize::from(*y)]; 3]);
+            // Flat slices let the compiler use vector instructions.
+            let sums = grey.as_flattened().iter().zip(added.as_flattened().as_flattened());
+            for (value, (grey, added)) in pixels.as_flattened_mut().iter_mut().zip(sums) {
+                *value = ((grey + added) >> 4).clamp(0, 255) as u8;
             }
         }
-        Rgb { width: self.width, height: self.height, pixels }
+        Rgb { width: self.width, height: self.height, pixels: pixels.into_flattened() }
     }
+}
+
+/// Rounds a number with 16 bits after the point to 4 bits.
+fn sixteenths(value: i32) -> i16 {
+    ((value + (1 << 11)) >> 12) as i16
 }
 
 /// Scales a plane with one byte for each pixel.

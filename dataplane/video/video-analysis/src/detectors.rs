@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use video_store::StoredFragment;
 use vision::{Alerts, DetectedObject, Detection, DueAlert, Event, InvalidDetector, Method, Source};
 
+use crate::decoding::Decoding;
 use crate::model_server::{FindError, ModelServer};
 use crate::receivers::{Message, Receivers};
 use crate::sampling::{Sampler, interval_ms};
@@ -33,6 +34,7 @@ pub(crate) struct Detectors {
     detectors: Vec<RunningDetector>,
     /// The video from the last key frame on.
     footage: Footage,
+    decoding: Decoding,
     status: Arc<StatusReport>,
     /// Why the last fragment was not analysed, so that each reason is logged once.
     skipped: Option<String>,
@@ -110,6 +112,7 @@ impl Detectors {
             samplers: settings.iter().map(|it| Sampler::new(it.sampling.as_ref())).collect(),
             detectors: settings.iter().map(run).collect::<Result<_, _>>()?,
             footage: Footage::default(),
+            decoding: Decoding::default(),
             reporter: Reporter {
                 name: shared.name.to_owned(),
                 arn: shared.arn.to_owned(),
@@ -138,6 +141,11 @@ impl Detectors {
         };
         self.note_skipped(fragment, analysed.err());
         found
+    }
+
+    /// Frees the memory of the decoder, while no fragments arrive.
+    pub(crate) fn end_decoder(&mut self) {
+        self.decoding = Decoding::default();
     }
 
     /// The error is a message for people.
@@ -173,7 +181,7 @@ impl Detectors {
             let source = reporter.source(fragment, time_ms.saturating_sub(start_ms));
             reporter.report(&source, detector, &events, found);
         };
-        let decoded = decoder_process::pictures(&self.footage, times, |shown| {
+        let decoded = self.decoding.pictures(&self.footage, times, |shown| {
             for at in selected.remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
                 if let Method::Motion(motion) = &mut detector.detection.method {

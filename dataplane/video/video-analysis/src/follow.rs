@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use connectors::Store;
 use media::Fragment;
+use model::UnixMillis;
 use resource_catalog::VideoStream;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
@@ -22,6 +23,8 @@ use crate::warm_storage::WarmStorage;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// How long a part waits for a fragment before it reports that it is not behind.
 const WAIT: Duration = Duration::from_secs(5);
+/// After this time without a fragment, the producer has stopped.
+const IDLE: Duration = Duration::from_secs(30);
 
 /// The parts that decode at a time, because each needs up to 200 MB for pictures of 4K.
 static DECODING: Semaphore = Semaphore::const_new(2);
@@ -66,22 +69,35 @@ impl Part {
             Work::Copy(_) => video.read_warm_fragments(&self.stream, &self.name, *holder).await?,
             _ => video.read_fragments(&self.stream, &self.name, *holder).await?,
         };
+        let mut waited = Duration::ZERO;
         loop {
-            let Some(fragment) = reader.next(WAIT).await? else {
-                self.status.update(|status| status.behind_ms = 0);
+            let next = reader.next(WAIT).await?;
+            let expired = reader.take_expired();
+            video.metrics().expired.of(&self.stream).inc_by(expired);
+            if 0 < expired {
+                tracing::warn!(video_stream = %self.stream.name, part = self.name, "{expired} fragments expired before they were processed");
+            }
+            let Some(fragment) = next else {
+                self.status.update(|status| status.waiting_since = None);
+                waited += WAIT;
+                if IDLE <= waited
+                    && let Work::Detectors(detectors) = &self.work
+                {
+                    detectors.lock().unwrap_or_else(PoisonError::into_inner).end_decoder();
+                }
                 continue;
             };
+            waited = Duration::ZERO;
             let fragment = Arc::new(fragment);
-            let arrived = fragment.server_ms + fragment.length_ms;
-            let behind = self.context.environment.clock.now().0.saturating_sub(arrived);
-            self.status.update(|status| status.behind_ms = behind);
+            let arrived = UnixMillis(fragment.server_ms + fragment.length_ms);
+            self.status.update(|status| status.waiting_since = Some(arrived));
             self.process(&fragment).await;
             reader.finish(&fragment).await?;
             self.status.update(|status| {
                 status.fragments += 1;
                 status.error = None;
                 if reader.backlog() == 0 {
-                    status.behind_ms = 0;
+                    status.waiting_since = None;
                 }
             });
         }

@@ -101,7 +101,8 @@ impl Images {
             warn(&DecodeError::NoKeyFrame);
         }
         times.retain(|time| self.sampler.take(time.saturating_add(ahead), true));
-        let (made, decoded) = decoder_process::images_at(footage, &times, &self.settings);
+        let (made, decoded) =
+            decoder_process::Decoder::default().images_at(footage, &times, &self.settings);
         if let Err(error) = decoded {
             warn(&error);
         }

@@ -16,6 +16,7 @@
 mod analysis;
 mod cameras;
 mod context;
+mod decoding;
 mod detectors;
 mod follow;
 mod images;

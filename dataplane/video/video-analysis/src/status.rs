@@ -2,11 +2,13 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use model::UnixMillis;
+
 /// How far an analysis is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Status {
-    /// The age of the oldest complete fragment that is not analysed.
-    pub(crate) behind_ms: u64,
+    /// When the oldest fragment that is not analysed was complete.
+    pub(crate) waiting_since: Option<UnixMillis>,
     /// The numbers of analysed fragments and of detections since the start of the process.
     pub(crate) fragments: u64,
     pub(crate) detections: u64,
@@ -45,7 +47,7 @@ impl Status {
     /// The status of several parts together.
     pub(crate) fn merge(self, other: Status) -> Status {
         Status {
-            behind_ms: self.behind_ms.max(other.behind_ms),
+            waiting_since: self.waiting_since.into_iter().chain(other.waiting_since).min(),
             fragments: self.fragments.max(other.fragments),
             detections: self.detections + other.detections,
             error: self.error.or(other.error),

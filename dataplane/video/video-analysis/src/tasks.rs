@@ -4,9 +4,10 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use model::StreamUid;
+use model::{StreamUid, UnixMillis};
 use resource_catalog::VideoStream;
 use resources::video_stream::{VideoAnalysisProgress, VideoStreamSpec};
+use video_store::Metrics;
 
 use crate::analysis::{Analysis, forget_removed, is_analysed};
 use crate::cameras::Cameras;
@@ -19,6 +20,8 @@ pub struct VideoTasks {
     analyses: HashMap<StreamUid, (Arc<VideoStream>, Analysis)>,
     /// The video streams that have no positions of removed detectors.
     cleaned: HashSet<StreamUid>,
+    /// The video streams that can have gauges.
+    measured: Vec<Arc<VideoStream>>,
 }
 
 /// True if both specs lead to the same analysis.
@@ -40,6 +43,7 @@ impl VideoTasks {
             cameras,
             analyses: HashMap::new(),
             cleaned: HashSet::new(),
+            measured: Vec::new(),
         }
     }
 
@@ -67,26 +71,49 @@ impl VideoTasks {
                 self.analyses.insert(uid, (Arc::clone(stream), analysis));
             }
         }
+        self.update_metrics(catalog);
     }
 
     /// The state of a video stream's tasks, without the fields about pods. `None` until the first attempt to connect to
     /// its camera has ended.
     pub fn progress(&self, stream: StreamUid) -> Option<VideoAnalysisProgress> {
         let analysis = self.analyses.get(&stream).map(|(_, analysis)| analysis.status());
-        let Status { behind_ms, fragments, detections, mut error } = analysis.unwrap_or_default();
+        let Status { waiting_since, fragments, detections, mut error } =
+            analysis.unwrap_or_default();
         let camera = self.cameras.status(stream);
         if let Some(camera) = camera.as_ref().filter(|it| it.connected_since.is_none()) {
             error = Some(format!("no media from the camera: {}", camera.last_error.as_ref()?));
         }
         let omissions = camera.unwrap_or_default().omissions;
         Some(VideoAnalysisProgress {
-            behind_seconds: behind_ms / 1_000,
+            behind_seconds: self.seconds_since(waiting_since),
             fragments,
             detections,
             last_error: error,
             left_out: omissions.iter().map(ToString::to_string).collect(),
             ..VideoAnalysisProgress::default()
         })
+    }
+
+    fn seconds_since(&self, time: Option<UnixMillis>) -> u64 {
+        time.map_or(0, |time| self.context.environment.clock.now().since(time).as_secs())
+    }
+
+    /// Sets the gauges of these video streams, and removes those of all others.
+    pub fn update_metrics(&mut self, catalog: &[Arc<VideoStream>]) {
+        let Metrics { camera_connected, behind, .. } = self.context.video.metrics();
+        let current: HashSet<StreamUid> = catalog.iter().map(|stream| stream.uid).collect();
+        let before = std::mem::replace(&mut self.measured, catalog.to_vec());
+        for gone in before.iter().filter(|stream| !current.contains(&stream.uid)) {
+            camera_connected.set(gone, None);
+            behind.set(gone, None);
+        }
+        for stream in catalog {
+            let camera = self.cameras.status(stream.uid);
+            camera_connected.set(stream, camera.map(|it| it.connected_since.is_some().into()));
+            let status = self.analyses.get(&stream.uid).map(|(_, analysis)| analysis.status());
+            behind.set(stream, status.map(|it| self.seconds_since(it.waiting_since).cast_signed()));
+        }
     }
 
     pub async fn stop(&mut self) {

@@ -130,6 +130,7 @@ impl VideoService {
     pub async fn play(&self, page: &str, query: &str) -> Result<MediaReply, PlayError> {
         let parameters = Parameters::parse(query);
         let (stream, session) = self.open_session(&parameters.token)?;
+        self.options.store.metrics().player_requests.of(&stream).inc();
         let store = self.store(&stream)?;
         let player = Player { service: self.clone(), stream, store, session, parameters };
         match page {

@@ -48,6 +48,8 @@ pub struct FragmentReader {
     entries: ShardReader,
     /// Only for the consumer that copies fragments to warm storage.
     hold: Option<Hold>,
+    /// Fragments whose media expired before their entries.
+    expired: u64,
 }
 
 impl VideoStore {
@@ -114,7 +116,7 @@ impl VideoStore {
         // From here on, the consumer has a position.
         let next = entries.next();
         entries.finish_window(next).await?;
-        Ok(FragmentReader { store, entries, hold: None })
+        Ok(FragmentReader { store, entries, hold: None, expired: 0 })
     }
 
     /// Deletes the position of a consumer that is no longer wanted.
@@ -169,6 +171,7 @@ impl FragmentReader {
                 if self.hold.is_some() {
                     tracing::error!(fragment = %entry.number, "a fragment expired before it was copied to warm storage");
                 }
+                self.expired += 1;
                 continue;
             };
             return Ok(Some(StoredFragment {
@@ -192,6 +195,11 @@ impl FragmentReader {
             hold.advance(&self.store, Offset(fragment.next.0.saturating_sub(1))).await?;
         }
         Ok(())
+    }
+
+    /// Returns the number of fragments that expired before they were read, and resets it.
+    pub fn take_expired(&mut self) -> u64 {
+        self.entries.take_expired() + std::mem::take(&mut self.expired)
     }
 
     /// The number of complete fragments that are not read yet.

@@ -70,8 +70,10 @@ impl VideoStore {
         tokio::time::sleep(state.pause(self.now())).await;
         let mut splitter = Splitter::new(Limits { part_bytes: PART_BYTES, ..Limits::STANDARD });
         splitter.set_partial_segment_ms(stream.partial_segment_ms());
+        let store = self.fragments(&stream)?;
+        self.metrics().producers.of(&stream).inc();
         Ok(Recording {
-            store: self.fragments(&stream)?,
+            store,
             state,
             videos: self.clone(),
             stream,
@@ -80,6 +82,12 @@ impl VideoStore {
             current: None,
             may_be_held: true,
         })
+    }
+}
+
+impl Drop for Recording {
+    fn drop(&mut self) {
+        self.videos.metrics().producers.of(&self.stream).dec();
     }
 }
 
@@ -132,7 +140,10 @@ impl Recording {
                     if entry.warm_checksum.is_some() {
                         self.move_if_overtaken(&mut entry).await?;
                     }
+                    let bytes = entry.bytes;
                     self.state.complete(&self.store, entry).await.map_err(storage_error)?;
+                    self.videos.metrics().fragments.of(&self.stream).inc();
+                    self.videos.metrics().bytes.of(&self.stream).inc_by(bytes);
                     return Ok(Some(RecordingStep::Stored { timecode, number }));
                 }
                 // After an error code, kvssink skips the rest of its fragment. Without one, it sends all again with a header.
@@ -141,6 +152,7 @@ impl Recording {
                 }
                 Event::Refused(Refusal { error, timecode }) => {
                     tracing::warn!(stream = %self.stream.name, "refused the media of a producer: {error}");
+                    self.videos.metrics().refused.of(&self.stream).inc();
                     let number = self.current.take().map(|(entry, _)| entry.number);
                     return Ok(Some(RecordingStep::Refused { error, timecode, number }));
                 }

@@ -10,6 +10,7 @@ use shard::Shards;
 
 use crate::bucket::{Buckets, WarmBucket};
 use crate::memory::VideoMemory;
+use crate::metrics::Metrics;
 use crate::store::{FragmentStore, INDEX_SHARD, MEDIA_SHARD};
 use crate::stream_state::StreamStates;
 
@@ -28,6 +29,7 @@ pub struct VideoStoreOptions {
     pub clock: Arc<dyn Clock>,
     pub random: fn() -> u64,
     pub memory: VideoMemory,
+    pub metrics: Metrics,
 }
 
 /// The fragments of all video streams of an account. Cheap to clone.
@@ -47,6 +49,11 @@ impl VideoStore {
     pub fn new(options: VideoStoreOptions) -> VideoStore {
         let states = Arc::new(StreamStates::new(options.memory.clone()));
         VideoStore { options: Arc::new(options), states }
+    }
+
+    #[must_use]
+    pub fn metrics(&self) -> &Metrics {
+        &self.options.metrics
     }
 
     pub(crate) fn now(&self) -> UnixMillis {

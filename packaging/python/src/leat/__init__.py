@@ -1,4 +1,4 @@
-"""Starts `leat standalone`: Amazon Kinesis Data Streams and Data Firehose on this machine."""
+"""Starts `leat standalone`: the four services of Amazon Kinesis on this machine."""
 
 import os
 import re
@@ -71,7 +71,7 @@ def _wait_for_endpoint(process: subprocess.Popen, log: Path, deadline: float) ->
     while True:
         has_ended = process.poll() is not None
         text = log.read_text(errors="replace")
-        if serving := re.search(r"serving Kinesis Data Streams on (https?://\S+) ", text):
+        if serving := re.search(r"serving Kinesis .* on (https?://\S+) ", text):
             return serving[1]
         if has_ended or deadline < time.monotonic():
             raise RuntimeError(f"leat did not start:\n{text}")

@@ -23,14 +23,16 @@ fn picture(time_ms: i64, width: u32) -> String {
 /// Asks for the pictures at 0 and 40 ms. Returns the times of those that arrive, and the error.
 fn run(script: &str, time_max: Duration, pause: Duration) -> (Vec<i64>, String) {
     let mut command = Command::new("sh");
-    command.arg("-c").arg(format!("cat >/dev/null; {script}"));
+    let mut job = Vec::new();
+    message::write(&mut job, &Job::Pictures { fragments: vec![], times: [0, 40].into() }).unwrap();
+    command.arg("-c").arg(format!("head -c {} >/dev/null; {script}", job.len()));
     let mut times = Vec::new();
     let each = |shown: Shown| {
         times.push(shown.time_ms);
         std::thread::sleep(pause);
     };
-    let decoded =
-        pictures_from(Program { command, time_max }, &Footage::default(), [0, 40].into(), each);
+    let mut running = Program { command, time_max }.start().unwrap();
+    let decoded = pictures_from(&mut running, &Footage::default(), [0, 40].into(), each);
     (times, decoded.err().map(|error| error.to_string()).unwrap_or_default())
 }
 

@@ -5,7 +5,7 @@ use media::{Sequence, Standard, UnitKind};
 use rust_h264::decoder::Frame;
 use rust_h264::nal::{parse_avcc, parse_sps_info};
 
-use super::decoder::{CodedFrame, Decoder, Emit};
+use super::codec::{Codec, CodedFrame, Emit};
 use crate::error::DecodeError;
 use crate::picture::{Colours, Picture};
 
@@ -24,7 +24,7 @@ impl Default for H264 {
     }
 }
 
-impl Decoder for H264 {
+impl Codec for H264 {
     fn push(&mut self, frame: &CodedFrame<'_>, emit: Emit<'_>) -> Result<(), DecodeError> {
         let mut decoded = None;
         for unit in &frame.units {

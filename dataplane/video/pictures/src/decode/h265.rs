@@ -3,14 +3,16 @@
 use std::collections::BTreeSet;
 
 use media::{Standard, UnitKind};
-use rusty_h265::{Frame, Plane};
+use rusty_h265::Plane;
 
-use super::decoder::{CodedFrame, Decoder, Emit};
+use super::codec::{Codec, CodedFrame, Emit};
 use crate::error::DecodeError;
 use crate::picture::{Colours, Picture};
 
 /// The value of `matrix_coeffs` for video that does not tell.
 const UNSPECIFIED: u8 = 2;
+/// A slice that ends after its `first_slice_segment_in_pic_flag`.
+const EMPTY_FIRST_SLICE: [u8; 3] = [0x02, 0x01, 0x80];
 
 pub(super) struct H265 {
     decoder: rusty_h265::Decoder,
@@ -26,7 +28,7 @@ impl Default for H265 {
     }
 }
 
-impl Decoder for H265 {
+impl Codec for H265 {
     fn push(&mut self, frame: &CodedFrame<'_>, emit: Emit<'_>) -> Result<(), DecodeError> {
         for unit in &frame.units {
             match Standard::H265.kind(unit) {
@@ -42,9 +44,16 @@ impl Decoder for H265 {
         Ok(())
     }
 
-    fn finish(&mut self, emit: Emit<'_>) {
-        self.decoder.flush();
+    /// The library's own `flush` drops the reference pictures.
+    fn flush(&mut self, emit: Emit<'_>) {
+        // The decoder completes the current picture, and then refuses the slice.
+        let _ = self.decoder.push_nal(&EMPTY_FIRST_SLICE, None);
         self.take(emit);
+        for waiting in self.decoder.dpb().iter().filter(|it| it.needed_for_output) {
+            if let Some(time_ms) = waiting.pts.filter(|time| self.selected.remove(time)) {
+                emit(time_ms, picture_of(&waiting.pic, self.colours));
+            }
+        }
     }
 }
 
@@ -52,7 +61,7 @@ impl H265 {
     fn take(&mut self, emit: Emit<'_>) {
         while let Ok(frame) = self.decoder.next_frame() {
             if let Some(time_ms) = frame.pts.filter(|time| self.selected.remove(time)) {
-                emit(time_ms, picture_of(&frame, self.colours));
+                emit(time_ms, picture_of(&frame.picture, self.colours));
             }
         }
     }
@@ -68,12 +77,15 @@ fn colours_of(sequence: &[u8]) -> Result<Colours, DecodeError> {
 }
 
 /// Cuts the edges that are not shown, and reduces values to 8 bits.
-fn picture_of(frame: &Frame, colours: Colours) -> Picture {
-    let source = &frame.picture;
+fn picture_of(source: &rusty_h265::Picture, colours: Colours) -> Picture {
     let (left, top, width, height) = source.crop;
     let cut = |plane: &Plane, depth: u8, [left, top, width, height]: [usize; 4]| {
-        let rows = (top..top + height).flat_map(|row| &plane.row(row)[left..left + width]);
-        rows.map(|value| (value >> (depth - 8)) as u8).collect::<Vec<u8>>()
+        let mut values = Vec::with_capacity(width * height);
+        for row in top..top + height {
+            let row = &plane.row(row)[left..left + width];
+            values.extend(row.iter().map(|value| (value >> (depth - 8)) as u8));
+        }
+        values
     };
     let half = [left / 2, top / 2, width.div_ceil(2), height.div_ceil(2)];
     let [y, u, v] = &source.planes;

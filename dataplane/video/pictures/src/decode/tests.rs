@@ -1,8 +1,12 @@
 //! Decodes short videos, and compares each byte with what ffmpeg decodes.
 
+use std::cell::Cell;
+use std::rc::Rc;
+
 use media::{Event, Fragment, Limits, Splitter};
 
-use super::{DecodeError, Shown, decode};
+use super::codec::{Codec, CodedFrame, Emit};
+use super::{DecodeError, Decoder, Paused, Shown};
 use crate::footage::{Footage, VideoFragment};
 use crate::picture::Picture;
 
@@ -33,7 +37,7 @@ fn try_pictures(
     let frames = Fragment::parse(bytes).unwrap().frames.into_iter();
     let times = frames.filter(|it| select(it.time_ms, it.is_key)).map(|it| it.time_ms).collect();
     let mut pictures = Vec::new();
-    let result = decode(&footage, &times, |shown| pictures.push(shown));
+    let result = Decoder::default().decode(&footage, &times, |shown| pictures.push(shown));
     (pictures, result)
 }
 
@@ -63,6 +67,56 @@ fn h264_with_b_frames_is_decoded() {
 #[test]
 fn h265_is_decoded() {
     check(include_bytes!("data/h265.mkv"), include_bytes!("data/h265.yuv"));
+}
+
+/// Counts the frames that a codec receives.
+struct Counted(Box<dyn Codec>, Rc<Cell<usize>>);
+
+impl Codec for Counted {
+    fn push(&mut self, frame: &CodedFrame<'_>, emit: Emit<'_>) -> Result<(), DecodeError> {
+        self.1.set(self.1.get() + 1);
+        self.0.push(frame, emit)
+    }
+
+    fn flush(&mut self, emit: Emit<'_>) {
+        self.0.flush(emit);
+    }
+}
+
+fn picture_at(decoder: &mut Decoder, bytes: &[u8], time_ms: i64) -> Shown {
+    let footage = Footage::from(VideoFragment::parse(bytes.to_vec(), 0).unwrap());
+    let mut picture = None;
+    decoder.decode(&footage, &[time_ms].into(), |shown| picture = Some(shown)).unwrap();
+    picture.unwrap()
+}
+
+const FILES: [&[u8]; 2] = [include_bytes!("data/h264.mkv"), include_bytes!("data/h265.mkv")];
+
+#[test]
+fn later_pictures_of_a_group_need_no_frame_twice() {
+    for bytes in FILES.map(fragment) {
+        let (all, frames) =
+            (pictures(&bytes, |_, _| true), Fragment::parse(&bytes).unwrap().frames);
+        let (mut decoder, count) = (Decoder::default(), Rc::new(Cell::new(0)));
+        picture_at(&mut decoder, &bytes, frames[0].time_ms);
+        let paused = decoder.paused.take().unwrap();
+        let codec = Box::new(Counted(paused.codec, Rc::clone(&count)));
+        decoder.paused = Some(Paused { codec, ..paused });
+        for frame in &frames[1..] {
+            assert!(all.contains(&picture_at(&mut decoder, &bytes, frame.time_ms)));
+        }
+        assert_eq!(count.get(), frames.len() - 1);
+    }
+}
+
+#[test]
+fn earlier_pictures_and_other_video_are_decoded_from_the_key_frame() {
+    let mut decoder = Decoder::default();
+    for bytes in FILES.map(fragment) {
+        for want in pictures(&bytes, |_, _| true).into_iter().rev() {
+            assert_eq!(picture_at(&mut decoder, &bytes, want.time_ms), want);
+        }
+    }
 }
 
 #[test]

@@ -59,7 +59,7 @@ pub(crate) async fn run(
     let url = format!(
         "{}/dash/v1/getDASHManifest.mpd?SessionToken={}",
         (service.options.endpoint)(),
-        session.token(service.session_key(&stream))
+        service.issue_token(&stream, &session)
     );
     Ok(Body(json!({"DASHStreamingSessionURL": url})))
 }

@@ -70,7 +70,7 @@ pub(crate) async fn run(
     let url = format!(
         "{}/hls/v1/getHLSMasterPlaylist.m3u8?SessionToken={}",
         (service.options.endpoint)(),
-        session.token(service.session_key(&stream))
+        service.issue_token(&stream, &session)
     );
     Ok(Body(json!({"HLSStreamingSessionURL": url})))
 }

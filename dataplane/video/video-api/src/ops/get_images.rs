@@ -12,7 +12,7 @@ use video_store::{FragmentRange, FragmentStore, Indexed, SelectorClock};
 
 use super::{check_request, page_token, parse_page_token, reference};
 use crate::errors::{no_retention, read_error};
-use crate::images::{ImageFormat, ImageSettings};
+use crate::images::{ImageFormat, ImageMaker, ImageSettings};
 use crate::send::respond_with;
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
@@ -135,6 +135,8 @@ pub(crate) async fn run(
     let times = &request.times_ms[..request.count.min(request.times_ms.len())];
     let entries = fragments(&store, request.clock, times).await?;
     let mut images = Vec::with_capacity(times.len());
+    let mut maker =
+        ImageMaker::new(&store, &service.options.store.options.memory, request.settings);
     let mut bytes = 0;
     while images.len() < times.len() && bytes < PAGE_BYTES {
         let time = times[images.len()];
@@ -142,7 +144,6 @@ pub(crate) async fn run(
             images.push(json!({"TimeStamp": seconds(time), "Error": "NO_MEDIA"}));
             continue;
         };
-        // The times of the same fragment, so that it is decoded once.
         let same = times[images.len()..].iter();
         let same = same.take_while(|time| {
             shown_at(&entries, request.clock, **time).is_some_and(|it| it.offset == indexed.offset)
@@ -150,7 +151,7 @@ pub(crate) async fn run(
         let same = same.take(IMAGES_AT_ONCE_MAX);
         let start = indexed.entry.start(request.clock);
         let offsets = same.map(|time| i64::try_from(time.saturating_sub(start)).unwrap_or(0));
-        let made = service.images(&store, indexed, offsets.collect(), request.settings).await?;
+        let made = maker.make(indexed, offsets.collect()).await?;
         for (image, time) in made.into_iter().zip(&times[images.len()..]) {
             let content = image.map(|image| base64_simd::STANDARD.encode_to_string(image));
             let content = content.filter(|content| content.len() + PAGE_BYTES <= REPLY_BYTES_MAX);
@@ -164,6 +165,7 @@ pub(crate) async fn run(
             }
         }
     }
+    drop(maker);
     let next = request.times_ms.get(images.len()).map(page_token);
     let mut output = json!({"Images": images});
     if let Some(next) = next {

@@ -86,7 +86,7 @@ impl Session {
     }
 
     /// The token of the session.
-    pub(crate) fn token(&self, key: SessionKey) -> String {
+    fn token(&self, key: SessionKey) -> String {
         SessionToken::sign(self, &bytes(key))
     }
 }
@@ -99,6 +99,12 @@ pub fn session_account(query: &str) -> Option<String> {
 }
 
 impl VideoService {
+    /// The token of a new session.
+    pub(crate) fn issue_token(&self, stream: &VideoStream, session: &Session) -> String {
+        self.options.store.metrics().sessions.of(stream).inc();
+        session.token(self.session_key(stream))
+    }
+
     /// Verifies a token, and returns its stream and its settings.
     pub(super) fn open_session(
         &self,

@@ -15,10 +15,10 @@ pub(super) struct CodedFrame<'a> {
 /// Receives selected pictures with their times.
 pub(super) type Emit<'a> = &'a mut dyn FnMut(i64, Picture);
 
-pub(super) trait Decoder {
-    /// After an error, only [`finish`](Decoder::finish) may follow.
+pub(super) trait Codec {
+    /// After an error, only [`flush`](Codec::flush) may follow.
     fn push(&mut self, frame: &CodedFrame<'_>, emit: Emit<'_>) -> Result<(), DecodeError>;
 
-    /// Emits the pictures that the decoder still has.
-    fn finish(&mut self, _: Emit<'_>) {}
+    /// Emits the pictures that the decoder still has. More frames can follow.
+    fn flush(&mut self, _: Emit<'_>) {}
 }
