@@ -1,4 +1,4 @@
-//! The commands and manifests of the manual work on a cluster as pasted. The tests change the namespace and a port only.
+//! The commands and manifests of the manual work on a cluster as pasted. The tests change the namespace, the key id and a port.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -58,6 +58,11 @@ fn access(namespace: &Namespace, port: u16) -> Page {
     Page::read("docs/kubernetes.md")
         .section("Give clients access")
         .replace("=default:", &format!("={}:", namespace.name()))
+        // A key id is unique in a cluster.
+        .replace(
+            "AKIDPRODUCER",
+            &format!("AKID{}", namespace.name().replace('-', "").to_uppercase()),
+        )
         .replace("leat 4567", &format!("leat {port}:4567"))
         .replace("127.0.0.1:4567", &format!("127.0.0.1:{port}"))
 }
