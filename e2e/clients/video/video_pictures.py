@@ -27,6 +27,7 @@ VIDEOS = {
     "ten-bits": f"{X264} -pix_fmt yuv420p10le",
     "open-h264": f"{X264}:open-gop=1",
     "open-h265": X265,
+    "layers-h265": f"{X265}:temporal-layers=1",
     "full-range": f"{X264} -pix_fmt yuvj420p",
     "full-range-h265": f"{X265} -pix_fmt yuvj420p",
     "bt709": f"{X264} -colorspace bt709",

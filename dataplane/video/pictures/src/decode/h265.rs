@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use media::{Standard, UnitKind};
 use rusty_h265::Plane;
+use rusty_h265::ps::{Sps, parse_sps};
 
 use super::codec::{Codec, CodedFrame, Emit};
 use crate::error::DecodeError;
@@ -17,6 +18,8 @@ const EMPTY_FIRST_SLICE: [u8; 3] = [0x02, 0x01, 0x80];
 pub(super) struct H265 {
     decoder: rusty_h265::Decoder,
     colours: Colours,
+    /// The highest temporal layer, from 0.
+    top_layer: u8,
     /// The times of the selected frames that the decoder has accepted. It returns them later.
     selected: BTreeSet<i64>,
 }
@@ -24,7 +27,7 @@ pub(super) struct H265 {
 impl Default for H265 {
     fn default() -> H265 {
         let decoder = rusty_h265::Decoder::new();
-        H265 { decoder, colours: Colours::default(), selected: BTreeSet::new() }
+        H265 { decoder, colours: Colours::default(), top_layer: 0, selected: BTreeSet::new() }
     }
 }
 
@@ -34,7 +37,13 @@ impl Codec for H265 {
             match Standard::H265.kind(unit) {
                 UnitKind::Other => continue,
                 UnitKind::Slice if frame.is_leading => continue,
-                UnitKind::SequenceParameters => self.colours = colours_of(unit)?,
+                UnitKind::Slice if !frame.is_selected && !self.is_reference(unit) => continue,
+                UnitKind::SequenceParameters => {
+                    let plain = rusty_h265::nal::unescape(&unit[2..]);
+                    let sequence = parse_sps(&plain.data).map_err(DecodeError::damaged)?;
+                    self.top_layer = self.top_layer.max(sequence.max_sub_layers_minus1);
+                    self.colours = colours_of(&sequence);
+                }
                 _ => {}
             }
             self.decoder.push_nal(unit, Some(frame.time_ms)).map_err(DecodeError::damaged)?;
@@ -58,6 +67,13 @@ impl Codec for H265 {
 }
 
 impl H265 {
+    /// Only higher temporal layers can refer to a slice with an even type below 16.
+    fn is_reference(&self, slice: &[u8]) -> bool {
+        let [first, second, ..] = slice else { return true };
+        let (kind, layer_plus_1) = (first >> 1, second & 7);
+        16 <= kind || kind % 2 == 1 || layer_plus_1 <= self.top_layer
+    }
+
     fn take(&mut self, emit: Emit<'_>) {
         while let Ok(frame) = self.decoder.next_frame() {
             if let Some(time_ms) = frame.pts.filter(|time| self.selected.remove(time)) {
@@ -67,13 +83,11 @@ impl H265 {
     }
 }
 
-fn colours_of(sequence: &[u8]) -> Result<Colours, DecodeError> {
-    let plain = rusty_h265::nal::unescape(&sequence[2..]);
-    let sequence = rusty_h265::ps::parse_sps(&plain.data).map_err(DecodeError::damaged)?;
+fn colours_of(sequence: &Sps) -> Colours {
     let height = sequence.output_size().1 as usize;
-    let stated = sequence.vui.map(|vui| (vui.matrix_coeffs, vui.video_full_range_flag));
+    let stated = sequence.vui.as_ref().map(|vui| (vui.matrix_coeffs, vui.video_full_range_flag));
     let (matrix, is_full_range) = stated.unwrap_or((UNSPECIFIED, false));
-    Ok(Colours::new(matrix, is_full_range, height))
+    Colours::new(matrix, is_full_range, height)
 }
 
 /// Cuts the edges that are not shown, and reduces values to 8 bits.
