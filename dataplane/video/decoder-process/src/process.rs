@@ -58,9 +58,9 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// False if another job could exceed the limit on the processor time.
+    /// The limit on processor time is for all jobs together, so most of it must be left for another one.
     pub(crate) fn has_time(&self) -> bool {
-        self.worked < self.time_max
+        self.worked < self.time_max / 6
     }
 
     /// Runs a job. `each` receives its pictures or levels, and reads what follows them. No job may follow an error.

@@ -37,9 +37,8 @@ const HARMLESS_CALLS: [libc::c_long; 15] = [
 /// `available_bytes` is the memory of the container or the machine. A quarter stays for the server, because Kubernetes
 /// kills all processes of a container that exceeds its limit.
 pub(crate) fn limit_resources(available_bytes: u64) -> io::Result<()> {
-    // The server ends a slow process. The limit on processor time is for one whose server was killed. A process
-    // gets its last job before it has worked for `TIME_MAX`.
-    child_process::limit_resources(MEMORY_BYTES_MAX.min(available_bytes / 4 * 3), 2 * TIME_MAX)
+    // The server ends a slow process. The limit on processor time is for one whose server was killed.
+    child_process::limit_resources(MEMORY_BYTES_MAX.min(available_bytes / 4 * 3), TIME_MAX)
 }
 
 /// From here on, this thread can only compute, read standard input and write `output`. All else fails with `EPERM`.

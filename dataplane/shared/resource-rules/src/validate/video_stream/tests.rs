@@ -132,6 +132,10 @@ fn a_detector_has_exactly_one_kind() {
         "spec.detectors[0].motion.areaPercentMin: 95; set at most areaPercentMax, which is 90",
     );
     check_detector(
+        "motion: {areaPercentMin: .nan}",
+        "spec.detectors[0].motion.areaPercentMin: not a number; set a percentage",
+    );
+    check_detector(
         "motion: {}, sampling: {intervalMilliseconds: 5, keyFramesOnly: true}",
         "spec.detectors[0].sampling.keyFramesOnly: set this or intervalMilliseconds, not both",
     );
