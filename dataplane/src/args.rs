@@ -33,7 +33,7 @@ pub(crate) enum Command {
     Demo(DemoArgs),
     /// Serve Data Streams, Data Firehose, Data Analytics and Video Streams from a local directory, in one process.
     ///
-    /// Point any AWS client at it by its endpoint alone:
+    /// An AWS client needs only the server's endpoint:
     ///
     ///   leat standalone --data-dir ./leat-data &
     ///   export AWS_ENDPOINT_URL=http://127.0.0.1:4567 AWS_REGION=us-east-1
@@ -94,7 +94,7 @@ pub(crate) enum Command {
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     FlinkFiles(FlinkFilesArgs),
-    /// Lead AWS's host names to Leat within a pod. Only the operator runs this command.
+    /// Forward requests for AWS's host names to Leat within a pod. Only the operator runs this command.
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     AwsNames(AwsNamesArgs),
@@ -130,7 +130,7 @@ pub(crate) enum SqlCommand {
     },
     /// Run test cases: input records, SQL code, and the rows that it must return.
     ///
-    /// Time is that of the records, so a test of an hour takes milliseconds. Exits with 1 if a test fails.
+    /// The clock follows the records' timestamps, so a test that covers an hour takes milliseconds. Exits with 1 if a test fails.
     Test {
         /// YAML files, each with one case.
         #[arg(required = true, value_name = "FILE")]
@@ -164,7 +164,7 @@ pub(crate) struct DemoArgs {
     /// Print the manifest of the shop, and exit.
     #[arg(long)]
     pub(crate) print: bool,
-    /// Store all data in this directory. A later run continues with it.
+    /// Store all data in this directory. A later run reuses the data.
     #[arg(long, value_name = "DIR", default_value = "leat-demo")]
     pub(crate) data_dir: PathBuf,
     /// Listen on this loopback address.
@@ -183,7 +183,7 @@ pub(crate) struct StandaloneArgs {
     /// Store all data in this directory. Created if it does not exist.
     #[arg(long, value_name = "DIR", default_value = "leat-data")]
     pub(crate) data_dir: PathBuf,
-    /// Where the relative paths of `directory` in resources begin. `leat apply` can name only paths within it.
+    /// The base directory for relative `directory` paths in resources. `leat apply` accepts only paths inside it.
     /// Default: the folder "files" in --data-dir.
     #[arg(long, value_name = "DIR")]
     pub(crate) files_dir: Option<PathBuf>,
@@ -279,7 +279,7 @@ pub(crate) struct PodArgs {
     /// The namespace of this pod.
     #[arg(long, env = "POD_NAMESPACE")]
     pub(crate) namespace: String,
-    /// Listen on this address. The default stands for all addresses of IPv4 and IPv6.
+    /// Listen on this address. The default is all IPv4 and IPv6 addresses.
     #[arg(long, value_name = "IP", default_value = "::")]
     pub(crate) listen: IpAddr,
 }
@@ -328,7 +328,7 @@ pub(crate) struct DeliveryArgs {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct GatewayArgs {
-    /// Listen on this address. The default stands for all addresses of IPv4 and IPv6.
+    /// Listen on this address. The default is all IPv4 and IPv6 addresses.
     #[arg(long, value_name = "ADDRESS", default_value = "[::]:4567")]
     pub(crate) listen: SocketAddr,
     /// Serve HTTPS with this certificate chain (PEM).
@@ -348,7 +348,7 @@ pub(crate) struct GatewayArgs {
     pub(crate) video_endpoint: String,
     #[command(flatten)]
     pub(crate) turn: TurnArgs,
-    /// The name of this pod. With it, the gateways of the cluster share the signaling channels.
+    /// The name of this pod. If set, the gateways of the cluster share the signaling channels.
     #[arg(long, env = "POD_NAME", requires = "namespace")]
     pub(crate) pod: Option<String>,
     /// The namespace of this pod.
@@ -404,7 +404,7 @@ pub(crate) struct AwsNamesArgs {
     /// Listen on this address.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:443")]
     pub(crate) listen: SocketAddr,
-    /// The directory with the certificate for the names.
+    /// The directory with the certificate for AWS's host names.
     #[arg(long, value_name = "DIR")]
     pub(crate) directory: PathBuf,
     /// The URL of Leat.

@@ -13,7 +13,7 @@ pub(crate) fn raise_open_files_limit() {
     let mut limit = getrlimit(Resource::Nofile);
     limit.current = limit.maximum;
     if let Err(error) = setrlimit(Resource::Nofile, limit) {
-        tracing::warn!(%error, "raising the limit of open files failed, continuing with the current one");
+        tracing::warn!(%error, "raising the limit of open files failed, keeping the current limit");
     }
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn lock(data_dir: &Path) -> anyhow::Result<File> {
     match flock(&file, FlockOperation::NonBlockingLockExclusive) {
         Ok(()) => Ok(file),
         Err(rustix::io::Errno::WOULDBLOCK) => bail!(
-            "{} is in use by another leat; stop that one or choose another --data-dir",
+            "{} is in use by another leat; stop that process or choose another --data-dir",
             data_dir.display()
         ),
         Err(error) => Err(error).with_context(|| format!("lock {}", path.display())),

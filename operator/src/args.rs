@@ -26,15 +26,15 @@ pub(crate) enum Command {
     Crds,
     /// Reconcile Streams, DeliveryStreams, AnalyticsApps, AnalyticsSnapshots and VideoStreams in all namespaces.
     ///
-    /// Several operators can run at the same time: the one that holds the Lease works, the others
-    /// wait for it. The operator connects to the cluster of the pod's service account. Outside a
+    /// Several operators can run at the same time: the holder of the Lease is the leader, and the others
+    /// are on standby. The operator connects to the cluster of the pod's service account. Outside a
     /// pod, it uses $KUBECONFIG or ~/.kube/config.
     Run(Box<RunArgs>),
     /// Test that an AWS endpoint of Leat is in service and refuses requests without an access key.
     Check(CheckArgs),
     /// Prepare the resources that outlive the operator: remove its finalizers, and set Ready to False.
     ///
-    /// `helm uninstall` runs this command. It deletes nothing, and a new operator undoes it.
+    /// `helm uninstall` runs this command. It deletes nothing, and a new operator reverts the changes.
     Detach,
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct CheckArgs {
     /// The CA certificate for an https endpoint, in PEM.
     #[arg(long, value_name = "FILE")]
     pub(crate) ca_file: Option<PathBuf>,
-    /// The time limit until the test succeeds.
+    /// How long to retry before the test fails.
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub(crate) timeout: u64,
 }
@@ -58,7 +58,7 @@ pub(crate) struct RunArgs {
     #[arg(long, env = "POD_NAMESPACE", value_name = "NAME")]
     pub(crate) namespace: String,
 
-    /// The image of the pods, unless a resource names another.
+    /// The default image of the pods. A resource can override it.
     #[arg(long, env = "LEAT_IMAGE")]
     image: String,
 
@@ -67,16 +67,16 @@ pub(crate) struct RunArgs {
         value_parser = ["Always", "IfNotPresent", "Never"])]
     image_pull_policy: String,
 
-    /// Settings for the pods of resources that have none, as JSON in the form of spec.pods:
+    /// Default settings for the pods of resources, as JSON in the form of spec.pods:
     /// imagePullSecrets, priorityClassName, affinity, topologySpreadConstraints, nodeSelector and tolerations.
     #[arg(long, default_value = "{}", value_name = "JSON", value_parser = parse_pod_defaults)]
     pod_defaults: PodSettings,
 
-    /// The seccomp profile of pods with logs, unless a resource names another, as in Localhost/leat.json.
+    /// The default seccomp profile of pods that store shards, as in Localhost/leat.json.
     #[arg(long, value_name = "PROFILE")]
     log_seccomp_profile: Option<String>,
 
-    /// Name no user and no group in pods, as OpenShift requires.
+    /// Omit user and group ids from the security context of pods, as OpenShift requires.
     #[arg(long)]
     cluster_assigns_user_ids: bool,
 
@@ -89,7 +89,7 @@ pub(crate) struct RunArgs {
     #[arg(long, default_value = "10Gi", value_name = "SIZE")]
     pool_volume_size: String,
 
-    /// Seconds after which a pod with replicas gets an empty volume if no node can reach its own. 0 for never.
+    /// Seconds after which a pod with replicas gets an empty volume if no node can reach its current volume. 0 for never.
     #[arg(long, default_value_t = 600, value_name = "SECONDS")]
     lost_volume_delay: u64,
 
@@ -101,7 +101,7 @@ pub(crate) struct RunArgs {
     #[arg(long, default_value = "http://leat:4567", value_name = "URL")]
     endpoint: String,
 
-    /// The authority of the endpoint's certificate, in PEM. Ignored if the file does not exist.
+    /// The CA certificate of the endpoint, in PEM. Ignored if the file does not exist.
     #[arg(long, value_name = "FILE")]
     endpoint_ca_file: Option<PathBuf>,
 
@@ -109,11 +109,11 @@ pub(crate) struct RunArgs {
     #[arg(long, default_value = "flink:VERSION-java17", value_name = "IMAGE")]
     flink_image: String,
 
-    /// The bucket for the state of applications on Apache Flink that name none.
+    /// The default bucket for the state of applications on Apache Flink.
     #[arg(long, value_name = "NAME")]
     flink_bucket: Option<String>,
 
-    /// The start of object keys in --flink-bucket.
+    /// The prefix of object keys in --flink-bucket.
     #[arg(long, value_name = "PREFIX", requires = "flink_bucket")]
     flink_prefix: Option<String>,
 
@@ -173,7 +173,10 @@ fn parse_pod_defaults(text: &str) -> Result<PodSettings, String> {
         ..pods.clone()
     };
     if without_effect != PodSettings::default() {
-        return Err(format!("these have no default: {}", serde_json::json!(without_effect)));
+        return Err(format!(
+            "these pod settings cannot have a default: {}",
+            serde_json::json!(without_effect)
+        ));
     }
     scheduling_error(&pods).map_or(Ok(pods), Err)
 }

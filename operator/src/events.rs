@@ -45,8 +45,9 @@ pub(crate) fn of_restart(PodRestart { pod, kind, .. }: &PodRestart) -> Note {
             Note { is_warning: false, reason: reasons::ROLLING_OUT, text }
         }
         RestartKind::ReplaceVolume { .. } => {
-            let text =
-                format!("no node can reach the volume of pod {pod}, which gets an empty one");
+            let text = format!(
+                "no node can reach the volume of pod {pod}, so the pod gets an empty volume"
+            );
             Note { is_warning: true, reason: reasons::REPLICATING, text }
         }
     }

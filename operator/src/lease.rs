@@ -124,7 +124,7 @@ impl Lease {
             Ok(Ok(held)) => Ok(held),
             // Another operator was faster, or an earlier request of ours succeeded without a response.
             Ok(Err(kube::Error::Api(status))) if status.is_conflict() => {
-                Err("another write came first".to_owned())
+                Err("conflict with a concurrent update".to_owned())
             }
             Ok(Err(error)) => Err(error.to_string()),
             Err(_) => Err(format!("no response within {} s", REQUEST_MAX.as_secs())),

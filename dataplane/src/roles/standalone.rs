@@ -422,7 +422,7 @@ fn master_keys(args: &StandaloneArgs, catalogs: &[&LocalCatalog]) -> anyhow::Res
         if let Some(stream) = streams().find(|stream| !stream.data_keys.is_empty()) {
             bail!(
                 "the key file {} is missing, but records of stream {} are encrypted with its keys: restore \
-                 the file. A new one could not decrypt them",
+                 the file. A new key file could not decrypt the records",
                 file.display(),
                 stream.name
             );

@@ -109,7 +109,7 @@ impl SampleReader {
 
     async fn object(&self, location: &S3Location) -> Result<Vec<String>, String> {
         let stores = self.stores.as_ref();
-        let stores = stores.ok_or("Objects are not supported here; use a stream.")?;
+        let stores = stores.ok_or("S3 objects are not supported here; use a stream.")?;
         let bucket = Bucket::S3(S3Bucket::new(location.bucket.clone()));
         let text = |error: &dyn std::fmt::Display| error.to_string();
         let objects = stores.open(&bucket).objects().await.map_err(|error| text(&error))?;

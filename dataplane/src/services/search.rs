@@ -44,7 +44,7 @@ fn compare(record: &OwnedRecord, filter: &RecordFilter, started: Instant, found:
     for (at, UserRecord { partition_key, data }) in parts.iter().enumerate() {
         let result = match at == 0 || started.elapsed() < TIME_MAX {
             true => filter.matches(partition_key, data, record.timestamp),
-            false => Err("the parts of an aggregated record take too long".to_owned()),
+            false => Err("searching an aggregated record timed out".to_owned()),
         };
         match result {
             Ok(is_match) => matching.extend(is_match.then_some(at)),

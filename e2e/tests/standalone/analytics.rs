@@ -369,7 +369,7 @@ async fn an_application_that_has_a_key_larger_than_its_memory_is_told_to_move_to
     let put = rust_sdk(&leat.endpoint()).put_record().stream_name("clicks").partition_key("a");
     put.data(data).send().await.unwrap();
     let deadline = Instant::now() + Duration::from_secs(20);
-    while !leat.log().contains("move it to Apache Flink") {
+    while !leat.log().contains("switch to Apache Flink") {
         assert!(Instant::now() < deadline, "{}", leat.log());
         tokio::time::sleep(Duration::from_millis(50)).await;
     }

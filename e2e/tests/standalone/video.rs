@@ -148,8 +148,8 @@ fn cameras_with_faults_lose_no_picture() {
     let log = leat.stop().unwrap();
     for (camera, text) in [
         ("opus", "its format OPUS"),
-        ("refused-sound", "does not start it"),
-        ("damaged-sound", "damaged packets of sound"),
+        ("refused-sound", "refuses the audio track"),
+        ("damaged-sound", "damaged audio packets"),
         ("paused-g711", "has silence there"),
     ] {
         let is_it = |line: &str| line.contains(text) && line.ends_with(camera);

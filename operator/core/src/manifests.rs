@@ -50,7 +50,7 @@ pub struct Settings {
     pub region: String,
     /// The URL of the AWS API, for the programs of users.
     pub endpoint: String,
-    /// The authority of the endpoint's certificate, in PEM, if systems do not know it.
+    /// The CA certificate of the endpoint, in PEM, if systems do not know it.
     pub endpoint_ca: Option<String>,
     /// The image of Flink's pods, with VERSION in place of Flink's version.
     pub flink_image: String,

@@ -20,7 +20,8 @@ pub fn unreadable(object: &Value, error: &str, now: UnixMillis) -> Option<Value>
 /// The merge patch for a resource that outlives the installation.
 #[must_use]
 pub fn uninstalled(object: &Value, now: UnixMillis) -> Option<Value> {
-    let message = "Leat is uninstalled, so clients have no endpoint. Install it again to go on";
+    let message =
+        "Leat is uninstalled, so clients have no endpoint. Reinstall Leat to restore access";
     patch(object, &[not_ready(reasons::UNINSTALLED, message.to_owned())], now)
 }
 

@@ -56,7 +56,7 @@ impl Encryption {
     pub(crate) fn check_destination(given: Option<&Encryption>) -> Result<(), ApiError> {
         match given.and_then(|given| given.KeyType.as_deref()) {
             Some("CUSTOMER_MANAGED_KEY") => Err(unsupported(
-                "DestinationEncryptionConfiguration: Leat uses no KMS keys. Remove it, and let the bucket encrypt its objects.",
+                "DestinationEncryptionConfiguration: Leat uses no KMS keys. Remove this parameter, and let the bucket encrypt its objects.",
             )),
             _ => Ok(()),
         }

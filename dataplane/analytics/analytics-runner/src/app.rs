@@ -229,7 +229,7 @@ fn read_schema(field: &str, schema: &RecordSchema) -> Result<InputSchema, Vec<Sp
             (Some(position), Some(_)) if position.parse() == Ok(at) => None,
             (Some(_), Some(_)) => {
                 let what =
-                    format!("the columns of csv are taken in order; write {at}, or remove it");
+                    format!("CSV columns are read in order; set mapping to {at}, or remove it");
                 return Err(error(format!("{field}.mapping"), what));
             }
         };

@@ -67,7 +67,7 @@ impl AvroSchema {
             }
             [b'O', b'b', b'j', 1, ..] => ". Container files are not supported",
             [0, 0, 0, ..] => {
-                ". If it has the header of a schema registry, remove that with processing"
+                ". If the record has a schema registry header, remove the header with processing"
             }
             _ => "",
         };
@@ -298,7 +298,7 @@ mod tests {
         );
         assert!(
             error(r#""int""#, b"\0\0\0\0\x01\x02")
-                .contains("at byte 1: bytes follow the value. If it has the header")
+                .contains("at byte 1: bytes follow the value. If the record has")
         );
         let list = r#"{"type": "record", "name": "L", "fields": [{"name": "next", "type": ["null", "L"]}]}"#;
         assert!(error(list, &[2; 100_000]).contains("100 levels"));

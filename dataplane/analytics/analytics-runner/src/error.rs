@@ -20,7 +20,7 @@ pub(crate) enum RunError {
     MissingTable(String),
     #[error(transparent)]
     Table(#[from] TableError),
-    #[error("the progress file {0}, without which the application would begin anew: {1}")]
+    #[error("cannot use the progress file {0}, which stores the application's position: {1}")]
     Progress(PathBuf, io::Error),
     #[error(
         "the application has delivered results until at least {delivered_until}, but its progress file {} is missing, as after \
@@ -33,8 +33,8 @@ pub(crate) enum RunError {
     #[error("spec.snapshots.restore: the snapshot {0} cannot be restored: {1}")]
     Snapshot(String, String),
     #[error(
-        "it has outgrown this pod or machine: {0}. Give it more memory or disk space, use shorter windows or fewer keys, or \
-         move it to Apache Flink (runtime: Flink), which uses several machines"
+        "the application has outgrown this pod or machine: {0}. Add memory or disk space, use shorter windows or fewer keys, or \
+         switch to Apache Flink (runtime: Flink), which uses several machines"
     )]
     TooLarge(StateError),
     #[error(transparent)]

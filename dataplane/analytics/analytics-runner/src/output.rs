@@ -148,7 +148,7 @@ impl Target {
                     Err(StreamError::TooLarge(why)) => {
                         tracing::error!(
                             application,
-                            "a result is lost, because it does not fit into {self}: {why}"
+                            "a result is lost, because it is too large for {self}: {why}"
                         );
                         too_large += 1;
                     }
@@ -198,7 +198,9 @@ impl Target {
                 let accepted = function.deliver(records, attempt).await;
                 let result = |record: &StreamRecord| match &accepted {
                     Ok(accepted) if accepted.contains(&record.partition_key) => Ok(()),
-                    Ok(_) => Err(StreamError::Unavailable("it did not return Ok".to_owned())),
+                    Ok(_) => {
+                        Err(StreamError::Unavailable("the function did not return Ok".to_owned()))
+                    }
                     Err(why) => Err(StreamError::Unavailable(why.clone())),
                 };
                 return records.iter().map(result).collect();

@@ -201,7 +201,7 @@ impl<'a> Runner<'a> {
         if let Some((stream, until)) = outputs.missing(&self.app, Instant::now()) {
             tracing::info!(
                 application = self.settings.name,
-                "an output of {stream} was removed, so an SQL application waits {} s for another one",
+                "an output of {stream} was removed, so an SQL application waits {} s for a replacement output",
                 REPLACEMENT_WAIT.as_secs()
             );
             // A change of the settings ends this run.

@@ -62,7 +62,7 @@ fn call<T: DeserializeOwned>(task: &Task) -> Result<T, String> {
     };
     exchange().map_err(|_| {
         let (mib, seconds) = (MEMORY_BYTES_MAX >> 20, TIME_MAX.as_secs());
-        format!("too complex: the server gives it {mib} MiB of memory and {seconds} seconds")
+        format!("too complex: the server's limits are {mib} MiB of memory and {seconds} seconds")
     })
 }
 

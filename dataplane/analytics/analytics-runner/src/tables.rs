@@ -64,7 +64,9 @@ impl Tables {
             match hash {
                 Ok(hash) if hash == self.hash => {}
                 Ok(_) => return,
-                Err(error) => tracing::warn!("an SQL application keeps its old tables: {error}"),
+                Err(error) => {
+                    tracing::warn!("reload failed, keeping the old reference tables: {error}")
+                }
             }
         }
     }

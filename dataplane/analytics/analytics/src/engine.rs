@@ -202,7 +202,7 @@ impl Engine {
         let mut loader = Loader::new(checkpoint, format, &*files);
         self.state().into_iter().try_for_each(|part| part.restore(&mut loader))?;
         let other =
-            || StateError::Damaged("the checkpoint is that of another application".to_owned());
+            || StateError::Damaged("the checkpoint belongs to another application".to_owned());
         loader.is_at_end().then_some(()).ok_or_else(other)
     }
 

@@ -62,7 +62,7 @@ impl SqlError {
         };
         match ["FROM", "WHERE", "GROUP", "HAVING", "WINDOW"].into_iter().find(is_joined) {
             Some(keyword) if !self.has_hint() => {
-                self.hint(format!("There is no blank before {keyword}"))
+                self.hint(format!("A space is missing before {keyword}"))
             }
             _ => self,
         }

@@ -300,7 +300,7 @@ impl Catalog {
         if name.text.eq_ignore_ascii_case("error_stream") {
             return Err(SqlError::new("code cannot use the error stream")
                 .at(name.span)
-                .hint("It can be an output"));
+                .hint("To receive its rows, add an output for error_stream"));
         }
         if self.later_streams.contains(&name.text) {
             return Err(SqlError::new(format!("the stream {} is created later", name.text))
@@ -409,7 +409,7 @@ impl Catalog {
         };
         if filled.len() != planned.columns.len() {
             return Err(SqlError::new(format!(
-                "the query returns {}, and fills {} of {}",
+                "the query returns {}, but INSERT expects {} of {}",
                 count(planned.columns.len(), "column"),
                 count(filled.len(), "column"),
                 relation.name

@@ -301,7 +301,7 @@ mod tests {
             ("{limits: Aws}", "spec.limits: unknown variant `Aws`, expected"),
             ("{tags: {team: 5}}", "spec.tags.team: found a number, expected a string"),
             ("{tags: {team: }}", "spec.tags.team: found nothing, expected a string"),
-            ("{tags: {5: a}}", "spec.tags: found a key that is no string, expected a string"),
+            ("{tags: {5: a}}", "spec.tags: found a key that is not a string, expected a string"),
             ("{shardBoundaries: ['0', 7]}", "spec.shardBoundaries[1]: found a number, expected"),
         ] {
             check(&two(spec, "sizeMiB: 5"), &format!("line 4: stream/a: {want}"));

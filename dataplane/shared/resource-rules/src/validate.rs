@@ -166,7 +166,8 @@ fn mode(spec: &StreamSpec) -> Result<ValidMode, SpecError> {
             None => Ok(ValidMode::Provisioned),
             Some(_) => Err(SpecError {
                 field: "spec.mode".into(),
-                what: "minShards and maxShards are for mode OnDemand: set it".to_owned(),
+                what: "minShards and maxShards are for mode OnDemand: set mode to OnDemand"
+                    .to_owned(),
             }),
         };
     }
@@ -269,7 +270,7 @@ mod tests {
         check(
             "{minShards: 3, replicas: 2, streamName: 'a b'}",
             "spec.streamName: a name is 1 to 128 of the characters a-z, A-Z, 0-9, '_', '.' and '-' | \
-             spec.mode: minShards and maxShards are for mode OnDemand: set it | \
+             spec.mode: minShards and maxShards are for mode OnDemand: set mode to OnDemand | \
              spec.replicas: 2; set 1, 3 or 5, because a majority must store each record",
         );
         check(

@@ -17,7 +17,7 @@ pub(super) struct InputArgs {
     /// Records with the same key stay in order. Without a key, records are spread over the shards.
     #[arg(short, long, value_name = "NAME")]
     key: Option<String>,
-    /// The partition key of all records; with --key, of those that have none.
+    /// The partition key of all records; with --key, the fallback for records without a key.
     #[arg(long, value_name = "TEXT")]
     partition_key: Option<String>,
     /// Default: by the extension of the file; else json or csv if an option needs it; else lines.
@@ -29,7 +29,7 @@ pub(super) struct InputArgs {
     /// The first row of CSV is a record.
     #[arg(long)]
     no_header: bool,
-    /// Leave out the records before this line, to continue after an error.
+    /// Skip the records before this line, to continue after an error.
     #[arg(long, value_name = "NUMBER")]
     from_line: Option<u64>,
 }

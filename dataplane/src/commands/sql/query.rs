@@ -50,7 +50,7 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
         sources.push(Source { stream, reader, waiting: Vec::new() });
     }
     if sources.is_empty() {
-        bail!("the query names no existing stream; `leat get streams` shows them");
+        bail!("the query names no existing stream; `leat get streams` lists the streams");
     }
     let now = i64::try_from(SystemClock.now().0)?;
     let planned = Query::new(query, &inputs, now).map_err(|error| match error {

@@ -24,7 +24,7 @@ use crate::cluster::secrets::NamespaceSecrets;
 pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let config = args.pod.read_config()?;
     let Some(ordinal) = names::ordinal(&config.stateful_set, &args.pod.pod) else {
-        bail!("pod {} is none of StatefulSet {}", args.pod.pod, config.stateful_set);
+        bail!("pod {} does not belong to StatefulSet {}", args.pod.pod, config.stateful_set);
     };
     let pod = Pod::start(args, config).await?;
     let deliveries = pod.watch().await?;

@@ -31,7 +31,7 @@ impl ReferenceTables for LocalTables {
                 let objects = self.config.current();
                 let missing = || {
                     format!(
-                        "the manifest files have no ConfigMap {} with the entry {}; name the file that has it with -f",
+                        "the manifest files have no ConfigMap {} with the entry {}; pass the ConfigMap's file with -f",
                         of.name, of.key
                     )
                 };

@@ -69,7 +69,7 @@ impl Applier {
         let applied = applied.await;
         changes.iter().for_each(|change| tracing::info!("{change}"));
         if let Err(error) = applied {
-            changes.insert(0, format!("{error:#}\nthe resources before it were applied:"));
+            changes.insert(0, format!("{error:#}\nthese resources were applied before the error:"));
             anyhow::bail!(changes.join("\n  "));
         }
         changes.extend(wanted.directory_notes(&self.files_dir));
@@ -148,7 +148,7 @@ pub(super) fn files_dir(args: &StandaloneArgs) -> anyhow::Result<PathBuf> {
         for path in own.into_iter().flatten().chain([&args.data_dir]) {
             ensure!(
                 !path.canonicalize().is_ok_and(|path| path.starts_with(&real)),
-                "--files-dir {} contains {}, which clients could then read; choose a directory of its own",
+                "--files-dir {} contains {}, which clients could then read; choose a separate directory",
                 files_dir.display(),
                 path.display()
             );

@@ -104,7 +104,7 @@ pub(super) fn check(data_dir: &Path) -> anyhow::Result<()> {
         let difference = format!("{} {difference} since Leat stopped", path.display());
         match reaction {
             Reaction::Warn => {
-                tracing::warn!("{difference}; unless that is intended, restore it")
+                tracing::warn!("{difference}; unless that is intended, restore the file")
             }
             Reaction::Refuse => refusals.push(difference),
         }

@@ -127,7 +127,7 @@ impl DesiredResources {
         if let Some((field, _)) =
             manifest.directories().into_iter().find(|(_, path)| path.starts_with('~'))
         {
-            let what = "Leat does not replace ~; write the whole path".to_owned();
+            let what = "Leat does not expand ~; write the absolute path".to_owned();
             return Err(vec![SpecError { field: field.into(), what }]);
         }
         let resource = format!("{}/{}", manifest.kind(), stored_name(&manifest));

@@ -174,7 +174,7 @@ impl Gateways {
             let connection = self.tls.acceptor().accept(set_up_socket(socket)?).await?;
             let certificate = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
             let is_gateway = certificate.is_some_and(|it| is_named(it, CONTROL_HOST));
-            ensure!(is_gateway, "the client is no gateway");
+            ensure!(is_gateway, "the client is not a gateway");
             let mut connection = BufReader::new(connection);
             let access = read_line(&mut connection).await?;
             let access = serde_json::from_str(&access).context("read the permission")?;

@@ -47,7 +47,7 @@ impl Closing {
                 (CloseCode::Policy, "The access key or its permission was removed.")
             }
             Closing::Dismissed(Dismissal::Replaced) => {
-                (CloseCode::Normal, "Another client has connected in the place of this one.")
+                (CloseCode::Normal, "Another client has replaced this connection.")
             }
             Closing::Dismissed(Dismissal::ChannelGone) => {
                 (CloseCode::Away, "The channel was deleted, or has moved to another server.")

@@ -37,7 +37,7 @@ struct Pictures {
 
 /// The pictures are far from the time of their arrival, such as when the clock of this machine was set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the clock of the camera and that of this machine have moved apart")]
+#[error("the clocks of the camera and this machine have drifted apart")]
 pub struct ClockJump;
 
 impl CameraClock {

@@ -19,7 +19,7 @@ pub enum CameraError {
     #[error("the camera requires a user name and a password: set credentials")]
     NoCredentials,
     #[error(
-        "the camera redirects to {0}, which requires a password; Leat sends it only to the host of the url, so write that host there"
+        "the camera redirects to {0}, which requires a password; Leat sends the password only to the host in the url, so put the new host in the url"
     )]
     CredentialsForOtherHost(String),
     #[error("the camera redirects more than {REDIRECTS_MAX} times")]
@@ -28,7 +28,7 @@ pub enum CameraError {
     NotFound,
     #[error("the camera answers {method} with the status {status}")]
     Refused { method: &'static str, status: u16 },
-    #[error("the camera does not support this transport: set the other one in transport")]
+    #[error("the camera does not support this transport: switch transport between TCP and UDP")]
     UnsupportedTransport,
     #[error("the camera has no H.264 or H.265 video at this url, but {0}")]
     NoVideo(String),

@@ -4,12 +4,12 @@
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum Omission {
     #[error(
-        "the sound is left out, because Leat cannot read its format {0}: choose AAC in the camera"
+        "audio is not recorded, because Leat cannot read its format {0}: choose AAC in the camera"
     )]
     SoundCodec(String),
-    #[error("the sound is left out, because the camera does not start it: {0}")]
+    #[error("audio is not recorded, because the camera refuses the audio track: {0}")]
     SoundRefused(String),
-    #[error("damaged packets of sound are left out")]
+    #[error("damaged audio packets are dropped")]
     DamagedSound,
     #[error("the camera sent no sound for a while, so the recording has silence there")]
     SoundPause,

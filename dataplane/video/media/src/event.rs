@@ -75,11 +75,11 @@ pub enum MediaError {
     FragmentTooLarge,
     #[error("the fragment is longer than 20 seconds")]
     FragmentTooLong,
-    #[error("the timecode is smaller than that of the fragment before")]
+    #[error("the timecode is earlier than the timecode of the previous fragment")]
     TimecodeWentBack,
     #[error("the fragment has more than {TAGS_MAX} tags, or a tag is too long")]
     TooManyTags,
-    #[error("a frame is of track {0}, which the header does not have")]
+    #[error("a frame belongs to track {0}, which the header does not declare")]
     UnknownTrack(u64),
     #[error("the fragment has no frame of track {0}")]
     MissingFrames(u64),

@@ -168,7 +168,7 @@ impl Recorder {
                 (pause, logged) = (PAUSE_MIN, None);
             }
             if logged.as_ref() != Some(&error) {
-                tracing::warn!(video_stream = %self.stream.name, "no media from the camera, connecting again until it sends some: {error}");
+                tracing::warn!(video_stream = %self.stream.name, "no media from the camera, reconnecting: {error}");
                 logged = Some(error);
             }
             tokio::select! {

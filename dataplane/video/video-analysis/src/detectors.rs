@@ -306,7 +306,7 @@ impl RunningDetector {
                     tracing::warn!(
                         video_stream,
                         part,
-                        "a picture is left out, because the model server does not analyse it: {why}"
+                        "a picture is skipped, because the model server does not analyse it: {why}"
                     );
                     break;
                 }

@@ -179,7 +179,7 @@ impl Part {
         };
         let done = tokio::task::spawn_blocking(code).await;
         done.inspect_err(|error| {
-            tracing::error!(video_stream = %self.stream.name, part = self.name, "a fragment is left out, because its analysis failed: {error}");
+            tracing::error!(video_stream = %self.stream.name, part = self.name, "a fragment is skipped, because its analysis failed: {error}");
         })
         .ok()
     }

@@ -92,7 +92,7 @@ impl Sender<'_> {
                         tracing::error!(
                             video_stream = self.video_stream,
                             stream,
-                            "a record is lost, because it does not fit into the Stream: {why}"
+                            "a record is lost, because it is too large for the Stream: {why}"
                         );
                     }
                     Err(StreamError::Busy(why) | StreamError::Unavailable(why)) => {

@@ -22,7 +22,7 @@ pub(crate) fn not_ready(error: NotReady) -> ApiError {
 }
 
 pub(crate) fn no_retention() -> ApiError {
-    let message = "The stream has a data retention of 0 hours, so only GetMedia can read it. Increase it with UpdateDataRetention.";
+    let message = "The stream has a data retention of 0 hours, so only GetMedia can read it. Increase the retention with UpdateDataRetention.";
     ApiError::new(ErrorCode::NoDataRetentionException, message)
 }
 

@@ -87,7 +87,7 @@ impl WarmBucket {
                 Err(format!("the object {key} is damaged"))
             }
             None => {
-                tracing::error!(key, "a fragment is missing in warm storage, and is left out");
+                tracing::error!(key, "a fragment is missing in warm storage, and is skipped");
                 Ok(None)
             }
             media => Ok(media),

@@ -153,7 +153,7 @@ impl FragmentReader {
             let Ok(entry) = serde_json::from_slice::<FragmentEntry>(record.data) else {
                 tracing::error!(
                     offset = record.offset.0,
-                    "an entry of a video stream cannot be read, its fragment is left out"
+                    "an index entry of a video stream cannot be read, skipping its fragment"
                 );
                 continue;
             };

@@ -175,7 +175,8 @@ impl Recording {
             let mut records = Vec::new();
             for at in entry.offsets() {
                 let part = self.store.read_media(at).await.map_err(storage_error)?;
-                let part = part.ok_or_else(|| storage_error("its start has left the disk"))?;
+                let part =
+                    part.ok_or_else(|| storage_error("its first part has already expired"))?;
                 records.push((
                     self.store.append_media(&part, None).await.map_err(storage_error)?.0,
                     1,

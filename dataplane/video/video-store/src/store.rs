@@ -193,7 +193,7 @@ impl FragmentStore {
                 let entry = match serde_json::from_slice::<FragmentEntry>(record.data) {
                     Ok(entry) => entry,
                     Err(error) => {
-                        tracing::error!(%error, offset = record.offset.0, "an entry of a video stream cannot be read, its fragment is left out");
+                        tracing::error!(%error, offset = record.offset.0, "an index entry of a video stream cannot be read, skipping its fragment");
                         continue;
                     }
                 };

@@ -201,7 +201,7 @@ fn refusal(app: &AnalyticsApp, settings: &Settings, namesake: Option<&str>) -> O
     let checkpointing = RunSettings::of(app, settings).checkpointing;
     if checkpointing.enabled != Some(false) && checkpointing.s3.is_none() {
         return Some(
-            "spec.checkpointing.s3: is required with runtime Flink; set it, or checkpointing.enabled to false for an \
+            "spec.checkpointing.s3: is required with runtime Flink; set a bucket, or set checkpointing.enabled to false for an \
              application that may lose its state"
                 .to_owned(),
         );
@@ -339,7 +339,7 @@ fn condition_states(
         (Some(_), why, _) => {
             let why = why.clone().unwrap_or_default();
             let message = format!(
-                "the new settings could not start, so the previous ones run again. Correct the spec: {why}"
+                "the job could not start with the new settings, and was rolled back. Correct the spec: {why}"
             );
             state(types::DEGRADED, true, reasons::ROLLED_BACK, message)
         }

@@ -87,9 +87,9 @@ pub(super) fn no_room(
     let fits_later = bytes_when_done(stream, status, &fresh, desired, target) <= STREAM_BYTES_MAX;
     let advice = match fits_later {
         true => {
-            "It starts when enough closed shards have expired (retentionPeriodHours). To start now"
+            "The reshard starts when enough closed shards have expired (retentionPeriodHours). To start now"
         }
-        false => "It can never start",
+        false => "The reshard can never start",
     };
     let (open, wanted) = (topology.shards.owners().len(), desired.starting().len());
     let (bytes, max) = (bytes.div_ceil(1024), STREAM_BYTES_MAX / 1024);
@@ -115,7 +115,7 @@ pub(super) fn no_room_for_replicas(
     (STREAM_BYTES_MAX < bytes).then(|| {
         format!(
             "replicas of {shards} shards, with the closed ones, need {} KiB in the resource; the limit is \
-             {max} KiB. They are added when enough closed shards have expired (retentionPeriodHours)",
+             {max} KiB. The replicas are added when enough closed shards have expired (retentionPeriodHours)",
             bytes.div_ceil(1024)
         )
     })

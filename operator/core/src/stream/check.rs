@@ -38,7 +38,7 @@ impl ShardFailure {
 
 const NO_LEADER: &str = "the replicas have no leader. Check that these pods can reach each other. If they can, most replicas are lost";
 const NOT_OPENED: &str = "the pod has not opened the shard";
-const NOT_FOLLOWING: &str = "it does not hear from the leader";
+const NOT_FOLLOWING: &str = "the replica has no contact with the leader";
 
 /// True for the failures that each new replica has until it has caught up.
 pub(super) fn is_normal_while_joining(why: &str) -> bool {

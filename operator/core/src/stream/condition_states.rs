@@ -212,14 +212,14 @@ fn shared_domains(topology: &Topology, observed: &Observed) -> Option<ConditionS
         let wanted = topology.placements.values().map(|it| &it.wanted).filter(|it| 1 < it.len());
         let count = wanted.filter(|it| it.len() / 2 < observed.most_in_a_domain(it)[level]).count();
         let message = format!(
-            "{count} shards have most of their replicas {domain}, and stop with it; {advice}, and delete a pod \
-             together with its volume claim so that it moves"
+            "{count} shards have most of their replicas {domain}, which is a single point of failure; {advice}, and delete a pod \
+             together with its volume claim so that the pod is rescheduled"
         );
         (0 < count).then(|| state(types::DEGRADED, false, reason, message))
     };
     let has_zones = 3 <= observed.zones.values().collect::<BTreeSet<_>>().len();
     let zone =
-        || note(1, reasons::REPLICAS_SHARE_ZONE, "in one zone", "make room in the other zones");
+        || note(1, reasons::REPLICAS_SHARE_ZONE, "in one zone", "add capacity in the other zones");
     note(0, reasons::REPLICAS_SHARE_NODE, "on one node", "add nodes")
         .or_else(|| has_zones.then(zone)?)
 }

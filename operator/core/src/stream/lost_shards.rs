@@ -84,14 +84,14 @@ pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -
         let numbers = numbers.join(",");
         format!("kubectl annotate stream {name} -n {namespace} --overwrite {annotation}={numbers}")
     };
-    let give_up = "Restore the volume. If it is gone for good, give up its records";
+    let give_up = "Restore the volume. If it is permanently lost, accept the loss of its records";
     if stores_video(stream) {
         format!("{give_up}: kubectl delete stream {name} -n {namespace}")
     } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
         format!("{give_up}: {}", annotate(names::ABANDON_SHARDS))
     } else {
         format!(
-            "Restore the volumes. If they are gone for good, give up the records that no remaining replica has: {}",
+            "Restore the volumes. If they are permanently lost, accept the loss of the records that no remaining replica has: {}",
             annotate(names::RECOVER_SHARDS)
         )
     }

@@ -581,12 +581,12 @@ fn a_reshard_that_does_not_fit_into_the_status_does_not_begin() {
         assert!(cluster.condition("Ready").starts_with("True Serving"));
     };
     // All boundaries change, so the reshard closes twice as many shards as there are.
-    check(&mut cluster, 1025, "It can never start: split or merge fewer shards at a time");
+    check(&mut cluster, 1025, "The reshard can never start: split or merge fewer shards at a time");
     // Each shard is split once.
     cluster.edit(|spec| spec.shard_count = Some(2048));
     cluster.settle();
     assert_eq!(cluster.open(), 2048, "{}", cluster.condition("Accepted"));
-    check(&mut cluster, 1024, "It starts when enough closed shards have expired");
+    check(&mut cluster, 1024, "The reshard starts when enough closed shards have expired");
     cluster.now.0 += 25 * 3_600_000;
     cluster.settle();
     assert_eq!(cluster.open(), 1024, "{}", cluster.condition("Accepted"));

@@ -40,7 +40,7 @@ fn shards_without_a_log_are_replaced_only_when_a_user_gives_them_up() {
     cluster.fail(&[0, 2], &no_log());
     cluster.settle();
     let message = "ShardsUnavailable: 2 of 3 shards are unavailable; shardId-000000000000 on pod clicks-stream-0: no log \
-                   found. Restore the volume. If it is gone for good, give up its records: kubectl annotate stream clicks \
+                   found. Restore the volume. If it is permanently lost, accept the loss of its records: kubectl annotate stream clicks \
                    -n shop --overwrite leat.dev/abandon-shards=0,2";
     assert_eq!(cluster.condition("Ready"), format!("False {message}"));
     assert_eq!(cluster.condition("Degraded"), format!("True {message}"));

@@ -47,7 +47,7 @@ pub(crate) async fn run(
         return Err(unsupported("Only applications on Apache Flink have a URL: their dashboard."));
     };
     if !application.should_run() {
-        let message = format!("Application {} does not run.", application.name);
+        let message = format!("Application {} is not running.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }
     let seconds = request.SessionExpirationDurationInSeconds;

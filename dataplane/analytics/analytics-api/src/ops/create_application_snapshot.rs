@@ -41,7 +41,7 @@ pub(crate) async fn run(
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }
     if !application.should_run() || service.has_ended(&application) {
-        let message = format!("Application {} does not run.", application.name);
+        let message = format!("Application {} is not running.", application.name);
         return Err(ApiError::new(ErrorCode::InvalidApplicationConfigurationException, message));
     }
     let flink = service.flink_state(&application);

@@ -41,7 +41,7 @@ pub(crate) async fn run(
     let given = request.CreateTimestamp.flatten().map(|time| time.0.0);
     if given.is_none_or(|given| ROUNDING_MS <= given.abs_diff(application.created.0)) {
         return Err(invalid_argument(format!(
-            "CreateTimestamp is not that of application {}; DescribeApplication returns it.",
+            "CreateTimestamp does not match application {}; use the value from DescribeApplication.",
             application.name
         )));
     }

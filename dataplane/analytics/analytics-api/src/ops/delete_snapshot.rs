@@ -41,7 +41,7 @@ pub(crate) async fn run(
 ) -> Result<Body<Value>, ApiError> {
     if expected != created(&snapshot) {
         return Err(invalid_argument(format!(
-            "SnapshotCreationTimestamp is not that of snapshot {}; DescribeSnapshot returns it.",
+            "SnapshotCreationTimestamp does not match snapshot {}; use the value from DescribeSnapshot.",
             snapshot.name
         )));
     }

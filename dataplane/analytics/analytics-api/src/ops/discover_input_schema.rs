@@ -119,7 +119,7 @@ impl Request {
                 let location = S3Location { bucket, prefix, ..S3Location::default() };
                 Ok(SampleSource::Object(Box::new(location)))
             }
-            _ => Err(invalid_argument("Set ResourceARN or S3Configuration, and not the other.")),
+            _ => Err(invalid_argument("Set exactly one of ResourceARN and S3Configuration.")),
         }
     }
 }

@@ -51,7 +51,7 @@ pub(crate) async fn run(
         status,
         ApplicationStatus::Running | ApplicationStatus::Updating | ApplicationStatus::Autoscaling
     ) {
-        let message = format!("Application {} is {status}; it must run.", application.name);
+        let message = format!("Application {} is {status}, and must be RUNNING.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }
     let earlier = earlier(&state, application.application_version).ok_or_else(|| {

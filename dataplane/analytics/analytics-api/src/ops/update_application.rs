@@ -148,7 +148,7 @@ impl Request {
         }
         if self.RuntimeEnvironmentUpdate.as_ref().is_some_and(|runtime| runtime != RUNTIME) {
             return Err(invalid_argument(
-                "RuntimeEnvironmentUpdate is for applications on Apache Flink. To move this one there, change runtime in its AnalyticsApp.",
+                "RuntimeEnvironmentUpdate is for applications on Apache Flink. To move this application to Flink, change runtime in its AnalyticsApp.",
             ));
         }
         if let Some(code) = code.map(CodeConfiguration::text).transpose()?.flatten() {

@@ -59,7 +59,7 @@ impl Session {
         let message = tokio::select! {
             message = self.run_process(&lines) => message,
             () = tokio::time::sleep(QUERY_TIME_MAX) => {
-                Some(format!("A query runs for {} minutes. For longer, make it an application.", QUERY_TIME_MAX.as_secs() / 60))
+                Some(format!("A query runs for at most {} minutes. To run longer, create an application.", QUERY_TIME_MAX.as_secs() / 60))
             }
             () = lines.closed() => None,
         };

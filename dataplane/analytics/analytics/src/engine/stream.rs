@@ -107,7 +107,7 @@ impl Output for MergedRows<'_> {
             let time = rows.times.value(row);
             let is_late = time < *self.last;
             *self.last = time.max(*self.last);
-            is_late.then(|| Fault::new("ROWTIME is before that of the last row"))
+            is_late.then(|| Fault::new("ROWTIME is earlier than in the previous row"))
         };
         let rows = without_faults(&rows, late, self.faults);
         self.rows.push_temporary(rows)

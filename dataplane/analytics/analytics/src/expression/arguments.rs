@@ -134,7 +134,7 @@ pub(super) fn compiled(pattern: &str) -> Result<Rc<Regex>, Fault> {
             return Ok(Rc::clone(regex));
         }
         let regex = Regex::new(&without_quotes(pattern))
-            .map_err(|error| Fault::new(format!("wrong regular expression: {error}")))?;
+            .map_err(|error| Fault::new(format!("invalid regular expression: {error}")))?;
         if COMPILED_MAX <= known.len() {
             known.clear();
         }

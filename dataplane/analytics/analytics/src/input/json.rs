@@ -67,17 +67,18 @@ impl Paths {
             let rest = steps.split_off(all + 1);
             steps.pop();
             if rest.iter().any(|step| matches!(step, Segment::All)) {
-                return Err(refuse("only one array can become rows"));
+                return Err(refuse("only one array can be unnested into rows"));
             }
             let array: Option<Vec<String>> = steps
                 .into_iter()
                 .map(|step| if let Segment::Member(name) = step { Some(name) } else { None })
                 .collect();
-            let array = array.ok_or_else(|| refuse("only members can lead to the array"))?;
+            let array =
+                array.ok_or_else(|| refuse("the path to the array cannot have an index"))?;
             let (known, tree) =
                 paths.elements.get_or_insert_with(|| (array.clone(), Tree::default()));
             if *known != array {
-                return Err(refuse("only one array can become rows"));
+                return Err(refuse("only one array can be unnested into rows"));
             }
             tree.add(rest, at);
         }

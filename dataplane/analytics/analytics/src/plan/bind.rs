@@ -71,7 +71,7 @@ impl<'a> Binder<'a> {
     pub(super) fn only(&mut self, code: &Expr, place: &str) -> Result<Expression, SqlError> {
         let bound = self.bind(code)?;
         if bound.any(&mut |node| matches!(node, Node::Aggregate(_) | Node::Window(_))) {
-            let message = format!("{place} cannot have functions over several rows");
+            let message = format!("{place} cannot have aggregate or window functions");
             return Err(SqlError::new(message)
                 .at(start(code))
                 .hint("Calculate them in a subquery: SELECT … FROM (SELECT …) WHERE …"));
@@ -345,7 +345,10 @@ impl<'a> Binder<'a> {
         };
         let (left, right) = (self.bind(left)?, self.bind(right)?);
         if !is_time(&left.kind) || left.kind != right.kind {
-            let message = format!("{} and {} have no difference in time", left.kind, right.kind);
+            let message = format!(
+                "cannot calculate a time difference between {} and {}",
+                left.kind, right.kind
+            );
             return Err(SqlError::new(message));
         }
         Ok(Expression::call(

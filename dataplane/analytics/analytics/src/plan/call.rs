@@ -206,7 +206,7 @@ impl Binder<'_> {
             }
             ("EXP_AVG", Some(window)) => self.exponential_average(&values, window),
             ("LAG" | "NTH_VALUE" | "EXP_AVG", None) => {
-                Err(SqlError::new(format!("{name} needs a window")).hint("Write OVER after it"))
+                Err(SqlError::new(format!("{name} needs a window")).hint("Add an OVER clause"))
             }
             (_, Some(_)) => Err(match self.scalar(&name, values) {
                 Ok(_) => SqlError::new(format!("{name} cannot have a window")),
@@ -250,7 +250,7 @@ impl Binder<'_> {
         let argument = match values {
             [] if function == Aggregate::CountAll => Expression::literal(Type::Null, Scalar::Null),
             [value] => self.only(value, name)?,
-            _ => return Err(SqlError::new(format!("{name} has one argument"))),
+            _ => return Err(SqlError::new(format!("{name} takes one argument"))),
         };
         if matches!(argument.kind, Type::Record(_)) && function != Aggregate::Count {
             return Err(SqlError::new(format!("{name} needs a value, not a record"))
@@ -331,7 +331,7 @@ impl Binder<'_> {
                 list(&function.parameters),
                 list(&kinds)
             ))
-            .hint("The arguments of own functions are not converted: use CAST"));
+            .hint("The arguments of user-defined functions are not converted: use CAST"));
         }
         match (name, values.as_slice()) {
             ("COALESCE", [first, ..]) => {
@@ -399,7 +399,7 @@ impl Binder<'_> {
         };
         if wants.len() != values.len() {
             return Err(SqlError::new(format!(
-                "{name} has {}, not {}",
+                "{name} takes {}, not {}",
                 count(wants.len(), "argument"),
                 values.len()
             )));
@@ -427,7 +427,7 @@ fn check_patterns(name: &str, values: &[Expression]) -> Result<(), SqlError> {
         && let Some(pattern) = constant(1)
     {
         let compiled = fancy_regex::Regex::new(&without_quotes(pattern));
-        compiled.map_err(|error| SqlError::new(format!("wrong regular expression: {error}")))?;
+        compiled.map_err(|error| SqlError::new(format!("invalid regular expression: {error}")))?;
     }
     if (name.ends_with("_TO_CHAR") || name == "CHAR_TO_TIMESTAMP")
         && let Some(pattern) = constant(0)

@@ -83,7 +83,7 @@ fn decimal(digits: &ExactNumberInfo) -> Result<Type, SqlError> {
             Ok(Type::Decimal { precision, scale })
         }
         _ => Err(SqlError::new(format!(
-            "DECIMAL({precision},{scale}) needs 1 to {DECIMAL_PRECISION} digits, and not more of them after the point"
+            "DECIMAL({precision},{scale}) needs a precision of 1 to {DECIMAL_PRECISION}, and a scale of at most the precision"
         ))),
     }
 }

@@ -119,7 +119,10 @@ mod tests {
             assert_eq!(columns(query).as_deref(), Ok(want), "{query}");
         }
         for (query, want) in [
-            ("SELECT id FROM clicks", "ID can be Id or id. Write the right one in quotes: \"Id\""),
+            (
+                "SELECT id FROM clicks",
+                "ID is ambiguous: it matches Id or id. Write the exact name in quotes: \"Id\"",
+            ),
             ("SELECT user order FROM clicks", "write AS order before FROM"),
             ("SELECT missing FROM clicks", "there is no column MISSING"),
         ] {

@@ -67,10 +67,10 @@ pub(super) fn boolean_literal(value: bool) -> Expression {
 pub(super) fn typed_literal(typed: &TypedString) -> Result<Expression, SqlError> {
     let kind = type_of(&typed.data_type)?;
     let Value::SingleQuotedString(text) = &typed.value.value else {
-        return Err(SqlError::new(format!("{kind} needs a text in single quotes")));
+        return Err(SqlError::new(format!("{kind} needs a string in single quotes")));
     };
     if text.trim() != text {
-        return Err(SqlError::new(format!("'{text}' has a blank at its start or end")));
+        return Err(SqlError::new(format!("'{text}' has leading or trailing spaces")));
     }
     let value = parsed(text, &kind).map_err(|fault| SqlError::new(fault.0));
     Ok(Expression::literal(kind, value?))
@@ -79,10 +79,10 @@ pub(super) fn typed_literal(typed: &TypedString) -> Result<Expression, SqlError>
 /// `INTERVAL '10' SECOND`
 pub(super) fn interval(written: &Interval) -> Result<Expression, SqlError> {
     let Expr::Value(value) = &*written.value else {
-        return Err(SqlError::new("INTERVAL needs a text in single quotes"));
+        return Err(SqlError::new("INTERVAL needs a string in single quotes"));
     };
     let Value::SingleQuotedString(text) = &value.value else {
-        return Err(SqlError::new("INTERVAL needs a text in single quotes")
+        return Err(SqlError::new("INTERVAL needs a string in single quotes")
             .hint(format!("Write INTERVAL '{}'", value.value)));
     };
     let first = written.leading_field.as_ref().map(unit_of).transpose()?;
@@ -100,8 +100,10 @@ pub(super) fn interval(written: &Interval) -> Result<Expression, SqlError> {
     let digits = digits.bytes().take_while(u8::is_ascii_digit).count();
     if written.leading_precision.unwrap_or(2) < digits as u64 {
         let unit = format!("{first:?}").to_uppercase();
-        return Err(SqlError::new(format!("'{text}' has more than two digits before its end"))
-            .hint(format!("Write the number of digits: INTERVAL '{text}' {unit}({digits})")));
+        return Err(SqlError::new(format!(
+            "'{text}' exceeds the leading precision of the interval"
+        ))
+        .hint(format!("Specify the precision: INTERVAL '{text}' {unit}({digits})")));
     }
     Ok(Expression::literal(Type::Interval { first, last }, Scalar::Long(millis)))
 }

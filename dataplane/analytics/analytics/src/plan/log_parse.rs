@@ -35,7 +35,7 @@ pub(super) fn pattern(
         ("REGEX_LOG_PARSE", [Scalar::Text(regex)]) => {
             let compiled = fancy_regex::Regex::new(&without_quotes(regex));
             let compiled = compiled
-                .map_err(|error| SqlError::new(format!("wrong regular expression: {error}")))?;
+                .map_err(|error| SqlError::new(format!("invalid regular expression: {error}")))?;
             if compiled.captures_len() == 1 {
                 return Err(SqlError::new("the regular expression has no groups")
                     .hint("Each group in parentheses becomes a column"));

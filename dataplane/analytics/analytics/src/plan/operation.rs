@@ -151,7 +151,7 @@ pub(super) fn unary(operator: &UnaryOperator, value: Expression) -> Result<Expre
                 _ => Expression::call(&number::NEGATE, vec![value], kind),
             })
         }
-        _ => Err(SqlError::new(format!("{operator} does not go with a value of {}", value.kind))),
+        _ => Err(SqlError::new(format!("{operator} cannot be applied to type {}", value.kind))),
     }
 }
 
@@ -352,7 +352,7 @@ pub(super) fn numbers(
     let common = one.common(&other).filter(|common| common.is_number() || *common == Type::Null);
     let Some(common) = common else {
         return Err(SqlError::new(format!(
-            "{} does not go with values of type {one} and {other}",
+            "{} cannot be applied to values of type {one} and {other}",
             function.name
         )));
     };
@@ -400,7 +400,7 @@ pub(super) fn step(value: Expression, step: Expression) -> Result<Expression, Sq
     };
     if !is_valid {
         return Err(SqlError::new(format!(
-            "STEP does not go with {} and {}",
+            "STEP cannot be applied to {} and {}",
             value.kind, step.kind
         ))
         .hint("Write STEP(time BY INTERVAL '10' SECOND), or STEP(number BY 5)"));
@@ -442,7 +442,7 @@ pub(super) fn round(
             Ok(Expression::call(of_time, vec![value, unit_literal(unit)], kind))
         }
         CeilFloorKind::Scale(_) => {
-            Err(SqlError::new(format!("{} has one argument", of_number.name)))
+            Err(SqlError::new(format!("{} takes one argument", of_number.name)))
         }
     }
 }

@@ -188,9 +188,12 @@ impl Scope {
         match found.as_slice() {
             [] => Ok(name),
             [found] => Ok((*found).to_owned()),
-            found => Err(SqlError::new(format!("{name} can be {}", found.join(" or ")))
-                .at(written.span)
-                .hint(format!("Write the right one in quotes: \"{}\"", found[0]))),
+            found => Err(SqlError::new(format!(
+                "{name} is ambiguous: it matches {}",
+                found.join(" or ")
+            ))
+            .at(written.span)
+            .hint(format!("Write the exact name in quotes: \"{}\"", found[0]))),
         }
     }
 
@@ -230,7 +233,7 @@ impl Scope {
             (Some(column), None) => Ok(column),
             (Some(_), Some(_)) => {
                 Err(SqlError::new(format!("several sources have a column {name}"))
-                    .hint("Write the name of the source and a point before it"))
+                    .hint("Qualify the column, as in source.column"))
             }
             (None, _) => {
                 let columns = self.sources.iter().flat_map(|source| &source.columns);
@@ -243,7 +246,9 @@ impl Scope {
                     return Err(error);
                 }
                 let visible = visible.join(", ");
-                Err(error.hint(format!("The columns are {visible}. Texts are in single quotes")))
+                Err(error.hint(format!(
+                    "The columns are {visible}. String literals are in single quotes"
+                )))
             }
         }
     }
@@ -285,10 +290,10 @@ pub(super) fn hint_of_case<'a>(
 ) -> SqlError {
     match names.find(|name| name.eq_ignore_ascii_case(wanted)) {
         Some(name) if dialect == Dialect::Flink => {
-            error.hint(format!("It is called {name}: upper and lower case differ"))
+            error.hint(format!("Names are case-sensitive. This name is spelled {name}"))
         }
         Some(name) => error.hint(format!(
-            "Names without quotes are in upper case. This one needs quotes: \"{name}\""
+            "Names without quotes are in upper case. This name needs quotes: \"{name}\""
         )),
         None => error,
     }

@@ -205,7 +205,7 @@ impl Catalog {
             let time_column = others.clone().find(|at| are_monotonic[*at]);
             let time_column = time_column.or_else(|| are_times.iter().position(|it| *it));
             let time_column = time_column.ok_or_else(|| {
-                SqlError::new("SELECT DISTINCT needs a column that follows the time")
+                SqlError::new("SELECT DISTINCT needs a column that is monotonic in time")
                     .at(select.span)
                     .hint("For example: SELECT STREAM DISTINCT FLOOR(s.ROWTIME TO MINUTE), …")
             })?;
@@ -274,7 +274,8 @@ pub(super) fn items(
                 let name = match (alias, &**code) {
                     (Some(alias), _) if alias.text == "ROWTIME" && dialect != Dialect::Flink => {
                         if value.kind != Type::Timestamp {
-                            let message = format!("ROWTIME is a TIMESTAMP, not {}", value.kind);
+                            let message =
+                                format!("ROWTIME must be a TIMESTAMP, not {}", value.kind);
                             return Err(SqlError::new(message).at(alias.span));
                         }
                         time = Some(value);
@@ -358,7 +359,7 @@ fn group(
         Grouping::Stagger { keys, length } => {
             let keys = bind_all(keys)?;
             let Node::Literal(Scalar::Long(length @ 1..)) = binder.bind(length)?.node else {
-                return Err(SqlError::new("a stagger window needs the length of an interval")
+                return Err(SqlError::new("a stagger window needs a positive interval")
                     .at(start(length))
                     .hint("Write RANGE INTERVAL '1' MINUTE"));
             };
@@ -378,10 +379,10 @@ fn group(
             let time_column = time_columns.min_by_key(length);
             let time_column = time_column.ok_or_else(|| {
                 let span = written.first().map_or(select.span, start);
-                SqlError::new("the groups would never end, because no key follows the time")
+                SqlError::new("the groups would never end, because no key is monotonic in time")
                     .at(span)
                     .hint(match binder.scope.sources.len() {
-                        1 => "Add one to GROUP BY: STEP(stream.ROWTIME BY INTERVAL '60' SECOND)",
+                        1 => "Add a time key to GROUP BY: STEP(stream.ROWTIME BY INTERVAL '60' SECOND)",
                         // The rows of each source have their own times.
                         _ => "After a join, group by the time of the pair, without the name of a source: STEP(ROWTIME BY INTERVAL '60' SECOND)",
                     })
@@ -395,7 +396,9 @@ fn group(
             if 1 < keys.iter().enumerate().filter(is_other_time).count() {
                 return Err(SqlError::new("GROUP BY can have one expression of ROWTIME")
                     .at(select.span)
-                    .hint("Other times, such as APPROXIMATE_ARRIVAL_TIME, can stand beside it"));
+                    .hint(
+                        "Other times, such as APPROXIMATE_ARRIVAL_TIME, can be additional keys",
+                    ));
             }
             let calls = binder.aggregates.clone();
             Ok((keys.clone(), Plan::Group { input, keys, time_column, calls }))
@@ -415,7 +418,7 @@ pub(super) fn hint_of_alias<'a>(
     let written = condition.to_string().to_uppercase();
     let words: Vec<&str> = written.split(|it: char| !it.is_alphanumeric() && it != '_').collect();
     match names.find(|name| words.contains(&name.to_uppercase().as_str())) {
-        Some(name) => error.hint(format!("{name} is a name for the result. Repeat its expression")),
+        Some(name) => error.hint(format!("{name} is a column alias. Repeat its expression")),
         None => error,
     }
 }
@@ -494,7 +497,7 @@ fn sorted(
     }
     let (time_key, _) = keys.remove(0);
     if !is_monotonic(&time_key, scope) {
-        return Err(SqlError::new("the first key of ORDER BY must follow the time")
+        return Err(SqlError::new("the first key of ORDER BY must be monotonic in time")
             .hint("For example: ORDER BY FLOOR(s.ROWTIME TO SECOND), …"));
     }
     Ok(Plan::Sort { input, time_key, keys })

@@ -66,9 +66,9 @@ impl Catalog {
     pub(super) fn from(&self, select: &Select) -> Result<(Plan, Scope, usize), SqlError> {
         let part = self.part(&select.from, &select.windows)?;
         let plan = part.plan.ok_or_else(|| {
-            SqlError::new("a reference table has no rows of its own")
+            SqlError::new("a query cannot read only a reference table")
                 .at(select.span)
-                .hint("Join a stream with it")
+                .hint("Join a stream with the table")
         })?;
         Ok((plan, Scope { dialect: self.dialect, sources: part.sources }, part.kinds.len()))
     }
@@ -152,7 +152,9 @@ impl Catalog {
             }
         };
         if !written.partition_by.is_empty() {
-            return Err(SqlError::new("the window of a join has no PARTITION BY").at(source.span));
+            return Err(
+                SqlError::new("the window of a join cannot have PARTITION BY").at(source.span)
+            );
         }
         let frame = Binder::new(self, &scope, windows).frame(written);
         Ok(frame.map_err(|error| error.at(source.span))?.extent)
@@ -183,8 +185,10 @@ impl Catalog {
                 Ok(joined)
             }
             (None, None) => Err(SqlError::new("two reference tables cannot be joined")),
-            _ => Err(SqlError::new("rows of a reference table cannot stay without a match")
-                .hint("Write JOIN, or LEFT JOIN with the stream on the left")),
+            _ => Err(SqlError::new(
+                "an outer join cannot keep the unmatched rows of a reference table",
+            )
+            .hint("Write JOIN, or LEFT JOIN with the stream on the left")),
         }
     }
 
@@ -282,8 +286,10 @@ impl Catalog {
             }
             for (time, window) in &side.limits {
                 let Extent::Millis(length) = window else {
-                    return Err(SqlError::new("a join with a third stream needs windows of time")
-                        .hint("Write OVER (RANGE INTERVAL '1' MINUTE PRECEDING)"));
+                    return Err(SqlError::new(
+                        "a join with a third stream needs time-based windows",
+                    )
+                    .hint("Write OVER (RANGE INTERVAL '1' MINUTE PRECEDING)"));
                 };
                 // A pair can meet a row as long as both of its own rows can.
                 rest.push(is_current(first + time, *length));
@@ -300,7 +306,7 @@ impl Catalog {
         let is_unlimited = |window| matches!(window, Extent::Rows(_));
         if keeps_left && is_unlimited(left.window) || keeps_right && is_unlimited(right.window) {
             return Err(SqlError::new(
-                "a row can only stay without a match if its window has a length in time",
+                "an outer join needs a time-based window to keep unmatched rows",
             )
             .hint("Write OVER (RANGE INTERVAL '1' MINUTE PRECEDING)"));
         }

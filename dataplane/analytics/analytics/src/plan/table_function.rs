@@ -51,7 +51,7 @@ impl Catalog {
             "COUNT_DISTINCT_ITEMS_TUMBLING" | "TOP_K_ITEMS_TUMBLING" => items(name, cursor, &values),
             _ => Err(SqlError::new(format!("there is no table function {}", name.text))
                 .at(name.span)
-                .hint("There are RANDOM_CUT_FOREST, RANDOM_CUT_FOREST_WITH_EXPLANATION, HOTSPOTS, TOP_K_ITEMS_TUMBLING, COUNT_DISTINCT_ITEMS_TUMBLING and GROUP_RANK")),
+                .hint("The table functions are RANDOM_CUT_FOREST, RANDOM_CUT_FOREST_WITH_EXPLANATION, HOTSPOTS, TOP_K_ITEMS_TUMBLING, COUNT_DISTINCT_ITEMS_TUMBLING and GROUP_RANK")),
         }
     }
 }
@@ -85,7 +85,7 @@ fn forest(
                 Some(Scalar::Long(number)) if range.contains(number) => *number,
                 Some(_) => {
                     let message = format!(
-                        "{}: the {what} is a number from {} to {}",
+                        "{}: the {what} must be a number from {} to {}",
                         name.text,
                         range.start(),
                         range.end()
@@ -131,7 +131,7 @@ fn point(name: &Name, cursor: &Planned) -> Result<(Vec<Expression>, Vec<String>)
     if point.is_empty() {
         return Err(SqlError::new(format!("{} needs at least one column with numbers", name.text))
             .at(name.span)
-            .hint("DECIMAL does not count: CAST it to DOUBLE"));
+            .hint("DECIMAL columns are ignored: CAST them to DOUBLE"));
     }
     Ok((point, names))
 }
@@ -186,7 +186,7 @@ fn items(
         _ => return Err(usage()),
     };
     if !(1..=3_600).contains(&seconds) {
-        return Err(usage().hint("The seconds are between 1 and 3600"));
+        return Err(usage().hint("The window must be 1 to 3600 seconds long"));
     }
     let at = position(&cursor, column, name)?;
     let kind = cursor.columns[at].column.kind.clone();

@@ -42,7 +42,7 @@ pub(super) fn warnings(code: &str, statements: &[Statement]) -> Vec<String> {
     });
     let replaced = pumps.clone().enumerate().filter_map(|(at, (name, target))| {
         pumps.clone().skip(at + 1).find(|(other, other_target)| *other == name && *other_target != target)?;
-        Some(format!("two pumps have the name {name}, so the one that writes to {target} does not run. Rename it"))
+        Some(format!("two pumps have the name {name}, so the pump that writes to {target} does not run. Rename one pump"))
     });
     let code = code.to_uppercase();
     let words = code.split(|character: char| !character.is_alphanumeric() && character != '_');
@@ -88,14 +88,14 @@ mod tests {
             (pump("A", "TO_TIMESTAMP(TSDIFF(ROWTIME, T)) FROM S"), "probably negative"),
             (
                 pump("A", "T FROM S") + &pump("B", "T FROM S"),
-                "the one that writes to A does not run",
+                "the pump that writes to A does not run",
             ),
             (
                 pump("A", "localtimestamp FROM S"),
                 "LOCALTIMESTAMP is the time of the application's first start",
             ),
-            (pump("A", "T AS ingest_timeFROM S"), "There is no blank before FROM"),
-            (pump("A", "T FROM SWHERE T IS NULL"), "There is no blank before WHERE"),
+            (pump("A", "T AS ingest_timeFROM S"), "A space is missing before FROM"),
+            (pump("A", "T FROM SWHERE T IS NULL"), "A space is missing before WHERE"),
         ] {
             let found = messages(&pumps);
             assert!(found.len() == 1 && found[0].contains(want), "{pumps}: {found:?}");

@@ -67,7 +67,7 @@ impl<'a> Binder<'a> {
         window: &WindowType,
     ) -> Result<Expression, SqlError> {
         let [number, half_life] = values else {
-            return Err(SqlError::new("EXP_AVG has 2 arguments: a number and an interval"));
+            return Err(SqlError::new("EXP_AVG takes 2 arguments: a number and an interval"));
         };
         match (&half_life.kind, &half_life.node) {
             (Type::Interval { .. }, Node::Literal(Scalar::Long(half_life @ 1..))) => {
@@ -145,7 +145,7 @@ impl<'a> Binder<'a> {
         };
         let frame = written.window_frame.as_ref().ok_or_else(missing)?;
         if !matches!(frame.end_bound, None | Some(WindowFrameBound::CurrentRow)) {
-            return Err(SqlError::new("a window ends with the current row"));
+            return Err(SqlError::new("a window frame must end at CURRENT ROW"));
         }
         let is_range = match frame.units {
             WindowFrameUnits::Range => true,
@@ -166,7 +166,7 @@ impl<'a> Binder<'a> {
                     _ => None,
                 }
             }
-            _ => return Err(SqlError::new("a window has a limited length before the current row")),
+            _ => return Err(SqlError::new("a window frame must begin with a bounded PRECEDING")),
         };
         let length = length.ok_or_else(missing)?;
         if length < 0 {

@@ -185,7 +185,7 @@ fn element(code: &mut Code, table: &mut Table) -> Result<(), SqlError> {
         code.expect_word("AS")?;
         let value = Box::new(code.expression()?);
         if table.watermark.is_some() {
-            return Err(SqlError::new("a table has one watermark").at(column.span));
+            return Err(SqlError::new("a table can have only one watermark").at(column.span));
         }
         table.watermark = Some(Watermark { column, value });
         return Ok(());

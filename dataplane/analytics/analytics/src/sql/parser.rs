@@ -174,7 +174,7 @@ impl Code {
             return Err(SqlError::new(message).at(name.span));
         }
         if name.text.contains(char::is_control) {
-            return Err(SqlError::new("a name has no control characters").at(name.span));
+            return Err(SqlError::new("a name cannot contain control characters").at(name.span));
         }
         self.parser.next_token();
         Ok(name)
@@ -287,7 +287,7 @@ fn with_known_blanks(text: &str) -> Result<String, SqlError> {
         let before: Vec<&str> = out[..comment].split('\n').collect();
         let column = before.last().map_or(0, |line| line.chars().count()) + 1;
         let place = Location::new(before.len() as u64, column as u64);
-        return Err(SqlError::new("the comment has no end").at(Span::new(place, place)));
+        return Err(SqlError::new("the comment is not closed").at(Span::new(place, place)));
     }
     Ok(out)
 }
@@ -302,6 +302,6 @@ mod tests {
         let want = "a        \n'd//e' \"f//g\" /* // */ h     \n-- // j\nk";
         assert_eq!(with_known_blanks(text).as_deref(), Ok(want));
         let error = with_known_blanks("a\n b /* c\nd").unwrap_err();
-        assert_eq!(error.to_string(), "line 2, column 4: the comment has no end");
+        assert_eq!(error.to_string(), "line 2, column 4: the comment is not closed");
     }
 }

@@ -61,7 +61,7 @@ impl Code {
         let items = self.list(Code::item)?;
         self.expect_word("FROM").map_err(|error| match items.last() {
             Some(Item::Expression(value, _)) if ends_with_word(&value.to_string(), "FROM") => {
-                error.hint("There is no blank before FROM")
+                error.hint("A space is missing before FROM")
             }
             _ => match &self.parser.peek_token_ref().token {
                 Token::Word(word) if self.dialect == Dialect::Interactive => error.hint(format!(

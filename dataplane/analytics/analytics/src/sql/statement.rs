@@ -66,7 +66,7 @@ fn statement(code: &mut Code) -> Result<Statement, SqlError> {
         return Err(if is_next(&["SELECT", "INSERT", "VALUES"]) {
             error.hint("A query runs in a pump: CREATE PUMP name AS INSERT INTO stream SELECT …")
         } else if is_next(&["FROM", "WHERE", "GROUP", "HAVING", "WINDOW", "ORDER"]) {
-            error.hint("Remove the semicolon before it")
+            error.hint("Remove the semicolon before this clause")
         } else {
             error.hint("An application has only CREATE STREAM, CREATE PUMP and CREATE FUNCTION")
         });
@@ -118,7 +118,7 @@ fn create_pump(code: &mut Code, can_replace: bool) -> Result<Statement, SqlError
         && !is_word(&first.token, "SELECT");
     let columns = has_columns.then(|| code.names("a column")).transpose()?;
     let query = code.query().map_err(|error| match ends_with_word(&target.text, "SELECT") {
-        true if !error.has_hint() => error.hint("There is no blank before SELECT"),
+        true if !error.has_hint() => error.hint("A space is missing before SELECT"),
         _ => error,
     })?;
     Ok(Statement::Pump { name, can_replace, target, columns, query })

@@ -98,7 +98,7 @@ pub(super) fn rewrite_flink(tokens: Vec<TokenWithSpan>) -> Result<Vec<TokenWithS
             (Token::Char('"') | Token::DoubleQuotedString(_), ..) => {
                 return Err(SqlError::new("double quotes have no meaning in Flink SQL")
                     .at(token.span)
-                    .hint("Write texts as 'text', and names as `name`"));
+                    .hint("Write strings as 'text', and names as `name`"));
             }
             (ceiling, ..)
                 if is_word(ceiling, "CEILING")
@@ -134,7 +134,7 @@ fn source(code: &str, start: Location, end: Location) -> &str {
 
 /// Replaces `!00e9` and `!+00e9ff` in `U&'…'` by characters, where `!` is the escape character.
 fn unescape(written: &str, escape: &str) -> Result<String, SqlError> {
-    let wrong = || SqlError::new(format!("{written} has a wrong escape"));
+    let wrong = || SqlError::new(format!("{written} has an invalid escape sequence"));
     let quoted = written.split_once('\'').and_then(|(_, text)| text.rsplit_once('\''));
     let text = quoted.ok_or_else(wrong)?.0.replace("''", "'");
     let mut characters = escape.chars();

@@ -40,7 +40,7 @@ pub trait StateFile: Send + Sync {
 /// Why an engine cannot go on. It must be created again.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StateError {
-    #[error("a file with state: {1}")]
+    #[error("cannot access a state file: {1}")]
     File(io::ErrorKind, String),
     #[error("the state is damaged: {0}")]
     Damaged(String),

@@ -281,7 +281,7 @@ async fn the_rules_of_the_service_hold() {
         ),
         (
             of("ExtendedS3", with(conversion, json!({"CompressionFormat": "GZIP"}))),
-            "spec.destination.s3.compression: column formats compress inside",
+            "spec.destination.s3.compression: Parquet and ORC have their own compression",
         ),
         (
             of("ExtendedS3", json!({"DataFormatConversionConfiguration": {"Enabled": true}})),
@@ -387,7 +387,7 @@ async fn the_rules_of_the_service_hold() {
                 "Redshift",
                 json!({"S3Configuration": with(bucket(), json!({"CompressionFormat": "Snappy"}))}),
             ),
-            "spec.destination.redshift.s3.compression: COPY does not read it",
+            "spec.destination.redshift.s3.compression: COPY does not support this compression",
         ),
     ] {
         check(members, &format!("InvalidArgumentException: {want}")).await;

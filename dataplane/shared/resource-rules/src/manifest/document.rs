@@ -93,7 +93,7 @@ fn find_unquoted(given: &Value, read: &Value, field: &str) -> Option<(String, &'
         (Value::Mapping(given), Value::Mapping(read)) => {
             return given.iter().find_map(|(key, given)| {
                 let Some(key) = key.as_str() else {
-                    return Some((field.to_owned(), "a key that is no string"));
+                    return Some((field.to_owned(), "a key that is not a string"));
                 };
                 let inner =
                     if field.is_empty() { key.to_owned() } else { format!("{field}.{key}") };

@@ -51,7 +51,7 @@ fn check_runtime_sql(spec: &AnalyticsAppSpec, refusals: &mut Refusals) {
         None => refusals.refuse("spec.sql", "is required with runtime SQL; set it"),
         Some(sql) => {
             let is_running = spec.state != Some(AppState::Stopped);
-            let what = "is empty; set it, or state to Stopped";
+            let what = "is empty; set this field, or set spec.state to Stopped";
             refusals.refuse_if(is_running && sql.code.trim().is_empty(), "spec.sql.code", what);
             let needs_inputs = is_running && sql.dialect != Some(SqlDialect::Flink);
             refusals.refuse_if(needs_inputs && sql.inputs.is_empty(), "spec.sql.inputs", what);
@@ -64,8 +64,10 @@ fn check_runtime_flink(spec: &AnalyticsAppSpec, refusals: &mut Refusals) {
     if let Some(sql) = &spec.sql {
         let has_program = spec.flink.iter().any(|it| it.jar.is_some() || it.sql.is_some());
         if has_program {
-            return refusals
-                .refuse("spec.sql", "is a second program beside spec.flink; remove one");
+            return refusals.refuse(
+                "spec.sql",
+                "is a second program beside spec.flink; remove one of the programs",
+            );
         }
         check_sql_on_flink(sql, refusals);
     } else {
@@ -89,7 +91,7 @@ fn check_sql_on_flink(sql: &SqlApp, refusals: &mut Refusals) {
         ("referenceDataSources", sql.reference_data_sources.iter().flatten().count()),
     ];
     for (name, count) in parts {
-        let what = "Apache Flink does not understand it; use tables with a connector instead";
+        let what = "is not supported with runtime Flink; use tables with a connector instead";
         refusals.refuse_if(0 < count, &format!("spec.sql.{name}"), what);
     }
 }
@@ -197,7 +199,11 @@ fn check_flink(flink: &FlinkApp, refusals: &mut Refusals) {
     for (at, library) in flink.libraries.iter().flatten().enumerate() {
         let path = format!("spec.flink.libraries[{at}]");
         let has_url = library.url.is_some() && library.persistent_volume_claim.is_none();
-        refusals.refuse_if(!has_url, &format!("{path}.url"), "is required; set it alone");
+        refusals.refuse_if(
+            !has_url,
+            &format!("{path}.url"),
+            "is required; set url, without persistentVolumeClaim",
+        );
     }
     for key in flink.configuration.iter().flat_map(|configuration| configuration.keys()) {
         if let Some(instead) = owned_setting(key) {
@@ -209,9 +215,14 @@ fn check_flink(flink: &FlinkApp, refusals: &mut Refusals) {
         let field = format!("spec.flink.propertyGroups.{id}");
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "_.-".contains(c);
         let is_valid = (1..=50).contains(&id.len()) && id.chars().all(is_plain);
-        let what = "is no valid group id; use 1 to 50 of the characters a-z, A-Z, 0-9, _, . and -";
+        let what =
+            "is not a valid group id; use 1 to 50 of the characters a-z, A-Z, 0-9, _, . and -";
         refusals.refuse_if(!is_valid, &field, what);
-        refusals.refuse_if(50 < group.len(), &field, "has more than 50 properties; divide it");
+        refusals.refuse_if(
+            50 < group.len(),
+            &field,
+            "has more than 50 properties; split the group",
+        );
     }
     let parallelism = flink.parallelism.unwrap_or(1);
     let max = flink.autoscaling.as_ref().and_then(|autoscaling| autoscaling.parallelism_max);
@@ -255,6 +266,6 @@ fn check_jar(path: &str, jar: &FlinkJar, refusals: &mut Refusals) {
     refusals.refuse_if(
         jar.persistent_volume_claim.as_ref().is_some_and(|file| leaves_volume(&file.path)),
         &format!("{path}.persistentVolumeClaim.path"),
-        "leaves the volume; remove the parts that are ..",
+        "leaves the volume; remove the '..' segments",
     );
 }

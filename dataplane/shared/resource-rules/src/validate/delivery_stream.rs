@@ -140,7 +140,7 @@ fn check_processing(processing: &Processing, is_partitioned: bool, refusals: &mu
     refusals.refuse_if(
         processing.metadata_extraction.is_some() && !is_partitioned,
         "spec.processing.metadataExtraction",
-        "its keys are not used; set spec.dynamicPartitioning.enabled, or remove it",
+        "its keys are not used; set spec.dynamicPartitioning.enabled, or remove metadataExtraction",
     );
 }
 
@@ -256,7 +256,7 @@ fn check_conversion(
         refusals.refuse_if(
             !is_plain,
             &format!("spec.destination.{name}.compression"),
-            "column formats compress inside; remove it and set that of formatConversion.output",
+            "Parquet and ORC have their own compression; move this setting to formatConversion.output",
         );
     }
 }

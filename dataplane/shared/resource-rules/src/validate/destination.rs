@@ -126,7 +126,7 @@ fn check_redshift(redshift: &RedshiftDestination, refusals: &mut Refusals) {
     refusals.refuse_if(
         !is_copied,
         &format!("{S3}.compression"),
-        "COPY does not read it; set UNCOMPRESSED, GZIP or ZSTD",
+        "COPY does not support this compression; set UNCOMPRESSED, GZIP or ZSTD",
     );
     check_database(redshift, refusals);
 }

@@ -37,7 +37,7 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
     refusals.refuse_if(
         spec.warm_storage.is_some() && spec.encryption.is_some(),
         "spec.warmStorage",
-        "the key of spec.encryption does not encrypt objects in a bucket; remove one of them",
+        "the key of spec.encryption does not encrypt objects in a bucket; remove warmStorage or encryption",
     );
     refusals.refuse_if(
         spec.low_latency.is_some() && spec.ingest.is_some(),
@@ -47,7 +47,7 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
     refusals.refuse_if(
         spec.pool.is_some() && spec.storage.as_ref().is_some_and(|it| *it != Default::default()),
         "spec.storage",
-        "the volumes belong to the pool; remove it, or remove pool",
+        "the volumes belong to the pool; remove storage or pool",
     );
     check_tracks(spec.tracks.as_deref().unwrap_or_default(), &mut refusals);
     spec.ingest.iter().for_each(|ingest| check_ingest(ingest, &mut refusals));
@@ -120,7 +120,7 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
         None => refusals.refuse_if(
             !has_stream,
             &stream,
-            "detections need a Stream; set it, or spec.notifications.stream for all",
+            "detections need a Stream; set this field, or spec.notifications.stream for all detectors",
         ),
     }
     detector.motion.iter().for_each(|motion| check_motion(path, motion, refusals));
@@ -132,7 +132,7 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
     refusals.refuse_if(
         detector.record_format == Some(RecordFormat::Rekognition) && detector.motion.is_some(),
         &format!("{path}.recordFormat"),
-        "Rekognition is for openInference, because motion has no confidence; remove it",
+        "Rekognition is for openInference, because motion has no confidence; remove recordFormat",
     );
 }
 
@@ -162,7 +162,11 @@ fn check_audio(path: &str, detector: &Detector, audio: &AudioDetector, refusals:
         ("sampling.keyFramesOnly", key_frames.is_some()),
         ("recordFormat", detector.record_format == Some(RecordFormat::Rekognition)),
     ] {
-        refusals.refuse_if(is_set, &format!("{path}.{field}"), "is for pictures; remove it");
+        refusals.refuse_if(
+            is_set,
+            &format!("{path}.{field}"),
+            "does not apply to audio detectors; remove it",
+        );
     }
 }
 
@@ -170,7 +174,8 @@ fn check_model(path: &str, model: &OpenInferenceDetector, refusals: &mut Refusal
     let labels = model.labels.as_deref().unwrap_or_default();
     for (at, class) in model.classes.iter().flatten().enumerate() {
         if !labels.is_empty() && !labels.contains(class) {
-            let what = format!("{class:?} is not in labels; add it there, or remove it");
+            let what =
+                format!("{class:?} is not in labels; add it to labels, or remove it from classes");
             refusals.refuse(format!("{path}.openInference.classes[{at}]"), what);
         }
     }
@@ -229,7 +234,11 @@ fn check_lines(path: &str, lines: &[Line], refusals: &mut Refusals) {
     refusals.unique(field, lines.iter().map(|line| line.name.as_str()));
     for (at, line) in lines.iter().enumerate() {
         let field = format!("{path}.lines[{at}].end");
-        refusals.refuse_if(line.start == line.end, &field, "is also the start; set another point");
+        refusals.refuse_if(
+            line.start == line.end,
+            &field,
+            "is the same as start; set another point",
+        );
     }
 }
 

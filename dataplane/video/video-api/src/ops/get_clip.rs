@@ -95,7 +95,7 @@ async fn renditions(
         let Renditions { video, audio } = Renditions::with_g711(tracks)?;
         if video != clip.video || video.is_none() {
             return Err(unsupported(
-                "The codec or the size of the picture changes in this range; choose a shorter one.",
+                "The codec or the resolution changes in this range; choose a shorter range.",
             ));
         }
         clip.audio = clip.audio.or(audio);

@@ -37,6 +37,6 @@ pub(crate) async fn run(
 }
 
 pub(super) fn unsupported() -> ApiError {
-    let message = "Leat does not store the media of signaling channels. Send it to a video stream with PutMedia as well.";
+    let message = "Leat does not store the media of signaling channels. Send the media to a video stream with PutMedia as well.";
     ApiError::new(ErrorCode::UnsupportedOperationException, message)
 }

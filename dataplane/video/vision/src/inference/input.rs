@@ -70,7 +70,7 @@ impl Input {
             [] => [-1; 3],
             [a, b, c] | [_, a, b, c] => [*a, *b, *c],
             _ => {
-                let what = format!("the shape {shape:?} is not that of a picture");
+                let what = format!("the shape {shape:?} does not describe an image");
                 return error("openInference.input.name", what);
             }
         };
@@ -98,7 +98,7 @@ impl Input {
         }
         if 1 < batch_size && !matches!(shape[..], [] | [..0, _, _, _]) {
             let what = format!(
-                "the shape {shape:?} does not begin with -1, for any number of pictures; remove it"
+                "the shape {shape:?} has no dynamic batch dimension (-1); remove batchSize"
             );
             return error("openInference.batchSize", what);
         }
@@ -237,7 +237,7 @@ fn find_input(
         (None, _) => error(format!("the model has several inputs; set one of {}", names(inputs))),
         (Some(name), _) => match inputs.iter().find(|input| input.name == *name) {
             Some(input) => Ok(input.clone()),
-            None => error(format!("{name:?} is no input of the model; set {}", names(inputs))),
+            None => error(format!("{name:?} is not an input of the model; set {}", names(inputs))),
         },
     }
 }
@@ -250,7 +250,7 @@ fn size(field: &'static str, set: Option<u32>, expected: i64) -> Result<usize, I
         }
         (_, Some(expected)) => return Ok(expected),
         (Some(set), None) if 0 < set => return Ok(set as usize),
-        _ => "the model accepts any size; set one".to_owned(),
+        _ => "the model accepts any size; set the size in pixels".to_owned(),
     };
     Err(InferenceError::settings(field, what))
 }
@@ -268,7 +268,7 @@ fn data_type(set: Option<TensorType>, expected: &str) -> Result<TensorType, Infe
     let known = all.into_iter().find(|it| type_name(*it) == expected);
     let what = match (set, known) {
         (set, _) if expected.is_empty() => return Ok(set.unwrap_or(TensorType::Fp32)),
-        (_, None) => format!("the model expects {expected}; use one with UINT8, FP16 or FP32"),
+        (_, None) => format!("the model expects {expected}; use a model with UINT8, FP16 or FP32"),
         (Some(set), Some(known)) if set != known => {
             format!("{}; the model expects {expected}, so remove the field", type_name(set))
         }

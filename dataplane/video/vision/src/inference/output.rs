@@ -51,8 +51,10 @@ impl Output {
             let is_known = |name: &String| outputs.iter().any(|output| output.name == *name);
             if let Some(name) = name.as_ref().filter(|name| !outputs.is_empty() && !is_known(name))
             {
-                let what =
-                    format!("{name:?} is no output of the model; set one of {}", names(outputs));
+                let what = format!(
+                    "{name:?} is not an output of the model; set one of {}",
+                    names(outputs)
+                );
                 return Err(InferenceError::settings(field, what));
             }
         }
@@ -74,7 +76,9 @@ impl Output {
         };
         let named = |name: &Option<String>, field| match name {
             Some(name) => find(tensors, name),
-            None => Err(InferenceError::settings(field, "the format needs this tensor; set it")),
+            None => {
+                Err(InferenceError::settings(field, "the format needs this tensor; set its name"))
+            }
         };
         let candidates = match self.format {
             ModelOutputFormat::Classification => return Ok(self.selection.classify(&whole.values)),
@@ -213,7 +217,7 @@ fn matrix(tensor: &Tensor) -> Result<(usize, usize), InferenceError> {
         [others @ .., rows, columns] if others.iter().all(|it| *it == 1) => Ok((*rows, *columns)),
         shape => {
             let what = format!(
-                "output {:?} has the shape {shape:?}, which is not that of this format",
+                "output {:?} has the shape {shape:?}, which does not match output.format",
                 tensor.name
             );
             Err(InferenceError::settings("openInference.output.format", what))

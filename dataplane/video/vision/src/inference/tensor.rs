@@ -22,7 +22,7 @@ impl Tensor {
         else {
             let Tensor { name, shape, .. } = self;
             let what = format!(
-                "output {name:?} has the shape {shape:?} for {pictures} pictures; remove it"
+                "output {name:?} has the shape {shape:?} for {pictures} pictures; remove batchSize"
             );
             return Err(InferenceError::settings("openInference.batchSize", what));
         };

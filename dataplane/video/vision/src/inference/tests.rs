@@ -98,7 +98,7 @@ fn settings_must_fit_the_model() {
         json!({}),
         "FP32",
         &any,
-        "openInference.input.widthPixels: the model accepts any size; set one",
+        "openInference.input.widthPixels: the model accepts any size; set the size in pixels",
     );
     check(
         json!({"input": {"widthPixels": 640}}),
@@ -128,7 +128,7 @@ fn settings_must_fit_the_model() {
         json!({"output": {"boxesName": "c"}}),
         "FP32",
         &[1, 3, 4, 4],
-        "openInference.output.boxesName: \"c\" is no output of the model; set one of a, b",
+        "openInference.output.boxesName: \"c\" is not an output of the model; set one of a, b",
     );
     let error = connect(json!({}), "", r#"{"error": "unknown model"}"#).unwrap_err();
     assert_eq!(error.to_string(), "the inference server reports: unknown model");

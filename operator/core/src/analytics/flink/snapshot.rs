@@ -346,14 +346,14 @@ impl Decider<'_> {
         }
         if let Some(failed) = self.status.exports.iter().find(|export| export.error.is_some()) {
             return Some(format!(
-                "the export {} has failed: correct it, or remove it from spec.exports to delete the snapshot without it",
+                "the export {} has failed: correct the export, or remove it from spec.exports to delete the snapshot anyway",
                 failed.name
             ));
         }
         let savepoint = self.savepoint()?;
         let user = self.observed.applications.iter().find(|app| starts_from(app, &savepoint))?;
         Some(format!(
-            "{} starts from the snapshot: wait for its first checkpoint, or stop it",
+            "{} starts from the snapshot: wait for its first checkpoint, or stop the application",
             user.application_name()
         ))
     }

@@ -33,7 +33,7 @@ impl Binder<'_> {
         match operator {
             Modulo => self.scalar("MOD", vec![left, right]),
             Minus if is_time(&left.kind) && is_time(&right.kind) => {
-                Err(SqlError::new("times have no difference without a unit")
+                Err(SqlError::new("the difference of two times needs a unit")
                     .hint("Write TIMESTAMPDIFF(SECOND, earlier, later)"))
             }
             Eq | NotEq | Lt | LtEq | Gt | GtEq => {

@@ -109,11 +109,11 @@ impl Binder<'_> {
                 self.position(&name, values, ignores_nulls, window)
             }
             ("ROW_NUMBER" | "LAG", None) => {
-                Err(SqlError::new(format!("{name} needs a window")).hint("Write OVER after it"))
+                Err(SqlError::new(format!("{name} needs a window")).hint("Add an OVER clause"))
             }
             ("RANK" | "DENSE_RANK" | "LEAD" | "NTILE", _) => {
                 Err(SqlError::new(format!("{name} is not supported"))
-                    .hint("There are ROW_NUMBER and LAG"))
+                    .hint("ROW_NUMBER and LAG are supported"))
             }
             (_, Some(_)) => Err(SqlError::new(format!("{name} cannot have a window"))),
             (_, None) => self.flink_function(&name, &values),
@@ -172,8 +172,10 @@ impl Binder<'_> {
             let numbering = Numbering { partition, order, number_max: None };
             match &self.flink.numbering {
                 Some((known, _)) if *known != numbering => {
-                    return Err(SqlError::new("a SELECT can number rows in one way")
-                        .hint("Calculate the other number in a subquery"));
+                    return Err(SqlError::new(
+                        "all ROW_NUMBER calls of a SELECT must have the same OVER clause",
+                    )
+                    .hint("Calculate the other number in a subquery"));
                 }
                 _ => self.flink.numbering = Some((numbering, end)),
             }
@@ -226,9 +228,9 @@ impl Binder<'_> {
 
     fn order_by_time(&mut self, time: &Expression) -> Result<(), SqlError> {
         match &self.flink.time {
-            Some(known) if known != time => {
-                Err(SqlError::new("all windows of a SELECT are in the order of the same time"))
-            }
+            Some(known) if known != time => Err(SqlError::new(
+                "all OVER windows of a SELECT must be ordered by the same time column",
+            )),
             _ => {
                 self.flink.time = Some(time.clone());
                 Ok(())
@@ -269,7 +271,7 @@ impl Binder<'_> {
     fn extent(&mut self, written: &WindowSpec) -> Result<(Extent, bool), SqlError> {
         let Some(frame) = &written.window_frame else { return Ok((Extent::Unlimited, true)) };
         if !matches!(frame.end_bound, None | Some(WindowFrameBound::CurrentRow)) {
-            return Err(SqlError::new("a window ends with the current row"));
+            return Err(SqlError::new("a window frame must end at CURRENT ROW"));
         }
         let is_range = frame.units == WindowFrameUnits::Range;
         let length = match &frame.start_bound {
@@ -292,7 +294,7 @@ impl Binder<'_> {
                 }
             }
             WindowFrameBound::Following(_) => {
-                return Err(SqlError::new("a window begins before the current row"));
+                return Err(SqlError::new("a window frame cannot begin with FOLLOWING"));
             }
         };
         match is_range {

@@ -255,7 +255,7 @@ fn known(name: &str, values: Vec<Expression>) -> Result<Expression, SqlError> {
     };
     if !(*needed..=wants.len()).contains(&values.len()) {
         let wanted = count(*needed, "argument");
-        return Err(SqlError::new(format!("{name} has {wanted}, not {}", values.len())));
+        return Err(SqlError::new(format!("{name} takes {wanted}, not {}", values.len())));
     }
     let values = values.into_iter().zip(*wants).map(|(value, want)| {
         argument(value, *want).map_err(|error| SqlError::new(format!("{name}: {error}")))

@@ -51,7 +51,7 @@ impl Catalog {
             (Expression::column(time, kinds[time].clone()), start(&clause.order_by[0].expr));
         check_time(&time, &rows).map_err(|error| error.at(place))?;
         if time_order.descending {
-            return Err(SqlError::new("rows are matched in the order of their time")
+            return Err(SqlError::new("MATCH_RECOGNIZE needs ascending event time")
                 .at(place)
                 .hint("Remove DESC"));
         }
@@ -129,8 +129,7 @@ fn check_pattern(clause: &MatchRecognize) -> Result<(), SqlError> {
         }
     }
     if clause.pattern.iter().all(|(_, quantifier)| quantifier.min == 0) {
-        let error =
-            SqlError::new("the pattern matches without any row").at(clause.pattern[0].0.span);
+        let error = SqlError::new("the pattern allows an empty match").at(clause.pattern[0].0.span);
         return Err(error.hint("Let one variable have at least one row"));
     }
     Ok(())
@@ -249,9 +248,9 @@ impl<'a> Captures<'a> {
         variables.dedup();
         if 1 < variables.len() {
             return Err(SqlError::new(
-                "the argument of a function over rows names several variables",
+                "the argument of this function refers to several pattern variables",
             )
-            .hint("Call the function for each: LAST(A.price) * LAST(B.amount)"));
+            .hint("Call the function for each variable: LAST(A.price) * LAST(B.amount)"));
         }
         let capture = Capture { variable: variables.pop().flatten(), function };
         Ok(self.found.iter().position(|known| *known == capture).unwrap_or_else(|| {

@@ -25,9 +25,9 @@ impl Catalog {
         let PlannedSource { plan, sources, mut kinds, mut session, .. } =
             self.part(&select.from, &select.windows)?;
         let mut plan = plan.ok_or_else(|| {
-            SqlError::new("a reference table has no rows of its own")
+            SqlError::new("a query cannot read only a reference table")
                 .at(select.span)
-                .hint("Join a stream with it")
+                .hint("Join a stream with the table")
         })?;
         let scope = Scope { dialect: self.dialect, sources };
         let mut binder = Binder::new(self, &scope, &select.windows);
@@ -42,7 +42,7 @@ impl Catalog {
                 matches!(node, Node::Column(at) if !is_value(scope.role(*at)))
             };
             if session.is_some() && condition.any(&mut { names_window }) {
-                return Err(SqlError::new("WHERE comes before the end of a session")
+                return Err(SqlError::new("WHERE cannot use the window columns of SESSION")
                     .at(select.span)
                     .hint("Write HAVING"));
             }
@@ -129,9 +129,11 @@ impl Catalog {
         let late = Some(late_rows(&scope.sources));
         if let Some((numbering, end)) = flink.numbering {
             if !windows.is_empty() {
-                return Err(SqlError::new("ROW_NUMBER of a window stands alone in its SELECT")
-                    .at(select.span)
-                    .hint("Calculate the other functions in a subquery"));
+                return Err(SqlError::new(
+                    "ROW_NUMBER per window cannot share a SELECT with other OVER functions",
+                )
+                .at(select.span)
+                .hint("Calculate the other functions in a subquery"));
             }
             let input = Plan::InOrder {
                 input: Box::new(plan),

@@ -164,11 +164,14 @@ impl Catalog {
                 let known = metadata(key).ok_or_else(|| {
                     SqlError::new(format!("records have no metadata {key:?}"))
                         .at(column.name.span)
-                        .hint("There are timestamp, shard-id, sequence-number and partition-key")
+                        .hint("The keys are timestamp, shard-id, sequence-number and partition-key")
                 })?;
                 let value = find(known);
                 if type_of_flink(kind)?.arrow() != value.kind.arrow() {
-                    let message = format!("{} is a value of {}", column.name.text, value.kind);
+                    let message = format!(
+                        "the metadata column {} must be of type {}",
+                        column.name.text, value.kind
+                    );
                     return Err(SqlError::new(message).at(column.name.span));
                 }
                 let named = Column::new(&column.name.text, value.kind.clone());
@@ -243,7 +246,7 @@ impl Catalog {
         let scope = Scope { dialect: self.dialect, sources };
         let value = Binder::new(self, &scope, &[]).only(value, "a watermark")?;
         if value.kind != Type::Timestamp {
-            return Err(SqlError::new("a watermark is a time")
+            return Err(SqlError::new("a watermark must be a TIMESTAMP")
                 .at(column.span)
                 .hint(format!("Write {0} - INTERVAL '5' SECOND", column.text)));
         }

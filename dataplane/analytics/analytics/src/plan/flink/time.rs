@@ -109,7 +109,7 @@ impl Binder<'_> {
             ),
             (
                 pattern.has_letter("hK") && !pattern.has_letter("a"),
-                "the hour h without a. Write HH",
+                "the hour h without the AM/PM marker a. Write HH",
             ),
             (pattern.has_letter("Y"), "the year Y. Write yyyy"),
         ];

@@ -60,7 +60,8 @@ impl Catalog {
             SqlError::new("a reference table has no event time").at(function.span)
         })?;
         if matches!(source, Source::Join { .. }) || part.session.is_some() {
-            return Err(SqlError::new("windows need a table or a query").at(function.span));
+            return Err(SqlError::new("the input of a window must be a table or a subquery")
+                .at(function.span));
         }
         let scope = Scope { dialect: self.dialect, sources: std::mem::take(&mut part.sources) };
         let time = self.time_column(time, &scope)?;
@@ -133,7 +134,7 @@ impl Catalog {
             };
             let usage = || {
                 let names = names.join(", ");
-                let message = format!("{} has the lengths {names}", function.text);
+                let message = format!("{} takes the intervals {names}", function.text);
                 SqlError::new(message).at(start(code))
             };
             let value = Binder::new(self, &scope, &[]).only(code, &function.text)?;
@@ -159,7 +160,7 @@ impl Catalog {
         }
         let is_cumulative = function.text == "CUMULATE";
         if is_cumulative && size % step != 0 {
-            return refuse("the SIZE of CUMULATE is a multiple of its STEP".to_owned());
+            return refuse("the SIZE of CUMULATE must be a multiple of its STEP".to_owned());
         }
         Ok(WindowKind::Assigned(Windows { step, size, offset, is_cumulative }))
     }
@@ -172,7 +173,7 @@ pub(super) fn check_time(value: &Expression, scope: &Scope) -> Result<(), SqlErr
         return Ok(());
     }
     Err(SqlError::new("a column with the event time is needed here").hint(
-        "Its table declares it: WATERMARK FOR time AS time - INTERVAL '5' SECOND. Results of windows have window_time",
+        "Declare the event time in CREATE TABLE: WATERMARK FOR time AS time - INTERVAL '5' SECOND. Results of windows have window_time",
     ))
 }
 

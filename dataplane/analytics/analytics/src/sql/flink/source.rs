@@ -67,7 +67,7 @@ impl Code {
         if self.peek_word("LATERAL") || self.peek_word("UNNEST") {
             return Err(SqlError::new("a join with the rows of a function is not supported")
                 .at(self.span())
-                .hint("Records with an array can become rows before: see processing in the documentation"));
+                .hint("Split the array into records before the SQL reads them: see processing in the documentation"));
         }
         let is_wrapped = self.take_words(&["TABLE"]);
         if is_wrapped {
@@ -111,7 +111,7 @@ impl Code {
             let message = format!("there is no table function {}", function.text);
             return Err(SqlError::new(message)
                 .at(function.span)
-                .hint("There are TUMBLE, HOP, CUMULATE and SESSION"));
+                .hint("The window functions are TUMBLE, HOP, CUMULATE and SESSION"));
         }
         self.expect(&Token::LParen)?;
         self.take_argument_name("DATA");

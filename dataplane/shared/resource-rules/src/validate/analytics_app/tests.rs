@@ -53,12 +53,12 @@ fn only_flink_sql_with_connectors_moves_to_apache_flink() {
     check(&format!("{moved}, flink: {{parallelism: 4}}"), "valid");
     check(
         &format!("{moved}, flink: {{sql: x}}"),
-        "spec.sql: is a second program beside spec.flink; remove one",
+        "spec.sql: is a second program beside spec.flink; remove one of the programs",
     );
     check(
         "runtime: Flink, sql: {code: x, outputs: [{name: error_stream, stream: {name: a}}]}",
         "spec.sql.dialect: Apache Flink does not understand the dialect Kinesis; rewrite the code in the dialect Flink | \
-         spec.sql.outputs: Apache Flink does not understand it; use tables with a connector instead",
+         spec.sql.outputs: is not supported with runtime Flink; use tables with a connector instead",
     );
 }
 
@@ -66,7 +66,7 @@ fn only_flink_sql_with_connectors_moves_to_apache_flink() {
 fn an_input_has_one_source_and_one_format() {
     check(
         "runtime: SQL, sql: {code: x, inputs: []}",
-        "spec.sql.inputs: is empty; set it, or state to Stopped",
+        "spec.sql.inputs: is empty; set this field, or set spec.state to Stopped",
     );
     check(
         "runtime: SQL, sql: {code: x, inputs: [{namePrefix: 1N, parallelism: 65, \
@@ -141,7 +141,7 @@ fn a_flink_program_is_a_jar_or_sql() {
         "jar: {url: 's3://a', persistentVolumeClaim: {claimName: c, path: a/../../b}}",
         "spec.flink.jar: url, persistentVolumeClaim are set; set one of url or \
          persistentVolumeClaim | spec.flink.jar.persistentVolumeClaim.path: leaves the volume; \
-         remove the parts that are ..",
+         remove the '..' segments",
     );
     check_flink(
         "sql: x, parallelism: 8, parallelismPerKpu: 9, autoscaling: {parallelismMax: 4}",
@@ -173,11 +173,11 @@ fn settings_that_the_operator_needs_are_refused() {
     );
     check_flink(
         "sql: x, propertyGroups: {In put: {a: b}}",
-        "spec.flink.propertyGroups.In put: is no valid group id; use 1 to 50 of the characters a-z, A-Z, 0-9, _, . and -",
+        "spec.flink.propertyGroups.In put: is not a valid group id; use 1 to 50 of the characters a-z, A-Z, 0-9, _, . and -",
     );
     check_flink(
         "sql: x, libraries: [{sha256: ab}]",
         "spec.flink.libraries[0].sha256: \"ab\"; write it as ^[0-9a-f]{64}$ | \
-         spec.flink.libraries[0].url: is required; set it alone",
+         spec.flink.libraries[0].url: is required; set url, without persistentVolumeClaim",
     );
 }

@@ -112,7 +112,7 @@ fn records_have_one_deaggregation_and_one_transform() {
     check_s3(
         "processing: {metadataExtraction: {query: '{a: .a}'}}",
         "spec.processing.metadataExtraction: its keys are not used; set \
-         spec.dynamicPartitioning.enabled, or remove it",
+         spec.dynamicPartitioning.enabled, or remove metadataExtraction",
     );
 }
 
@@ -222,8 +222,8 @@ fn conversion_has_one_schema_and_one_output() {
             "destination: {{s3: {{bucket: lake, compression: GZIP}}}}, \
              formatConversion: {{{columns}}}"
         ),
-        "spec.destination.s3.compression: column formats compress inside; remove it and set that \
-         of formatConversion.output",
+        "spec.destination.s3.compression: Parquet and ORC have their own compression; move this \
+         setting to formatConversion.output",
     );
     check(
         &format!("destination: {{stream: {{name: b}}}}, formatConversion: {{{columns}}}"),
@@ -370,7 +370,7 @@ fn other_destinations_report_missing_settings() {
              s3: {{bucket: lake, prefix: '!{{timestamp:yyyy}}/', compression: ZIP}}}}}}"
         ),
         "spec.destination.redshift.s3.prefix: has expressions, which COPY does not support; \
-         remove them | spec.destination.redshift.s3.compression: COPY does not read it; set \
+         remove them | spec.destination.redshift.s3.compression: COPY does not support this compression; set \
          UNCOMPRESSED, GZIP or ZSTD",
     );
     check(

@@ -9,7 +9,7 @@ pub(super) fn check(alerts: &[Alert], detectors: &[Detector], refusals: &mut Ref
     refusals.refuse_if(
         !alerts.is_empty() && detectors.is_empty(),
         "spec.alerts",
-        "are about the objects of detectors; set spec.detectors too",
+        "need at least one detector; set spec.detectors too",
     );
     let field = |at| format!("spec.alerts[{at}].name");
     refusals.unique(field, alerts.iter().map(|alert| alert.name.as_str()));
@@ -59,8 +59,10 @@ fn check_names(path: &str, alert: &Alert, detectors: &[Detector], refusals: &mut
             } else {
                 format!("use {choice}")
             };
-            refusals
-                .refuse(format!("{path}.{field}[{at}]"), format!("{name:?} is no {kind}; {fix}"));
+            refusals.refuse(
+                format!("{path}.{field}[{at}]"),
+                format!("{name:?} is not a {kind}; {fix}"),
+            );
         }
     }
 }
@@ -70,12 +72,12 @@ fn check_schedule(path: &str, schedule: &AlertSchedule, refusals: &mut Refusals)
     refusals.refuse_if(
         schedule.to.as_deref() == Some(start),
         &format!("{path}.schedule.to"),
-        "is also from; set another time, or remove both",
+        "is the same as schedule.from; set another time, or remove both",
     );
     if let Some(name) = &schedule.time_zone
         && TimeZoneDatabase::bundled().get(name).is_err()
     {
-        let what = format!("{name:?} is no time zone; write it as Europe/Berlin");
+        let what = format!("{name:?} is not a time zone; write it as Europe/Berlin");
         refusals.refuse(format!("{path}.schedule.timeZone"), what);
     }
 }

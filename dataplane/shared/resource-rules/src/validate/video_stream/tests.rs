@@ -34,17 +34,17 @@ fn settings_that_exclude_each_other_are_refused() {
     check(
         "warmStorage: {s3: {bucket: lake}}, encryption: {keyId: k}, lowLatency: {}, ingest: {rtsp: {url: 'rtsp://a'}}",
         "spec.warmStorage: is never read while the disk keeps all fragments; set spec.retentionSizeMiB too | \
-         spec.warmStorage: the key of spec.encryption does not encrypt objects in a bucket; remove one of them | \
+         spec.warmStorage: the key of spec.encryption does not encrypt objects in a bucket; remove warmStorage or encryption | \
          spec.lowLatency: is for producers, because the fragments of spec.ingest arrive as a whole; remove it",
     );
     check(
         "pool: all, storage: {size: 1Gi}",
-        "spec.storage: the volumes belong to the pool; remove it, or remove pool",
+        "spec.storage: the volumes belong to the pool; remove storage or pool",
     );
     check_detector(
         "audio: {loudDecibels: -70}, sampling: {keyFramesOnly: true}",
         "spec.detectors[0].audio.silenceDecibels: -60; set at most loudDecibels, which is -70 | \
-         spec.detectors[0].sampling.keyFramesOnly: is for pictures; remove it",
+         spec.detectors[0].sampling.keyFramesOnly: does not apply to audio detectors; remove it",
     );
 }
 
@@ -108,8 +108,8 @@ fn detectors_require_a_stream() {
     check("detectors: [{name: d, motion: {}, stream: {name: e}}]", "valid");
     check(
         "detectors: [{name: d, motion: {}}]",
-        "spec.detectors[0].stream: detections need a Stream; set it, or spec.notifications.stream \
-         for all",
+        "spec.detectors[0].stream: detections need a Stream; set this field, or \
+         spec.notifications.stream for all detectors",
     );
     check("notifications: {}", "spec.notifications: nothing is set; set stream, webhook or both");
     check(
@@ -146,8 +146,8 @@ fn the_labels_and_outputs_of_a_model_must_match() {
     check_detector(
         "openInference: {url: 'http://t', model: m, labels: [cat], classes: [cat, dog], \
          output: {format: BoxesScoresClasses, scoresName: s}}",
-        "spec.detectors[0].openInference.classes[1]: \"dog\" is not in labels; add it there, or \
-         remove it | spec.detectors[0].openInference.output.classesName: goes with \
+        "spec.detectors[0].openInference.classes[1]: \"dog\" is not in labels; add it to labels, \
+         or remove it from classes | spec.detectors[0].openInference.output.classesName: goes with \
          format BoxesScoresClasses; set both or neither",
     );
 }
@@ -194,7 +194,7 @@ fn the_formats_of_models_have_their_own_fields() {
     check_detector(
         "motion: {}, recordFormat: Rekognition",
         "spec.detectors[0].recordFormat: Rekognition is for openInference, because motion has no \
-         confidence; remove it",
+         confidence; remove recordFormat",
     );
 }
 
@@ -209,7 +209,7 @@ fn lines_have_a_length() {
     check_detector(
         &format!("motion: {{}}, lines: [{}, {}]", line(100), line(0)),
         "spec.detectors[0].lines[1].name: \"l\" is also spec.detectors[0].lines[0].name; use \
-         another value | spec.detectors[0].lines[1].end: is also the start; set another point",
+         another value | spec.detectors[0].lines[1].end: is the same as start; set another point",
     );
 }
 
@@ -238,16 +238,16 @@ fn alerts_have_a_receiver_and_name_existing_things() {
     );
     check_alert(
         "event: true, detectors: [x], zones: [yard]",
-        "spec.alerts[0].detectors[0]: \"x\" is no detector of this video stream; use d",
+        "spec.alerts[0].detectors[0]: \"x\" is not a detector of this video stream; use d",
     );
     check_alert(
         "event: true, zones: [gate], lines: [gate, yard]",
-        "spec.alerts[0].zones[0]: \"gate\" is no zone of these detectors; use yard | \
-         spec.alerts[0].lines[1]: \"yard\" is no line of these detectors; use gate",
+        "spec.alerts[0].zones[0]: \"gate\" is not a zone of these detectors; use yard | \
+         spec.alerts[0].lines[1]: \"yard\" is not a line of these detectors; use gate",
     );
     check(
         "alerts: [{name: a, event: true}]",
-        "spec.alerts: are about the objects of detectors; set spec.detectors too",
+        "spec.alerts: need at least one detector; set spec.detectors too",
     );
 }
 
@@ -259,8 +259,8 @@ fn schedules_of_alerts_have_a_length_and_a_time_zone() {
     );
     check_alert(
         "event: true, schedule: {from: '22:00', to: '22:00', timeZone: Berlin}",
-        "spec.alerts[0].schedule.to: is also from; set another time, or remove both | \
-         spec.alerts[0].schedule.timeZone: \"Berlin\" is no time zone; write it as Europe/Berlin",
+        "spec.alerts[0].schedule.to: is the same as schedule.from; set another time, or remove both | \
+         spec.alerts[0].schedule.timeZone: \"Berlin\" is not a time zone; write it as Europe/Berlin",
     );
     check_alert(
         "event: true, schedule: {from: '24:00'}",
