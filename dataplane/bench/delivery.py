@@ -146,13 +146,15 @@ def fill_source(endpoint: str, records: list[bytes]) -> None:
             assert kinesis.put_records(StreamName="lines", Records=batch)["FailedRecordCount"] == 0
 
 
-def convert_with_leat(endpoint: str, client: BaseClient, columns: Columns, buffer_seconds: int, count: int) -> float:
+def convert_with_leat(
+    endpoint: str, client: BaseClient, columns: Columns, buffer_seconds: int, count: int, parquet: str = "{}"
+) -> float:
     """Delivers the whole source with a new delivery stream, and returns the processor seconds."""
     name = f"parquet-{time.time_ns()}"
     schema = json.dumps([{"name": column, "type": datasets.hive_type(kind)} for column, kind in columns.items()])
     spec = f"""source: {{stream: {{name: lines, startingPosition: TRIM_HORIZON}}}}
   buffering: {{intervalSeconds: {buffer_seconds}}}
-  formatConversion: {{schema: {{columns: {schema}}}}}"""
+  formatConversion: {{output: {{parquet: {parquet}}}, schema: {{columns: {schema}}}}}"""
     shutil.rmtree(LEAT_FILES, ignore_errors=True)
     LEAT_FILES.mkdir()
     with Leat(endpoint, [SOURCE, STREAM.format(name=name, spec=spec, prefix=f"{name}/")]) as leat:
@@ -182,6 +184,10 @@ def convert_with_duckdb(file: pathlib.Path, columns: Columns) -> float:
         return time.process_time() - before
 
 
+def delivered_megabytes() -> float:
+    return sum(file.stat().st_size for file in LEAT_FILES.iterdir()) / 1e6
+
+
 def check_rows() -> None:
     ours, theirs = (duckdb.sql(f"SELECT count(*), sum(hash(row)) FROM '{files}' row").fetchall()
                     for files in (LEAT_FILES / "*.parquet", DUCKDB_FILE))
@@ -199,12 +205,14 @@ def convert(endpoint: str, client: BaseClient, data_set: Callable[[], list[bytes
         for _ in range(ROUNDS):
             theirs = convert_with_duckdb(file, columns)
             ours = convert_with_leat(endpoint, client, columns, buffer_seconds, len(records))
-            size = sum(file.stat().st_size for file in LEAT_FILES.iterdir())
-            rounds.append((megabytes / ours, megabytes / theirs, theirs / ours, size / 1e6))
+            rounds.append((megabytes / ours, megabytes / theirs, theirs / ours, delivered_megabytes()))
         check_rows()
         ours, theirs, ratio, size = map(statistics.median, zip(*rounds))
         print(f"  buffer of {buffer_seconds} s: Leat {ours:.0f} MB for each processor second, DuckDB {theirs:.0f}, "
               f"ratio {ratio:.2f}; files of {size:.1f} MB and {DUCKDB_FILE.stat().st_size / 1e6:.1f} MB", flush=True)
+    convert_with_leat(endpoint, client, columns, 15, len(records), "{enableDictionaryCompression: false}")
+    check_rows()
+    print(f"  without dictionaries: files of {delivered_megabytes():.1f} MB", flush=True)
 
 
 def freshness(endpoint, client):

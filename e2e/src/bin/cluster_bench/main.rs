@@ -38,7 +38,7 @@ enum Part {
     Streams,
     /// The time without writes after a leader's death, and the processor time of idle replicas
     Failover,
-    /// The throughput of three replicas beside one
+    /// The throughput of three replicas beside one, and beside a single process
     Replicas,
     /// The throughput beside Kafka, NATS and the disk, with one copy and with three: half an hour
     Peers,
@@ -73,7 +73,7 @@ fn main() -> anyhow::Result<()> {
     parts.iter().try_for_each(|part| match part {
         Part::Streams => bench.streams(&args),
         Part::Failover => args.shards.iter().try_for_each(|it| bench.failover(*it, args.rounds)),
-        Part::Replicas => bench.peers(&args, &["gateway", "gateway-3", "disk-3"]),
+        Part::Replicas => bench.peers(&args, &["leat-verified", "gateway", "gateway-3", "disk-3"]),
         Part::Peers => bench.peers(&args, &[]),
     })
 }
