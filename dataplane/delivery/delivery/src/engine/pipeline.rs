@@ -85,10 +85,12 @@ impl Pipeline {
         self.status.shard(self.name.as_str(), shard)
     }
 
-    /// Sets the metric for the age of the oldest record that is not delivered.
+    /// Sets the metrics for the age of the oldest record that is not delivered.
     pub(crate) fn update_freshness(&self) {
         let age = self.status.oldest().map(|oldest| self.context.clock.now().since(oldest));
         let seconds = age.map_or(0, |age| i64::try_from(age.as_secs()).unwrap_or(i64::MAX));
         self.metrics.delivery.freshness.set(seconds);
+        // A window ends when both its records and their copies are stored.
+        self.metrics.backup.freshness.set(if self.copies.is_some() { seconds } else { 0 });
     }
 }

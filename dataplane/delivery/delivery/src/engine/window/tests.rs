@@ -418,3 +418,22 @@ async fn the_fast_path_writes_the_same_objects() {
         assert!(objects == want, "{spec}");
     }
 }
+
+#[tokio::test]
+async fn a_backup_of_all_records_reports_the_age_of_the_oldest() {
+    for (mode, want) in [("AllRecords", 7), ("FailedOnly", 0)] {
+        let spec = json!({
+            "destination": {"s3": {"bucket": "lake"}},
+            "backup": {"mode": mode, "s3": {"bucket": "copies"}},
+        });
+        let (bucket, secrets) = (TestBucket::default(), Arc::new(TestSecrets::default()));
+        let context = context(&bucket, secrets, &mut Registry::default(), &Statuses::default());
+        let stream = delivery_stream(&spec.to_string());
+        let pipeline = assemble::pipeline(Arc::new(context), &stream).unwrap();
+        let status = pipeline.shard_status(ShardId(0));
+        status.set_oldest(Some(UnixMillis(NOW.0 - 7_000)));
+        pipeline.update_freshness();
+        assert_eq!(pipeline.metrics.delivery.freshness.get(), 7);
+        assert_eq!(pipeline.metrics.backup.freshness.get(), want, "{mode}");
+    }
+}
