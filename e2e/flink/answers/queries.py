@@ -265,6 +265,16 @@ def aggregates() -> Iterator[Group]:
         )
 
 
+def earlier_rows() -> Iterator[Group]:
+    values = [None, 1, None, None, 4, 5, None, 7]
+    calls = each("LAG(n) @; LAG(n, 2) @", "RESPECT NULLS; IGNORE NULLS")
+    yield Group(
+        "k INT, n INT, t TIMESTAMP(3), WATERMARK FOR t AS t - INTERVAL '1' HOUR",
+        [json.dumps({"k": at, "n": n, "t": f"2026-03-01 09:00:0{at}"}) for at, n in enumerate(values)],
+        [f"SELECT k, {call} OVER (ORDER BY t) AS x FROM given" for call in items(calls)],
+    )
+
+
 def read_formats() -> Iterator[Group]:
     everything = ["SELECT * FROM given"]
     values = """7; -0; 1.9; 1e2; 300; 3000000000; 19.995; 0.30000000000000004; 1e-60; "7"; " 7 "; "1.5"; ""
@@ -376,4 +386,4 @@ def written_formats() -> Iterator[Group]:
 
 
 def groups() -> Iterator[Group]:
-    return itertools.chain(texts(), numbers(), times(), aggregates(), read_formats(), written_formats())
+    return itertools.chain(texts(), numbers(), times(), aggregates(), read_formats(), written_formats(), earlier_rows())

@@ -137,6 +137,9 @@ impl Binder<'_> {
         &mut self,
         function: &sqlparser::ast::Function,
     ) -> Result<Expression, SqlError> {
+        if !function.within_group.is_empty() {
+            return Err(SqlError::new(format!("{} cannot have WITHIN GROUP", function.name)));
+        }
         if self.catalog.dialect == Dialect::Flink {
             return self.flink_call(function);
         }

@@ -147,13 +147,7 @@ impl<'a> Binder<'a> {
         if !matches!(frame.end_bound, None | Some(WindowFrameBound::CurrentRow)) {
             return Err(SqlError::new("a window frame must end at CURRENT ROW"));
         }
-        let is_range = match frame.units {
-            WindowFrameUnits::Range => true,
-            WindowFrameUnits::Rows => false,
-            WindowFrameUnits::Groups => {
-                return Err(SqlError::new("a window has RANGE or ROWS, not GROUPS"));
-            }
-        };
+        let is_range = is_range(frame.units)?;
         let length = match &frame.start_bound {
             WindowFrameBound::CurrentRow => Some(0),
             WindowFrameBound::Preceding(Some(length)) => {
@@ -177,5 +171,14 @@ impl<'a> Binder<'a> {
             false => Extent::Rows(usize::try_from(length).unwrap_or(usize::MAX)),
         };
         Ok(Frame { partition, extent, has_peers: false })
+    }
+}
+
+/// True if a frame has a length in time, and false if it has a number of rows.
+pub(super) fn is_range(units: WindowFrameUnits) -> Result<bool, SqlError> {
+    match units {
+        WindowFrameUnits::Range => Ok(true),
+        WindowFrameUnits::Rows => Ok(false),
+        WindowFrameUnits::Groups => Err(SqlError::new("a window has RANGE or ROWS, not GROUPS")),
     }
 }

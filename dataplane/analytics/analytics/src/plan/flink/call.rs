@@ -2,7 +2,7 @@
 
 use sqlparser::ast::{
     DuplicateTreatment, Expr, Function, FunctionArg, FunctionArgExpr, FunctionArguments,
-    NullTreatment, WindowFrameBound, WindowFrameUnits, WindowSpec, WindowType,
+    NullTreatment, WindowFrameBound, WindowSpec, WindowType,
 };
 
 use super::arithmetic::with_flink_type;
@@ -16,6 +16,7 @@ use crate::operator::number::Numbering;
 use crate::operator::over::{Extent, Frame, Position, WindowFunction};
 use crate::plan::bind::{Binder, start};
 use crate::plan::scope::ColumnRole;
+use crate::plan::window_call::is_range;
 use crate::rows::Scalar;
 use crate::types::Type;
 
@@ -36,6 +37,20 @@ fn aggregate(name: &str) -> Option<Aggregate> {
     })
 }
 
+/// Refuses clauses that the parser accepts after any function, and that would change the result.
+fn check_clauses(name: &str, function: &Function) -> Result<(), SqlError> {
+    let is_aggregate = aggregate(name).is_some();
+    if is_aggregate && function.null_treatment == Some(NullTreatment::RespectNulls) {
+        return Err(SqlError::new(format!("{name} cannot have RESPECT NULLS"))
+            .hint("Aggregate functions ignore NULL. Replace NULL with COALESCE"));
+    }
+    if !is_aggregate && function.filter.is_some() {
+        return Err(SqlError::new(format!("{name} cannot have FILTER"))
+            .hint("Write the condition in WHERE or in CASE"));
+    }
+    Ok(())
+}
+
 impl Binder<'_> {
     pub(in crate::plan) fn flink_call(
         &mut self,
@@ -52,6 +67,7 @@ impl Binder<'_> {
         if let Some(clause) = list.clauses.first() {
             return Err(SqlError::new(format!("{name} cannot have {clause}")));
         }
+        check_clauses(&name, function)?;
         let is_all = matches!(
             list.args.as_slice(),
             [FunctionArg::Unnamed(FunctionArgExpr::Wildcard)] if name == "COUNT"
@@ -105,8 +121,11 @@ impl Binder<'_> {
             ("LAG", Some(window)) => {
                 let values = values.into_iter().map(|value| self.only(value, &name));
                 let values = values.collect::<Result<Vec<Expression>, SqlError>>()?;
-                let ignores_nulls = function.null_treatment == Some(NullTreatment::IgnoreNulls);
-                self.position(&name, values, ignores_nulls, window)
+                if function.null_treatment == Some(NullTreatment::IgnoreNulls) {
+                    let warning = "as in Flink, IGNORE NULLS has no effect on LAG. Remove the rows with NULL in WHERE";
+                    self.catalog.warn(warning.to_owned());
+                }
+                self.position(&name, values, false, window)
             }
             ("ROW_NUMBER" | "LAG", None) => {
                 Err(SqlError::new(format!("{name} needs a window")).hint("Add an OVER clause"))
@@ -273,7 +292,7 @@ impl Binder<'_> {
         if !matches!(frame.end_bound, None | Some(WindowFrameBound::CurrentRow)) {
             return Err(SqlError::new("a window frame must end at CURRENT ROW"));
         }
-        let is_range = frame.units == WindowFrameUnits::Range;
+        let is_range = is_range(frame.units)?;
         let length = match &frame.start_bound {
             WindowFrameBound::CurrentRow => 0,
             WindowFrameBound::Preceding(None) => return Ok((Extent::Unlimited, is_range)),

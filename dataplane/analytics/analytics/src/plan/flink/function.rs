@@ -254,7 +254,8 @@ fn known(name: &str, values: Vec<Expression>) -> Result<Expression, SqlError> {
         .hint("The documentation lists the functions of the dialect. Others need Apache Flink"));
     };
     if !(*needed..=wants.len()).contains(&values.len()) {
-        let wanted = count(*needed, "argument");
+        let most = count(wants.len(), "argument");
+        let wanted = if *needed < wants.len() { format!("{needed} to {most}") } else { most };
         return Err(SqlError::new(format!("{name} takes {wanted}, not {}", values.len())));
     }
     let values = values.into_iter().zip(*wants).map(|(value, want)| {

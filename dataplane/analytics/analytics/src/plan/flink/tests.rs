@@ -51,6 +51,19 @@ fn errors_say_what_to_write() {
 }
 
 #[test]
+fn clauses_without_an_effect_are_refused() {
+    for (call, want) in [
+        ("LAST_VALUE(userId) RESPECT NULLS OVER (ORDER BY ts)", "cannot have RESPECT NULLS"),
+        ("LAG(userId) FILTER (WHERE id > 1) OVER (ORDER BY ts)", "LAG cannot have FILTER"),
+        ("MAX(userId) OVER (ORDER BY ts GROUPS 1 PRECEDING)", "GROUPS"),
+        ("LAST_VALUE(userId) WITHIN GROUP (ORDER BY id) OVER (ORDER BY ts)", "have WITHIN GROUP"),
+    ] {
+        let found = error(&format!("SELECT {call} FROM clicks"));
+        assert!(!found.starts_with("accepted") && found.contains(want), "{call}: {found}");
+    }
+}
+
+#[test]
 fn a_condition_on_row_numbers_limits_the_numbering() {
     let numbered = "SELECT *, ROW_NUMBER() OVER (PARTITION BY window_start, window_end ORDER BY id) AS n \
         FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(ts), INTERVAL '1' MINUTE))";
