@@ -472,7 +472,7 @@ spec:
                 x-kubernetes-validations:
                 - message: 'entryClass and args are for a jar: remove them'
                   rule: has(self.jar) || !(has(self.entryClass) || has(self.args))
-                - message: 'autoscaling.parallelismMax is less than parallelism: raise it'
+                - message: 'autoscaling.parallelismMax is less than parallelism: raise parallelismMax'
                   rule: '!has(self.autoscaling) || !has(self.autoscaling.parallelismMax) || (has(self.parallelism) ? self.parallelism : 1) <= self.autoscaling.parallelismMax'
               pods:
                 description: |-
@@ -1569,9 +1569,9 @@ spec:
               rule: self.runtime == 'Flink' || has(self.sql) && !has(self.flink)
             - message: with runtime Flink, set exactly one of flink.jar, flink.sql and sql
               rule: self.runtime == 'SQL' || [has(self.sql), has(self.flink) && has(self.flink.jar), has(self.flink) && has(self.flink.sql)].exists_one(set, set)
-            - message: 'Apache Flink does not understand the dialect Kinesis: rewrite sql.code, and set sql.dialect to Flink'
+            - message: 'Apache Flink does not support the dialect Kinesis: rewrite sql.code, and set sql.dialect to Flink'
               rule: self.runtime == 'SQL' || !has(self.sql) || has(self.sql.dialect) && self.sql.dialect == 'Flink'
-            - message: 'Apache Flink does not understand sql.outputs and sql.referenceDataSources: use tables with a connector instead'
+            - message: 'Apache Flink does not support sql.outputs and sql.referenceDataSources: use tables with a connector instead'
               rule: self.runtime == 'SQL' || !has(self.sql) || (!has(self.sql.outputs) || size(self.sql.outputs) == 0) && (!has(self.sql.referenceDataSources) || size(self.sql.referenceDataSources) == 0)
             - message: 'storage cannot be changed: create another AnalyticsApp'
               rule: has(self.storage) == has(oldSelf.storage) && (!has(self.storage) || self.storage == oldSelf.storage)
@@ -1579,7 +1579,7 @@ spec:
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'applicationName cannot be changed: create another AnalyticsApp'
               rule: has(self.applicationName) == has(oldSelf.applicationName) && (!has(self.applicationName) || self.applicationName == oldSelf.applicationName)
-            - message: 'pool is for runtime SQL: remove it'
+            - message: 'pool is for runtime SQL: remove pool'
               rule: has(self.sql) || !has(self.pool)
             - message: 'storage is for runtime SQL: set checkpointing.s3 instead'
               rule: has(self.sql) || !has(self.storage)

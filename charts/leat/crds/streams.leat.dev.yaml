@@ -391,7 +391,7 @@ spec:
             x-kubernetes-validations:
             - message: 'minShards is more than maxShards: lower one or raise the other'
               rule: '!has(self.minShards) || !has(self.maxShards) || self.minShards <= self.maxShards'
-            - message: 'minShards and maxShards are for mode OnDemand: set it, or set shardCount instead'
+            - message: 'minShards and maxShards are for mode OnDemand: set mode to OnDemand, or set shardCount instead'
               rule: '!has(self.minShards) && !has(self.maxShards) || has(self.mode) && self.mode == ''OnDemand'''
             - message: shardBoundaries must begin with "0", the lowest hash key
               rule: '!has(self.shardBoundaries) || self.shardBoundaries[0] == ''0'''

@@ -383,7 +383,7 @@ spec:
                           type: integer
                       type: object
                       x-kubernetes-validations:
-                      - message: 'areaPercentMin is more than areaPercentMax: lower it'
+                      - message: 'areaPercentMin is more than areaPercentMax: lower areaPercentMin'
                         rule: '!has(self.areaPercentMin) || !has(self.areaPercentMax) || self.areaPercentMin <= self.areaPercentMax'
                     name:
                       description: The name of the detector. Its detections contain this name.
@@ -918,7 +918,7 @@ spec:
                     type: integer
                 type: object
                 x-kubernetes-validations:
-                - message: 'jpegQuality is for format JPEG: remove it'
+                - message: 'jpegQuality is for format JPEG: remove jpegQuality'
                   rule: '!has(self.jpegQuality) || !has(self.format) || self.format == ''JPEG'''
                 - message: set s3, the bucket for the pictures
                   rule: has(self.s3) || has(self.directory)
@@ -1475,7 +1475,7 @@ spec:
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'detections need a Stream: set notifications.stream, or stream of each detector'
               rule: '!has(self.detectors) || (has(self.notifications) && has(self.notifications.stream)) || self.detectors.all(detector, has(detector.stream))'
-            - message: 'alerts are about the objects of detectors: set detectors'
+            - message: 'alerts need at least one detector: set detectors'
               rule: '!has(self.alerts) || has(self.detectors)'
           status:
             default:

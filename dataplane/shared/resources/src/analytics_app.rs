@@ -61,14 +61,14 @@ use crate::schemas;
     {
         "rule": "self.runtime == 'SQL' || !has(self.sql) || \
             has(self.sql.dialect) && self.sql.dialect == 'Flink'",
-        "message": "Apache Flink does not understand the dialect Kinesis: rewrite sql.code, \
+        "message": "Apache Flink does not support the dialect Kinesis: rewrite sql.code, \
             and set sql.dialect to Flink"
     },
     {
         "rule": "self.runtime == 'SQL' || !has(self.sql) || \
             (!has(self.sql.outputs) || size(self.sql.outputs) == 0) && \
             (!has(self.sql.referenceDataSources) || size(self.sql.referenceDataSources) == 0)",
-        "message": "Apache Flink does not understand sql.outputs and sql.referenceDataSources: \
+        "message": "Apache Flink does not support sql.outputs and sql.referenceDataSources: \
             use tables with a connector instead"
     },
     {
@@ -89,7 +89,7 @@ use crate::schemas;
     },
     {
         "rule": "has(self.sql) || !has(self.pool)",
-        "message": "pool is for runtime SQL: remove it"
+        "message": "pool is for runtime SQL: remove pool"
     },
     {
         "rule": "has(self.sql) || !has(self.storage)",

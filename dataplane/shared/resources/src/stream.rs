@@ -54,7 +54,7 @@ use crate::schemas;
     },
     {
         "rule": "!has(self.minShards) && !has(self.maxShards) || has(self.mode) && self.mode == 'OnDemand'",
-        "message": "minShards and maxShards are for mode OnDemand: set it, or set shardCount instead"
+        "message": "minShards and maxShards are for mode OnDemand: set mode to OnDemand, or set shardCount instead"
     },
     {
         "rule": "!has(self.shardBoundaries) || self.shardBoundaries[0] == '0'",

@@ -63,7 +63,7 @@ use crate::schemas;
     },
     {
         "rule": "!has(self.alerts) || has(self.detectors)",
-        "message": "alerts are about the objects of detectors: set detectors"
+        "message": "alerts need at least one detector: set detectors"
     }
 ]))]
 pub struct VideoStreamSpec {
@@ -262,7 +262,7 @@ pub enum RtspTransport {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "!has(self.jpegQuality) || !has(self.format) || self.format == 'JPEG'",
-    "message": "jpegQuality is for format JPEG: remove it"
+    "message": "jpegQuality is for format JPEG: remove jpegQuality"
 }, {
     "rule": "has(self.s3) || has(self.directory)",
     "message": "set s3, the bucket for the pictures"

@@ -18,7 +18,7 @@ use crate::pods::{ClientTls, SecretRef};
     {
         "rule": "!has(self.autoscaling) || !has(self.autoscaling.parallelismMax) || \
             (has(self.parallelism) ? self.parallelism : 1) <= self.autoscaling.parallelismMax",
-        "message": "autoscaling.parallelismMax is less than parallelism: raise it"
+        "message": "autoscaling.parallelismMax is less than parallelism: raise parallelismMax"
     }
 ]))]
 pub struct FlinkApp {

@@ -114,7 +114,7 @@ impl AudioDetector {
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "!has(self.areaPercentMin) || !has(self.areaPercentMax) || \
         self.areaPercentMin <= self.areaPercentMax",
-    "message": "areaPercentMin is more than areaPercentMax: lower it"
+    "message": "areaPercentMin is more than areaPercentMax: lower areaPercentMin"
 }]))]
 pub struct MotionDetector {
     /// The sensitivity to changes of a pixel, 1 to 100: with 100, the smallest changes count. 50

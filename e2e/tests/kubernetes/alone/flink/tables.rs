@@ -51,7 +51,7 @@ async fn an_sql_application_moves_to_flink_and_back() {
     let change =
         ["patch", "aapp", "views", "--type=merge", "-p", r#"{"spec": {"runtime": "Flink"}}"#];
     let refusal = format!("{:#}", site.fixture.namespace.kubectl(&change).unwrap_err());
-    assert!(refusal.contains("Apache Flink does not understand sql.outputs"), "{refusal}");
+    assert!(refusal.contains("Apache Flink does not support sql.outputs"), "{refusal}");
     patch(&site, r#"{"spec": {"state": "Stopped", "sql": {"outputs": null}}}"#);
     kubectl(&change);
     patch(&site, SETTINGS);

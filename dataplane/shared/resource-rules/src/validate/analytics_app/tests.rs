@@ -57,7 +57,7 @@ fn only_flink_sql_with_connectors_moves_to_apache_flink() {
     );
     check(
         "runtime: Flink, sql: {code: x, outputs: [{name: error_stream, stream: {name: a}}]}",
-        "spec.sql.dialect: Apache Flink does not understand the dialect Kinesis; rewrite the code in the dialect Flink | \
+        "spec.sql.dialect: Apache Flink does not support the dialect Kinesis; rewrite the code in the dialect Flink | \
          spec.sql.outputs: is not supported with runtime Flink; use tables with a connector instead",
     );
 }
