@@ -5,7 +5,8 @@
     e2e/.venv/bin/uv pip install --python $servers/mlserver --no-deps opencv-python-headless
     $servers/mlserver/bin/python dataplane/bench/motion/label.py $servers/detr-resnet-50 CLIP...
 
-The model DETR finds the objects every two seconds, and optical flow follows them in between.
+The model DETR finds the objects in each picture that the detector sees, two a second. Optical flow links the boxes of
+an object, but adds none, because it drifts.
 """
 
 import json
@@ -20,9 +21,9 @@ import torch  # type: ignore[import-not-found]
 from transformers import DetrForObjectDetection, DetrImageProcessor  # type: ignore[import-not-found]
 
 WIDTH, HEIGHT, FRAMES_PER_SECOND = 640, 400, 20
-LABEL_EACH, SAMPLE_EACH = 2 * FRAMES_PER_SECOND, FRAMES_PER_SECOND // 2
+LABEL_EACH, GAP_MAX = FRAMES_PER_SECOND // 2, 2 * FRAMES_PER_SECOND
 CLASSES = {"person", "car", "truck", "bus"}
-CONFIDENCE_MIN = 0.9
+CONFIDENCE_MIN, FIT_MIN = 0.9, 0.2
 
 Array: TypeAlias = np.ndarray[Any, Any]
 # The left, top, right and bottom edge in pixels, by the number of the frame.
@@ -72,21 +73,26 @@ def follow(greys: list[Array], start: int, box: Array, direction: int) -> Track:
     return track
 
 
+def fit(one: Track, other: Track) -> float:
+    return float(np.mean([overlap(one[at], other[at]) for at in one.keys() & other.keys()] or [0]))
+
+
 def label(processor: DetrImageProcessor, model: DetrForObjectDetection, clip: str) -> list[Track]:
     frames = read(clip)
     greys = [cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY) for frame in frames]
     tracks: list[Track] = []
-    for at in range(LABEL_EACH // 2, len(frames), LABEL_EACH):
-        earlier = [track for track in tracks if at - LABEL_EACH in track]
-        for box in detect(processor, model, frames[at]):
-            back = follow(greys, at, box, -1)
-            fits = [np.mean([overlap(it[n], back[n]) for n in back if n in it] or [0]) for it in earlier]
-            if fits and max(fits) > 0.2:
-                track = earlier.pop(int(np.argmax(fits)))
-                track.update({n: place for n, place in back.items() if at - n <= LABEL_EACH // 2})
-            else:
-                tracks.append(track := back)
-            track.update(follow(greys, at, box, 1))
+    # The flow of each track since the last labelled frame, by the index of the track.
+    flows: dict[int, Track] = {}
+    for at in range(0, len(frames), LABEL_EACH):
+        backward = dict(enumerate(follow(greys, at, box, -1) for box in detect(processor, model, frames[at])))
+        fits = [(fit(flow, back), index, new) for index, flow in flows.items() for new, back in backward.items()]
+        for value, index, new in sorted(fits, reverse=True):
+            if value > FIT_MIN and new in backward and at not in tracks[index]:
+                tracks[index][at] = backward.pop(new)[at]
+        tracks += [{at: back[at]} for back in backward.values()]
+        places = {index: it[at] for index, it in flows.items() if at in it and at - max(tracks[index]) < GAP_MAX}
+        places |= {index: track[at] for index, track in enumerate(tracks) if at in track}
+        flows = {index: follow(greys, at, box, 1) for index, box in places.items()}
     return tracks
 
 
@@ -96,8 +102,8 @@ def main(model_folder: str, *clips: str) -> None:
     size = np.array([WIDTH, HEIGHT] * 2)
     for clip in clips:
         tracks = [
-            {n // SAMPLE_EACH: (100 * it[n] / size).clip(0, 100).tolist() for n in sorted(it) if n % SAMPLE_EACH == 0}
-            for it in label(processor, model, clip)
+            {at // LABEL_EACH: (100 * box / size).clip(0, 100).tolist() for at, box in track.items()}
+            for track in label(processor, model, clip)
         ]
         Path(f"{clip}.json").write_text(json.dumps(tracks))
         print(f"{clip}: {len(tracks)} objects", flush=True)
