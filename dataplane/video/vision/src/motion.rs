@@ -12,6 +12,7 @@ mod background;
 mod classify;
 mod light;
 mod plane;
+mod planes;
 mod regions;
 mod stabilise;
 
@@ -23,6 +24,7 @@ use crate::object::{DetectedObject, MOTION};
 use background::Background;
 use classify::{Change, classify};
 use plane::Plane;
+use planes::Planes;
 use regions::{Region, find_regions, without_specks};
 use stabilise::stabilise;
 
@@ -64,11 +66,13 @@ impl Motion {
         if picture.width == 0 || picture.height == 0 {
             return Vec::new();
         }
-        let picture = Plane::of(picture);
-        let Plane { width, height, .. } = picture;
+        let picture = Planes::of(picture);
+        let Plane { width, height, .. } = picture.brightness;
         let elapsed_ms = time_ms.saturating_sub(self.time_ms).clamp(0, PAUSE_MS_MAX);
         self.time_ms = time_ms;
-        let fits = |it: &&mut Background| (it.mean.width, it.mean.height) == (width, height);
+        let fits = |it: &&mut Background| {
+            (it.mean.brightness.width, it.mean.brightness.height) == (width, height)
+        };
         let Some(background) = self.background.as_mut().filter(fits) else {
             return self.restart(picture);
         };
@@ -87,7 +91,7 @@ impl Motion {
             match classify(&region, &picture, background, self.contrast_min) {
                 Change::Background => others.push(region),
                 change => {
-                    found.push(object(&region, &picture, change == Change::Distinct));
+                    found.push(object(&region, &picture.brightness, change == Change::Distinct));
                     objects.push(region);
                 }
             }
@@ -98,8 +102,8 @@ impl Motion {
     }
 
     /// Takes a picture as the new background, in which nothing moves.
-    fn restart(&mut self, picture: Plane) -> Vec<DetectedObject> {
-        let is_analysed = self.analysed_pixels(picture.width, picture.height);
+    fn restart(&mut self, picture: Planes) -> Vec<DetectedObject> {
+        let is_analysed = self.analysed_pixels(picture.brightness.width, picture.brightness.height);
         self.background = Some(Background::new(picture, is_analysed));
         Vec::new()
     }

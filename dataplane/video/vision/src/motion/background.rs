@@ -2,6 +2,7 @@
 
 use super::light::relight;
 use super::plane::{Plane, length, median};
+use super::planes::Planes;
 use super::regions::Region;
 
 /// The background follows slow changes within about this time.
@@ -17,6 +18,8 @@ const SEAMLESS: f32 = 0.03;
 const BRIGHT: f32 = 140.0;
 /// An edge can be off by this many pixels, after compression and stabilisation.
 const EDGE_ERROR: f32 = 0.5;
+/// The least change of colour, as a part of the least contrast.
+const COLOUR_CONTRAST: f32 = 0.8;
 
 #[derive(Clone, Debug, Default)]
 struct Pixel {
@@ -33,6 +36,10 @@ struct Pixel {
 }
 
 impl Pixel {
+    fn shows_light(&self) -> bool {
+        self.is_analysed && !self.was_object
+    }
+
     fn is_still(&self, level: f32, contrast_min: f32) -> bool {
         (level - self.previous).abs() <= contrast_min + self.noise
     }
@@ -40,7 +47,7 @@ impl Pixel {
 
 #[derive(Debug)]
 pub(super) struct Background {
-    pub(super) mean: Plane,
+    pub(super) mean: Planes,
     /// The median distance of the last picture from `mean`. It rises at once when rain begins.
     pub(super) noise: f32,
     pixels: Vec<Pixel>,
@@ -49,9 +56,9 @@ pub(super) struct Background {
 }
 
 impl Background {
-    pub(super) fn new(picture: Plane, is_analysed: Vec<bool>) -> Background {
+    pub(super) fn new(picture: Planes, is_analysed: Vec<bool>) -> Background {
         let pixel = |(&previous, is_analysed)| Pixel { previous, is_analysed, ..Pixel::default() };
-        let pixels = picture.values.iter().zip(is_analysed).map(pixel).collect();
+        let pixels = picture.brightness.values.iter().zip(is_analysed).map(pixel).collect();
         Background { mean: picture, noise: 0.0, pixels, pictures: 1.0 }
     }
 
@@ -60,42 +67,61 @@ impl Background {
     }
 
     /// Follows the light, and returns the pixels that still differ from the background.
-    pub(super) fn compare(&mut self, picture: &Plane, contrast_min: f32) -> Vec<bool> {
-        self.follow_light(picture, contrast_min);
+    pub(super) fn compare(&mut self, picture: &Planes, contrast_min: f32) -> Vec<bool> {
+        self.follow_light(&picture.brightness, contrast_min);
+        let colour_noise = self.follow_colours(picture);
         let mut changed = vec![false; self.pixels.len()];
         for (at, pixel) in self.pixels.iter_mut().enumerate().filter(|(_, it)| it.is_analysed) {
-            let level = picture.values[at];
-            let contrast = contrast_min * (self.mean.values[at] / BRIGHT).clamp(0.5, 1.0);
-            let threshold = contrast + NOISE_FACTOR * pixel.noise.max(self.noise);
-            let excess = (level - self.mean.values[at]).abs() - threshold;
-            if excess <= 0.0 {
+            let (level, mean) = (picture.brightness.values[at], self.mean.brightness.values[at]);
+            let noise = pixel.noise.max(self.noise);
+            let threshold = contrast_min * (mean / BRIGHT).clamp(0.5, 1.0) + NOISE_FACTOR * noise;
+            let excess = (level - mean).abs() - threshold;
+            let colour_threshold =
+                COLOUR_CONTRAST * contrast_min + noise.max(NOISE_FACTOR * colour_noise);
+            let colour_excess = picture.colour_change(at, &self.mean) - colour_threshold;
+            if excess <= 0.0 && colour_excess <= 0.0 {
                 continue;
             }
             if pixel.behind.take_if(|behind| (level - *behind).abs() <= threshold).is_some() {
-                self.mean.values[at] = level;
+                self.mean.blend(at, picture, 1.0);
                 continue;
             }
-            let gradient = self.mean.gradient(at % picture.width, at / picture.width);
-            changed[at] = EDGE_ERROR * length(gradient) < excess;
+            let error = |it: &Plane| EDGE_ERROR * length(it.gradient(at % it.width, at / it.width));
+            let [y, u, v] = self.mean.all().map(error);
+            changed[at] = y < excess || u + v < colour_excess;
         }
         changed
     }
 
     fn follow_light(&mut self, picture: &Plane, contrast_min: f32) {
-        let tolerance = |pixel: &Pixel| match pixel.is_analysed && !pixel.was_object {
+        let tolerance = |pixel: &Pixel| match pixel.shows_light() {
             true => contrast_min + pixel.noise,
             false => 0.0,
         };
         let tolerances: Vec<f32> = self.pixels.iter().map(tolerance).collect();
-        let lit = relight(&self.mean, picture, &tolerances);
-        for ((pixel, lit), mean) in self.pixels.iter_mut().zip(&lit.values).zip(&self.mean.values) {
+        let lit = relight(&self.mean.brightness, picture, &tolerances);
+        for ((pixel, lit), mean) in
+            self.pixels.iter_mut().zip(&lit.values).zip(&self.mean.brightness.values)
+        {
             pixel.behind = pixel.behind.map(|behind| behind * (lit + 1.0) / (mean + 1.0));
         }
         let distances = (0..tolerances.len()).step_by(7).filter_map(|at| {
             Some((picture.values[at] - lit.values[at]).abs()).filter(|it| *it < tolerances[at])
         });
         self.noise = median(distances.collect()).unwrap_or(0.0);
-        self.mean = lit;
+        self.mean.brightness = lit;
+    }
+
+    /// Follows the white balance of the camera. Returns the noise of the colours, which is high in poor light.
+    fn follow_colours(&mut self, picture: &Planes) -> f32 {
+        let counted =
+            (0..self.pixels.len()).step_by(31).filter(|at| self.pixels[*at].shows_light());
+        for (mean, now) in self.mean.colours.iter_mut().zip(&picture.colours) {
+            let steps = counted.clone().map(|at| now.values[at] - mean.values[at]);
+            let step = median(steps.collect()).unwrap_or(0.0);
+            mean.values.iter_mut().for_each(|mean| *mean += step);
+        }
+        median(counted.map(|at| picture.colour_change(at, &self.mean)).collect()).unwrap_or(0.0)
     }
 
     pub(super) fn noise_of(&self, region: &Region) -> f32 {
@@ -110,19 +136,19 @@ impl Background {
     }
 
     /// Takes a region into the background at once, because it is no object.
-    pub(super) fn absorb(&mut self, region: &Region, picture: &Plane) {
-        region.pixels.iter().for_each(|at| self.mean.values[*at] = picture.values[*at]);
+    pub(super) fn absorb(&mut self, region: &Region, picture: &Planes) {
+        region.pixels.iter().for_each(|at| self.mean.blend(*at, picture, 1.0));
         // Light goes on beyond its region, where it would leave a seam that looks like texture.
         if SEAMLESS * self.pixels.len() as f32 <= region.pixels.len() as f32 {
             let free = (0..self.pixels.len()).filter(|at| !self.pixels[*at].was_object);
-            free.for_each(|at| self.mean.values[at] = picture.values[at]);
+            free.for_each(|at| self.mean.blend(at, picture, 1.0));
         }
     }
 
     /// Learns the picture, except where objects are. They become background when they stand still.
     pub(super) fn learn(
         &mut self,
-        picture: &Plane,
+        picture: &Planes,
         objects: &[Region],
         contrast_min: f32,
         elapsed_ms: f32,
@@ -132,21 +158,21 @@ impl Background {
         let rate = (1.0 - (-elapsed_ms / LEARNING_MS).exp()).max(1.0 / self.pictures);
         self.pixels.iter_mut().for_each(|pixel| pixel.was_object = false);
         objects.iter().flat_map(|it| &it.pixels).for_each(|at| self.pixels[*at].was_object = true);
-        let pixels = self.pixels.iter_mut().zip(&mut self.mean.values);
-        for ((pixel, mean), &level) in pixels.zip(&picture.values) {
+        for (at, pixel) in self.pixels.iter_mut().enumerate() {
+            let (level, mean) = (picture.brightness.values[at], self.mean.brightness.values[at]);
             let is_still = pixel.is_still(level, contrast_min);
             pixel.still_ms = if is_still { pixel.still_ms + elapsed_ms } else { 0.0 };
             pixel.previous = level;
             // Passing objects hardly raise the noise. Leaves and water, which change most of the time, do.
-            let distance = (level - *mean).abs().min(NOISE_MAX);
+            let distance = (level - mean).abs().min(NOISE_MAX);
             if !pixel.was_object || !is_still {
                 pixel.noise += rate * (distance.min(2.0 * pixel.noise + 2.0) - pixel.noise);
             }
             if !pixel.was_object {
-                *mean += rate * (level - *mean);
+                self.mean.blend(at, picture, rate);
             } else if STANDING_MS <= pixel.still_ms {
-                pixel.behind.get_or_insert(*mean);
-                *mean = level;
+                pixel.behind.get_or_insert(mean);
+                self.mean.blend(at, picture, 1.0);
             }
         }
     }

@@ -4,6 +4,7 @@
 
 use super::background::Background;
 use super::plane::{Plane, dot, length};
+use super::planes::Planes;
 use super::regions::Region;
 
 /// Light changes the strength of an edge at most this many times as much as the brightness.
@@ -39,11 +40,12 @@ pub(super) enum Change {
 
 pub(super) fn classify(
     region: &Region,
-    picture: &Plane,
+    picture: &Planes,
     background: &Background,
     contrast_min: f32,
 ) -> Change {
     let Outline { sharpness, in_picture } = Outline::of(region, picture, &background.mean);
+    let picture = &picture.brightness;
     let is_sharp =
         (SHARPNESS_MIN + SHARPNESS_PER_NOISE * background.noise) * contrast_min <= sharpness;
     let is_object = if LARGE * picture.values.len() as f32 <= region.pixels.len() as f32 {
@@ -56,7 +58,7 @@ pub(super) fn classify(
     let noise = background.noise_of(region);
     let is_distinct = DISTINCT_SHARPNESS * contrast_min + noise <= sharpness
         && DISTINCT_IN_PICTURE <= in_picture
-        && is_solid(region, picture, &background.mean, noise);
+        && is_solid(region, picture, &background.mean.brightness, noise);
     match (is_object, is_distinct) {
         (false, _) => Change::Background,
         (true, false) => Change::Faint,
@@ -69,7 +71,7 @@ fn hides_texture(region: &Region, picture: &Plane, background: &Background) -> O
     let (mut cosines, mut weights, mut count) = (0.0, 0.0, 0);
     for at in &region.pixels {
         let (x, y) = (at % picture.width, at / picture.width);
-        let (now, before) = (picture.gradient(x, y), background.mean.gradient(x, y));
+        let (now, before) = (picture.gradient(x, y), background.mean.brightness.gradient(x, y));
         if TEXTURE_MIN + background.noise <= length(before) {
             // Strong edges weigh more, because weak ones can be the border of an earlier shadow.
             cosines += dot(now, before) * length(before) / length(now).max(f32::EPSILON);
@@ -100,14 +102,16 @@ struct Outline {
 }
 
 impl Outline {
-    fn of(region: &Region, picture: &Plane, background: &Plane) -> Outline {
+    fn of(region: &Region, picture: &Planes, background: &Planes) -> Outline {
+        let Plane { width, height, .. } = picture.brightness;
         let (mut new, mut in_picture, mut total) = (Vec::new(), 0.0, f32::EPSILON);
-        for at in region.outline(picture.width, picture.height) {
-            let (x, y) = (at % picture.width, at / picture.width);
-            let (now, before) = (picture.gradient(x, y), background.gradient(x, y));
+        for at in region.outline(width, height) {
+            let (x, y) = (at % width, at / width);
+            let [now, before] = most_changed_gradient(picture, background, x, y);
             let without = |gain: f32| [now[0] - gain * before[0], now[1] - gain * before[1]];
             let gain = dot(now, before) / dot(before, before).max(f32::EPSILON);
-            let brightness = (picture.get(x, y) + 1.0) / (background.get(x, y) + 1.0);
+            let brightness =
+                (picture.brightness.get(x, y) + 1.0) / (background.brightness.get(x, y) + 1.0);
             let by_light = (EDGE_CHANGE_MAX * (brightness - 1.0).abs()).min(1.0);
             new.push(length(without(gain.clamp(1.0 - by_light, 1.0 + by_light))));
             let change = without(1.0);
@@ -120,4 +124,16 @@ impl Outline {
         let sharpness = strong.iter().sum::<f32>() / strong.len().max(1) as f32;
         Outline { sharpness, in_picture: in_picture / total }
     }
+}
+
+/// The gradients of the picture and of the background, in the plane in which they differ most.
+fn most_changed_gradient(
+    picture: &Planes,
+    background: &Planes,
+    x: usize,
+    y: usize,
+) -> [[f32; 2]; 2] {
+    let pairs = (0..3).map(|plane| [picture, background].map(|it| it.all()[plane].gradient(x, y)));
+    let change = |[now, before]: &[[f32; 2]; 2]| length([now[0] - before[0], now[1] - before[1]]);
+    pairs.max_by(|a, b| change(a).total_cmp(&change(b))).unwrap_or_default()
 }

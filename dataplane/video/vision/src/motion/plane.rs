@@ -1,9 +1,4 @@
-//! A small picture in shades of grey.
-
-use pictures::Picture;
-
-/// Pictures are reduced to about this size. A person of 0.3 % then has 8 × 22 pixels.
-const PIXELS: f32 = 320.0 * 180.0;
+//! The brightness of a small picture, or one of its colours.
 
 /// A value for each pixel, row by row from the upper left corner.
 #[derive(Clone, Debug)]
@@ -14,16 +9,6 @@ pub(super) struct Plane {
 }
 
 impl Plane {
-    /// The brightness, from 0 to 255. Reducing and blurring remove most noise and rain.
-    pub(super) fn of(picture: &Picture) -> Plane {
-        // With a whole factor, all pixels cover the same area.
-        let factor = ((picture.width * picture.height) as f32 / PIXELS).sqrt().round().max(1.0);
-        let [width, height] =
-            [picture.width, picture.height].map(|it| it.div_ceil(factor as usize));
-        let values = picture.scaled(width, height).y.into_iter().map(f32::from).collect();
-        Plane { width, height, values }.blurred()
-    }
-
     pub(super) fn from_fn(
         width: usize,
         height: usize,

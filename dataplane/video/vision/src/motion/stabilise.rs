@@ -1,6 +1,7 @@
 //! Undoes the shaking of a camera: moves a picture until its edges lie on those of the background.
 
 use super::plane::{Plane, length};
+use super::planes::Planes;
 
 /// The strongest edge of each square with this side is compared.
 const CELL: usize = 10;
@@ -23,12 +24,18 @@ struct Edge {
 }
 
 /// Parts that the camera does not see are filled with the background.
-pub(super) fn stabilise(picture: Plane, background: &Plane) -> Plane {
-    let Some(movement) = find_movement(&picture, background) else { return picture };
-    Plane::from_fn(picture.width, picture.height, |x, y| {
-        let from = moved(&picture, &movement, [x as f32, y as f32]);
-        if picture.contains(from) { picture.sample(from) } else { background.get(x, y) }
-    })
+pub(super) fn stabilise(picture: Planes, background: &Planes) -> Planes {
+    let Some(movement) = find_movement(&picture.brightness, &background.brightness) else {
+        return picture;
+    };
+    let [brightness, u, v] = [0, 1, 2].map(|plane| {
+        let (picture, background) = (picture.all()[plane], background.all()[plane]);
+        Plane::from_fn(picture.width, picture.height, |x, y| {
+            let from = moved(picture, &movement, [x as f32, y as f32]);
+            if picture.contains(from) { picture.sample(from) } else { background.get(x, y) }
+        })
+    });
+    Planes { brightness, colours: [u, v] }
 }
 
 fn find_movement(picture: &Plane, background: &Plane) -> Option<Movement> {

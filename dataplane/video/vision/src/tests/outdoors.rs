@@ -47,6 +47,18 @@ fn a_shaking_camera_makes_no_object() {
 }
 
 #[test]
+fn noisy_colours_make_no_object() {
+    check_distant_person(|scene| scene.colour_noise = 20.0);
+}
+
+#[test]
+fn a_red_coat_that_is_as_bright_as_its_background_is_found() {
+    let path = &[(5_000, 100.0, 200.0), (9_000, 300.0, 200.0)];
+    let times = appearances(&Scene::new(vec![Shape::red([30.0, 80.0], path)], 9_000));
+    assert!(matches!(times[..], [5_000..=6_000]), "{times:?}");
+}
+
+#[test]
 fn a_visitor_who_fills_the_picture_and_waits_is_found() {
     let path = &[(5_000, 320.0, 200.0), (12_000, 325.0, 200.0)];
     let scene = Scene::new(vec![Shape::disc(560.0, 50.0, path)], 20_000);

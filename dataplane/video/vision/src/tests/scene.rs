@@ -24,6 +24,8 @@ pub(super) struct Shape {
 enum Paint {
     Level(f64),
     Shadow(f64),
+    /// Leaves the brightness as it is.
+    Red,
 }
 
 impl Shape {
@@ -37,6 +39,10 @@ impl Shape {
 
     pub(super) fn shadow(size: [f64; 2], change: f64, path: &[(i64, f64, f64)]) -> Shape {
         Shape { paint: Paint::Shadow(change), ..Shape::rectangle(size, 0.0, path) }
+    }
+
+    pub(super) fn red(size: [f64; 2], path: &[(i64, f64, f64)]) -> Shape {
+        Shape { paint: Paint::Red, ..Shape::rectangle(size, 0.0, path) }
     }
 
     fn centre(&self, time_ms: i64) -> Option<(f64, f64)> {
@@ -68,6 +74,8 @@ pub(super) struct Scene {
     pub(super) streaks: usize,
     /// How far the camera shakes, in pixels.
     pub(super) shake: f64,
+    /// The largest error of the colours, from the third second on. It is the same for 4 × 4 pixels.
+    pub(super) colour_noise: f64,
 }
 
 impl Scene {
@@ -90,6 +98,7 @@ impl Scene {
             shadow: 0.0,
             streaks: 0,
             shake: 0.0,
+            colour_noise: 0.0,
         }
     }
 
@@ -117,8 +126,20 @@ impl Scene {
         }
     }
 
+    /// The planes U and V.
+    fn noisy_greys(&self, time_ms: i64) -> [Vec<u8>; 2] {
+        let noise = if 3_000 <= time_ms { self.colour_noise } else { 0.0 };
+        let mut random = Random((time_ms as u64).pow(2));
+        let mut two_rows = |_| {
+            let row = (0..WIDTH / 4).flat_map(|_| [(128.0 + random.next(noise)) as u8; 2]);
+            row.collect::<Vec<u8>>().repeat(2)
+        };
+        [(); 2].map(|()| (0..HEIGHT / 4).flat_map(&mut two_rows).collect())
+    }
+
     pub(super) fn picture(&self, time_ms: i64) -> Picture {
         let mut levels = self.background.clone();
+        let [u, mut v] = self.noisy_greys(time_ms);
         for shape in &self.shapes {
             let Some([left, top, right, bottom]) = shape.edges(time_ms) else { continue };
             let (x, y) = (f64::midpoint(left, right), f64::midpoint(top, bottom));
@@ -133,6 +154,10 @@ impl Scene {
                     *level = match shape.paint {
                         Paint::Level(paint) => paint + ((row / 10 + column / 14) % 3) as f64 * 6.0,
                         Paint::Shadow(change) => *level + change,
+                        Paint::Red => {
+                            v[row / 2 * (WIDTH / 2) + column / 2] = 170;
+                            *level
+                        }
                     };
                 }
             }
@@ -158,15 +183,7 @@ impl Scene {
             (level * light + lamp + noise).clamp(16.0, 235.0) as u8
         };
         let y = (0..levels.len()).map(pixel).collect();
-        let colours = vec![128; WIDTH / 2 * HEIGHT / 2];
-        Picture {
-            width: WIDTH,
-            height: HEIGHT,
-            y,
-            u: colours.clone(),
-            v: colours,
-            colours: Default::default(),
-        }
+        Picture { width: WIDTH, height: HEIGHT, y, u, v, colours: Default::default() }
     }
 }
 
