@@ -49,7 +49,7 @@ fuzz_target!(
         let _ = sound::decode(&Fragment { tracks: vec![audio], frames, tags: Vec::new() }, &bytes, |_, _| {});
         let Ok(video) = pictures::VideoFragment::parse(bytes, 0) else { return };
         let times = parsed.frames.iter().map(|frame| frame.time_ms).collect();
-        let _ = pictures::Decoder::default().decode(&video.into(), &times, |shown| {
+        let _ = pictures::Decoder::default().decode(&video.into(), &times, pictures::Accuracy::Approximate, |shown| {
             let pictures::Picture { width, height, y, .. } = shown.picture;
             assert_eq!(y.len(), width * height);
         });

@@ -49,18 +49,24 @@ def in_small_fragments(media: Media, count: int) -> bytes:
     return header(media.tracks) + b"".join(cluster(media.frames[at : at + count]) for at in starts)
 
 
-def images(recording: Recording) -> list[bytes | None]:
+def images(recording: Recording, image_format: str = "PNG") -> list[bytes | None]:
     times = {"StartTimestamp": START + 0.1, "EndTimestamp": START + 2.95, "SamplingInterval": 1000 // RATE}
-    request = {"ImageSelectorType": "PRODUCER_TIMESTAMP", "Format": "PNG", **times}
-    found = recording.archive.get_images(**recording.stream, **request)["Images"]
+    request = {"ImageSelectorType": "PRODUCER_TIMESTAMP", "Format": image_format, **times}
+    # Pages end within groups of pictures.
+    request |= {"FormatConfig": {"JPEGQuality": "100"}, "PaginationConfig": {"PageSize": 8}}
+    found = recording.archive.get_paginator("get_images").paginate(**recording.stream, **request).search("Images")
     return [base64.b64decode(it["ImageContent"]) if "ImageContent" in it else None for it in found]
 
 
 def check_images(endpoint: str, name: str, body: bytes) -> None:
-    files = images(store(endpoint, name, body))
+    recording, want = store(endpoint, name, body), ffmpeg("-i", "-", *TO_RGB, data=body)
+    for image_format in ["PNG", "JPEG"]:
+        compare(f"{name} as {image_format}", images(recording, image_format), f"{image_format.lower()}_pipe", want)
+
+
+def compare(name: str, files: list[bytes | None], demuxer: str, want: bytes) -> None:
     assert all(files), (name, [bool(file) for file in files])
-    got = ffmpeg("-f", "png_pipe", "-i", "-", *TO_RGB, data=b"".join(filter(None, files)))
-    want = ffmpeg("-i", "-", *TO_RGB, data=body)
+    got = ffmpeg("-f", demuxer, "-i", "-", *TO_RGB, data=b"".join(filter(None, files)))
     size = len(want) // len(files)
     for at in range(0, len(want), size):
         pairs = zip(got[at : at + size : 7], want[at : at + size : 7], strict=True)

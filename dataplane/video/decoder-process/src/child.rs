@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 
 use child_process::message;
 use media::Fragment;
-use pictures::{Colours, DecodeError, Decoder, Footage, Picture, Shown, VideoFragment};
+use pictures::{Accuracy, Colours, DecodeError, Decoder, Footage, Picture, Shown, VideoFragment};
 use sound::Power;
 
 use crate::message::{Job, Reply};
@@ -50,7 +50,8 @@ fn decode(
         }
     };
     let decoded = match job {
-        Job::Pictures { fragments, times } => {
+        Job::Pictures { fragments, times, is_exact } => {
+            let accuracy = if *is_exact { Accuracy::Exact } else { Accuracy::Approximate };
             let each = |Shown { time_ms, picture }| {
                 let Picture { width, height, y, u, v, colours } = picture;
                 let Colours { matrix, is_full_range } = colours;
@@ -58,7 +59,8 @@ fn decode(
                 send(Reply::Picture { time_ms, width, height, matrix, is_full_range }, &[y, u, v]);
             };
             let footage = footage(fragments, bytes);
-            let decoded = footage.and_then(|footage| decoder.decode(&footage, times, each));
+            let decoded =
+                footage.and_then(|footage| decoder.decode(&footage, times, accuracy, each));
             decoded.map_err(|error| error.to_string())
         }
         Job::Sound(_) => {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use child_process::message::{invalid, read_bytes};
 use media::Fragment;
-use pictures::{Colours, Footage, ImageSettings, PIXELS_MAX, Picture, Shown};
+use pictures::{Accuracy, Colours, Footage, ImageSettings, PIXELS_MAX, Picture, Shown};
 use sound::Power;
 
 use crate::message::{Job, Reply};
@@ -42,6 +42,7 @@ impl Decoder {
         &mut self,
         footage: &Footage,
         times: BTreeSet<i64>,
+        accuracy: Accuracy,
         each: impl FnMut(Shown),
     ) -> Result<(), DecodeError> {
         let (Some(&first), Some(&last)) = (times.first(), times.last()) else { return Ok(()) };
@@ -52,7 +53,7 @@ impl Decoder {
             Some((running, _)) => running,
             None => Program::own().start()?,
         };
-        pictures_from(&mut running, footage, times, each)?;
+        pictures_from(&mut running, footage, times, accuracy, each)?;
         self.paused = running.has_time().then(|| (running, footage.group_of(last)));
         Ok(())
     }
@@ -67,7 +68,8 @@ impl Decoder {
     ) -> (Vec<Option<Vec<u8>>>, Result<(), DecodeError>) {
         let mut images = vec![None; times_ms.len()];
         let wanted: Vec<i64> = times_ms.iter().filter_map(|time| footage.shown_at(*time)).collect();
-        let decoded = self.pictures(footage, wanted.iter().copied().collect(), |shown| {
+        let times = wanted.iter().copied().collect();
+        let decoded = self.pictures(footage, times, settings.accuracy(), |shown| {
             let image = settings.write(&shown.picture).ok();
             for (slot, _) in images.iter_mut().zip(&wanted).filter(|(_, it)| **it == shown.time_ms)
             {
@@ -82,11 +84,14 @@ fn pictures_from(
     running: &mut Running,
     footage: &Footage,
     mut times: BTreeSet<i64>,
+    accuracy: Accuracy,
     mut each: impl FnMut(Shown),
 ) -> Result<(), DecodeError> {
     let fragments = footage.fragments().map(|it| (it.start_ms, it.bytes.len())).collect();
     let bytes: Vec<&[u8]> = footage.fragments().map(|it| &it.bytes[..]).collect();
-    running.run(&Job::Pictures { fragments, times: times.clone() }, &bytes, |reply, input| {
+    let is_exact = accuracy == Accuracy::Exact;
+    let job = Job::Pictures { fragments, times: times.clone(), is_exact };
+    running.run(&job, &bytes, |reply, input| {
         let Reply::Picture { time_ms, width, height, matrix, is_full_range } = reply else {
             return Err(invalid("it is no picture"));
         };

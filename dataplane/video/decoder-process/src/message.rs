@@ -11,7 +11,7 @@ pub(crate) const REPLY_BYTES_MAX: usize = 4 << 10;
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Job {
     /// The start and the size of each fragment, and the times of the pictures.
-    Pictures { fragments: Vec<(i64, usize)>, times: BTreeSet<i64> },
+    Pictures { fragments: Vec<(i64, usize)>, times: BTreeSet<i64>, is_exact: bool },
     /// The size of the fragment.
     Sound(usize),
 }

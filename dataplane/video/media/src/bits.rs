@@ -42,7 +42,8 @@ impl<'a> Bits<'a> {
 }
 
 /// Removes the bytes that keep start codes out of a NAL unit.
-pub(crate) fn unescape(unit: &[u8]) -> Vec<u8> {
+#[must_use]
+pub fn unescape(unit: &[u8]) -> Vec<u8> {
     let mut plain = Vec::with_capacity(unit.len());
     let mut zeros = 0;
     for byte in unit {

@@ -30,6 +30,7 @@ mod time;
 mod tracks;
 mod video_track;
 
+pub use bits::unescape;
 pub use codec::{Codec, CodecError};
 pub use event::{Event, FragmentSummary, Limits, MediaError, Refusal};
 pub use fragment::{Fragment, Frame, FrameError, read_tracks};

@@ -10,6 +10,7 @@ use media::{Sequence, Standard, UnitKind};
 use crate::error::{DecodeError, PIXELS_MAX};
 use crate::footage::{Footage, PICTURES_MAX, VideoFrame};
 use crate::picture::Picture;
+pub use codec::Accuracy;
 use codec::{Codec, CodedFrame};
 
 mod codec;
@@ -38,6 +39,7 @@ pub struct Decoder {
 /// A codec that has decoded the first frames of a group of pictures.
 struct Paused {
     codec: Box<dyn Codec>,
+    accuracy: Accuracy,
     frames: usize,
     /// Times do not identify the frames, because a producer can send other video with the same times.
     hash: u64,
@@ -55,6 +57,7 @@ impl Decoder {
         &mut self,
         footage: &Footage,
         times: &BTreeSet<i64>,
+        accuracy: Accuracy,
         each: impl FnMut(Shown),
     ) -> Result<(), DecodeError> {
         let Some((standard, track)) = footage.track() else { return Ok(()) };
@@ -70,10 +73,13 @@ impl Decoder {
             parameter_sets.extend(before.filter(|unit| standard.kind(unit).is_parameter_set()));
             read = run.start;
             let run = &frames[run];
-            let paused = self.paused.take().filter(|it| it.can_continue(run, &wanted));
+            let paused = self
+                .paused
+                .take()
+                .filter(|it| it.accuracy == accuracy && it.can_continue(run, &wanted));
             let (mut codec, done, mut sets) = match paused {
                 Some(paused) => (paused.codec, paused.frames, Vec::new()),
-                None => (new_codec(standard), 0, parameter_sets.clone()),
+                None => (new_codec(standard, accuracy), 0, parameter_sets.clone()),
             };
             let coded = run[done..].iter().map(|(frame, bytes)| CodedFrame {
                 time_ms: frame.time_ms,
@@ -84,7 +90,7 @@ impl Decoder {
             let decoded = decode_run(&mut *codec, standard, coded, &mut |it| selected.add(it));
             selected.give_up(&wanted);
             if decoded.is_ok() {
-                self.paused = Some(Paused { codec, frames: run.len(), hash: hash(run) });
+                self.paused = Some(Paused { codec, accuracy, frames: run.len(), hash: hash(run) });
             }
             result = result.and(decoded);
         }
@@ -107,9 +113,9 @@ fn hash(frames: &[(&VideoFrame, &[u8])]) -> u64 {
     hasher.finish()
 }
 
-fn new_codec(standard: Standard) -> Box<dyn Codec> {
+fn new_codec(standard: Standard, accuracy: Accuracy) -> Box<dyn Codec> {
     match standard {
-        Standard::H264 => Box::<h264::H264>::default(),
+        Standard::H264 => Box::new(h264::H264::new(accuracy)),
         Standard::H265 => Box::<h265::H265>::default(),
     }
 }

@@ -27,3 +27,14 @@ impl DecodeError {
         DecodeError::Damaged(why.to_string())
     }
 }
+
+/// The picture is too large for its format.
+#[derive(Debug, thiserror::Error)]
+#[error("write the picture: {0}")]
+pub struct EncodeError(String);
+
+impl EncodeError {
+    pub(crate) fn new(why: impl std::fmt::Display) -> EncodeError {
+        EncodeError(why.to_string())
+    }
+}

@@ -1,6 +1,7 @@
 //! Makes image files of pictures.
 
-use crate::encode::EncodeError;
+use crate::decode::Accuracy;
+use crate::error::EncodeError;
 use crate::picture::Picture;
 
 /// The limit for a side that follows from the other one.
@@ -24,6 +25,15 @@ pub struct ImageSettings {
 }
 
 impl ImageSettings {
+    /// Only PNG is lossless.
+    #[must_use]
+    pub fn accuracy(&self) -> Accuracy {
+        match self.format {
+            ImageFormat::Jpeg(_) => Accuracy::Approximate,
+            ImageFormat::Png => Accuracy::Exact,
+        }
+    }
+
     /// Scales a picture, and writes it as a file.
     ///
     /// # Errors
@@ -38,7 +48,7 @@ impl ImageSettings {
             (None, Some(height)) => (in_proportion(height, picture.width, picture.height), height),
             (None, None) => (picture.width, picture.height),
         };
-        let image = picture.scaled(width, height).to_rgb();
+        let image = picture.scaled(width, height);
         match self.format {
             ImageFormat::Jpeg(quality) => image.to_jpeg(quality),
             ImageFormat::Png => image.to_png(),

@@ -43,7 +43,7 @@ impl Colours {
     }
 
     /// The value of black, and factors with 16 bits after the point: for Y, for V in red, for U and V in green, for U in blue.
-    fn factors(self) -> (i32, [i32; 5]) {
+    pub(crate) fn factors(self) -> (i32, [i32; 5]) {
         // The parts of red and blue in the brightness.
         let (red, blue): (f64, f64) = match self.matrix {
             BT_709 => (0.2126, 0.0722),

@@ -1,12 +1,10 @@
-//! Decides if detectors keep their decoder from one fragment to the next.
+//! Decides if detectors and image generation keep their decoder from one fragment to the next.
 
-use std::collections::BTreeSet;
-
-use decoder_process::{DecodeError, Decoder};
-use pictures::{Footage, Shown};
+use decoder_process::Decoder;
+use pictures::Footage;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// Limits the memory of decoders that wait for a fragment. Other detectors decode each fragment from its key frame.
+/// Limits the memory of decoders that wait for a fragment. Other decoders decode each fragment from its key frame.
 static WAITING: Semaphore = Semaphore::const_new(4);
 
 #[derive(Default)]
@@ -17,14 +15,13 @@ pub(crate) struct Decoding {
 }
 
 impl Decoding {
-    /// See [`Decoder::pictures`].
-    pub(crate) fn pictures(
+    /// Lends the decoder for the last fragment of `footage`.
+    pub(crate) fn run<T>(
         &mut self,
         footage: &Footage,
-        times: BTreeSet<i64>,
-        each: impl FnMut(Shown),
-    ) -> Result<(), DecodeError> {
-        let decoded = self.decoder.pictures(footage, times, each);
+        decode: impl FnOnce(&mut Decoder) -> T,
+    ) -> T {
+        let decoded = decode(&mut self.decoder);
         if self.may_wait.is_none() && 1 < footage.fragments().count() {
             self.may_wait = WAITING.try_acquire().ok();
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use connectors::Environment;
 use media::Fragment;
-use pictures::{DecodeError, Footage, Picture, Shown, VideoFragment};
+use pictures::{Accuracy, DecodeError, Footage, Picture, Shown, VideoFragment};
 use resources::video_stream::{Detector, VideoStreamSpec};
 use sound::LevelMeter;
 use tokio::runtime::Handle;
@@ -181,7 +181,7 @@ impl Detectors {
             let source = reporter.source(fragment, time_ms.saturating_sub(start_ms));
             reporter.report(&source, detector, &events, found);
         };
-        let decoded = self.decoding.pictures(&self.footage, times, |shown| {
+        let each = |shown: Shown| {
             for at in selected.remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
                 if let Method::Motion(motion) = &mut detector.detection.method {
@@ -193,6 +193,9 @@ impl Detectors {
                     }
                 }
             }
+        };
+        let decoded = self.decoding.run(&self.footage, |decoder| {
+            decoder.pictures(&self.footage, times, Accuracy::Approximate, each)
         });
         for detector in self.detectors.iter_mut().filter(|it| !it.batch.is_empty()) {
             for (time_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {

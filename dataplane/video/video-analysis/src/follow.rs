@@ -80,10 +80,8 @@ impl Part {
             let Some(fragment) = next else {
                 self.status.update(|status| status.waiting_since = None);
                 waited += WAIT;
-                if IDLE <= waited
-                    && let Work::Detectors(detectors) = &self.work
-                {
-                    detectors.lock().unwrap_or_else(PoisonError::into_inner).end_decoder();
+                if IDLE <= waited {
+                    self.end_decoder();
                 }
                 continue;
             };
@@ -100,6 +98,22 @@ impl Part {
                     status.waiting_since = None;
                 }
             });
+        }
+    }
+
+    fn end_decoder(&self) {
+        match &self.work {
+            Work::Detectors(detectors) => {
+                detectors.lock().unwrap_or_else(PoisonError::into_inner).end_decoder();
+            }
+            Work::Tagged(tagged, _) => {
+                if let Some(images) =
+                    &mut tagged.lock().unwrap_or_else(PoisonError::into_inner).images
+                {
+                    images.end_decoder();
+                }
+            }
+            Work::Copy(_) => {}
         }
     }
 
@@ -135,7 +149,7 @@ impl Part {
                 let Ok(parsed) = Fragment::parse(&fragment.bytes) else { return };
                 let notifications = {
                     let mut tagged = tagged.lock().unwrap_or_else(PoisonError::into_inner);
-                    tagged.images.iter_mut().for_each(|images| images.advance(fragment));
+                    tagged.advance(fragment, &parsed.tags);
                     tagged.notifications(fragment, &parsed.tags)
                 };
                 if parsed.tags.is_empty() {

@@ -11,6 +11,7 @@ use resource_rules::delivery::Bucket;
 use resources::video_stream::{ImageFormat as FormatName, ImageGeneration, ImageSelectorType};
 use video_store::StoredFragment;
 
+use crate::decoding::Decoding;
 use crate::sampling::Sampler;
 
 const INTERVAL_MS: u32 = 3_000;
@@ -28,6 +29,7 @@ pub(crate) struct Images {
     settings: ImageSettings,
     by_server_clock: bool,
     sampler: Sampler,
+    decoding: Decoding,
     /// The video from the last key frame on, by the clock of the producer.
     footage: Result<Footage, DecodeError>,
 }
@@ -66,6 +68,7 @@ impl Images {
             },
             by_server_clock: images.image_selector_type == Some(ImageSelectorType::ServerTimestamp),
             sampler: Sampler::each(interval),
+            decoding: Decoding::default(),
             footage: Err(DecodeError::NoVideo),
         }
     }
@@ -79,6 +82,11 @@ impl Images {
             footage.advance(video);
             footage
         });
+    }
+
+    /// Frees the memory of the decoder, while no fragments ask for images.
+    pub(crate) fn end_decoder(&mut self) {
+        self.decoding = Decoding::default();
     }
 
     /// Makes the images of the last fragment. It decodes, which takes long.
@@ -102,7 +110,7 @@ impl Images {
         }
         times.retain(|time| self.sampler.take(time.saturating_add(ahead), true));
         let (made, decoded) =
-            decoder_process::Decoder::default().images_at(footage, &times, &self.settings);
+            self.decoding.run(footage, |it| it.images_at(footage, &times, &self.settings));
         if let Err(error) = decoded {
             warn(&error);
         }

@@ -71,6 +71,15 @@ impl Tagged {
         let prefix = prefix.map_or("", |(_, prefix)| prefix);
         images.make(fragment, prefix, own_tags(group))
     }
+
+    /// Receives each fragment, with tags or without.
+    pub(crate) fn advance(&mut self, fragment: &StoredFragment, groups: &[Tags]) {
+        let Some(images) = &mut self.images else { return };
+        images.advance(fragment);
+        if !groups.iter().any(|group| has(group, IMAGE)) {
+            images.end_decoder();
+        }
+    }
 }
 
 #[cfg(test)]

@@ -2,28 +2,41 @@
 
 use aws_protocol::ApiError;
 use decoder_process::Decoder;
+use model::StreamUid;
 pub(crate) use pictures::{ImageFormat, ImageSettings};
-use tokio::sync::OwnedSemaphorePermit;
-use video_store::{FragmentStore, Indexed, VideoMemory};
+use video_store::{FragmentStore, Indexed};
+
+use crate::service::VideoService;
+pub(crate) use next_page::NextPage;
+use next_page::Permitted;
 
 mod footage;
+mod next_page;
 
 /// Makes the images of one request.
 pub(crate) struct ImageMaker<'a> {
+    service: &'a VideoService,
+    stream: StreamUid,
     store: &'a FragmentStore,
-    memory: &'a VideoMemory,
     settings: ImageSettings,
-    /// The decoder of the last images, and the permit for its memory.
-    decoder: Option<(Decoder, OwnedSemaphorePermit)>,
+    /// The decoder of the last images.
+    decoder: Option<Permitted>,
 }
 
 impl<'a> ImageMaker<'a> {
     pub(crate) fn new(
+        service: &'a VideoService,
+        stream: StreamUid,
         store: &'a FragmentStore,
-        memory: &'a VideoMemory,
         settings: ImageSettings,
     ) -> ImageMaker<'a> {
-        ImageMaker { store, memory, settings, decoder: None }
+        ImageMaker { service, stream, store, settings, decoder: service.next_page.take(&stream) }
+    }
+
+    pub(crate) fn finish(self, has_next_page: bool) {
+        if let Some(decoder) = self.decoder.filter(|_| has_next_page) {
+            self.service.next_page.keep(self.stream, decoder);
+        }
     }
 
     /// Makes an image for each time, in milliseconds after the start of the fragment.
@@ -35,11 +48,12 @@ impl<'a> ImageMaker<'a> {
         let (entry, count, settings) = (&indexed.entry, times_ms.len(), self.settings);
         let start_ms = footage::start_ms(entry);
         let times_ms: Vec<i64> = times_ms.iter().map(|it| start_ms.saturating_add(*it)).collect();
+        let memory = &self.service.options.store.options.memory;
         // For another group of pictures, the request returns its permit and waits behind other requests.
         let (mut decoder, permit, footage) = loop {
             let (decoder, permit) = match self.decoder.take() {
                 Some(kept) => kept,
-                None => (Decoder::default(), self.memory.decoding().await),
+                None => (Decoder::default(), memory.decoding().await),
             };
             let Some(footage) = footage::read(self.store, indexed, &times_ms).await? else {
                 return Ok(vec![None; count]);

@@ -11,6 +11,7 @@ use tokio::sync::{Semaphore, watch};
 use video_store::{FragmentStore, VideoStore};
 
 use crate::errors::{VIDEO_STREAM, not_ready};
+use crate::images::NextPage;
 use crate::signaling::SignalingOptions;
 use crate::signaling::state::Signaling;
 
@@ -38,6 +39,7 @@ pub struct VideoService {
     pub(crate) options: Arc<VideoOptions>,
     changes: Arc<Changes>,
     pub(crate) producers: Arc<Semaphore>,
+    pub(crate) next_page: NextPage,
     stopping: Arc<watch::Sender<bool>>,
     signaling: Option<Arc<Signaling>>,
 }
@@ -49,6 +51,7 @@ impl VideoService {
             options: Arc::new(options),
             changes: Arc::new(Changes::new(VIDEO_STREAM)),
             producers: Arc::new(Semaphore::new(PRODUCERS_MAX)),
+            next_page: NextPage::default(),
             stopping: Arc::new(watch::Sender::new(false)),
             signaling: None,
         }

@@ -24,7 +24,11 @@ fn picture(time_ms: i64, width: u32) -> String {
 fn run(script: &str, time_max: Duration, pause: Duration) -> (Vec<i64>, String) {
     let mut command = Command::new("sh");
     let mut job = Vec::new();
-    message::write(&mut job, &Job::Pictures { fragments: vec![], times: [0, 40].into() }).unwrap();
+    message::write(
+        &mut job,
+        &Job::Pictures { fragments: vec![], times: [0, 40].into(), is_exact: true },
+    )
+    .unwrap();
     command.arg("-c").arg(format!("head -c {} >/dev/null; {script}", job.len()));
     let mut times = Vec::new();
     let each = |shown: Shown| {
@@ -32,7 +36,13 @@ fn run(script: &str, time_max: Duration, pause: Duration) -> (Vec<i64>, String) 
         std::thread::sleep(pause);
     };
     let mut running = Program { command, time_max }.start().unwrap();
-    let decoded = pictures_from(&mut running, &Footage::default(), [0, 40].into(), each);
+    let decoded = pictures_from(
+        &mut running,
+        &Footage::default(),
+        [0, 40].into(),
+        pictures::Accuracy::Exact,
+        each,
+    );
     (times, decoded.err().map(|error| error.to_string()).unwrap_or_default())
 }
 

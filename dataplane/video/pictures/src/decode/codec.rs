@@ -3,6 +3,14 @@
 use crate::error::DecodeError;
 use crate::picture::Picture;
 
+/// How closely decoded pictures must follow the standard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Accuracy {
+    Exact,
+    /// Faster for H.264. Its rare uncompressed blocks can be slightly smoothed.
+    Approximate,
+}
+
 /// A frame for a decoder.
 pub(super) struct CodedFrame<'a> {
     pub(super) time_ms: i64,

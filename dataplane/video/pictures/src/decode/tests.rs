@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use media::{Event, Fragment, Limits, Splitter};
 
-use super::codec::{Codec, CodedFrame, Emit};
+use super::codec::{Accuracy, Codec, CodedFrame, Emit};
 use super::{DecodeError, Decoder, Paused, Shown};
 use crate::footage::{Footage, VideoFragment};
 use crate::picture::Picture;
@@ -14,7 +14,7 @@ const WIDTH: usize = 64;
 const HEIGHT: usize = 48;
 
 /// The only fragment of a file.
-fn fragment(file: &[u8]) -> Vec<u8> {
+pub(super) fn fragment(file: &[u8]) -> Vec<u8> {
     let mut splitter = Splitter::new(Limits::STANDARD);
     splitter.push(file);
     splitter.finish();
@@ -36,9 +36,13 @@ fn try_pictures(
     let footage = Footage::from(VideoFragment::parse(bytes.to_vec(), 0).unwrap());
     let frames = Fragment::parse(bytes).unwrap().frames.into_iter();
     let times = frames.filter(|it| select(it.time_ms, it.is_key)).map(|it| it.time_ms).collect();
-    let mut pictures = Vec::new();
-    let result = Decoder::default().decode(&footage, &times, |shown| pictures.push(shown));
-    (pictures, result)
+    let [exact, approximate] = [Accuracy::Exact, Accuracy::Approximate].map(|accuracy| {
+        let mut pictures = Vec::new();
+        let result = Decoder::default().decode(&footage, &times, accuracy, |it| pictures.push(it));
+        (pictures, result)
+    });
+    assert!(exact == approximate);
+    exact
 }
 
 fn pictures(bytes: &[u8], select: impl Fn(i64, bool) -> bool) -> Vec<Shown> {
@@ -86,7 +90,9 @@ impl Codec for Counted {
 fn picture_at(decoder: &mut Decoder, bytes: &[u8], time_ms: i64) -> Shown {
     let footage = Footage::from(VideoFragment::parse(bytes.to_vec(), 0).unwrap());
     let mut picture = None;
-    decoder.decode(&footage, &[time_ms].into(), |shown| picture = Some(shown)).unwrap();
+    decoder
+        .decode(&footage, &[time_ms].into(), Accuracy::Approximate, |shown| picture = Some(shown))
+        .unwrap();
     picture.unwrap()
 }
 
@@ -147,7 +153,7 @@ fn pictures_after_a_missing_frame_are_left_out() {
 fn pictures_become_files() {
     let bytes = fragment(include_bytes!("data/h264.mkv"));
     let shown = pictures(&bytes, |_, is_key| is_key);
-    let rgb = shown[0].picture.scaled(32, 24).to_rgb();
-    assert!(rgb.to_jpeg(80).unwrap().starts_with(&[0xFF, 0xD8]));
-    assert!(rgb.to_png().unwrap().starts_with(b"\x89PNG"));
+    let small = shown[0].picture.scaled(32, 24);
+    assert!(small.to_jpeg(80).unwrap().starts_with(&[0xFF, 0xD8]));
+    assert!(small.to_png().unwrap().starts_with(b"\x89PNG"));
 }

@@ -135,8 +135,7 @@ pub(crate) async fn run(
     let times = &request.times_ms[..request.count.min(request.times_ms.len())];
     let entries = fragments(&store, request.clock, times).await?;
     let mut images = Vec::with_capacity(times.len());
-    let mut maker =
-        ImageMaker::new(&store, &service.options.store.options.memory, request.settings);
+    let mut maker = ImageMaker::new(service, stream.uid, &store, request.settings);
     let mut bytes = 0;
     while images.len() < times.len() && bytes < PAGE_BYTES {
         let time = times[images.len()];
@@ -165,8 +164,8 @@ pub(crate) async fn run(
             }
         }
     }
-    drop(maker);
     let next = request.times_ms.get(images.len()).map(page_token);
+    maker.finish(next.is_some());
     let mut output = json!({"Images": images});
     if let Some(next) = next {
         output["NextToken"] = json!(next);
