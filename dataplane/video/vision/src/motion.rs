@@ -22,7 +22,7 @@ use resources::video_stream::MotionDetector;
 use crate::geometry::{BoundingBox, Polygon, Position};
 use crate::object::{DetectedObject, MOTION};
 use background::Background;
-use classify::{Change, classify};
+use classify::{Change, classify, is_bright};
 use plane::Plane;
 use planes::Planes;
 use regions::{Region, find_regions, without_specks};
@@ -91,7 +91,8 @@ impl Motion {
             match classify(&region, &picture, background, self.contrast_min) {
                 Change::Background => others.push(region),
                 change => {
-                    found.push(object(&region, &picture.brightness, change == Change::Distinct));
+                    let behind = &background.mean.brightness;
+                    found.push(object(&region, &picture.brightness, behind, change));
                     objects.push(region);
                 }
             }
@@ -140,7 +141,7 @@ fn join_parts(mut parts: Vec<DetectedObject>) -> Vec<DetectedObject> {
     objects.into_iter().map(|(_, object)| object).collect()
 }
 
-fn object(region: &Region, picture: &Plane, is_distinct: bool) -> DetectedObject {
+fn object(region: &Region, picture: &Plane, background: &Plane, change: Change) -> DetectedObject {
     let Plane { width, height, .. } = *picture;
     let percent = |at: usize, of: usize| at as f64 / of as f64 * 100.0;
     let bounds = BoundingBox::from_edges(
@@ -149,5 +150,11 @@ fn object(region: &Region, picture: &Plane, is_distinct: bool) -> DetectedObject
         percent(region.columns.end, width),
         percent(region.rows.end, height),
     );
-    DetectedObject { class: MOTION.to_owned(), confidence_percent: None, bounds, is_distinct }
+    DetectedObject {
+        class: MOTION.to_owned(),
+        confidence_percent: None,
+        bounds,
+        is_distinct: change == Change::Distinct,
+        is_bright: is_bright(region, picture, background),
+    }
 }

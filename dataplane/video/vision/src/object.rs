@@ -14,6 +14,8 @@ pub struct DetectedObject {
     pub bounds: BoundingBox,
     /// False for motion that can also be rain or leaves.
     pub is_distinct: bool,
+    /// True for motion that is only brighter than its background, as rain and snow are.
+    pub is_bright: bool,
 }
 
 /// An object that was found again in later pictures.

@@ -8,7 +8,7 @@ use crate::geometry::BoundingBox;
 use crate::object::{DetectedObject, Speed};
 use axis::Axis;
 use blobs::{Blob, match_blobs};
-use confirm::{Clutter, Path, has_moved};
+use confirm::{Clutter, Drift, Path, has_moved};
 
 #[cfg(test)]
 mod tests;
@@ -25,6 +25,8 @@ const SINGLE_PICTURE_MS: i64 = 1_000;
 const DEVIATIONS_MAX: f64 = 3.0;
 /// Added for motion that can be rain, so that a track prefers a distinct object.
 const FAINT_MISFIT: f64 = 4.0;
+/// Added if only one of both is bright, so that the tracks of rain and of a dark object do not swap.
+const CONTRAST_MISFIT: f64 = 6.0;
 /// From this percentage of the picture on, a single picture of faint motion is enough if pictures are far apart.
 const LARGE_PERCENT: f64 = 2.0;
 /// Motion in this percentage of the picture needs no direction: a visitor walks towards a door camera, and waits.
@@ -51,6 +53,7 @@ pub(crate) struct Track {
     misses: u32,
     sightings: u32,
     path: Path,
+    drift: Drift,
     /// The first place at which the object was distinct.
     first_distinct: Option<BoundingBox>,
     x: Axis,
@@ -65,6 +68,7 @@ impl Track {
         Track {
             id,
             path: Path::new(object.bounds),
+            drift: Drift::new(object.bounds),
             first_distinct: None,
             object,
             is_confirmed: false,
@@ -123,13 +127,16 @@ impl Track {
             && !is_stray
             && x.deviations.powi(2) + y.deviations.powi(2) + growth <= DEVIATIONS_MAX.powi(2);
         let doubt = if object.is_distinct { 0.0 } else { FAINT_MISFIT };
-        is_possible.then_some(x.value + y.value + growth + doubt)
+        let contrast =
+            if object.is_bright == self.object.is_bright { 0.0 } else { CONTRAST_MISFIT };
+        is_possible.then_some(x.value + y.value + growth + doubt + contrast)
     }
 
     fn see(&mut self, Blob { object, is_guess }: Blob) {
         let centre = object.bounds.centre();
         self.x.correct(centre.x, error(object.bounds.width));
         self.y.correct(centre.y, error(object.bounds.height));
+        self.drift.extend(&object);
         self.object = object;
         self.sightings += 1;
         self.misses = 0;
@@ -143,6 +150,7 @@ impl Track {
         let is_clear = self.object.is_distinct || LARGE_PERCENT <= bounds.area_percent();
         let steps = clutter.steps_needed(bounds);
         steps <= self.path.steps
+            || self.drift.is_longer_than(steps)
             || self
                 .first_distinct
                 .is_some_and(|first| self.object.is_distinct && has_moved(&first, bounds))

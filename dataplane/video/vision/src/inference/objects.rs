@@ -84,6 +84,7 @@ impl Selection {
                     confidence_percent,
                     bounds,
                     is_distinct: true,
+                    is_bright: false,
                 });
             }
         }
@@ -109,6 +110,7 @@ impl Selection {
                 confidence_percent,
                 bounds: BoundingBox::PICTURE,
                 is_distinct: true,
+                is_bright: false,
             })
         };
         scores.iter().enumerate().filter_map(object).take(OBJECTS_MAX).collect()

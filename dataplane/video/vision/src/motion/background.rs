@@ -9,6 +9,9 @@ use super::regions::Region;
 const LEARNING_MS: f32 = 10_000.0;
 /// An object that stands still for this time becomes part of the background.
 const STANDING_MS: f32 = 10_000.0;
+/// The least such time. A background that was seen only briefly is replaced sooner, because it can be an object of the first
+/// picture.
+const UNCERTAIN_MS: f32 = 1_500.0;
 /// How much more than its usual noise a pixel must change.
 const NOISE_FACTOR: f32 = 3.0;
 const NOISE_MAX: f32 = 20.0;
@@ -25,9 +28,13 @@ const COLOUR_CONTRAST: f32 = 0.8;
 struct Pixel {
     /// The usual distance from the background.
     noise: f32,
-    /// The brightness in the previous picture, and for how long it has not changed.
+    /// The brightness in the previous picture.
     previous: f32,
-    still_ms: f32,
+    /// For how long the background was seen.
+    seen_ms: f32,
+    /// The most frequent brightness under objects, and its lead over the others. On a busy road, no pixel is still for long.
+    candidate: f32,
+    candidate_ms: f32,
     /// The brightness before a standing object became background. It is there again when the object leaves.
     behind: Option<f32>,
     /// True if an object covered the pixel in the previous picture. Such a pixel tells nothing about the light.
@@ -42,6 +49,19 @@ impl Pixel {
 
     fn is_still(&self, level: f32, contrast_min: f32) -> bool {
         (level - self.previous).abs() <= contrast_min + self.noise
+    }
+
+    /// Counts the brightness of an object. Returns true if it becomes the background.
+    fn vote(&mut self, level: f32, contrast_min: f32, elapsed_ms: f32) -> bool {
+        if contrast_min + self.noise < (level - self.candidate).abs() {
+            self.candidate_ms -= elapsed_ms / 2.0;
+            if self.candidate_ms < 0.0 {
+                (self.candidate, self.candidate_ms) = (level, 0.0);
+            }
+            return false;
+        }
+        (self.candidate, self.candidate_ms) = (level, self.candidate_ms + elapsed_ms);
+        (2.0 * self.seen_ms).clamp(UNCERTAIN_MS, STANDING_MS) <= self.candidate_ms
     }
 }
 
@@ -137,7 +157,10 @@ impl Background {
 
     /// Takes a region into the background at once, because it is no object.
     pub(super) fn absorb(&mut self, region: &Region, picture: &Planes) {
-        region.pixels.iter().for_each(|at| self.mean.blend(*at, picture, 1.0));
+        for &at in &region.pixels {
+            self.mean.blend(at, picture, 1.0);
+            self.pixels[at].seen_ms = 0.0;
+        }
         // Light goes on beyond its region, where it would leave a seam that looks like texture.
         if SEAMLESS * self.pixels.len() as f32 <= region.pixels.len() as f32 {
             let free = (0..self.pixels.len()).filter(|at| !self.pixels[*at].was_object);
@@ -161,7 +184,6 @@ impl Background {
         for (at, pixel) in self.pixels.iter_mut().enumerate() {
             let (level, mean) = (picture.brightness.values[at], self.mean.brightness.values[at]);
             let is_still = pixel.is_still(level, contrast_min);
-            pixel.still_ms = if is_still { pixel.still_ms + elapsed_ms } else { 0.0 };
             pixel.previous = level;
             // Passing objects hardly raise the noise. Leaves and water, which change most of the time, do.
             let distance = (level - mean).abs().min(NOISE_MAX);
@@ -169,11 +191,33 @@ impl Background {
                 pixel.noise += rate * (distance.min(2.0 * pixel.noise + 2.0) - pixel.noise);
             }
             if !pixel.was_object {
+                pixel.seen_ms += elapsed_ms;
+                pixel.candidate_ms = 0.0;
                 self.mean.blend(at, picture, rate);
-            } else if STANDING_MS <= pixel.still_ms {
-                pixel.behind.get_or_insert(mean);
+            } else if pixel.vote(level, contrast_min, elapsed_ms) {
+                if UNCERTAIN_MS < pixel.seen_ms {
+                    pixel.behind.get_or_insert(mean);
+                }
                 self.mean.blend(at, picture, 1.0);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The time until a road, on which each fourth picture has a car, replaces a background.
+    fn replaced_after_ms(seen_ms: f32) -> Option<usize> {
+        let mut pixel = Pixel { seen_ms, ..Pixel::default() };
+        let mut levels = [100.0, 102.0, 99.0, 220.0].into_iter().cycle().take(100);
+        levels.position(|level| pixel.vote(level, 13.0, 500.0)).map(|pictures| 500 * pictures)
+    }
+
+    #[test]
+    fn a_busy_road_replaces_a_car_that_has_left() {
+        assert_eq!(replaced_after_ms(0.0), Some(2_500));
+        assert_eq!(replaced_after_ms(60_000.0), Some(16_000));
     }
 }

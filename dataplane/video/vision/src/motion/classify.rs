@@ -82,10 +82,15 @@ fn hides_texture(region: &Region, picture: &Plane, background: &Background) -> O
     (region.pixels.len() <= 25 * count).then_some(cosines < VISIBLE_COSINE * weights)
 }
 
-fn is_solid(region: &Region, picture: &Plane, background: &Plane, noise: f32) -> bool {
+/// True if nearly all of a region is brighter than the background.
+pub(super) fn is_bright(region: &Region, picture: &Plane, background: &Plane) -> bool {
     let darker = region.pixels.iter().filter(|at| picture.values[**at] < background.values[**at]);
-    let is_bright = 10 * darker.count() < region.pixels.len();
-    let thickness = if is_bright { BRIGHT_THICKNESS_MIN } else { THICKNESS_MIN };
+    10 * darker.count() < region.pixels.len()
+}
+
+fn is_solid(region: &Region, picture: &Plane, background: &Plane, noise: f32) -> bool {
+    let thickness =
+        if is_bright(region, picture, background) { BRIGHT_THICKNESS_MIN } else { THICKNESS_MIN };
     // Leaves in the wind are noisy, and move in bunches.
     let thickness = thickness.max(noise / 2.0);
     let (width, height) = (region.columns.len() as f32, region.rows.len() as f32);

@@ -13,6 +13,7 @@ fn person(x: f64, y: f64) -> DetectedObject {
         confidence_percent: Some(90.0),
         bounds,
         is_distinct: true,
+        is_bright: false,
     }
 }
 

@@ -37,6 +37,7 @@ fn check_record(format: &str, want: &Expect) {
             confidence_percent: Some(87.123),
             bounds,
             is_distinct: true,
+            is_bright: false,
         }];
         let offset_ms = 500 * at;
         for event in detection.follow(START_MS + offset_ms, objects) {

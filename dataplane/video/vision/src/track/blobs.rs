@@ -26,6 +26,8 @@ const BETTER: f64 = 0.1;
 const FIT_MIN: f64 = 0.6;
 /// The part of a box that must be within the other one.
 const INSIDE: f64 = 0.6;
+/// The parts of one object fill this much of its box. A group that disperses fills less.
+const FILL_MIN: f64 = 0.7;
 
 /// Splits and joins objects so that they fit the expected ones.
 pub(super) fn match_blobs(expected: &[BoundingBox], objects: Vec<Blob>) -> Vec<Blob> {
@@ -69,13 +71,14 @@ fn join(place: &BoundingBox, objects: &mut Vec<Blob>) {
         |it: &Blob| INSIDE * it.object.bounds.area() <= it.object.bounds.common_area(place);
     let parts: Vec<BoundingBox> =
         objects.iter().filter(|it| is_part(it)).map(|it| it.object.bounds).collect();
-    if !fits_together(place, &parts) {
+    let Some(bounds) = parts.iter().copied().reduce(|a, b| a.around(&b)) else { return };
+    let filled: f64 = parts.iter().map(BoundingBox::area).sum();
+    if filled < FILL_MIN * bounds.area() || !fits_together(place, &parts) {
         return;
     }
     let first = objects.iter().find(|it| is_part(it)).cloned();
     objects.retain(|it| !is_part(it));
-    let bounds = parts.into_iter().reduce(|a, b| a.around(&b));
-    objects.extend(first.zip(bounds).map(|(mut first, bounds)| {
+    objects.extend(first.map(|mut first| {
         first.object.bounds = bounds;
         first
     }));

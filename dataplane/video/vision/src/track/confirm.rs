@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use crate::geometry::BoundingBox;
+use crate::object::DetectedObject;
 
 /// A step is this part of the object's size, and at least this many percent of the picture.
 const STEP: f64 = 0.15;
@@ -15,6 +16,10 @@ const TURN_COSINE_MIN: f64 = 0.7;
 /// The largest factor between the areas before and after a step.
 const GROWTH_MAX: f64 = 3.0;
 const STEPS_MIN: u32 = 2;
+/// A slow object overlaps its previous box by more than this, from 0 to 1.
+const DRIFT_OVERLAP_MIN: f64 = 0.25;
+/// In all, a slow object must move by this part of its size.
+const DRIFT_MIN: f64 = 0.25;
 /// Clutter counts for this time. Within this distance, in percent of the picture, it counts more.
 const CLUTTER_MS: i64 = 20_000;
 const CLUTTER_DISTANCE: f64 = 25.0;
@@ -64,6 +69,37 @@ impl Path {
             if is_straight && self.step.is_some() { self.steps + 1 } else { u32::from(!is_jump) };
         *self = if is_same { Path { steps, place, step: Some(step) } } else { Path::new(place) };
         is_same && is_straight
+    }
+}
+
+/// The way of a slow object. Its outline changes more than its place, so its steps have no common direction.
+#[derive(Clone, Debug)]
+pub(super) struct Drift {
+    start: BoundingBox,
+    place: BoundingBox,
+    pictures: u32,
+}
+
+impl Drift {
+    pub(super) fn new(start: BoundingBox) -> Drift {
+        Drift { start, place: start, pictures: 0 }
+    }
+
+    /// Starts again after a jump, and at what can be rain.
+    pub(super) fn extend(&mut self, object: &DetectedObject) {
+        let place = object.bounds;
+        *self = match !object.is_bright && DRIFT_OVERLAP_MIN < self.place.overlap(&place) {
+            true => Drift { start: self.start, place, pictures: self.pictures + 1 },
+            false => Drift::new(place),
+        };
+    }
+
+    /// True if the object has left its place, in more than this many pictures.
+    pub(super) fn is_longer_than(&self, pictures: u32) -> bool {
+        let (from, to) = (self.start.centre(), self.place.centre());
+        let way = ((to.x - from.x).abs() / self.place.width)
+            .max((to.y - from.y).abs() / self.place.height);
+        pictures < self.pictures && DRIFT_MIN < way && has_moved(&self.start, &self.place)
     }
 }
 

@@ -9,6 +9,7 @@ fn found(left: f64, top: f64, width: f64, height: f64) -> DetectedObject {
         confidence_percent: None,
         bounds,
         is_distinct: true,
+        is_bright: false,
     }
 }
 
@@ -58,6 +59,33 @@ fn an_object_in_pieces_is_one_object() {
         assert_eq!(ids(&tracker).len(), 1, "step {step}");
     }
     assert_eq!(ids(&tracker), [1]);
+}
+
+#[test]
+fn a_group_that_disperses_becomes_several_objects() {
+    let mut tracker = Tracker::new(true);
+    for step in 0..20 {
+        let (left, gap) = (10.0 + 2.0 * f64::from(step), f64::from(step - 8));
+        let objects = match step {
+            0..=8 => vec![found(left, 40.0, 16.0, 20.0)],
+            _ => vec![found(left, 40.0, 8.0, 20.0), found(left + 8.0 + gap, 40.0, 8.0, 20.0)],
+        };
+        tracker.follow(500 * i64::from(step), 500, objects);
+    }
+    assert_eq!(ids(&tracker).len(), 2);
+}
+
+#[test]
+fn a_faint_object_that_sways_is_confirmed_only_if_it_advances() {
+    for (speed, is_confirmed) in [(0.0, false), (0.5, true)] {
+        let mut tracker = Tracker::new(true);
+        for step in 0..14 {
+            let (left, top) = (10.0 + speed * f64::from(step), 40.0 + 4.0 * f64::from(step % 2));
+            let object = DetectedObject { is_distinct: false, ..found(left, top, 10.0, 20.0) };
+            tracker.follow(500 * i64::from(step), 500, vec![object]);
+        }
+        assert_eq!(tracker.tracks[0].is_confirmed, is_confirmed);
+    }
 }
 
 #[test]
