@@ -17,6 +17,10 @@ pub(crate) struct Budgets {
     pub(crate) reads: usize,
     /// For calls of other pods in progress, and as much for their responses.
     pub(crate) calls: usize,
+    /// For messages that wait for the links to the replicas of other pods.
+    pub(crate) replication_sent: usize,
+    /// For entries that followers have received and not written yet.
+    pub(crate) replication_received: usize,
     /// For requests and responses in progress.
     pub(crate) requests: usize,
     /// For unsent events of subscriptions.
@@ -49,6 +53,8 @@ impl Budgets {
             tail: share(64),
             reads: share(64),
             calls: share(128),
+            replication_sent: share(128),
+            replication_received: share(32),
             requests: share(256),
             events: share(64),
             delivery: share(256),
@@ -83,9 +89,10 @@ mod tests {
     fn the_budgets_of_each_role_leave_room_within_any_limit() {
         for limit in [128, 200, 1024, 65_536] {
             let it = Budgets::within(limit);
-            let stream = it.tail + it.reads + 2 * it.calls;
+            let stream =
+                it.tail + it.reads + 2 * it.calls + it.replication_sent + it.replication_received;
             let gateway = it.requests + it.events + 2 * it.playback;
-            assert!(stream <= limit / 2 && it.delivery <= limit / 4, "{limit}: {it:?}");
+            assert!(stream <= limit * 9 / 16 && it.delivery <= limit / 4, "{limit}: {it:?}");
             assert!(gateway <= limit * 7 / 8, "{limit}: {it:?}");
         }
     }

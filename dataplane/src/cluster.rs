@@ -1,4 +1,5 @@
 //! What gateways and pods need from the cluster.
 
+pub(crate) mod connect;
 pub(crate) mod route;
 pub(crate) mod secrets;

@@ -126,6 +126,7 @@ pub(crate) async fn serve(
     let deliveries = Arc::clone(&catalogs.delivery_streams);
     let (engine, _) = start_engine(
         &EngineSettings {
+            data_dir: args.data_dir.clone(),
             backend: args.backend,
             log_threads: args.log_threads,
             tail_mib: args.memory_tail.unwrap_or(Budgets::of_standalone().tail),

@@ -20,7 +20,8 @@ use model::{Clock, ShardId};
 use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host};
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
-use shard::peers::{Links, ServeOptions, serve, serve_replicas};
+use rustls::server::Acceptor;
+use shard::peers::{LinkServer, Links, ServeOptions, serve};
 use shard::{Pacing, Replication, Shards};
 use shard_manager::{
     EngineSettings, Node, NodeOptions, Placements, RetentionClock, ShardManager, start_engine,
@@ -28,10 +29,11 @@ use shard_manager::{
 use telemetry::Readiness;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
+use tokio_rustls::LazyConfigAcceptor;
 
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
-use crate::cluster::route::PodConnector;
+use crate::cluster::connect::PodConnectors;
 use crate::tls::{NodeTls, is_named};
 use crate::{admin, host};
 
@@ -57,9 +59,12 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(data_dir), &mut registry);
     let budgets = Budgets::of_pod();
     let (pod, namespace) = (args.pod.pod, args.pod.namespace);
-    let replication = replication(&pod, &config.stateful_set, &namespace, &tls);
+    let connectors = PodConnectors::new(Arc::clone(&tls));
+    let replication =
+        replication(&pod, &config.stateful_set, &namespace, connectors.clone(), budgets);
     tokio::spawn(Arc::clone(&replication).send_heartbeats(Arc::clone(&clock)));
     let settings = EngineSettings {
+        data_dir: data_dir.to_owned(),
         backend: args.backend,
         log_threads: args.log_threads,
         tail_mib: budgets.tail,
@@ -73,6 +78,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
 
     let client = kube::Client::try_default().await.context("find the API server")?;
     let streams = Streams::start(client, Some(&namespace), Some(data_dir)).await?;
+    connectors.follow(Arc::clone(&streams));
     let manager =
         ShardManager::new(engine.clone(), Shards::default(), data_dir.join("shards"), keys);
     let own_host = pod_host(&pod, &config.stateful_set, &namespace);
@@ -91,7 +97,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let server = Server {
         tls,
         options: ServeOptions::new(Arc::new(node.clone()), budgets.calls << 20),
-        replication,
+        links: LinkServer::new(replication, budgets.replication_received << 20),
         delivery_host: delivery_host(&namespace),
         own_host,
     };
@@ -126,14 +132,12 @@ fn replication(
     pod: &str,
     stateful_set: &str,
     namespace: &str,
-    tls: &Arc<NodeTls>,
+    connectors: PodConnectors,
+    budgets: Budgets,
 ) -> Arc<Replication> {
-    let (stateful_set, namespace, tls) =
-        (stateful_set.to_owned(), namespace.to_owned(), Arc::clone(tls));
-    let links = Links::new(pod.to_owned(), move |other: &str| PodConnector {
-        host: pod_host(other, &stateful_set, &namespace),
-        tls: Arc::clone(&tls),
-    });
+    let (stateful_set, namespace) = (stateful_set.to_owned(), namespace.to_owned());
+    let connect = move |other: &str| connectors.to_host(pod_host(other, &stateful_set, &namespace));
+    let links = Links::new(pod.to_owned(), budgets.replication_sent << 20, connect);
     Arc::new(Replication::new(pod.to_owned(), links, Pacing::default(), rand::random))
 }
 
@@ -141,7 +145,7 @@ fn replication(
 struct Server {
     tls: Arc<NodeTls>,
     options: ServeOptions,
-    replication: Arc<Replication>,
+    links: LinkServer,
     delivery_host: String,
     /// Only the pods of the same StatefulSet have a certificate for this name.
     own_host: String,
@@ -168,7 +172,14 @@ impl Server {
     }
 
     async fn serve(&self, socket: TcpStream) -> anyhow::Result<()> {
-        let handshake = self.tls.acceptor().accept(set_up_socket(socket)?);
+        let handshake = async {
+            let start =
+                LazyConfigAcceptor::new(Acceptor::default(), set_up_socket(socket)?).await?;
+            // The pods of a set share a certificate, so a caller with an outdated address would not notice its mistake.
+            let is_meant = start.client_hello().server_name() == Some(&self.own_host);
+            anyhow::ensure!(is_meant, "the client wants another pod");
+            Ok(start.into_stream(Arc::clone(self.tls.acceptor().config())).await?)
+        };
         let connection = tokio::time::timeout(HANDSHAKE_MAX, handshake).await??;
         let caller = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
         let is_from = |name: &str| caller.is_some_and(|caller| is_named(caller, name));
@@ -177,7 +188,7 @@ impl Server {
         } else if is_from(&self.delivery_host) {
             serve(self.options.clone().for_readers(), Box::new(connection)).await?;
         } else if is_from(&self.own_host) {
-            serve_replicas(Arc::clone(&self.replication), Box::new(connection)).await?;
+            self.links.clone().serve(Box::new(connection)).await?;
         } else {
             anyhow::bail!("the certificate of the client is for another purpose or namespace");
         }

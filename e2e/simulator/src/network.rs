@@ -19,6 +19,7 @@ use tokio::time::{sleep, timeout};
 use wire::Call;
 
 use crate::run::{self, ensure, millis, per_mille, seconds, trace, up_to};
+use crate::setup::Setup;
 
 /// A machine. Pods are numbered from 0.
 pub(crate) type Host = usize;
@@ -78,6 +79,8 @@ struct NetworkState {
     only_candidate: Option<Host>,
     leaders: BTreeMap<(LogId, u64), Host>,
     group_messages: u64,
+    /// The bytes that connections have carried to each host.
+    received_bytes: [usize; HOSTS],
 }
 
 impl Network {
@@ -135,6 +138,15 @@ impl Network {
         self.state().group_messages
     }
 
+    /// After a restore of all volumes, terms are used a second time.
+    pub(crate) fn forget_leaders(&self) {
+        self.state().leaders.clear();
+    }
+
+    pub(crate) fn received_bytes(&self, host: Host) -> usize {
+        self.state().received_bytes[host]
+    }
+
     pub(crate) fn listen(
         &self,
         pod: Host,
@@ -167,12 +179,12 @@ impl Network {
         Peer::new(Connector { network: self.clone(), from, pod })
     }
 
-    pub(crate) fn transport(&self, from: Host, uses_links: bool) -> impl Transport {
+    pub(crate) fn transport(&self, from: Host, setup: Setup) -> impl Transport {
         let network = self.clone();
         let connect =
             move |pod: &str| Connector { network: network.clone(), from, pod: pod_number(pod) };
-        let links = uses_links.then(|| Box::new(Links::new(pod_name(from), connect)) as _);
-        PodTransport { network: self.clone(), from, links }
+        let links = || Box::new(Links::new(pod_name(from), setup.link_bytes_max, connect)) as _;
+        PodTransport { network: self.clone(), from, links: setup.uses_links.then(links) }
     }
 
     /// Takes the time that data needs for a link.
@@ -228,6 +240,7 @@ impl Network {
             }
             trace(("bytes", from, to, count));
             output.write_all(&buffer[..count]).await?;
+            self.state().received_bytes[to] += count;
         }
     }
 }
@@ -254,6 +267,10 @@ impl Transport for PodTransport {
             Some(links) => links.send(pod, log, parts),
             None => self.network.send(Packet { from, to, kind, log, bytes }),
         }
+    }
+
+    fn is_congested(&self, pod: &str) -> bool {
+        self.links.as_ref().is_some_and(|links| links.is_congested(pod))
     }
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use encryption::MasterKeys;
 use model::{Clock, ShardId, UnixMillis};
 use prometheus_client::registry::Registry;
-use shard::peers::{Host as _, ServeOptions, serve, serve_replicas};
+use shard::peers::{Host as _, LinkServer, ServeOptions, serve};
 use shard::{Engine, EngineOptions, Metrics, Progress, Replication, ShardHandle, Shards};
 use shard_manager::{Node, NodeOptions, ShardManager};
 use storage::Backend;
@@ -59,6 +59,7 @@ pub(crate) struct Pod {
     clock: Arc<WallClock>,
     disk: RefCell<Sim>,
     process: RefCell<Option<Process>>,
+    registry: RefCell<Registry>,
     /// Set once the process has opened its logs.
     started: Rc<RefCell<Option<(Node, Engine)>>>,
     /// True when a scenario has damaged the disk, in a way that only a read may reveal.
@@ -82,6 +83,7 @@ impl Pod {
             clock: Arc::default(),
             disk: RefCell::new(Sim::new(run::number())),
             process: RefCell::default(),
+            registry: RefCell::default(),
             started: Rc::default(),
             is_damaged: Cell::new(false),
         };
@@ -123,13 +125,22 @@ impl Pod {
         self.handle(shard).map(|handle| handle.progress())
     }
 
+    /// The value of a metric without labels.
+    pub(crate) fn metric(&self, name: &str) -> u64 {
+        let mut text = String::new();
+        prometheus_client::encoding::text::encode(&mut text, &self.registry.borrow())
+            .expect("a string takes any text");
+        let value = text.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+        value.expect("the metric exists")
+    }
+
     /// Starts the process, unless it runs.
     pub(crate) fn start(&self) {
         if self.process.borrow().is_some() {
             return;
         }
         trace(("start", self.host));
-        let transport = self.network.transport(self.host, self.setup.uses_links);
+        let transport = self.network.transport(self.host, self.setup);
         let pacing = self.setup.pacing;
         let replication =
             Arc::new(Replication::new(pod_name(self.host), transport, pacing, run::number));
@@ -141,13 +152,16 @@ impl Pod {
             read_bytes_max: 0,
             log: LOG_OPTIONS,
             replication: Some(Arc::clone(&replication)),
+            data_dir: Some(SHARDS_DIRECTORY.into()),
         };
         let (storage, clock) = (self.disk().storage(), Arc::clone(&self.clock) as Arc<dyn Clock>);
         let (placements, keys) = (Arc::clone(&self.catalog), Arc::clone(&self.master_keys));
+        let links = LinkServer::new(Arc::clone(&replication), self.setup.link_bytes_max);
+        self.registry.take();
+        let metrics = Metrics::register(&mut self.registry.borrow_mut());
         let started = Rc::clone(&self.started);
         self.process.replace(Some(Process::start(async move {
             spawn_local(Arc::clone(&replication).send_heartbeats(Arc::clone(&clock)));
-            let metrics = Metrics::register(&mut Registry::default());
             let engine = Engine::start_on_this_thread(storage, &options, &clock, &metrics);
             let manager =
                 ShardManager::new(engine.clone(), Shards::default(), SHARDS_DIRECTORY.into(), keys);
@@ -164,9 +178,7 @@ impl Pod {
             let options = ServeOptions::new(Arc::new(node), 64 << 20);
             while let Some((from, connection)) = incoming.recv().await {
                 match from < GATEWAYS[0] {
-                    true => {
-                        spawn_local(serve_replicas(Arc::clone(&replication), Box::new(connection)))
-                    }
+                    true => spawn_local(links.clone().serve(Box::new(connection))),
                     false => spawn_local(serve(options.clone(), Box::new(connection))),
                 };
             }

@@ -6,6 +6,7 @@ use planted::Bug;
 use crate::run::{self, Outcome, RunOptions};
 
 mod background;
+mod capacity;
 mod disks;
 mod elections;
 mod members;
@@ -72,6 +73,11 @@ scenarios! {
     background::scrubbed_damage finds RepairAtAnyTime;
     background::limited_catch_up;
     background::balanced_leaders;
+    background::delayed_catch_up finds HideCommitIndex;
+    capacity::full_disks;
+    capacity::filling_disks finds NoDiskReserve;
+    capacity::one_full_disk finds NoDiskReserve;
+    capacity::stalled_receiver finds UnlimitedQueues;
     members::growing_and_shrinking finds ForgetMembers;
     members::unnoticed_changes finds ForgetLeasesAtFounding;
     members::replaced_in_turn;
@@ -85,9 +91,11 @@ scenarios! {
     members::rolling_restart;
     recovery::forced_recovery finds IgnoreRecovery;
     recovery::wiped_during_reshard;
+    recovery::restored_volumes finds IgnoreRestore;
     settings::late_requests finds AppendAfterClose;
     settings::many_leases;
-    settings::full_disks;
+    settings::unchanged_settings finds CommitEachVersion;
+    settings::restored_catalog;
     settings::clock_ahead finds TrustOwnClock;
     settings::trimmed_past_follower finds ResetToLatestEntry;
     settings::stale_settings finds IgnoreReplicatedSettings;

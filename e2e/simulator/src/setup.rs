@@ -22,6 +22,8 @@ pub(crate) struct Setup {
     pub(crate) has_consumers: bool,
     /// True if replicas use the product's connections.
     pub(crate) uses_links: bool,
+    /// The memory budget of each end of these connections.
+    pub(crate) link_bytes_max: usize,
     pub(crate) pacing: Pacing,
 }
 
@@ -37,6 +39,7 @@ impl Setup {
             probes: None,
             has_consumers: false,
             uses_links: false,
+            link_bytes_max: 64 << 20,
             pacing: Pacing::default(),
         }
     }

@@ -68,6 +68,16 @@ pub enum Bug {
     ResignWithSlowDisk,
     /// The election timeout does not grow after failed elections.
     FixedElectionTimeout,
+    /// Records may fill the whole disk.
+    NoDiskReserve,
+    /// A heartbeat names no commit index beyond the follower's log.
+    HideCommitIndex,
+    /// Each new version of a stream's resource is committed at once, also with the same settings.
+    CommitEachVersion,
+    /// A gateway accepts only leaders of higher terms, and only later ends of a shard.
+    IgnoreRestore,
+    /// The entries between pods have no memory budget.
+    UnlimitedQueues,
 }
 
 thread_local! {

@@ -62,8 +62,18 @@ pub(crate) fn from_batch(header: &BatchHeader, data: Bytes) -> Entry {
     EntryHeader { kind, timestamp: header.timestamp }.with_data(header.index, header.term, data)
 }
 
+pub(crate) fn is_records(entry: &Entry) -> bool {
+    EntryHeader::of(entry).kind != EntryKind::Command
+}
+
 pub(crate) fn lacks_records(entry: &Entry) -> bool {
-    entry.data.is_empty() && EntryHeader::of(entry).kind != EntryKind::Command
+    entry.data.is_empty() && is_records(entry)
+}
+
+/// Returns an entry that can be applied, and shares no memory with its message.
+pub(crate) fn without_records(entry: &Entry) -> Entry {
+    let data = if is_records(entry) { Bytes::new() } else { Bytes::copy_from_slice(&entry.data) };
+    Entry { data, ..entry.clone() }
 }
 
 pub(crate) fn to_log(entry: &Entry) -> shard_log::Entry {

@@ -139,6 +139,10 @@ pub(crate) struct HeartbeatExtras {
     pub(crate) are_others_in_sync: bool,
     /// True when the sender should lead only if no other replica can.
     pub(crate) is_suspect: bool,
+    /// True when only the reserve of the sender's disk is free.
+    pub(crate) is_reserve_reached: bool,
+    /// The library limits `commit` to the entries that the receiver has. Earlier versions send 0 here.
+    pub(crate) leader_commit: u64,
 }
 
 impl HeartbeatExtras {
@@ -151,6 +155,8 @@ impl HeartbeatExtras {
                 epoch: Some(message.index).filter(|epoch| *epoch != 0),
                 are_others_in_sync: message.log_term & 1 != 0,
                 is_suspect: message.log_term & 2 != 0,
+                is_reserve_reached: message.log_term & 4 != 0,
+                leader_commit: message.log_term >> 8,
             },
             _ => HeartbeatExtras::default(),
         }
@@ -158,7 +164,10 @@ impl HeartbeatExtras {
 
     pub(crate) fn add_to(self, message: &mut Message) {
         message.index = self.epoch.unwrap_or(0);
-        message.log_term = u64::from(self.are_others_in_sync) | u64::from(self.is_suspect) << 1;
+        message.log_term = u64::from(self.are_others_in_sync)
+            | u64::from(self.is_suspect) << 1
+            | u64::from(self.is_reserve_reached) << 2
+            | self.leader_commit << 8;
     }
 }
 

@@ -2,8 +2,13 @@
 
 use std::time::Duration;
 
+use tokio::sync::Semaphore;
+
 use crate::pod_heartbeats::PodHeartbeats;
 use crate::rate_limit::RateLimit;
+
+/// The number of reads of old entries that run at a time. Each needs a few MiB.
+const FETCHES_MAX: usize = 4;
 
 /// The speed of the work that must not disturb clients.
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +37,7 @@ pub struct Pod {
     pub heartbeats: PodHeartbeats,
     pub(crate) pacing: Pacing,
     pub(crate) catch_up: RateLimit,
+    pub(crate) fetch_slots: Semaphore,
     pub(crate) scrub: RateLimit,
     pub(crate) random: fn() -> u64,
 }
@@ -43,6 +49,7 @@ impl Pod {
             heartbeats: PodHeartbeats::new(random()),
             pacing,
             catch_up: RateLimit::new(pacing.catch_up_bytes_per_second),
+            fetch_slots: Semaphore::new(FETCHES_MAX),
             scrub: RateLimit::new(pacing.scrub_bytes_per_second),
             random,
         }

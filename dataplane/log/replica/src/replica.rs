@@ -8,7 +8,7 @@ use membership::{MemberId, Members};
 use model::{Clock, UnixMillis};
 use planted::{Bug, is_planted};
 use raft::eraftpb::{Entry, Message, MessageType};
-use raft::{RawNode, SnapshotStatus, StateRole};
+use raft::{RawNode, StateRole};
 use shard_log::{AppendedEntry, EntryKind, LogId, Opened, Position, TruncateError, Writer};
 use storage::Storage;
 use tokio::time::{Instant, Interval, MissedTickBehavior, sleep_until};
@@ -31,7 +31,9 @@ mod election;
 mod lag;
 mod recovery;
 mod repair;
+mod send;
 mod sleep;
+mod space;
 
 pub use lag::FollowerFault;
 pub use recovery::ForcedRecovery;
@@ -47,6 +49,8 @@ pub struct ReplicaOptions {
     pub format: MembersFormat,
     pub clock: Arc<dyn Clock>,
     pub pod: Arc<Pod>,
+    /// Tells whether so many entries wait for the link to a pod that old ones should not be added.
+    pub is_congested: Box<dyn Fn(&str) -> bool>,
 }
 
 /// What the caller has to do, in the order of the events.
@@ -102,6 +106,8 @@ pub struct Replica<S: Storage> {
     lag: lag::Lag,
     repair: repair::Repair,
     balance: balance::Balance,
+    reserves: space::Reserves,
+    is_congested: Box<dyn Fn(&str) -> bool>,
     /// The context of the last confirmation of the leadership, and the commit index once a majority has answered.
     confirmation: (u64, Option<u64>),
     events: Vec<ReplicaEvent>,
@@ -158,6 +164,8 @@ impl<S: Storage> Replica<S> {
             lag: lag::Lag::default(),
             repair,
             balance: balance::Balance::new(&pod),
+            reserves: space::Reserves::default(),
+            is_congested: options.is_congested,
             pod,
             confirmation: (0, None),
             events: Vec::new(),
@@ -283,6 +291,9 @@ impl<S: Storage> Replica<S> {
         self.watches.remove(sender);
         if kind == MessageKind::HeartbeatReply {
             self.set_suspect(sender, extras.is_suspect);
+            if self.is_leader() && self.members().get(sender).is_some() {
+                self.reserves.followers.insert(sender, extras.is_reserve_reached);
+            }
         }
         if self.stays_absent(kind, extras) {
             return;
@@ -309,7 +320,7 @@ impl<S: Storage> Replica<S> {
             return;
         }
         if kind.is_from_leader() {
-            self.lag.announce(message.commit, self.tick_count);
+            self.lag.announce(message.commit.max(extras.leader_commit), self.tick_count);
         }
         // The library refuses the replies of replicas that are no members.
         let _ = self.node.step(message);
@@ -400,7 +411,9 @@ impl<S: Storage> Replica<S> {
         self.node.store()
     }
 
-    fn members(&self) -> &Members {
+    /// The members that this replica has applied.
+    #[must_use]
+    pub fn members(&self) -> &Members {
         &self.store().members
     }
 
@@ -435,6 +448,7 @@ impl<S: Storage> Replica<S> {
         let (mut ready, version) = (self.node.ready(), self.members().version());
         if ready.ss().is_some() {
             self.changes.forget_introductions();
+            self.reserves.followers.clear();
         }
         ready.take_messages().into_iter().for_each(|message| self.send(message));
         for state in ready.take_read_states() {
@@ -443,7 +457,7 @@ impl<S: Storage> Replica<S> {
             }
         }
         ready.take_committed_entries().iter().for_each(|entry| self.commit(entry));
-        let store = self.node.mut_store();
+        let (is_leader, store) = (self.is_leader(), self.node.mut_store());
         let before = store.hard_state;
         if let Some(new) = ready.hs() {
             (store.hard_state.term, store.hard_state.vote) = (new.term, new.vote);
@@ -465,7 +479,7 @@ impl<S: Storage> Replica<S> {
             store.reset(reset);
             self.events.push(ReplicaEvent::Reset { image: reset.image.bytes.clone() });
         }
-        store.append(&changes.entries);
+        store.append(&changes.entries, is_leader);
         self.node.advance_append_async(ready);
         if self.members().version() != version {
             self.on_new_members();
@@ -510,44 +524,6 @@ impl<S: Storage> Replica<S> {
         if !is_resetting {
             self.node.advance_apply_to(applied.index);
         }
-    }
-
-    fn message(&self, msg_type: MessageType, to: MemberId) -> Message {
-        Message { msg_type, from: self.member(), to, ..Message::default() }
-    }
-
-    fn send(&mut self, mut message: Message) {
-        match message.msg_type {
-            // These two fields are unused in such messages. They name the follower's last acknowledged entry.
-            MessageType::MsgHeartbeat | MessageType::MsgAppend => {
-                let raft = &self.node.raft;
-                let progress = raft.prs().get(message.to).filter(|_| raft.term == message.term);
-                message.reject_hint = progress.map_or(0, |progress| progress.matched);
-                message.commit_term = raft.raft_log.term(message.reject_hint).unwrap_or(0);
-            }
-            // The leader probes the follower next, and repeats the reset if it did not arrive.
-            MessageType::MsgSnapshot => {
-                self.node.report_snapshot(message.to, SnapshotStatus::Finish)
-            }
-            _ => {}
-        }
-        if let MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse = message.msg_type {
-            let extras = HeartbeatExtras {
-                epoch: self.epoch_for(message.to),
-                are_others_in_sync: self.is_leader() && self.are_others_in_sync(message.to),
-                is_suspect: self.repair.is_suspect(),
-                ..HeartbeatExtras::default()
-            };
-            extras.add_to(&mut message);
-        }
-        if let Some(pod) = self.changes.pod_of(message.to) {
-            self.send_to(Arc::clone(pod), &message);
-        }
-    }
-
-    fn send_to(&mut self, pod: Arc<str>, message: &Message) {
-        let message = message::encode(message, self.log, self.clocks.now());
-        self.events.push(ReplicaEvent::Send { pod, message });
     }
 }
 

@@ -28,7 +28,7 @@ pub(crate) struct Store<S: Storage> {
     pub(crate) image: Image,
     /// The end of the entries that are committed, durable and handed to the caller.
     pub(crate) applied: Position,
-    /// All later entries, durable or not. Those from before the start lack their records.
+    /// All later entries, durable or not. Only those that this replica has proposed have their records.
     unapplied: VecDeque<Entry>,
     /// True until a reset to `applied` is durable. The log on disk is obsolete meanwhile.
     pub(crate) is_resetting: bool,
@@ -87,11 +87,13 @@ impl<S: Storage> Store<S> {
         founding.or_else(followed).map_or(self.applied.index, |(index, _)| index)
     }
 
-    /// Adds entries, which replace all from their first index on.
-    pub(crate) fn append(&mut self, entries: &[Entry]) {
+    /// Adds entries, which replace all from their first index on. A follower frees their memory before they commit,
+    /// because the commit can need further messages, which wait for this memory.
+    pub(crate) fn append(&mut self, entries: &[Entry], is_leader: bool) {
         let Some(first) = entries.first() else { return };
         self.unapplied.truncate(self.position_of(first.index));
-        self.unapplied.extend(entries.iter().cloned());
+        let keep = if is_leader { Entry::clone } else { entry::without_records };
+        self.unapplied.extend(entries.iter().map(keep));
     }
 
     /// Marks the next entry as applied.

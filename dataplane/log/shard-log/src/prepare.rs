@@ -9,10 +9,14 @@ use std::io;
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use storage::{Extents, LogFile, Storage};
+use storage::{BLOCK_BYTES, Extents, LogFile, Storage};
 use tokio::task::JoinHandle;
 
 use crate::segment;
+
+/// A new segment takes at most this part of the free space. Shards grow in step, and would otherwise allocate the rest of
+/// the disk at once.
+const FREE_SPACE_DIVISOR: u64 = 64;
 
 /// The number of the oldest segment, after it was removed from the log and until its removal is durable.
 pub(crate) type PendingRemoval = Rc<Cell<Option<u64>>>;
@@ -22,6 +26,8 @@ pub(crate) type PendingRemoval = Rc<Cell<Option<u64>>>;
 pub(crate) struct NewSegment {
     pub(crate) number: u64,
     pub(crate) size_bytes: u64,
+    /// The size on a disk that is nearly full.
+    pub(crate) size_bytes_min: u64,
     pub(crate) extents: Extents,
 }
 
@@ -96,8 +102,8 @@ impl<S: Storage> Preparer<S> {
             self.storage.remove(&segment::path(&self.directory, prepared.number)).await?;
         }
         let (storage, directory) = (self.storage.clone(), self.directory.clone());
-        let size_bytes = new.size_bytes.max(bytes_min);
-        create(storage, directory, NewSegment { size_bytes, ..new }).await
+        let size_bytes_min = new.size_bytes_min.max(bytes_min);
+        create(storage, directory, NewSegment { size_bytes_min, ..new }).await
     }
 
     /// Waits until no task changes the directory.
@@ -120,7 +126,10 @@ async fn create<S: Storage>(
     directory: PathBuf,
     new: NewSegment,
 ) -> io::Result<Prepared<S::File>> {
-    let NewSegment { number, size_bytes, extents } = new;
+    let NewSegment { number, size_bytes, size_bytes_min, extents } = new;
+    let free_bytes = storage.space(&directory).await.map_or(u64::MAX, |space| space.free_bytes);
+    let share_bytes = (free_bytes / FREE_SPACE_DIVISOR).next_multiple_of(BLOCK_BYTES as u64);
+    let size_bytes = size_bytes.min(share_bytes).max(size_bytes_min);
     let path = segment::path(&directory, number);
     let file = match storage.create(&path, size_bytes, extents).await {
         // The file is left over from an interrupted attempt, and never was part of the log.

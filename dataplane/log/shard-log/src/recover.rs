@@ -236,7 +236,12 @@ impl<S: Storage> Recovery<S> {
         let (header, buffer) = encode_batch(&first_head(log_id, FIRST), &[&head.encode()]);
         let mut preparer = Preparer::new(self.storage.clone(), self.directory.clone());
         let size_bytes = self.options.segment_bytes_min;
-        let first = NewSegment { number: FIRST, size_bytes, extents: Extents::Written };
+        let first = NewSegment {
+            number: FIRST,
+            size_bytes,
+            size_bytes_min: size_bytes,
+            extents: Extents::Written,
+        };
         let prepared = preparer.take(first, 0).await;
         let prepared = prepared.map_err(self.io("creating the first segment failed"))?;
         let (written, _) = prepared.file.write_durable_at(vec![buffer], 0).await;

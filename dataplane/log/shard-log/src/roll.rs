@@ -121,7 +121,8 @@ impl<S: Storage> Writer<S> {
             let state = self.state();
             (state.active().number + 1, next_extents(state.active()))
         };
-        NewSegment { number, size_bytes: self.next_size_bytes(), extents }
+        let size_bytes_min = self.options.segment_bytes_min;
+        NewSegment { number, size_bytes: self.next_size_bytes(), size_bytes_min, extents }
     }
 
     pub(crate) fn next_size_bytes(&self) -> u64 {

@@ -11,7 +11,7 @@
 use std::collections::VecDeque;
 use std::mem;
 use std::ops::ControlFlow;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,13 +19,13 @@ use encryption::Sealer;
 use model::Offset;
 use shard_log::{Reader, Writer};
 use storage::Storage;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use crate::error::{AppendError, Unavailable, chain};
 use crate::handle::{ShardOptions, Write};
 use crate::leases::{Claim, Lease, Leases};
-use crate::machine::{RETENTION_HOLD, Settings, StateMachine};
+use crate::machine::{RETENTION_HOLD, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
 use crate::reads::SharedShard;
 use crate::throttle::Throttle;
@@ -77,6 +77,11 @@ pub(crate) struct Actor<S: Storage> {
     sealer: Result<Option<Sealer>, u32>,
     failure: Option<Failure>,
     disk_full: Option<DiskFull>,
+    is_reserve_reached: watch::Receiver<bool>,
+    /// Set while the shard takes only commands, to keep the reserve of a disk.
+    lacks_space: Option<Rc<UnwritableGuard>>,
+    /// Counts the shard once, whichever way it has noticed a full disk.
+    counted_as_full: Weak<UnwritableGuard>,
     last_append: Instant,
     next_trim: Instant,
 }
@@ -85,7 +90,7 @@ struct DiskFull {
     /// True if there was no space for a new segment.
     needs_segment: bool,
     next_attempt: Instant,
-    _counted: UnwritableGuard,
+    _counted: Rc<UnwritableGuard>,
 }
 
 impl<S: Storage> Actor<S> {
@@ -98,6 +103,7 @@ impl<S: Storage> Actor<S> {
         let now = Instant::now();
         let configured = state.options.borrow().clone();
         let mut actor = Actor {
+            is_reserve_reached: state.disk_reserve.subscribe(),
             location,
             state,
             mailbox,
@@ -115,6 +121,8 @@ impl<S: Storage> Actor<S> {
             sealer: Ok(None),
             failure: None,
             disk_full: None,
+            lacks_space: None,
+            counted_as_full: Weak::new(),
             last_append: now,
             next_trim: now,
         };
@@ -133,6 +141,10 @@ impl<S: Storage> Actor<S> {
                     ControlFlow::Continue(()) => continue,
                 }
             }
+            let is_reserve_reached = *self.is_reserve_reached.borrow();
+            self.set_lacks_space(
+                is_reserve_reached && self.writer.is_some() && self.failure.is_none(),
+            );
             if let Some(reply) = self.serve(&mut queue).await {
                 break Some(reply);
             }
@@ -154,6 +166,7 @@ impl<S: Storage> Actor<S> {
                     queue.extend(received.drain(..));
                 }
                 () = tokio::time::sleep_until(wake) => self.maintain().await,
+                Ok(()) = self.is_reserve_reached.changed() => {}
                 () = state.read_failure.reported.notified() => self.on_read_failure(),
                 () = lost::until_replaceable(&mut self.lost) => Box::pin(self.replace_lost()).await,
             }
@@ -207,11 +220,12 @@ impl<S: Storage> Actor<S> {
 
     fn configure(&mut self, options: ShardOptions) {
         if let Some(settings) = self.machine.settings().filter(|it| options.version < it.version)
-            && (Settings { version: settings.version, ..options.settings() }) != settings
+            && !options.has_settings(settings)
         {
             tracing::warn!(
                 directory = %self.location.directory.display(),
-                "a replica ignores the settings of its pod's catalog, because its log has a newer version of them"
+                "a replica neither shortens its retention nor stops encrypting, because its log has newer settings than its pod's \
+                 catalog; a restore of etcd needs --bump-revision"
             );
         }
         self.is_placement_new |= options.placement != self.configured.placement;
@@ -342,7 +356,7 @@ impl<S: Storage> Actor<S> {
                 self.disk_full = Some(DiskFull {
                     needs_segment: matches!(error, shard_log::LogAppendError::NextSegment(_)),
                     next_attempt: Instant::now() + DISK_FULL_PAUSE,
-                    _counted: UnwritableGuard::new(&self.state.metrics, Cause::DiskFull),
+                    _counted: self.count_as_full(),
                 });
                 self.publish(Some(Unavailable::DiskFull));
                 Err(Unavailable::DiskFull)
@@ -353,6 +367,20 @@ impl<S: Storage> Actor<S> {
                 Err(Unavailable::Failed(reason))
             }
         }
+    }
+
+    fn set_lacks_space(&mut self, lacks_space: bool) {
+        if lacks_space != self.lacks_space.is_some() {
+            self.lacks_space = lacks_space.then(|| self.count_as_full());
+            self.state.progress.send_modify(|progress| progress.lacks_space = lacks_space);
+        }
+    }
+
+    fn count_as_full(&mut self) -> Rc<UnwritableGuard> {
+        let count = || Rc::new(UnwritableGuard::new(&self.state.metrics, Cause::DiskFull));
+        let guard = self.counted_as_full.upgrade().unwrap_or_else(count);
+        self.counted_as_full = Rc::downgrade(&guard);
+        guard
     }
 
     /// Returns the reason why writes are refused now, if they are.

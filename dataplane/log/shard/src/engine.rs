@@ -16,6 +16,7 @@ use tokio::task::JoinHandle;
 
 use crate::abort::or_abort;
 use crate::actor::{Actor, LogLocation};
+use crate::disk_reserve::DiskReserve;
 use crate::error::Unavailable;
 use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
@@ -49,6 +50,8 @@ pub struct EngineOptions {
     pub log: shard_log::Options,
     /// Without it, replicated shards refuse requests.
     pub replication: Option<Arc<Replication>>,
+    /// A directory on the file system of the logs. Without it, records may fill the whole disk.
+    pub data_dir: Option<PathBuf>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -96,10 +99,11 @@ impl Engine {
             );
         }
         let count = options.threads.max(1);
-        let context = Context::new(options, clock, metrics, count);
+        let mut context = Context::new(options, clock, metrics, count);
         let threads = (0..count).map(|number| {
             let (jobs, incoming) = mpsc::channel(JOBS_MAX);
             start_thread(number, options.backend, context.clone(), incoming)?;
+            context.monitored_dir = None;
             Ok(LogThread { jobs })
         });
         let threads = threads.collect::<io::Result<_>>()?;
@@ -200,6 +204,9 @@ struct Context {
     tail_bytes_max: usize,
     read_memory: Arc<Semaphore>,
     replication: Option<Arc<Replication>>,
+    disk_reserve: Arc<DiskReserve>,
+    /// Only the first thread monitors the disk.
+    monitored_dir: Option<PathBuf>,
 }
 
 impl Context {
@@ -217,6 +224,8 @@ impl Context {
             tail_bytes_max: options.tail_bytes_max / threads,
             read_memory: Arc::new(Semaphore::new(read_bytes / 1024)),
             replication: options.replication.clone(),
+            disk_reserve: Arc::default(),
+            monitored_dir: options.data_dir.clone(),
         }
     }
 }
@@ -266,6 +275,10 @@ async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receive
     #[cfg(feature = "replication")]
     if let Some(replication) = context.replication.clone() {
         tokio::task::spawn_local(replication.answer_probes());
+    }
+    if let Some(directory) = context.monitored_dir.clone() {
+        let reserve = Arc::clone(&context.disk_reserve);
+        tokio::task::spawn_local(reserve.monitor(storage.clone(), directory));
     }
     let mut thread = Thread { storage, context, shards: BTreeMap::new(), tail_share: 0 };
     let mut next = None;
@@ -339,6 +352,7 @@ impl<S: Storage> Thread<S> {
             read_ahead: ReadAheadSlot::new(),
             read_failure: ReadFailure::default(),
             confirmations: Confirmations::default(),
+            disk_reserve: Arc::clone(&self.context.disk_reserve),
             clock: Arc::clone(clock),
             metrics: metrics.clone(),
         });

@@ -40,7 +40,13 @@ impl ShardOptions {
         }
     }
 
-    /// Returns these options with the settings of a replica's log, if those are newer.
+    /// True when a replica's log has these settings, in whichever version.
+    pub(crate) fn has_settings(&self, settings: Settings) -> bool {
+        Settings { version: self.version, ..settings } == self.settings()
+    }
+
+    /// Returns these options with the settings of a replica's log, if those are newer. A longer retention and a later data
+    /// key count in any case: they do no harm, and the catalog's versions go back when etcd is restored.
     pub(crate) fn with_newer(&self, settings: Option<Settings>) -> ShardOptions {
         let settings = settings.filter(|_| !is_planted(Bug::IgnoreReplicatedSettings));
         let Some(settings) = settings.filter(|settings| self.version < settings.version) else {
@@ -48,10 +54,13 @@ impl ShardOptions {
         };
         let Settings { version, retention_seconds, retention_bytes: bytes_max, data_key } =
             settings;
+        let age = Duration::from_secs(retention_seconds).max(self.retention.age);
+        let bytes_max = bytes_max.zip(self.retention.bytes_max).map(|(log, own)| log.max(own));
+        let current = data_key.max(self.keyring.current);
         ShardOptions {
             throughput: self.throughput,
-            retention: Retention { age: Duration::from_secs(retention_seconds), bytes_max },
-            keyring: Arc::new(Keyring { keys: self.keyring.keys.clone(), current: data_key }),
+            retention: Retention { age, bytes_max },
+            keyring: Arc::new(Keyring { keys: self.keyring.keys.clone(), current }),
             version,
             placement: self.placement.clone(),
         }
@@ -87,6 +96,8 @@ pub struct Progress {
     pub unavailable: Option<Unavailable>,
     /// The number of the data key that new records need, if it is not available.
     pub missing_key: Option<u32>,
+    /// True while the shard takes only commands, to keep the reserve of a disk. Other processes get `DiskFull` in `unavailable`.
+    pub lacks_space: bool,
     /// The id of the log, which all replicas share. Only the shard's own process knows it.
     pub log: Option<LogId>,
     /// The leader of a replicated shard, if one is known.

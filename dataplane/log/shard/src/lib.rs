@@ -29,6 +29,7 @@ mod abort;
 mod actor;
 mod by_shard;
 mod commit;
+mod disk_reserve;
 mod engine;
 mod error;
 mod fault;

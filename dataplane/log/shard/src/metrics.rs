@@ -23,6 +23,17 @@ pub struct Metrics {
     pub(crate) reads: Counter,
     pub(crate) read_errors: Counter,
     pub(crate) expired_segments_errors: Counter,
+    pub(crate) replicas: ReplicaMetrics,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReplicaMetrics {
+    pub(crate) leaders: Gauge,
+    pub(crate) elections: Counter,
+    pub(crate) leader_changes: Counter,
+    pub(crate) followers_behind: Gauge,
+    pub(crate) lag_entries: Gauge,
+    pub(crate) commit_seconds: Histogram,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]
@@ -39,7 +50,7 @@ pub(crate) struct UnwritableLabels {
 }
 
 impl Metrics {
-    /// Creates the metrics and registers them under `leat_shard_`.
+    /// Creates the metrics and registers them under `leat_shard_` and `leat_replica_`.
     #[must_use]
     pub fn register(registry: &mut Registry) -> Metrics {
         let metrics = Metrics {
@@ -56,6 +67,7 @@ impl Metrics {
             reads: Counter::default(),
             read_errors: Counter::default(),
             expired_segments_errors: Counter::default(),
+            replicas: ReplicaMetrics::register(registry),
         };
         let registry = registry.sub_registry_with_prefix("leat_shard");
         registry.register("open", "Shards whose logs are open", metrics.shards.clone());
@@ -106,6 +118,40 @@ impl Metrics {
             "Expired segments that could not be removed",
             metrics.expired_segments_errors.clone(),
         );
+        metrics
+    }
+}
+
+impl ReplicaMetrics {
+    fn register(registry: &mut Registry) -> ReplicaMetrics {
+        let metrics = ReplicaMetrics {
+            leaders: Gauge::default(),
+            elections: Counter::default(),
+            leader_changes: Counter::default(),
+            followers_behind: Gauge::default(),
+            lag_entries: Gauge::default(),
+            commit_seconds: Histogram::new(exponential_buckets(0.000_25, 2.0, 16)),
+        };
+        let ReplicaMetrics {
+            leaders,
+            elections,
+            leader_changes,
+            followers_behind,
+            lag_entries,
+            commit_seconds,
+        } = metrics.clone();
+        let registry = registry.sub_registry_with_prefix("leat_replica");
+        registry.register("leaders", "Replicas that lead their shard", leaders);
+        registry.register("elections", "Elections that replicas have begun", elections);
+        registry.register(
+            "leader_changes",
+            "Times that a replica became the leader",
+            leader_changes,
+        );
+        registry.register("followers_behind", "Followers more than 5 s behind", followers_behind);
+        registry.register("lag_entries", "Committed entries that followers lack", lag_entries);
+        let help = "Time from a proposal until a majority has it on disk";
+        registry.register_with_unit("commit", help, Unit::Seconds, commit_seconds);
         metrics
     }
 }

@@ -17,7 +17,7 @@ mod router;
 mod server;
 
 #[cfg(feature = "replication")]
-pub use links::{Links, serve_replicas};
+pub use links::{LinkServer, Links};
 pub use proxy::remote;
 pub use router::{PodAddress, Router, ShardPods};
 pub use server::{Host, ServeOptions, serve};

@@ -14,6 +14,7 @@ use shard_log::{Batch, LogId, Reader};
 use storage::Storage;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
+use crate::disk_reserve::DiskReserve;
 use crate::error::{ReadError, Unavailable};
 use crate::handle::{Progress, Read, ReadReply, ReadRequest, ShardOptions};
 use crate::metrics::Metrics;
@@ -34,6 +35,7 @@ pub(crate) struct SharedShard<S: Storage> {
     pub(crate) read_ahead: ReadAheadSlot<S>,
     pub(crate) read_failure: ReadFailure,
     pub(crate) confirmations: Confirmations,
+    pub(crate) disk_reserve: Arc<DiskReserve>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) metrics: Metrics,
 }

@@ -20,6 +20,9 @@ type Incoming = (Arc<str>, Bytes);
 pub trait Transport: Send + Sync + 'static {
     /// Never waits. The first part of a message has all that precedes its entries.
     fn send(&self, pod: &str, log: LogId, message: Vec<Bytes>);
+
+    /// True while so many entries wait for a pod that further ones may soon be dropped.
+    fn is_congested(&self, pod: &str) -> bool;
 }
 
 pub struct Replication {

@@ -9,7 +9,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::{
-    AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds, direct, total_bytes,
+    AlignedBuffer, DiskSpace, Extents, FileEntry, LogFile, Storage, check_bounds, direct,
+    total_bytes,
 };
 
 /// The largest number of concurrent calls of one log thread. Further calls wait.
@@ -85,6 +86,14 @@ impl Storage for BlockingStorage {
     async fn sync_dir(&self, path: &Path) -> io::Result<()> {
         let path = path.to_owned();
         unblock(move || crate::crashsafe::sync_dir(&path)).await
+    }
+
+    async fn space(&self, path: &Path) -> Option<DiskSpace> {
+        let path = path.to_owned();
+        let status = unblock(move || rustix::fs::statvfs(path)).await.ok()?;
+        let [total_bytes, free_bytes] =
+            [status.f_blocks, status.f_bavail].map(|blocks| blocks.saturating_mul(status.f_frsize));
+        (total_bytes != 0).then_some(DiskSpace { total_bytes, free_bytes })
     }
 }
 

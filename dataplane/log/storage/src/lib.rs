@@ -83,6 +83,13 @@ pub struct FileEntry {
     pub size_bytes: u64,
 }
 
+/// The size of a file system, and the part that an unprivileged process can still use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DiskSpace {
+    pub total_bytes: u64,
+    pub free_bytes: u64,
+}
+
 /// Access to directories and their files. Clones are cheap, and the futures are not `Send`.
 #[expect(async_fn_in_trait, reason = "the futures stay on the log's thread")]
 pub trait Storage: Clone + 'static {
@@ -142,6 +149,9 @@ pub trait Storage: Clone + 'static {
     /// # Errors
     /// As the operating system's. It is unknown which changes are durable.
     async fn sync_dir(&self, path: &Path) -> io::Result<()>;
+
+    /// Returns the space of the file system with `path`, or `None` if the file system does not report it.
+    async fn space(&self, path: &Path) -> Option<DiskSpace>;
 }
 
 /// An open file. Dropping it closes it.

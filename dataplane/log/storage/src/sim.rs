@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::{AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds};
+use crate::{AlignedBuffer, DiskSpace, Extents, FileEntry, LogFile, Storage, check_bounds};
 pub use random::Random;
 
 mod random;
@@ -308,6 +308,12 @@ impl Storage for SimStorage {
         directory.durable = directory.visible.clone();
         directory.pending.clear();
         Ok(())
+    }
+
+    async fn space(&self, _: &Path) -> Option<DiskSpace> {
+        let disk = self.disk.borrow();
+        let total_bytes = Some(disk.space_bytes).filter(|bytes| *bytes != u64::MAX)?;
+        Some(DiskSpace { total_bytes, free_bytes: total_bytes.saturating_sub(disk.used_bytes()) })
     }
 }
 

@@ -15,7 +15,8 @@ use tokio_uring::buf::BoundedBuf;
 
 use crate::blocking::{self, unblock};
 use crate::{
-    AlignedBuffer, Extents, FileEntry, LogFile, Storage, check_bounds, direct, total_bytes,
+    AlignedBuffer, DiskSpace, Extents, FileEntry, LogFile, Storage, check_bounds, direct,
+    total_bytes,
 };
 
 /// The number of submission queue entries of each log thread's ring.
@@ -162,6 +163,10 @@ impl Storage for UringStorage {
 
     async fn sync_dir(&self, path: &Path) -> io::Result<()> {
         blocking::BlockingStorage.sync_dir(path).await
+    }
+
+    async fn space(&self, path: &Path) -> Option<DiskSpace> {
+        blocking::BlockingStorage.space(path).await
     }
 }
 

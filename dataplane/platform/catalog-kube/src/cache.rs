@@ -226,6 +226,16 @@ impl<K: CatalogResource> ResourceCache<K> {
         self.changes.send_modify(|number| *number += 1);
     }
 
+    /// After a restore of etcd, the copy on disk has higher versions than the API server, and would hide later changes.
+    fn remove_newer_than(&self, listed: &[K]) {
+        let version = |resource: &K| resource.resource_version()?.parse::<u64>().ok();
+        let versions: HashMap<_, _> = listed.iter().map(|it| (it.uid(), version(it))).collect();
+        for by_name in self.write().values_mut() {
+            by_name
+                .retain(|_, it| Some(&version(&it.resource)) <= versions.get(&it.resource.uid()));
+        }
+    }
+
     async fn watch(self: Arc<Self>, ready: watch::Sender<bool>) {
         let api: Api<DeserializeGuard<K>> = match &self.namespace {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),
@@ -252,6 +262,9 @@ impl<K: CatalogResource> ResourceCache<K> {
                 Some(Ok(Event::Init)) => listed.clear(),
                 Some(Ok(Event::InitApply(resource))) => listed.extend(parsed(resource)),
                 Some(Ok(Event::InitDone)) => {
+                    if !*ready.borrow() {
+                        self.remove_newer_than(&listed);
+                    }
                     self.replace_all(std::mem::take(&mut listed));
                     ready.send_replace(true);
                 }

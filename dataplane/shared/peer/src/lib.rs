@@ -2,14 +2,15 @@
 //!
 //! ```text
 //!  caller ─► Peer ══ connection ══► shard::peers::serve
-//!  pod ────► Link ══ connection ══► shard::peers::serve_replicas
+//!  pod ────► Link ══ connection ══► shard::peers::LinkServer
 //! ```
 //!
-//! Both reconnect when the connection is lost. The caller provides the connections ([`Connect`]): this crate handles frames and socket options, not
-//! addresses or certificates. It does not depend on the storage of shards, so the operator can use it.
+//! Both reconnect when the connection is lost. The caller provides the connections ([`Connect`]): this crate handles frames and sockets, not
+//! certificates. It does not depend on the storage of shards, so the operator can use it.
 
 mod client;
 mod connection;
+mod dial;
 mod greeting;
 mod link;
 mod listener;
@@ -18,6 +19,7 @@ pub use client::{CALL_TIMEOUT, Peer, PeerError};
 pub use connection::{
     Connect, Connection, Pending, READ_BYTES, invalid_data, next_frame, set_up_socket,
 };
+pub use dial::dial;
 pub use greeting::OpenConnection;
-pub use link::Link;
+pub use link::{Link, LinkBudget};
 pub use listener::listen;

@@ -5,11 +5,12 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufWriter};
 use tokio::runtime::Handle;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 use wire::Call;
 
@@ -20,41 +21,98 @@ use crate::greeting::OpenConnection;
 const WRITE_BYTES: usize = 1 << 14;
 /// The pause after a failure. A node that returns must hear from its leaders before it begins elections.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
+const WARNING_PAUSE: Duration = Duration::from_secs(60);
+
+/// The memory for the queues of several links. A queue grows only to the size of the unused part, so nodes that read
+/// nothing leave room for the others. An empty queue takes a call of any size.
+pub struct LinkBudget {
+    bytes_max: usize,
+    used_bytes: AtomicUsize,
+}
+
+impl LinkBudget {
+    #[must_use]
+    pub fn new(bytes_max: usize) -> Arc<LinkBudget> {
+        Arc::new(LinkBudget { bytes_max, used_bytes: AtomicUsize::new(0) })
+    }
+
+    fn unused_bytes(&self) -> usize {
+        self.bytes_max.saturating_sub(self.used_bytes.load(Ordering::Relaxed))
+    }
+}
+
+struct QueueMemory {
+    budget: Arc<LinkBudget>,
+    used_bytes: AtomicUsize,
+}
+
+/// A call's part of its queue's memory.
+struct CallMemory {
+    queue: Arc<QueueMemory>,
+    bytes: usize,
+}
+
+impl CallMemory {
+    fn reserve(queue: &Arc<QueueMemory>, bytes: usize) -> Option<CallMemory> {
+        let queued = queue.used_bytes.load(Ordering::Relaxed);
+        if queued != 0 && queue.budget.unused_bytes() < queued + bytes {
+            return None;
+        }
+        queue.used_bytes.fetch_add(bytes, Ordering::Relaxed);
+        queue.budget.used_bytes.fetch_add(bytes, Ordering::Relaxed);
+        Some(CallMemory { queue: Arc::clone(queue), bytes })
+    }
+}
+
+impl Drop for CallMemory {
+    fn drop(&mut self) {
+        self.queue.used_bytes.fetch_sub(self.bytes, Ordering::Relaxed);
+        self.queue.budget.used_bytes.fetch_sub(self.bytes, Ordering::Relaxed);
+    }
+}
 
 struct Queued {
     call: Call,
     linger: Duration,
-    /// The call's part of the queue's memory.
-    memory: OwnedSemaphorePermit,
+    memory: CallMemory,
 }
 
 /// The connection closes when the link is dropped and its queue has been sent.
 pub struct Link {
     calls: mpsc::Sender<Queued>,
-    memory: Arc<Semaphore>,
+    memory: Arc<QueueMemory>,
 }
 
 impl Link {
     #[must_use]
-    pub fn new(connect: impl Connect, queue_bytes_max: usize, runtime: &Handle) -> Link {
-        let (calls, queue) = mpsc::channel(queue_bytes_max.div_ceil(size_of::<Queued>()));
+    pub fn new(connect: impl Connect, budget: Arc<LinkBudget>, runtime: &Handle) -> Link {
+        let (calls, queue) = mpsc::channel(budget.bytes_max.div_ceil(size_of::<Queued>()));
         runtime.spawn(run(connect, queue));
-        Link { calls, memory: Arc::new(Semaphore::new(queue_bytes_max)) }
+        Link { calls, memory: Arc::new(QueueMemory { budget, used_bytes: AtomicUsize::new(0) }) }
     }
 
     /// Queues a call that takes `bytes` of memory, and may `linger` to be written together with later calls. Never waits.
     pub fn send(&self, call: Call, bytes: usize, linger: Duration) {
-        let bytes = u32::try_from(size_of::<Queued>() + bytes).unwrap_or(u32::MAX);
-        if let Ok(memory) = Arc::clone(&self.memory).try_acquire_many_owned(bytes) {
+        if let Some(memory) = CallMemory::reserve(&self.memory, size_of::<Queued>() + bytes) {
             let _ = self.calls.try_send(Queued { call, linger, memory });
         }
+    }
+
+    /// True when the queue has half the size to which it can grow.
+    #[must_use]
+    pub fn is_congested(&self) -> bool {
+        self.memory.budget.unused_bytes() < 3 * self.memory.used_bytes.load(Ordering::Relaxed)
     }
 }
 
 async fn run(connect: impl Connect, mut queue: mpsc::Receiver<Queued>) {
+    let mut next_warning = Instant::now();
     while let Some(first) = queue.recv().await {
         if let Err(error) = send_all(&connect, first, &mut queue).await {
-            tracing::debug!(peer = %connect, %error, "a link to a node failed");
+            if next_warning <= Instant::now() {
+                next_warning = Instant::now() + WARNING_PAUSE;
+                tracing::warn!(peer = %connect, %error, "the link to the replicas of another pod failed, will reconnect");
+            }
             tokio::time::sleep(RETRY_PAUSE).await;
             while queue.try_recv().is_ok() {}
         }

@@ -316,6 +316,10 @@ pub struct StreamStatus {
     /// The StatefulSet whose pods hold the shards.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stateful_set: Option<String>,
+    /// The IP address of each pod of the StatefulSet, by its ordinal, or an empty string. With
+    /// these addresses, a failover needs no DNS.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pod_addresses: Vec<String>,
     /// The first hash key of each shard that the stream should have. The operator splits and merges
     /// shards until they match.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

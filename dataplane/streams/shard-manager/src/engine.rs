@@ -1,5 +1,6 @@
 //! Starts the shard engine, with io_uring if it is available.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use model::Clock;
@@ -9,6 +10,7 @@ use shard::{Engine, EngineOptions, Replication};
 use storage::Backend;
 
 pub struct EngineSettings {
+    pub data_dir: PathBuf,
     /// `None` selects io_uring if this machine allows it.
     pub backend: Option<Backend>,
     /// `None` selects half the number of processors, at least two.
@@ -38,6 +40,7 @@ pub fn start_engine(
         read_bytes_max: settings.reads_mib << 20,
         log: shard_log::Options::standard(),
         replication: settings.replication.clone(),
+        data_dir: Some(settings.data_dir.clone()),
     };
     let metrics = shard::Metrics::register(registry);
     Ok((Engine::start(&options, clock, &metrics)?, is_refused))

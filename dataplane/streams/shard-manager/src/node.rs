@@ -84,15 +84,16 @@ impl Node {
     }
 
     /// Returns when each replica on this pod has caught up, so that another pod may stop. A shard without a leader does not
-    /// count for long, because the pod may have other shards that work.
+    /// count for long, because the pod may have other shards that work. A replica on a full disk cannot catch up.
     pub async fn until_caught_up(&self) {
         let is_behind = |(replica, leader_seen): &mut (ShardHandle, Instant)| {
-            let Progress { has_caught_up, leader, unavailable, .. } = replica.progress();
+            let Progress { has_caught_up, leader, unavailable, lacks_space, .. } =
+                replica.progress();
             if leader.is_some() {
                 *leader_seen = Instant::now();
             }
             let is_placed = unavailable != Some(Unavailable::Stopped);
-            is_placed && !has_caught_up && leader_seen.elapsed() < LEADER_WAIT_MAX
+            is_placed && !has_caught_up && !lacks_space && leader_seen.elapsed() < LEADER_WAIT_MAX
         };
         let mut replicas: Vec<_> =
             self.replicas().into_iter().map(|it| (it, Instant::now())).collect();

@@ -1,5 +1,6 @@
 //! The work that no client asks for: scrubbing, catching up and balancing leaders.
 
+use replica::MessageKind;
 use shard::Pacing;
 use storage::BLOCK_BYTES;
 use storage::sim::Sim;
@@ -115,5 +116,31 @@ pub(super) async fn balanced_leaders() {
         change.await;
     }
     cluster.expect_writes(millis(300)).await;
+    cluster.verify().await;
+}
+
+/// A restarted follower gets heartbeats long before the entries that it has missed. Its pod must not become ready.
+pub(super) async fn delayed_catch_up() {
+    let cluster = Cluster::start(Setup::idle(3)).await;
+    let [leader, behind, _] = cluster.roles().await;
+    behind.stop().await;
+    cluster.fill(400 << 10).await;
+    let host = behind.host;
+    cluster
+        .network
+        .set_filter(move |packet| packet.to != host || packet.kind != MessageKind::Append);
+    behind.start();
+    let node = run::poll(|| behind.node()).await;
+    let is_ready = tokio::time::timeout(seconds(7), node.until_caught_up()).await.is_ok();
+    ensure!(!is_ready, "a pod is ready although its replica lacks records");
+    let lag = || {
+        ["leat_replica_followers_behind", "leat_replica_lag_entries"].map(|it| behind.metric(it))
+    };
+    ensure!(matches!(lag(), [1, (10..)]), "the metrics report a lag of {:?}", lag());
+    let leaders = [leader, behind].map(|pod| pod.metric("leat_replica_leaders"));
+    ensure!(leaders == [1, 0], "the metrics report {leaders:?} leaders");
+    cluster.network.heal();
+    within(seconds(2), "the readiness of the pod", node.until_caught_up()).await;
+    until(seconds(1), "the end of the lag", || lag() == [0, 0]).await;
     cluster.verify().await;
 }

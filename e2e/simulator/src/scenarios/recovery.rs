@@ -1,11 +1,11 @@
-//! Shards that have lost their majority.
+//! Shards that have lost their majority, or return to a backup.
 
 use storage::sim::Sim;
 use tokio::time::sleep;
 
 use crate::cluster::{Cluster, FAILOVER_MAX, RECOVERY_MAX, SHARD, three_or_five};
 use crate::pod::{Pod, log_directory};
-use crate::run::{self, below, millis, per_mille, pick, seconds, until, up_to};
+use crate::run::{self, below, ensure, millis, per_mille, pick, seconds, until, up_to};
 use crate::setup::Setup;
 
 /// Most volumes are lost, sometimes while the remaining replicas are behind, and sometimes after the close. The shard must
@@ -83,5 +83,28 @@ pub(super) async fn wiped_during_reshard() {
         cluster.until_settled().await;
         cluster.until_placed().await;
     }
+    cluster.verify().await;
+}
+
+/// All volumes return to a snapshot, and so to an earlier term with another leader. The gateways keep running.
+pub(super) async fn restored_volumes() {
+    let cluster = Cluster::start(Setup::idle(3)).await;
+    cluster.expect_writes(FAILOVER_MAX).await;
+    cluster.until_asleep().await;
+    let snapshots: Vec<_> = cluster.pods.iter().map(|pod| pod.disk().snapshot()).collect();
+    for _ in 0..4 {
+        let leader = &cluster.pods[cluster.leader().await];
+        leader.stop().await;
+        leader.start();
+        sleep(seconds(3)).await;
+    }
+    let last = cluster.leader().await;
+    let elections = cluster.pods[last].metric("leat_replica_elections_total");
+    ensure!(elections != 0, "the metrics of the leader report no election");
+    cluster.pods.iter().zip(snapshots).for_each(|(pod, snapshot)| pod.replace_disk(snapshot));
+    cluster.network.forget_leaders();
+    cluster.network.set_only_candidate(cluster.others(last)[0]);
+    cluster.pods.iter().for_each(|pod| pod.start());
+    cluster.expect_writes(FAILOVER_MAX * 2).await;
     cluster.verify().await;
 }

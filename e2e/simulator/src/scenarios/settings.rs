@@ -1,13 +1,15 @@
 //! Reshards, retention, keys and clocks.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::{Offset, ShardState};
-use shard::{Claim, HOLDERS_MAX, LEASE, Lease, Unavailable};
+use shard::{Claim, HOLDERS_MAX, LEASE, Lease};
 use storage::sim::Faults;
 use tokio::time::sleep;
 
 use super::random::YEAR;
+use crate::api_server::Snapshot;
 use crate::cluster::{Cluster, FAILOVER_MAX, SHARD, three_or_five};
 use crate::network::GATEWAYS;
 use crate::pod::{Pod, healthy_disk};
@@ -70,25 +72,33 @@ pub(super) async fn many_leases() {
     cluster.verify().await;
 }
 
-/// A majority of the disks is full, so nothing commits. A lower retention must free them nevertheless.
-pub(super) async fn full_disks() {
-    let cluster = Cluster::start(Setup { writes: Some(millis(30)), ..Setup::busy(3) }).await;
-    let full =
-        cluster.others(below(3)).into_iter().map(|pod| &cluster.pods[pod]).collect::<Vec<_>>();
-    full.iter().for_each(|pod| pod.disk().set_space(1 << 20));
-    let is_full = |pod: &&Pod| {
-        pod.progress(SHARD).is_some_and(|it| it.unavailable == Some(Unavailable::DiskFull))
-    };
-    until(seconds(30), "full disks", || full.iter().all(is_full)).await;
-    if per_mille(500) {
-        full.iter().for_each(|pod| pod.kill());
-        full.iter().for_each(|pod| pod.start());
-    }
-    cluster.reshard_and_change_key(seconds(2));
+/// A write to the resource that changes no setting must not wake idle groups.
+pub(super) async fn unchanged_settings() {
+    let cluster = Cluster::start(Setup::idle(3)).await;
+    cluster.until_asleep().await;
+    let sent = cluster.network.group_messages();
+    cluster.api_server.publish();
     sleep(seconds(1)).await;
-    cluster.clients.history().may_expire = true;
-    cluster.api_server.retain_bytes(64 << 10);
-    cluster.expect_writes(FAILOVER_MAX * 3).await;
+    ensure!(cluster.network.group_messages() == sent, "a new version has woken a group");
+    cluster.verify().await;
+}
+
+/// After a restore of etcd, new settings have lower versions than those in the logs.
+pub(super) async fn restored_catalog() {
+    let cluster = Cluster::start(Setup::idle(3)).await;
+    cluster.fill(200 << 10).await;
+    let api_server = &cluster.api_server;
+    api_server.edit(|spec| spec.retention_period_hours = Some(72));
+    api_server.change_key();
+    let latest = api_server.latest();
+    let stream = Arc::new(catalog::Stream { version: 1, ..(*latest.stream).clone() });
+    let restored = Arc::new(Snapshot { stream, pods: latest.pods.clone() });
+    cluster.hosts().into_iter().for_each(|pod| api_server.freeze(pod, Arc::clone(&restored)));
+    sleep(millis(500)).await;
+    cluster.clients.history().require_encryption();
+    run::skip_time(HOURS_30);
+    cluster.expect_writes(FAILOVER_MAX * 2).await;
+    sleep(seconds(3)).await;
     cluster.verify().await;
 }
 

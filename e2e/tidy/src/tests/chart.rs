@@ -131,7 +131,8 @@ fn queried_metrics() -> BTreeSet<String> {
 
 #[test]
 fn the_dashboard_queries_existing_metrics() {
-    const PREFIXES: [&str; 4] = ["", "aws_kinesis_", "leat_operator_", "leat_shard_"];
+    const PREFIXES: [&str; 5] =
+        ["", "aws_kinesis_", "leat_operator_", "leat_replica_", "leat_shard_"];
     // The text format appends a unit and then a suffix to the registered name.
     const SUFFIXES: [&str; 4] = ["", "_total", "_bucket", "_count"];
     const UNITS: [&str; 3] = ["", "_seconds", "_bytes"];

@@ -11,6 +11,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::{LocalBoxFuture, OptionFuture};
 use futures_util::stream::FuturesUnordered;
+use membership::MemberId;
 use shard_log::{Batch, ReadError};
 use storage::Storage;
 use tokio::time::Instant;
@@ -62,6 +63,10 @@ impl Fetches {
         };
     }
 
+    pub(super) fn is_commit_waiting(&self) -> bool {
+        WAITING_TICKS <= self.commit.1
+    }
+
     pub(super) fn tick(&mut self, committed: u64, last_index: u64) {
         let (before, ticks) = self.commit;
         let is_waiting = before == committed && committed < last_index;
@@ -77,14 +82,15 @@ impl Fetches {
 impl<S: Storage> Replica<S> {
     pub(super) fn start_fetches(&mut self) {
         let term = self.node.raft.term;
-        let is_limited = self.fetches.credit_bytes <= 0 && self.fetches.commit.1 < WAITING_TICKS;
+        let is_limited = self.fetches.credit_bytes <= 0 && !self.fetches.is_commit_waiting();
         for index in self.store().missed.take() {
-            if !self.fetches.indexes.insert(index) {
+            if self.receivers_of(index).is_empty() || !self.fetches.indexes.insert(index) {
                 continue;
             }
             let (reader, pod) = (self.store().reader.clone(), Arc::clone(&self.pod));
             self.fetches.running.push(Box::pin(async move {
                 let turn = OptionFuture::from(is_limited.then(|| pod.catch_up.turn())).await;
+                let _slot = pod.fetch_slots.acquire().await;
                 let batches = reader.entries(index, MESSAGE_BYTES_MAX).await;
                 if let (Some(mut turn), Ok(batches)) = (turn, &batches) {
                     turn.count(payload_bytes(batches));
@@ -116,13 +122,25 @@ impl<S: Storage> Replica<S> {
         }
         let entry = |batch: &Batch| entry::from_batch(batch.header(), batch.payload().clone());
         self.node.mut_store().fetched = batches.iter().map(entry).collect();
-        let raft = &mut self.node.raft;
-        let waiting =
-            raft.prs().iter().filter(|(member, it)| **member != raft.id && it.next_idx == index);
-        for member in waiting.map(|(member, _)| *member).collect::<Vec<_>>() {
-            raft.send_append(member);
+        for member in self.receivers_of(index) {
+            self.node.raft.send_append(member);
         }
         self.node.mut_store().fetched.clear();
+    }
+
+    /// The followers that need the entries from `index` on, and can take them now. For the others, the library asks again
+    /// after their next reply.
+    fn receivers_of(&self, index: u64) -> Vec<MemberId> {
+        let can_take = |member: &MemberId| {
+            let is_congested =
+                self.changes.pod_of(*member).is_some_and(|pod| (self.is_congested)(pod));
+            !self.withholds_records_from(*member)
+                && (!is_congested || self.fetches.is_commit_waiting())
+        };
+        let raft = &self.node.raft;
+        let waiting =
+            raft.prs().iter().filter(|(member, it)| **member != raft.id && it.next_idx == index);
+        waiting.map(|(member, _)| *member).filter(can_take).collect()
     }
 }
 

@@ -158,15 +158,14 @@ impl<S: Storage> Replica<S> {
         let members = &self.node.store().members;
         self.changes.pods.extend(pods(members));
         self.watches.clear_down();
+        self.reserves.followers.retain(|member, _| members.get(*member).is_some());
         self.changes.last_step_tick = self.tick_count;
         self.changes.introduced.retain(|pod, _| members.wanted().contains(pod));
         self.changes.recent_commit = self.store().applied.index.max(self.store().image.index);
         if !self.is_leader() {
             return;
         }
-        let (log, members) = (self.log.0, self.members());
-        tracing::debug!(log, ?members, "the members of a shard have changed");
-        match members.get(self.member()) {
+        match self.members().get(self.member()) {
             Some(_) => self.invite(),
             None => self.resign(),
         }

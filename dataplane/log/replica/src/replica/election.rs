@@ -2,8 +2,8 @@
 
 use membership::{MemberId, Role};
 use planted::{Bug, is_planted};
-use raft::INVALID_ID;
 use raft::eraftpb::{Message, MessageType};
+use raft::{INVALID_ID, StateRole};
 use storage::Storage;
 use tokio::time::Instant;
 
@@ -23,6 +23,7 @@ const DOUBLINGS_MAX: u64 = 3;
 pub(super) struct Successor {
     pub(super) is_active: bool,
     pub(super) is_intact: bool,
+    pub(super) has_space: bool,
     last_index: u64,
     member: MemberId,
 }
@@ -35,6 +36,12 @@ impl<S: Storage> Replica<S> {
         }
     }
 
+    /// Returns the term while this replica asks for votes.
+    #[must_use]
+    pub fn campaign_term(&self) -> Option<u64> {
+        (self.node.raft.state == StateRole::Candidate).then_some(self.node.raft.term)
+    }
+
     pub(super) fn tick(&mut self) {
         self.tick_count += 1;
         self.tick_lag();
@@ -43,7 +50,8 @@ impl<S: Storage> Replica<S> {
             return;
         }
         let is_suspended = self.is_suspended();
-        if is_suspended || self.leader().is_none() || self.follower_fault().is_some() {
+        let has_fault = self.follower_fault().is_some() || self.reserves.is_own_reached;
+        if is_suspended || self.leader().is_none() || has_fault {
             self.delay_balance();
         }
         if (is_suspended || self.leader().is_none()) && self.tick_count.is_multiple_of(CLOCK_TICKS)
@@ -130,7 +138,10 @@ impl<S: Storage> Replica<S> {
         }
         // If the other disks are as slow, an election would only add to their load.
         let is_slowest = self.overtaken_since.is_some_and(|since| SLOW_MIN < since.elapsed());
-        if self.disk.is_stalled() || is_slowest && !is_planted(Bug::LeadWithHungDisk) {
+        if self.disk.is_stalled()
+            || self.should_make_way()
+            || is_slowest && !is_planted(Bug::LeadWithHungDisk)
+        {
             self.step_down("its disk is full or slow");
         } else if !self.clocks.agrees_with_majority(self.members(), self.member()) {
             self.step_down("its clock differs from the majority's");
@@ -150,6 +161,7 @@ impl<S: Storage> Replica<S> {
             (member != raft.id && raft.raft_log.committed <= last_index).then_some(Successor {
                 is_active,
                 is_intact: !self.repair.suspects.contains(&member),
+                has_space: !self.has_reached_reserve(member),
                 last_index,
                 member,
             })

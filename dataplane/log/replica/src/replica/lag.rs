@@ -40,8 +40,8 @@ impl Lag {
 }
 
 impl<S: Storage> Replica<S> {
-    /// True when this replica votes, and has applied what its leader has committed. A heartbeat names no index beyond the
-    /// follower's log, so the first ones prove nothing.
+    /// True when this replica votes, and has applied what its leader has committed. The first heartbeats prove nothing: a
+    /// new leader may not know the commit index yet, and a leader of an earlier version sends it only with entries.
     #[must_use]
     pub fn is_caught_up(&self) -> bool {
         let has_applied = |Commit { tick, index }| {
@@ -49,6 +49,12 @@ impl<S: Storage> Replica<S> {
         };
         let follows = self.leader().is_some() && self.lag.announced.is_some_and(has_applied);
         self.is_voter() && (follows || self.serving_term().is_some())
+    }
+
+    /// The number of entries that leaders have reported as committed, and that this replica has not applied.
+    #[must_use]
+    pub fn lag_entries(&self) -> u64 {
+        self.lag.announced.unwrap_or_default().index.saturating_sub(self.store().applied.index)
     }
 
     #[must_use]

@@ -96,6 +96,7 @@ impl<S: Storage> Replica<S> {
         self.store().applied.index == last_index
             && self.is_caught_up()
             && !self.disk.has_changes()
+            && !self.reserves.is_any_reached()
             && !self.repair.is_needed()
             && self.follower_fault().is_none()
             && (!self.is_leader() || is_group_idle())

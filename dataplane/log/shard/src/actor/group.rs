@@ -35,10 +35,11 @@ use crate::error::{Unavailable, chain};
 use crate::handle::Write;
 use crate::leases::Lease;
 use crate::machine::{Command, RETENTION_HOLD, StateMachine};
-use crate::metrics::{Cause, UnwritableGuard};
+use crate::metrics::Cause;
 use crate::replication::{INBOX_MESSAGES_MAX, Inbox, Replication};
 
 mod leader;
+mod observer;
 
 const TRIM_INTERVAL: Duration = Duration::from_secs(1);
 /// An expired segment can stay until the next one begins, and must not wake its replica every second.
@@ -58,7 +59,7 @@ pub(super) struct Group<S: Storage> {
     replication: Arc<Replication>,
     inbox: Inbox,
     requests: leader::OpenRequests,
-    disk_full: Option<UnwritableGuard>,
+    observer: observer::ReplicaObserver,
     /// The earliest time at which a sleeping replica wakes to trim.
     next_sleeping_trim: Instant,
 }
@@ -91,10 +92,12 @@ impl<S: Storage> Actor<S> {
             false => StateMachine::from_image(&opened.recovered.image),
         };
         let machine = machine.map_err(ReopenError::StateMachine)?;
+        let links = Arc::clone(&replication);
         let options = ReplicaOptions {
             format: MEMBERS_FORMAT,
             clock: Arc::clone(&self.state.clock),
             pod: Arc::clone(&replication.shared),
+            is_congested: Box::new(move |pod| links.transport.is_congested(pod)),
         };
         let (reader, log) = (opened.reader.clone(), opened.writer.log_id());
         let replica = Replica::start(opened, options).map_err(|error| match error {
@@ -120,7 +123,7 @@ impl<S: Storage> Actor<S> {
             replication,
             inbox,
             requests,
-            disk_full: None,
+            observer: observer::ReplicaObserver::new(&self.state.metrics, &self.location.directory),
             next_sleeping_trim: Instant::now(),
         };
         self.group = Some(Box::new(group));
@@ -185,6 +188,7 @@ impl<S: Storage> Actor<S> {
                     messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
                 }
                 () = group.replica.wait() => {}
+                Ok(()) = self.is_reserve_reached.changed() => {}
                 Some(()) = OptionFuture::from(trim_due.map(sleep_until)) => {
                     group.next_sleeping_trim = Instant::now() + SLEEPING_TRIM_INTERVAL;
                 }
@@ -202,6 +206,7 @@ impl<S: Storage> Actor<S> {
     /// Does all that needs no waiting.
     fn advance(&mut self, group: &mut Group<S>, queue: &mut VecDeque<Write>) -> Result<(), Exit> {
         self.request_trim(group);
+        group.replica.set_reserve_reached(*self.is_reserve_reached.borrow());
         loop {
             if mem::take(&mut self.is_placement_new) {
                 self.follow_placement(group)?;
@@ -270,6 +275,7 @@ impl<S: Storage> Actor<S> {
                 let command = command.map(|command| Command::decode(&command)).transpose()?;
                 let image = command.map(|command| self.apply(command));
                 group.replica.set_applied(entry.index, image);
+                self.state.disk_reserve.report_write();
                 group.requests.on_committed(entry, term);
             }
             ReplicaEvent::Reset { image } => {
@@ -302,16 +308,8 @@ impl<S: Storage> Actor<S> {
     /// Publishes only what is committed, so the progress of any replica is true, though it may be out of date.
     fn publish_replica(&mut self, group: &mut Group<S>) {
         let replica = &group.replica;
-        if replica.is_disk_full() != group.disk_full.is_some() {
-            let guard = || {
-                tracing::error!(
-                    directory = %self.location.directory.display(),
-                    "the disk is full, a replica does not answer until there is space"
-                );
-                UnwritableGuard::new(&self.state.metrics, Cause::DiskFull)
-            };
-            group.disk_full = replica.is_disk_full().then(guard);
-        }
+        group.observer.observe(replica);
+        self.set_lacks_space(replica.lacks_space());
         let (refusal, has_applied) = (group.refusal(), group.requests.take_has_applied());
         // A replica that has reopened its log applies entries again.
         let applied = group.replica.applied().filter(|it| self.published_index <= it.index);
@@ -362,17 +360,18 @@ impl<S: Storage> Actor<S> {
             return;
         };
         self.next_trim = now + TRIM_INTERVAL;
-        let mut options = self.state.options.borrow().clone();
+        let mut settings = self.machine.settings();
         let mut hold = self.machine.checkpoint(RETENTION_HOLD);
         for command in group.replica.unapplied_commands() {
             match Command::decode(command) {
-                Ok(Command::Settings(settings)) => options = options.with_newer(Some(settings)),
+                Ok(Command::Settings(newer)) => settings = Some(newer),
                 Ok(Command::Checkpoint { consumer, next }) if consumer == RETENTION_HOLD => {
                     hold = hold.into_iter().chain([model::Offset(next)]).min();
                 }
                 _ => {}
             }
         }
+        let options = self.configured.with_newer(settings);
         let horizon = self.state.clock.retention_time().saturating_sub(options.retention.age);
         let bytes_max = options.retention.bytes_max;
         if oldest < horizon || bytes_max.is_some_and(|max| max < group.reader.size_bytes()) {

@@ -71,6 +71,7 @@ impl<S: Storage> Actor<S> {
         let writer = self.writer.as_mut().expect("just seen");
         let mut committed = Vec::with_capacity(entries.len());
         let result = commit(writer, encoded, &mut committed).await;
+        self.state.disk_reserve.report_write();
         if !committed.is_empty() {
             self.disk_full = None;
         }
@@ -113,6 +114,7 @@ impl<S: Storage> Actor<S> {
                     let admitted = match &unavailable {
                         Some(unavailable) => Err(AppendError::Unavailable(unavailable.clone())),
                         None if closed => Err(AppendError::Closed),
+                        None if self.lacks_space.is_some() => Err(Unavailable::DiskFull.into()),
                         None if let Err(number) = self.sealer => Err(AppendError::NoKey(number)),
                         None => self.throttle(&records, now),
                     };

@@ -94,6 +94,7 @@ fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
             tail_bytes_max: 0,
         },
         replication: None,
+        data_dir: None,
     };
     let (clock, metrics) = (Arc::clone(clock) as Arc<dyn Clock>, Metrics::register(registry));
     Engine::start_on_this_thread(sim.storage(), &options, &clock, &metrics)

@@ -117,6 +117,7 @@ pub(super) fn unavailable(refusal: Refusal) -> Unavailable {
 
 pub(super) fn progress_to_wire(progress: &Progress) -> wire::Progress {
     let unavailable = match (progress.unavailable.clone(), progress.follower_fault) {
+        (None | Some(Unavailable::NotLeader), _) if progress.lacks_space => Some(Refusal::DiskFull),
         (Some(Unavailable::NotLeader), Some(fault)) => Some(Refusal::Failed(fault.to_owned())),
         (unavailable, _) => unavailable.map(refusal),
     };
@@ -137,6 +138,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
         machine: StateMachine::closed(progress.closed_at),
         unavailable: progress.unavailable.map(unavailable),
         missing_key: None,
+        lacks_space: false,
         log: None,
         leader: progress.leader,
         has_caught_up: false,

@@ -119,6 +119,7 @@ impl Proxy {
                     }
                 }
             }
+            self.replicas.forget_report(&pod);
             tokio::time::sleep(FOLLOW_PAUSE).await;
         }
     }

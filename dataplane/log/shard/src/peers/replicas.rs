@@ -3,7 +3,9 @@
 //! Each replica reports the leader with its progress, and the report with the highest term counts. A call is repeated,
 //! until its deadline, while it has certainly had no effect. A write that may have been stored is never sent again.
 
+use std::collections::BTreeMap;
 use std::mem;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use peer::{Peer, PeerError};
@@ -30,6 +32,8 @@ pub(super) type Pod = (String, Peer);
 #[derive(Clone, Default)]
 pub(super) struct Replicas {
     leader: watch::Sender<Option<KnownLeader>>,
+    /// The last report of each pod that is connected.
+    reports: Arc<Mutex<BTreeMap<String, Progress>>>,
 }
 
 #[derive(Clone)]
@@ -38,11 +42,21 @@ struct KnownLeader {
     pod: String,
     peer: Peer,
     is_serving: bool,
+    /// True when it serves, but refuses records.
+    lacks_space: bool,
 }
 
 impl Replicas {
-    /// Merges the report of one of the pods into the shard's progress, which goes back only after a forced recovery.
-    /// Returns true if the progress has changed.
+    fn reports(&self) -> MutexGuard<'_, BTreeMap<String, Progress>> {
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn forget_report(&self, pod: &str) {
+        self.reports().remove(pod);
+    }
+
+    /// Merges the report of one of the pods into the shard's progress, which goes back only after a forced recovery or a
+    /// restore. Returns true if the progress has changed.
     pub(super) fn merge(
         &self,
         pods: &[Pod],
@@ -50,7 +64,21 @@ impl Replicas {
         report: Progress,
         merged: &mut Progress,
     ) -> bool {
-        let before = merged.clone();
+        let (before, mut reports) = (merged.clone(), self.reports());
+        reports.insert(from.to_owned(), report.clone());
+        reports.retain(|name, _| pods.iter().any(|(pod, _)| pod == name));
+        self.advance(pods, from, report, merged);
+        if is_restored(&reports, pods.len(), merged) && !is_planted(Bug::IgnoreRestore) {
+            *merged = Progress::default();
+            self.leader.send_replace(None);
+            reports
+                .iter()
+                .for_each(|(pod, report)| self.advance(pods, pod, report.clone(), merged));
+        }
+        *merged != before
+    }
+
+    fn advance(&self, pods: &[Pod], from: &str, report: Progress, merged: &mut Progress) {
         // A pod that accepts writes without naming a leader has not founded the group yet.
         let founder =
             || report.unavailable.is_none().then(|| Leader { term: TERM, pod: from.to_owned() });
@@ -58,12 +86,12 @@ impl Replicas {
             && self.leader.borrow().as_ref().is_none_or(|known| known.term < leader.term)
             && let Some((pod, peer)) = pods.iter().find(|(pod, _)| *pod == leader.pod).cloned()
         {
-            let known = KnownLeader { term: leader.term, pod, peer, is_serving: false };
+            let known =
+                KnownLeader { term: leader.term, pod, peer, is_serving: false, lacks_space: false };
             self.leader.send_replace(Some(known));
             (merged.leader, merged.unavailable) = (Some(leader), None);
         }
         let is_leader = self.leader.borrow().as_ref().is_some_and(|known| known.pod == from);
-        let is_closed = |progress: &Progress| progress.machine.closed_at().is_some();
         // A replica from before a forced recovery can have more records, so only the leader corrects the end.
         let is_newer = match is_closed(merged) {
             true => is_closed(&report) && is_leader && report.unavailable.is_none(),
@@ -72,9 +100,10 @@ impl Replicas {
         if is_leader {
             let is_serving = report.unavailable != Some(Unavailable::NotLeader);
             self.leader.send_if_modified(|known| {
-                known
-                    .as_mut()
-                    .is_some_and(|it| mem::replace(&mut it.is_serving, is_serving) != is_serving)
+                let Some(known) = known else { return false };
+                known.lacks_space =
+                    report.unavailable.is_some() && is_serving_leader(from, &report);
+                mem::replace(&mut known.is_serving, is_serving) != is_serving
             });
             merged.unavailable =
                 report.unavailable.clone().filter(|why| *why != Unavailable::NotLeader);
@@ -83,7 +112,6 @@ impl Replicas {
             (merged.commit_end, merged.tip_timestamp) = (report.commit_end, report.tip_timestamp);
             merged.machine = report.machine;
         }
-        *merged != before
     }
 
     pub(super) async fn call(
@@ -98,14 +126,16 @@ impl Replicas {
             let serving = leader.wait_for(|known| known.as_ref().is_some_and(|it| it.is_serving));
             let _ = timeout_at(last_attempt.min(Instant::now() + SERVING_WAIT_MAX), serving).await;
             let known = leader.borrow_and_update().clone();
-            if let Some(KnownLeader { pod, peer, .. }) = known {
+            if let Some(KnownLeader { pod, peer, lacks_space, .. }) = known {
                 let mut changes = leader.clone();
                 let replaced = async {
                     let _ =
                         changes.wait_for(|now| now.as_ref().is_some_and(|it| it.pod != pod)).await;
                 };
                 answer = peer.call_until_replaced(call.clone(), deadline, replaced).await;
-                if !can_repeat(&call, &answer) {
+                // Writes that waited for space would take the slots of reads.
+                let is_full = lacks_space && answer == Ok(Reply::Refused(Refusal::DiskFull));
+                if is_full || !can_repeat(&call, &answer) {
                     break;
                 }
             }
@@ -115,6 +145,27 @@ impl Replicas {
         }
         answer
     }
+}
+
+fn is_closed(progress: &Progress) -> bool {
+    progress.machine.closed_at().is_some()
+}
+
+fn is_serving_leader(pod: &str, report: &Progress) -> bool {
+    matches!(report.unavailable, None | Some(Unavailable::DiskFull))
+        && report.leader.as_ref().is_some_and(|leader| leader.pod == pod)
+}
+
+/// True when a majority follows a leader, although no pod confirms what was known before: the volumes are from a backup.
+fn is_restored(reports: &BTreeMap<String, Progress>, pod_count: usize, known: &Progress) -> bool {
+    let is_confirmed = reports.values().any(|it| it.leader == known.leader)
+        && reports.values().any(|it| known.commit_end <= it.commit_end)
+        && (!is_closed(known) || reports.values().any(is_closed));
+    let leads_majority = |(pod, report): (&String, &Progress)| {
+        let followers = reports.values().filter(|it| it.leader == report.leader);
+        is_serving_leader(pod, report) && pod_count / 2 < followers.count()
+    };
+    !is_confirmed && reports.iter().any(leads_majority)
 }
 
 /// True when the call has failed without an effect, and another attempt can succeed.

@@ -142,6 +142,7 @@ impl Fixture {
             read_bytes_max: 64 << 20,
             log: shard_log::Options::standard(),
             replication: None,
+            data_dir: None,
         };
         let clock = Arc::clone(&self.clock) as Arc<dyn Clock>;
         let metrics = shard::Metrics::register(&mut Registry::default());

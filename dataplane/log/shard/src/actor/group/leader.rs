@@ -1,6 +1,6 @@
 //! Answers the requests to a replicated shard.
 //!
-//! One round is proposed at a time, and a command ends its round. So each write is admitted against the state that it
+//! One round is proposed at a time, and a change of the state ends its round. So each write is admitted against the state that it
 //! will be applied to. Answers that change nothing wait until a majority has confirmed the leader.
 //!
 //! | a write | its caller learns |
@@ -146,6 +146,8 @@ impl<S: Storage> Actor<S> {
         let Some(round) = &mut requests.round else { return };
         if !round.committed.is_empty() {
             self.count(&round.committed, round.started);
+            let seconds = round.started.elapsed().as_secs_f64();
+            self.state.metrics.replicas.commit_seconds.observe(seconds);
         }
         for (entry, appended) in round.committed.drain(..) {
             entry.succeed(&appended, &self.machine);
@@ -189,7 +191,11 @@ impl<S: Storage> Actor<S> {
                 Some(_) if let Some(command) = self.own_command(group) => {
                     vec![PendingEntry::without_reply(command)]
                 }
-                Some(_) if is_write => self.admit(queue),
+                Some(_) if is_write => {
+                    // New records need the version, because another pod's catalog may have different settings from in between.
+                    let version = self.newer_settings().map(PendingEntry::without_reply);
+                    version.into_iter().chain(self.admit(queue)).collect()
+                }
                 _ => match queue.pop_front() {
                     Some(write) => self.serve_request(group, write)?.into_iter().collect(),
                     None => break,
@@ -217,13 +223,20 @@ impl<S: Storage> Actor<S> {
         Ok(has_work)
     }
 
-    /// Returns a command that no caller has asked for: the catalog's settings if they are newer than the log's, or the next
-    /// change of the members.
+    /// Returns a command that no caller has asked for: changed settings, or the next change of the members.
     fn own_command(&self, group: &Group<S>) -> Option<Command> {
-        match self.machine.settings().is_none_or(|it| it.version < self.configured.version) {
-            true => Some(Command::Settings(self.configured.settings())),
-            false => group.replica.next_members().map(Command::Members),
-        }
+        // Each write to the resource raises the version, and must not wake idle shards.
+        let are_same = self.machine.settings().is_some_and(|it| self.configured.has_settings(it));
+        let settings =
+            self.newer_settings().filter(|_| !are_same || is_planted(Bug::CommitEachVersion));
+        settings.or_else(|| group.replica.next_members().map(Command::Members))
+    }
+
+    /// The catalog's settings, if their version is newer than the log's.
+    fn newer_settings(&self) -> Option<Command> {
+        let is_newer =
+            self.machine.settings().is_none_or(|it| it.version < self.configured.version);
+        is_newer.then(|| Command::Settings(self.configured.settings()))
     }
 
     /// Handles a request that is not admitted to a round. Returns an entry if the leader has to commit one for it.

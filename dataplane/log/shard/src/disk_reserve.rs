@@ -1,0 +1,63 @@
+//! The last part of the disk, which takes no records. Checkpoints, votes and trimming need space too, and consumers of a
+//! full disk could not go on without them.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use planted::{Bug, is_planted};
+use storage::{DiskSpace, Storage};
+use tokio::sync::{Notify, watch};
+
+const RESERVE_PERCENT: u64 = 5;
+const RESERVE_BYTES_MAX: u64 = 512 << 20;
+const CHECK_PAUSE: Duration = Duration::from_millis(50);
+
+#[derive(Default)]
+pub(crate) struct DiskReserve {
+    is_reached: watch::Sender<bool>,
+    written: Notify,
+}
+
+impl DiskReserve {
+    /// The value is true while only the reserve is free.
+    pub(crate) fn subscribe(&self) -> watch::Receiver<bool> {
+        self.is_reached.subscribe()
+    }
+
+    /// Requests a check of the free space. An idle process makes none.
+    pub(crate) fn report_write(&self) {
+        self.written.notify_one();
+    }
+
+    /// Checks the file system with this directory. Never ends.
+    pub(crate) async fn monitor(self: Arc<Self>, storage: impl Storage, directory: PathBuf) {
+        loop {
+            let was_reached = *self.is_reached.borrow();
+            let space = storage.space(&directory).await.filter(|_| !is_planted(Bug::NoDiskReserve));
+            let low = space.filter(|it| it.free_bytes < free_bytes_min(*it, was_reached));
+            if low.is_some() != was_reached {
+                self.is_reached.send_replace(low.is_some());
+                let directory = directory.display();
+                match low {
+                    Some(space) => tracing::error!(
+                        %directory,
+                        "the disk is full, its shards take no records until {} MiB are free; reads and checkpoints continue",
+                        free_bytes_min(space, true).div_ceil(1 << 20)
+                    ),
+                    None => tracing::info!(%directory, "the disk has space for records again"),
+                }
+            }
+            tokio::time::sleep(CHECK_PAUSE).await;
+            if low.is_none() {
+                self.written.notified().await;
+            }
+        }
+    }
+}
+
+/// Records resume only well above the reserve, so that leaders do not change with each expired segment.
+fn free_bytes_min(space: DiskSpace, was_reached: bool) -> u64 {
+    let reserve = (space.total_bytes / 100 * RESERVE_PERCENT).min(RESERVE_BYTES_MAX);
+    if was_reached { reserve + reserve / 4 } else { reserve }
+}
