@@ -44,6 +44,11 @@ pub(crate) fn of_restart(PodRestart { pod, kind, .. }: &PodRestart) -> Note {
             let text = format!("pod {pod} restarts with the new template");
             Note { is_warning: false, reason: reasons::ROLLING_OUT, text }
         }
+        RestartKind::ForceDelete => {
+            let text =
+                format!("the node of pod {pod} is not ready, so the pod moves to another node");
+            Note { is_warning: true, reason: reasons::PODS_MISSING, text }
+        }
         RestartKind::ReplaceVolume { .. } => {
             let text = format!(
                 "no node can reach the volume of pod {pod}, so the pod gets an empty volume"

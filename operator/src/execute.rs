@@ -198,7 +198,11 @@ pub(crate) async fn restart(
             claims.delete(&claim_name(pod), &only(claim_uid)).await?;
         }
         if *kind != RestartKind::Evict {
-            return pods.delete(pod, &only(uid)).await.map(drop);
+            let grace_period_seconds = (*kind == RestartKind::ForceDelete).then_some(0);
+            return pods
+                .delete(pod, &DeleteParams { grace_period_seconds, ..only(uid) })
+                .await
+                .map(drop);
         }
         let eviction = json!({
             "apiVersion": "policy/v1",

@@ -3,7 +3,7 @@
 
 mod pods;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -18,6 +18,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
+use k8s_openapi::api::storage::v1::StorageClass;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::core::DeserializeGuard;
@@ -27,7 +28,7 @@ use kube::runtime::{WatchStreamExt, reflector::store::Writer};
 use kube::{Client, Resource, ResourceExt};
 use operator_core::labels::{self, PodRole};
 use operator_core::manifests::secret_name;
-use operator_core::{Children, Observed, SHARDS_FIELDS, VolumeClaims, is_owner};
+use operator_core::{Children, Observed, SHARDS_FIELDS, VolumeClaims, has_replicas, is_owner};
 use resource_rules::names;
 use resources::Stream;
 use serde_json::{Value, json};
@@ -52,11 +53,12 @@ const POD: &str = "Pod";
 const CLAIM: &str = "PersistentVolumeClaim";
 /// Only events of type Warning tell why a pod cannot be created or has no volume.
 const EVENT: &str = "Event";
-/// For zones, and for volumes that no node can reach.
+/// For zones, dead nodes, and volumes that no node can reach.
 const NODE: &str = "Node";
 const VOLUME: &str = "PersistentVolume";
+const CLASS: &str = "StorageClass";
 /// The operator works without these kinds, and their changes trigger no reconcile.
-const OPTIONAL: [&str; 3] = [EVENT, NODE, VOLUME];
+const OPTIONAL: [&str; 4] = [EVENT, NODE, VOLUME, CLASS];
 
 /// The kinds of objects that the operator creates, as `operator-core` names them.
 const KINDS: [&str; 9] = [
@@ -86,8 +88,11 @@ fn kinds() -> [ApiResource; 9] {
 }
 
 pub(crate) fn api_of(client: &Client, namespace: &str, kind: &str) -> Option<Api<DynamicObject>> {
-    // The operator creates Streams for delivery streams.
-    let mut all = kinds().into_iter().chain([ApiResource::erase::<Stream>(&())]);
+    // The operator creates Streams for delivery streams, and expands claims.
+    let mut all = kinds().into_iter().chain([
+        ApiResource::erase::<Stream>(&()),
+        ApiResource::erase::<PersistentVolumeClaim>(&()),
+    ]);
     let resource = all.find(|resource| resource.kind == kind)?;
     Some(Api::namespaced_with(client.clone(), namespace, &resource))
 }
@@ -120,6 +125,8 @@ pub(crate) struct Caches {
     filled: Shared<BoxFuture<'static, ()>>,
     /// When a volume was first found lost, by the uids of its StatefulSet and its claim.
     lost_since: Mutex<BTreeMap<String, BTreeMap<String, Instant>>>,
+    /// The zones of all nodes since the start of this process, also of deleted ones.
+    seen_zones: Mutex<BTreeSet<String>>,
 }
 
 /// The watches that update the copies and trigger reconciles.
@@ -145,6 +152,7 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
         (EVENT, ApiResource::erase::<KubeEvent>(&())),
         (NODE, ApiResource::erase::<Node>(&())),
         (VOLUME, ApiResource::erase::<PersistentVolume>(&())),
+        (CLASS, ApiResource::erase::<StorageClass>(&())),
     ];
     for (name, resource) in KINDS.into_iter().zip(kinds()).chain(of_sets) {
         let writer = Writer::new(resource.clone());
@@ -163,7 +171,16 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
     };
     let filled = filled.boxed().shared();
     let watches = Watches { memory, touched: touched.boxed(), pumps, triggers, triggered };
-    (Arc::new(Caches { streams, children, filled, lost_since: Mutex::default() }), watches)
+    (
+        Arc::new(Caches {
+            streams,
+            children,
+            filled,
+            lost_since: Mutex::default(),
+            seen_zones: Mutex::default(),
+        }),
+        watches,
+    )
 }
 
 impl Caches {
@@ -256,13 +273,19 @@ impl Caches {
         let incarnation = self.incarnation(&namespace, &pods_ready);
         let outdated_pods = self.outdated_pods(children.get("StatefulSet"));
         let lost_volumes = self.lost_volumes(children.get("StatefulSet"));
-        let may_restart = !outdated_pods.is_empty() || !lost_volumes.is_empty();
+        let has_replicas = has_replicas(stream, &neighbours);
         let check = |other: &Stream| Some((other.name_any(), memory.check(other, &incarnation)?));
         Observed {
             check: memory.check(stream, &incarnation),
-            neighbour_checks: neighbours.iter().filter(|_| may_restart).filter_map(check).collect(),
+            neighbour_checks: neighbours
+                .iter()
+                .filter(|_| has_replicas)
+                .filter_map(check)
+                .collect(),
             nodes: self.nodes(&namespace, &pods_ready),
             zones: self.zones(),
+            pod_addresses: self.pod_addresses(children.get("StatefulSet")),
+            bound_claims: self.bound_claims(children.get("StatefulSet")),
             pods_ready,
             outdated_pods,
             lost_volumes,
@@ -322,15 +345,14 @@ fn shorten(kind: &str, object: &mut DynamicObject) {
     object.data = match kind {
         POD if is_ready(object) => {
             let spec = json!({"nodeName": data["spec"]["nodeName"]});
-            json!({"spec": spec, "status": {"conditions": status["conditions"]}})
+            json!({"spec": spec, "status": {"conditions": status["conditions"], "podIP": status["podIP"]}})
         }
-        POD => json!({"status": status}),
-        CLAIM => {
-            let spec = json!({"volumeName": data["spec"]["volumeName"]});
-            json!({"spec": spec, "status": {"phase": status["phase"]}})
-        }
+        POD => json!({"spec": {"nodeName": data["spec"]["nodeName"]}, "status": status}),
+        CLAIM => json!({"spec": data["spec"], "status": status}),
         VOLUME => json!({"spec": {"nodeAffinity": data["spec"]["nodeAffinity"]}}),
-        NODE => json!({}),
+        NODE => {
+            json!({"spec": {"taints": data["spec"]["taints"]}, "status": {"conditions": status["conditions"]}})
+        }
         EVENT => {
             let about = json!({"uid": data["involvedObject"]["uid"]});
             json!({"involvedObject": about, "reason": data["reason"], "message": data["message"]})
@@ -379,20 +401,20 @@ async fn pump(
     let config = match kind {
         CLAIM => watcher::Config::default().labels(OURS),
         EVENT => watcher::Config::default().fields("type=Warning"),
-        NODE | VOLUME => watcher::Config::default(),
+        NODE | VOLUME | CLASS => watcher::Config::default(),
         _ => watcher::Config::default().labels(MANAGED),
     };
     let events = watcher(api, config).modify(move |object| shorten(kind, object));
-    // The readiness of pods by name. Pods change often, but only their readiness matters here.
-    let mut ready: BTreeMap<(Option<String>, String), bool> = BTreeMap::new();
+    // Pods change often, but only their readiness and their address matter here.
+    let mut ready: BTreeMap<(Option<String>, String), (bool, Value)> = BTreeMap::new();
     let mut events = std::pin::pin!(reflector(writer, events).default_backoff());
     while let Some(event) = events.next().await {
         let object = match event {
             // A resource with missing pods is reconciled every few seconds anyway.
             Ok(_) if OPTIONAL.contains(&kind) => continue,
             Ok(Event::Apply(object)) if kind == POD => {
-                let is = is_ready(&object);
-                if ready.insert((object.namespace(), object.name_any()), is) == Some(is) {
+                let is = (is_ready(&object), object.data["status"]["podIP"].clone());
+                if ready.insert((object.namespace(), object.name_any()), is.clone()) == Some(is) {
                     continue;
                 }
                 object

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,9 +11,11 @@ use futures_util::future::join_all;
 use model::{Clock, ShardId, ShardLoad, SystemClock};
 use node_config::{WIRE_PORT, pod_host};
 use operator_core::{PodAnswer, PodCheck, PodReply, ShardAction, ShardRequest, failure_reason};
-use peer::{Connect, Connection, Peer, Pending, set_up_socket};
+use peer::{Connect, Connection, Peer, Pending};
+use resource_rules::{names, stream_uid};
+use resources::Stream;
 use rustls_pki_types::ServerName;
-use tokio::net::TcpStream;
+use tokio::sync::watch;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use wire::{Call, Reply, ShardRef};
@@ -25,13 +28,28 @@ const REPLY_MAX: Duration = Duration::from_secs(10);
 const REPLICA_REPLY_MAX: Duration = Duration::from_secs(3);
 /// The pause before replicas without a leader are asked again. It is longer than an election.
 const ELECTION_PAUSE: Duration = Duration::from_secs(2);
-const CONNECT_MAX: Duration = Duration::from_secs(5);
 
 /// Identifies the shards of a stream: its uid, and the StatefulSet that stores them.
 pub(crate) struct StreamLocation {
-    pub(crate) stream: u64,
-    pub(crate) stateful_set: String,
+    stream: u64,
+    stateful_set: String,
     pub(crate) namespace: String,
+    pod_addresses: Vec<String>,
+}
+
+impl StreamLocation {
+    pub(crate) fn of(stream: &Stream) -> Option<StreamLocation> {
+        Some(StreamLocation {
+            stream: stream_uid(stream)?,
+            stateful_set: names::stateful_set(stream),
+            namespace: stream.metadata.namespace.clone().unwrap_or_default(),
+            pod_addresses: stream.status.iter().flat_map(|it| it.pod_addresses.clone()).collect(),
+        })
+    }
+
+    fn address_of(&self, pod: &str) -> Option<IpAddr> {
+        self.pod_addresses.get(names::ordinal(&self.stateful_set, pod)? as usize)?.parse().ok()
+    }
 }
 
 /// The connections to some pods of a stream.
@@ -49,9 +67,13 @@ impl<'a> Peers<'a> {
         let mut by_pod = BTreeMap::new();
         for pod in pods {
             let host = || pod_host(pod, &location.stateful_set, &location.namespace);
-            by_pod
-                .entry(pod)
-                .or_insert_with(|| Peer::new(Node { host: host(), tls: Arc::clone(tls) }));
+            by_pod.entry(pod).or_insert_with(|| {
+                Peer::new(Node {
+                    host: host(),
+                    address: location.address_of(pod),
+                    tls: Arc::clone(tls),
+                })
+            });
         }
         Peers { location, by_pod }
     }
@@ -185,6 +207,7 @@ pub(crate) async fn forget_consumer(
 
 struct Node {
     host: String,
+    address: Option<IpAddr>,
     tls: Arc<ClientConfig>,
 }
 
@@ -197,14 +220,12 @@ impl fmt::Display for Node {
 impl Connect for Node {
     fn connect(&self) -> Pending<'_, io::Result<Box<dyn Connection>>> {
         Box::pin(async {
-            let connect = async {
-                let name = ServerName::try_from(self.host.clone()).map_err(io::Error::other)?;
-                let socket = TcpStream::connect((self.host.as_str(), WIRE_PORT)).await?;
-                let socket = set_up_socket(socket)?;
-                TlsConnector::from(Arc::clone(&self.tls)).connect(name, socket).await
-            };
-            let connected = tokio::time::timeout(CONNECT_MAX, connect).await;
-            let socket = connected.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
+            let name = ServerName::try_from(self.host.clone()).map_err(io::Error::other)?;
+            let handshake =
+                |socket| TlsConnector::from(Arc::clone(&self.tls)).connect(name.clone(), socket);
+            let socket =
+                peer::dial(&self.host, watch::channel(self.address).1, WIRE_PORT, handshake)
+                    .await?;
             Ok(Box::new(socket) as Box<dyn Connection>)
         })
     }

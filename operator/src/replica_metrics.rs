@@ -10,6 +10,7 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 use prometheus_client::metrics::MetricType;
 use resources::Stream;
+use resources::conditions::reasons;
 
 use crate::observe::Guarded;
 
@@ -26,10 +27,17 @@ impl ReplicaMetrics {
     }
 }
 
-/// The working and the wanted replicas of a stream that should have several.
-fn replicas(stream: &Stream) -> Option<[i64; 2]> {
-    let (working, wanted) = stream.status.as_ref()?.working_replicas.as_ref()?.split_once('/')?;
-    Some([working.parse().ok()?, wanted.parse().ok().filter(|wanted| 1 < *wanted)?])
+/// The values of the metrics, for a stream that should have several replicas.
+fn replicas(stream: &Stream) -> Option<[i64; 3]> {
+    let status = stream.status.as_ref()?;
+    let (working, wanted) = status.working_replicas.as_ref()?.split_once('/')?;
+    let notes = [reasons::REPLICAS_SHARE_NODE, reasons::REPLICAS_SHARE_ZONE];
+    let are_colocated = status.conditions.iter().any(|it| notes.contains(&it.reason.as_str()));
+    Some([
+        working.parse().ok()?,
+        wanted.parse().ok().filter(|wanted| 1 < *wanted)?,
+        are_colocated.into(),
+    ])
 }
 
 impl Collector for ReplicaMetrics {
@@ -38,6 +46,7 @@ impl Collector for ReplicaMetrics {
         let metrics = [
             ("working_replicas", "Working replicas of the stream's shard that has the fewest"),
             ("wanted_replicas", "Replicas that each shard of the stream should have"),
+            ("colocated_replicas", "1 if one node or zone has most replicas of a shard"),
         ];
         for (at, (name, help)) in metrics.into_iter().enumerate() {
             let mut family = encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
@@ -83,7 +92,8 @@ mod tests {
             text.lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>(),
             [
                 r#"working_replicas{stream_namespace="shop",stream="clicks"} 2"#,
-                r#"wanted_replicas{stream_namespace="shop",stream="clicks"} 3"#
+                r#"wanted_replicas{stream_namespace="shop",stream="clicks"} 3"#,
+                r#"colocated_replicas{stream_namespace="shop",stream="clicks"} 0"#
             ]
         );
     }

@@ -74,7 +74,7 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings]
   verbs: [get, list, watch, create, patch]
-# To see which pods are ready, and to restart pods with replicas in a safe order.
+# To see which pods are ready, to restart pods with replicas in a safe order, and to move pods off dead nodes.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, delete]
@@ -85,10 +85,13 @@ rules:
 - apiGroups: [""]
   resources: [nodes, persistentvolumes]
   verbs: [list, watch]
-# To delete those volumes, and the volumes of deleted streams.
+# To delete those volumes, and the volumes of deleted streams. To expand volumes whose class allows it.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
-  verbs: [get, list, watch, delete]
+  verbs: [get, list, watch, patch, delete]
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses]
+  verbs: [list, watch]
 # To report why a pod cannot be created or has no volume.
 - apiGroups: [""]
   resources: [events]

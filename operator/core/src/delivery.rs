@@ -20,7 +20,7 @@ use crate::changes::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{Settings, manifests};
 use crate::pod_owners::{foreign_stream, owner};
-use crate::pod_states::{Pods, is_current, stream_outage};
+use crate::pod_states::{Pods, is_current, storage_too_small, stream_outage};
 use crate::status::{
     accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
 };
@@ -106,13 +106,16 @@ impl Workload for DeliveryStream {
             status.phase.get_or_insert_with(|| "CREATING".to_owned());
         }
         let error = last_error(&status.pods, generation);
+        let storage = observed.stream.as_ref().filter(|_| !has_named_source(self));
         let states = [
             accepted(),
             ready(self, observed, &status.pods, pods, error.clone()),
             pods.progressing(!changes.is_empty()),
             match error {
                 Some(error) => degraded(reasons::DESTINATION_FAILS, error),
-                None => pods.health(set.role, &set.settings),
+                None => storage
+                    .and_then(storage_too_small)
+                    .unwrap_or_else(|| pods.health(set.role, &set.settings)),
             },
         ];
         status.conditions = report(&status.conditions, &states, generation, now);

@@ -8,6 +8,7 @@ mod difference;
 pub mod labels;
 mod lost_volumes;
 pub mod manifests;
+mod nodes;
 mod obstacles;
 mod pod_owners;
 mod pod_states;
@@ -27,14 +28,15 @@ pub use analytics::flink::{
 pub use changes::ObjectChange;
 pub use delivery::has_named_source;
 pub use difference::first_difference;
-pub use lost_volumes::{LostVolume, is_volume_lost};
+pub use lost_volumes::{LostVolume, is_volume_lost, volume_zones};
+pub use nodes::{can_take_pod, is_stranded};
 pub use obstacles::{Obstacles, UnreadyPod};
 pub use pod_owners::{Children, is_orphaning, is_ours};
 pub use status::report_rejection;
 pub use stream::{
-    Decision, Finalizer, Observed, PodAnswer, PodCheck, PodLogs, PodReply, PodRestart, Removal,
-    RestartKind, SHARDS_FIELDS, ShardAction, ShardFailure, ShardRequest, SpecEdit, VolumeClaims,
-    decide, failure_reason, is_owner, owners,
+    BoundClaim, Decision, Finalizer, Observed, PodAnswer, PodCheck, PodLogs, PodReply, PodRestart,
+    Removal, RestartKind, SHARDS_FIELDS, ShardAction, ShardFailure, ShardRequest, SpecEdit,
+    VolumeClaims, decide, failure_reason, has_replicas, is_owner, owners,
 };
 pub use unreconciled::{uninstalled, unreadable};
 pub use workload::{Workload, WorkloadDecision, WorkloadObserved};

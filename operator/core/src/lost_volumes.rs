@@ -1,11 +1,13 @@
 //! Finds out whether a pod waits for a volume that no node of the cluster can reach any more.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde_json::Value;
 
 use crate::obstacles::{items, text, unscheduled};
+
+const TERMS: &str = "/spec/nodeAffinity/required/nodeSelectorTerms";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LostVolume {
@@ -13,15 +15,29 @@ pub struct LostVolume {
     pub lost_for: Duration,
     pub pod_uid: String,
     pub claim_uid: String,
+    /// The nodes that could take the pod with a new volume.
+    pub usable_nodes: BTreeSet<String>,
+    /// The number of zones that the cluster is known to have had.
+    pub known_zones: usize,
 }
 
 /// `nodes` has the labels of all nodes. One that is cordoned or down can return, so it counts.
 #[must_use]
 pub fn is_volume_lost(pod: &Value, volume: &Value, nodes: &[&BTreeMap<String, String>]) -> bool {
-    let terms = volume.pointer("/spec/nodeAffinity/required/nodeSelectorTerms");
+    let terms = volume.pointer(TERMS);
     let is_unreachable =
         |terms| !nodes.iter().any(|labels| items(terms).any(|term| may_match(term, labels)));
     unscheduled(pod).is_some() && !nodes.is_empty() && terms.is_some_and(is_unreachable)
+}
+
+/// The zones that a volume is bound to. Storage drivers have their own prefixes for this label.
+pub fn volume_zones(volume: &Value) -> impl Iterator<Item = &str> {
+    let terms = volume.pointer(TERMS).into_iter().flat_map(items);
+    let expressions = terms.flat_map(|term| items(&term["matchExpressions"]));
+    expressions
+        .filter(|it| text(&it["key"]).ends_with("/zone"))
+        .flat_map(|it| items(&it["values"]))
+        .map(text)
 }
 
 /// Provisioners use the operator `In`. All other requirements count as met.

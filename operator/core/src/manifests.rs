@@ -2,6 +2,7 @@
 //! because `validate` has refused all invalid specs.
 
 mod access;
+mod disruption_budget;
 mod network;
 pub(crate) mod scheduling;
 mod stateful_set;
@@ -23,6 +24,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::labels::{self, PodRole};
+pub use disruption_budget::Evictions;
 pub use scheduling::scheduling_error;
 
 /// The operator's settings for all objects that it creates.
@@ -80,6 +82,7 @@ pub struct NodeSet {
     pub pods: u32,
     /// True if the pods have replicas of shards. The operator then restarts them for a new template.
     pub has_replicas: bool,
+    pub evictions: Evictions,
     /// The StorageClass of the volumes; the cluster's default when `None`.
     pub class_name: Option<String>,
     /// The size of each volume, as in "10Gi".
@@ -126,7 +129,7 @@ pub fn manifests(set: &NodeSet, settings: &Settings) -> Manifests {
         config_map: access::config_map(set),
         service: network::service(set),
         network_policy: network::network_policy(set, settings),
-        disruption_budget: network::disruption_budget(set),
+        disruption_budget: disruption_budget::disruption_budget(set),
         stateful_set: stateful_set::stateful_set(set, settings),
     }
 }

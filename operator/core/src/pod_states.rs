@@ -88,3 +88,10 @@ pub(crate) fn stream_outage(stream: &Stream, reason: &'static str) -> Option<Con
     let message = format!("Stream {name} is not ready: {}", ready.message);
     Some(not_ready(if is_internal && is_refused { reasons::REFUSED } else { reason }, message))
 }
+
+/// The state of Degraded for a resource whose own Stream has a volume that does not grow.
+pub(crate) fn storage_too_small(stream: &Stream) -> Option<ConditionState> {
+    let condition = find(&stream.status.as_ref()?.conditions, types::DEGRADED)?;
+    let reason = reasons::VOLUME_TOO_SMALL;
+    (condition.reason == reason).then(|| degraded(reason, condition.message.clone()))
+}

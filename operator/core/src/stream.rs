@@ -22,13 +22,14 @@ mod replicas;
 mod requests;
 mod restarts;
 mod shard_count;
+mod volume_size;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use model::{ShardId, ShardLoad, ShardState, UnixMillis};
-use resource_rules::{Topology, ValidStream, names, validate};
+use resource_rules::{Topology, names, validate};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::{DeletionPolicy, Stream, StreamSpec, StreamStatus};
 
@@ -45,9 +46,11 @@ use plan::{Plan, continue_reshard};
 pub use removal::Removal;
 use removal::{delete, former_objects};
 pub use requests::{PodAnswer, PodLogs, PodReply, ShardAction, ShardRequest, failure_reason};
-pub use restarts::{PodRestart, RestartKind};
+pub use restarts::{PodRestart, RestartKind, has_replicas};
 pub use shard_count::{SHARDS_FIELDS, SpecEdit, is_owner};
+pub use volume_size::BoundClaim;
 
+const BUDGET: &str = "PodDisruptionBudget";
 /// The interval between checks of a stream without changes, which remove expired shards.
 const EXPIRY_PAUSE: Duration = Duration::from_secs(60);
 /// The pause before the next check while a change is in progress. The controller extends it, because
@@ -65,6 +68,8 @@ pub struct Observed {
     pub obstacles: Obstacles,
     /// The names of the set's pods that are ready.
     pub pods_ready: BTreeSet<String>,
+    /// The IP address of each pod by its ordinal, or an empty string.
+    pub pod_addresses: Vec<String>,
     /// The node of each pod that is ready.
     pub nodes: BTreeMap<String, String>,
     /// The zone of each node of the cluster that has one.
@@ -77,6 +82,7 @@ pub struct Observed {
     pub lost_volumes: BTreeMap<String, LostVolume>,
     /// The claims of the set's volumes. They can exist without the set.
     pub claims: VolumeClaims,
+    pub bound_claims: Vec<BoundClaim>,
     /// The other streams of the same pool.
     pub neighbours: Vec<Stream>,
     /// True when this version cannot parse some streams, so that the pool may have more of them.
@@ -89,7 +95,7 @@ pub struct Observed {
     pub loads: BTreeMap<ShardId, ShardLoad>,
     /// The last check of the pods that are ready; `None` if they have changed since.
     pub check: Option<PodCheck>,
-    /// The same for the other streams of the pool, by their names. Only restarts of pods need them.
+    /// The same for the other streams of the pool, by their names. Only pools with replicas need them.
     pub neighbour_checks: BTreeMap<String, PodCheck>,
     /// A recent jump of the operator's clock, which does not make closed shards expire yet.
     pub clock_jump: Duration,
@@ -203,6 +209,7 @@ pub fn decide(
 ) -> Decision {
     let mut status = stream.status.clone().unwrap_or_default();
     let before = status.clone();
+    status.pod_addresses.clone_from(&observed.pod_addresses);
     let topology = Topology::of(&status);
     if stream.metadata.deletion_timestamp.is_some() {
         // With an inconsistent status, the pods of the shards are unknown: the deletion does not
@@ -218,14 +225,30 @@ pub fn decide(
     let topology = match topology {
         Ok(topology) => topology,
         Err(error) => {
-            return refuse(stream, status, invalid(error.to_string()), None, observed, now);
+            return refuse(
+                stream,
+                status,
+                invalid(error.to_string()),
+                None,
+                observed,
+                settings,
+                now,
+            );
         }
     };
     let valid = match validate(stream) {
         Ok(valid) => valid,
         Err(errors) => {
             let errors: Vec<String> = errors.iter().map(ToString::to_string).collect();
-            return refuse(stream, status, invalid(errors.join("; ")), topology, observed, now);
+            return refuse(
+                stream,
+                status,
+                invalid(errors.join("; ")),
+                topology,
+                observed,
+                settings,
+                now,
+            );
         }
     };
     if let Some(other) = &observed.namesake {
@@ -233,15 +256,15 @@ pub fn decide(
             "spec.streamName: Stream {other} has the name {} in the AWS API already; delete one of them",
             valid.name
         );
-        return refuse(stream, status, invalid(why), topology, observed, now);
+        return refuse(stream, status, invalid(why), topology, observed, settings, now);
     }
     if let Some(why) = scheduling::spec_error(stream.spec.pods.as_ref()) {
-        return refuse(stream, status, invalid(why), topology, observed, now);
+        return refuse(stream, status, invalid(why), topology, observed, settings, now);
     }
     if let Some(why) = observed.foreign_object(stream) {
         let refusal = state(types::ACCEPTED, false, reasons::REFUSED, why);
         // No watch reports the deletion of that object.
-        let refused = refuse(stream, status, refusal, topology, observed, now);
+        let refused = refuse(stream, status, refusal, topology, observed, settings, now);
         return Decision { next: Some(RETRY_PAUSE), ..refused };
     }
     let finalizers = stream.metadata.finalizers.iter().flatten();
@@ -259,9 +282,11 @@ pub fn decide(
     let set_name = names::stateful_set(stream);
     let mut plan = Plan::new(stream, &valid, &status, topology, observed, &set_name, settings);
     plan.advance(stream, &status, observed, now);
-    let set = node_set(stream, &valid, &plan, observed, settings, set_name.clone());
+    let set = node_set(stream, &plan.topology, plan.pods(), observed, settings);
     let mut changes = missing(&set, settings, observed);
     changes.retain(|change| former.is_none() || change.kind != "StatefulSet");
+    changes
+        .extend(volume_size::expansions(stream, observed).into_iter().filter(|_| former.is_none()));
 
     let all_ready = set.pods as usize <= observed.pods_ready.len();
     status.stateful_set = Some(set_name.clone());
@@ -272,7 +297,7 @@ pub fn decide(
         let wanted = valid.replicas as usize;
         status.working_replicas = Some(format!("{}/{wanted}", working.min(wanted)));
     }
-    let (is_applying, data_keys) = (!changes.is_empty(), &status.data_keys);
+    let (is_applying, data_keys) = (changes.iter().any(|it| it.kind != BUDGET), &status.data_keys);
     let states =
         condition_states(stream, &plan, &set, observed, is_applying, former.as_deref(), data_keys);
     finish_status(stream, &mut status, &states, now);
@@ -285,7 +310,8 @@ pub fn decide(
     let finished = lost_shards::finished_annotation(stream, &plan.topology, observed);
     let edit = edit.or(finished.map(SpecEdit::RemoveAnnotation));
     let checked_shards = checked_shards(&plan.topology, observed);
-    let restart = restarts::next(&plan.topology, observed, settings).filter(|_| former.is_none());
+    let restart = restarts::next(stream, &plan.topology, &set.evictions, observed, settings)
+        .filter(|_| former.is_none());
     let requests = plan.pending.requests;
     let settled = requests.is_empty()
         && is_status_current
@@ -314,24 +340,25 @@ fn checked_shards(topology: &Topology, observed: &Observed) -> Vec<(ShardId, Vec
 
 fn node_set(
     stream: &Stream,
-    valid: &ValidStream,
-    plan: &Plan<'_>,
+    topology: &Topology,
+    pods: u32,
     observed: &Observed,
     settings: &Settings,
-    name: String,
 ) -> NodeSet {
-    let storage = stream.spec.storage.clone().unwrap_or_default();
+    let (storage, is_pooled) =
+        (stream.spec.storage.clone().unwrap_or_default(), stream.spec.pool.is_some());
     NodeSet {
         role: PodRole::Stream,
-        name,
+        name: names::stateful_set(stream),
         namespace: stream.metadata.namespace.clone().unwrap_or_default(),
         owners: owners(stream, observed),
-        pods: plan.pods(),
-        has_replicas: restarts::has_replicas(stream, observed),
-        class_name: if valid.pool { None } else { storage.class_name },
-        volume_size: match (valid.pool, storage.size) {
+        pods,
+        evictions: restarts::evictions(stream, topology, observed),
+        has_replicas: has_replicas(stream, &observed.neighbours),
+        class_name: if is_pooled { None } else { storage.class_name },
+        volume_size: match (is_pooled, storage.size) {
             (true, _) => settings.pool_volume_size.clone(),
-            (false, size) => size.unwrap_or_else(|| "10Gi".to_owned()),
+            (false, size) => size.unwrap_or_else(|| volume_size::DEFAULT_SIZE.to_owned()),
         },
         volume_owner: None,
         secrets: BTreeSet::new(),
@@ -374,13 +401,15 @@ fn finish_status(
 }
 
 /// Reports the errors of a stream without changing anything that runs. A reshard in progress is
-/// completed, because records wait for it, and so is a change of replicas.
+/// completed, because records wait for it, and so is a change of replicas. The disruption budget
+/// keeps following the replicas.
 fn refuse(
     stream: &Stream,
     mut status: StreamStatus,
     refusal: ConditionState,
     mut topology: Option<Topology>,
     observed: &Observed,
+    settings: &Settings,
     now: UnixMillis,
 ) -> Decision {
     let mut decision = Decision::default();
@@ -393,6 +422,11 @@ fn refuse(
         }
         replicas::add_inspections(&mut decision.requests, topology, observed);
         topology.write_to(&mut status);
+        if observed.children.contains_key(BUDGET) {
+            let set = node_set(stream, topology, 0, observed, settings);
+            decision.changes = missing(&set, settings, observed);
+            decision.changes.retain(|change| change.kind == BUDGET);
+        }
     }
     let outage = topology.as_ref().and_then(|topology| outage(stream, topology, observed));
     decision.checked_shards = topology.iter().flat_map(|it| checked_shards(it, observed)).collect();

@@ -16,7 +16,7 @@ use crate::changes::differing;
 use crate::labels::PodRole;
 use crate::manifests::{NodeSet, Settings, manifests};
 use crate::pod_owners::{foreign_stream, owner};
-use crate::pod_states::{Pods, is_current, stream_outage};
+use crate::pod_states::{Pods, is_current, storage_too_small, stream_outage};
 use crate::status::{
     accepted, degraded, find, invalid, not_ready, report, report_refusal, state, unconfirmed,
 };
@@ -197,7 +197,7 @@ fn condition_states(
     } else if let Some(unsupported) = unsupported_video_fields(&stream.spec).first() {
         degraded(reasons::NOT_IMPLEMENTED, unsupported.to_string())
     } else {
-        pods.health(set.role, &set.settings)
+        media.and_then(storage_too_small).unwrap_or_else(|| pods.health(set.role, &set.settings))
     };
     [accepted(), ready, pods.progressing(is_applying || is_storage_changing), health]
 }

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::changes::ObjectChange;
 use crate::labels::PodRole;
-use crate::manifests::{NodeSet, Settings, scheduling};
+use crate::manifests::{Evictions, NodeSet, Settings, scheduling};
 use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, owner};
 
@@ -158,6 +158,7 @@ impl<K: Workload> WorkloadObserved<K> {
             owners: owners.iter().map(|it| owner(&K::kind(&()), it.meta(), is_own)).collect(),
             pods,
             has_replicas: false,
+            evictions: Evictions::OneAtATime,
             class_name: None,
             volume_size: String::new(),
             retains_volumes: false,

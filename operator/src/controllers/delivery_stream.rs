@@ -11,7 +11,7 @@ use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use model::{Clock, ShardState, SystemClock, UnixMillis};
 use operator_core::{has_named_source, is_orphaning};
-use resource_rules::{Topology, names, stream_uid, uid};
+use resource_rules::{Topology, names, uid};
 use resources::{DeliveryStream, Stream};
 use wire::LEASE;
 
@@ -143,14 +143,12 @@ async fn finish_deletion(stream: &DeliveryStream, parts: &ControllerParts) -> Re
 
 /// Deletes the delivery stream's checkpoints in the shards of its source, if that exists.
 async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), String> {
-    let namespace = stream.namespace().unwrap_or_default();
     let source = find_source(stream, parts);
     let source = source.filter(|source| source.metadata.deletion_timestamp.is_none());
     let Some(source) = source else { return Ok(()) };
-    let (Some(of), Some(uid)) = (stream_uid(&source), uid(&stream.metadata)) else {
+    let (Some(shards), Some(uid)) = (StreamLocation::of(&source), uid(&stream.metadata)) else {
         return Ok(());
     };
-    let stateful_set = names::stateful_set(&source);
     let topology = source.status.as_ref().map(Topology::of).transpose();
     let Some(topology) = topology.map_err(|error| error.to_string())?.flatten() else {
         return Ok(());
@@ -158,7 +156,6 @@ async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), 
     let existing = topology.shards.shards().iter().filter(|it| it.state != ShardState::Pending);
     let shard_pods =
         existing.map(|it| (it.id, topology.pods_of(it.id).cloned().collect())).collect();
-    let shards = StreamLocation { stream: of, stateful_set, namespace };
     pod_requests::forget_consumer(
         shard_pods,
         &shards,

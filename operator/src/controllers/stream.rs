@@ -16,7 +16,7 @@ use operator_core::{
     Decision, Finalizer, ObjectChange, Observed, PodReply, RestartKind, ShardRequest, decide,
     owners, report_rejection,
 };
-use resource_rules::{names, stream_uid};
+use resource_rules::names;
 use resources::Stream;
 
 use super::shared::{CONFLICT_PAUSE, ControllerParts, Kind, Reconciled, log_watch_error};
@@ -289,11 +289,10 @@ fn secret_change(
 
 /// Sends requests to the pods in the background. Their replies trigger the next reconcile.
 fn begin_requests(stream: &Stream, requests: Vec<ShardRequest>, ctx: &Arc<Context>) {
-    let Some(uid) = stream_uid(stream) else { return };
+    let Some(shards) = location_of(stream, ctx) else { return };
     if !ctx.memory.begin_requests(stream) {
         return;
     }
-    let shards = location_of(stream, uid);
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
         let tls = ctx.parts.trust.material().tls();
@@ -310,12 +309,9 @@ fn begin_requests(stream: &Stream, requests: Vec<ShardRequest>, ctx: &Arc<Contex
     });
 }
 
-fn location_of(stream: &Stream, uid: u64) -> StreamLocation {
-    StreamLocation {
-        stream: uid,
-        stateful_set: names::stateful_set(stream),
-        namespace: stream.namespace().unwrap_or_default(),
-    }
+/// The status that this reconcile has written can have new addresses.
+fn location_of(stream: &Stream, ctx: &Context) -> Option<StreamLocation> {
+    StreamLocation::of(&ctx.memory.newest(stream))
 }
 
 async fn trigger_reconcile(stream: &Stream, ctx: &Context) {
@@ -331,14 +327,13 @@ fn begin_load_request(
     measured_shards: Vec<(ShardId, String)>,
     ctx: &Arc<Context>,
 ) {
-    let Some(uid) = stream_uid(stream) else { return };
+    let Some(shards) = location_of(stream, ctx) else { return };
     let (every, quiet_for) = (ctx.pace.every, ctx.pace.quiet_for);
     if measured_shards.is_empty()
         || !ctx.memory.begin_load_request(stream, every, std::time::Instant::now())
     {
         return;
     }
-    let shards = location_of(stream, uid);
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
         let loads = pod_requests::loads(
@@ -361,7 +356,7 @@ fn begin_check(
     observed: &Observed,
     ctx: &Arc<Context>,
 ) -> Option<Duration> {
-    let shards = location_of(stream, stream_uid(stream).filter(|_| !checked_shards.is_empty())?);
+    let shards = location_of(stream, ctx).filter(|_| !checked_shards.is_empty())?;
     let incarnation = ctx.parts.caches.incarnation(&shards.namespace, &observed.pods_ready);
     if let Err(pause) = ctx.memory.begin_check(stream, &incarnation, std::time::Instant::now()) {
         return Some(pause);

@@ -13,7 +13,7 @@ use resources::Stream;
 
 use super::shared::{ControllerParts, Kind, Reconciled};
 use crate::events;
-use crate::execute::ExecuteError;
+use crate::execute::{self, ExecuteError};
 use crate::metrics::Outcome;
 use crate::observe::child_names;
 
@@ -69,6 +69,12 @@ pub(super) async fn reconcile<K: Kind + Workload>(
     notes.extend(events::of_conditions(before, K::conditions_of(&mut status)));
     let patch = resource.status_patch(&status);
     parts.patch_status(resource, patch.as_ref()).await?;
+    for restart in parts.caches.stranded_pods(observed.children.get("StatefulSet"), now) {
+        if execute::restart(&parts.client, namespace, &restart).await? {
+            parts.count_write(K::LABEL);
+            notes.push(events::of_restart(&restart));
+        }
+    }
     events::publish(&parts.recorder, resource, notes).await;
     let is_changed = patch.is_some() || !changes.is_empty();
     Ok((Action::requeue(next), if is_changed { Outcome::Changed } else { Outcome::Unchanged }))

@@ -1,16 +1,20 @@
 //! The pods of a StatefulSet in the local copies: which are ready, and why the others are not.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, PoisonError};
+use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use kube::api::DynamicObject;
 use kube::{Resource, ResourceExt};
-use operator_core::{LostVolume, Obstacles, UnreadyPod, is_volume_lost};
+use model::UnixMillis;
+use operator_core::{
+    BoundClaim, LostVolume, Obstacles, PodRestart, RestartKind, UnreadyPod, can_take_pod,
+    is_stranded, is_volume_lost, volume_zones,
+};
 use resource_rules::names;
 use serde_json::{Value, json};
 
-use super::{CLAIM, Caches, EVENT, NODE, POD, VOLUME};
+use super::{CLAIM, CLASS, Caches, EVENT, NODE, POD, VOLUME};
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 const REVISION: &str = "controller-revision-hash";
@@ -81,12 +85,17 @@ impl Caches {
             is_volume_lost(&pod, &volume, &labels).then(|| {
                 let since = before.get(&uid(&claim)).copied().unwrap_or_else(Instant::now);
                 lost_since.entry(uid(set)).or_default().insert(uid(&claim), since);
+                let usable = nodes.iter().filter(|node| can_take_pod(&json!(***node), set));
+                let mut zones = self.seen_zones().clone();
+                zones.extend(volume_zones(&volume).map(str::to_owned));
                 (
                     name,
                     LostVolume {
                         lost_for: since.elapsed(),
                         pod_uid: uid(&pod),
                         claim_uid: uid(&claim),
+                        usable_nodes: usable.map(|node| node.name_any()).collect(),
+                        known_zones: zones.len(),
                     },
                 )
             })
@@ -97,7 +106,54 @@ impl Caches {
     pub(super) fn zones(&self) -> BTreeMap<String, String> {
         let zone =
             |node: &Arc<DynamicObject>| Some((node.name_any(), node.labels().get(ZONE)?.clone()));
-        self.in_namespace(NODE, "").iter().filter_map(zone).collect()
+        let zones: BTreeMap<_, _> = self.in_namespace(NODE, "").iter().filter_map(zone).collect();
+        self.seen_zones().extend(zones.values().cloned());
+        zones
+    }
+
+    fn seen_zones(&self) -> MutexGuard<'_, BTreeSet<String>> {
+        self.seen_zones.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The deletions of the pods that have to leave a dead node.
+    pub(crate) fn stranded_pods(&self, set: Option<&Value>, now: UnixMillis) -> Vec<PodRestart> {
+        let Some(set) = set else { return Vec::new() };
+        let (namespace, unready) = self.unready_pods(set);
+        if unready.is_empty() {
+            return Vec::new();
+        }
+        let nodes =
+            self.in_namespace(NODE, "").iter().map(|it| (it.name_any(), json!(**it))).collect();
+        let deletion = |name: String| {
+            let pod = self
+                .object(POD, namespace, &name)
+                .filter(|pod| is_stranded(&pod.data, set, &nodes, now))?;
+            Some(PodRestart { pod: name, uid: pod.uid()?, kind: RestartKind::ForceDelete })
+        };
+        unready.into_iter().filter_map(deletion).collect()
+    }
+
+    pub(super) fn pod_addresses(&self, set: Option<&Value>) -> Vec<String> {
+        let Some((namespace, names)) = set.map(pods_of) else { return Vec::new() };
+        let address = |name: String| {
+            Some(self.object(POD, namespace, &name)?.data["status"]["podIP"].as_str()?.to_owned())
+        };
+        names.map(address).map(Option::unwrap_or_default).collect()
+    }
+
+    pub(super) fn bound_claims(&self, set: Option<&Value>) -> Vec<BoundClaim> {
+        let Some((namespace, names)) = set.map(pods_of) else { return Vec::new() };
+        let with_class = |object: Value| {
+            let class = object["spec"]["storageClassName"]
+                .as_str()
+                .and_then(|it| self.object(CLASS, "", it));
+            BoundClaim {
+                is_expandable: class.is_some_and(|it| it.data["allowVolumeExpansion"] == true),
+                object,
+            }
+        };
+        let claims = names.filter_map(|pod| self.child(CLAIM, namespace, &claim_name(&pod)));
+        claims.filter(|claim| claim["status"]["phase"] == "Bound").map(with_class).collect()
     }
 
     pub(super) fn ready_pod(&self, namespace: &str, name: &str) -> Option<Arc<DynamicObject>> {

@@ -86,6 +86,10 @@ pub mod reasons {
     pub const REPLICAS_SHARE_ZONE: &str = "ReplicasShareZone";
     /// Degraded is True: a replica does not work, although its pod is ready.
     pub const REPLICAS_MISSING: &str = "ReplicasMissing";
+    /// Degraded is True: a volume has not grown to `storage.size`.
+    pub const VOLUME_TOO_SMALL: &str = "VolumeTooSmall";
+    /// Degraded is False, with a note: a volume is larger than `storage.size`.
+    pub const VOLUME_CANNOT_SHRINK: &str = "VolumeCannotShrink";
     /// Degraded is True: the memory limit of the pods is too low for their budgets.
     pub const MEMORY_LOW: &str = "MemoryLow";
     /// Degraded is True: a pod that stores records of the stream is not ready, or a pod cannot start.

@@ -57,9 +57,9 @@ use crate::schemas;
         "message": "the kind of source cannot be changed: create another DeliveryStream"
     },
     {
-        "rule": "has(self.storage) == has(oldSelf.storage) && \
-            (!has(self.storage) || self.storage == oldSelf.storage)",
-        "message": "storage cannot be changed: create another DeliveryStream"
+        "rule": "(has(self.storage) && has(self.storage.className) ? self.storage.className : '') == \
+            (has(oldSelf.storage) && has(oldSelf.storage.className) ? oldSelf.storage.className : '')",
+        "message": "storage.className cannot be changed: create another DeliveryStream"
     },
     {
         "rule": "has(self.pool) == has(oldSelf.pool) && \
@@ -179,7 +179,7 @@ pub struct DeliveryStreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pods: Option<PodSettings>,
 
-    /// The persistent volumes that store the records of directPut. Cannot be changed.
+    /// The persistent volumes that store the records of directPut. Only their size can be raised later.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub storage: Option<VolumeSettings>,
 }

@@ -77,10 +77,6 @@ use crate::schemas;
         "message": "storage.className cannot be changed, because volumes cannot: create another Stream"
     },
     {
-        "rule": "(has(self.storage) && has(self.storage.size)) == (has(oldSelf.storage) && has(oldSelf.storage.size)) && (!has(self.storage) || !has(self.storage.size) || self.storage.size == oldSelf.storage.size)",
-        "message": "storage.size cannot be changed, because volume claims of a StatefulSet cannot: create another Stream"
-    },
-    {
         "rule": "!has(self.pool) || (!has(self.pods) && !has(self.shardsPerPod))",
         "message": "pods and shardsPerPod belong to the pool: remove them, or remove pool"
     },
@@ -272,7 +268,8 @@ pub struct Storage {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub class_name: Option<String>,
 
-    /// The size of each pod's volume, as in "100Gi". "10Gi" when not set. Cannot be changed.
+    /// The size of each pod's volume, as in "100Gi". "10Gi" when not set. A larger size expands the
+    /// volumes, if their StorageClass allows that. Volumes never shrink.
     #[schemars(length(min = 1, max = 20), regex(pattern = "^[1-9][0-9]*(Mi|Gi|Ti|M|G|T)$"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<String>,

@@ -45,9 +45,9 @@ use crate::schemas;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
-        "rule": "has(self.storage) == has(oldSelf.storage) && \
-            (!has(self.storage) || self.storage == oldSelf.storage)",
-        "message": "storage cannot be changed: create another VideoStream"
+        "rule": "(has(self.storage) && has(self.storage.className) ? self.storage.className : '') == \
+            (has(oldSelf.storage) && has(oldSelf.storage.className) ? oldSelf.storage.className : '')",
+        "message": "storage.className cannot be changed: create another VideoStream"
     },
     {
         "rule": "has(self.pool) == has(oldSelf.pool) && \
@@ -152,7 +152,7 @@ pub struct VideoStreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pods: Option<PodSettings>,
 
-    /// The persistent volume of each pod. Cannot be changed.
+    /// The persistent volume of each pod. Only its size can be raised later.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub storage: Option<VolumeSettings>,
 }

@@ -1,11 +1,10 @@
-//! The Service, the NetworkPolicy and the PodDisruptionBudget of a StatefulSet's pods.
+//! The Service and the NetworkPolicy of a StatefulSet's pods.
 
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::api::networking::v1::{
     NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort,
     NetworkPolicySpec,
 };
-use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use node_config::{ADMIN_PORT, WIRE_PORT};
@@ -72,20 +71,6 @@ pub(super) fn network_policy(set: &NodeSet, settings: &Settings) -> NetworkPolic
             ingress: Some(ingress),
             ..NetworkPolicySpec::default()
         }),
-    }
-}
-
-/// One pod at a time: the shards of an evicted pod are unavailable, or lack one of their replicas. A
-/// pod is ready only once its replicas have caught up, so each shard keeps its majority.
-pub(super) fn disruption_budget(set: &NodeSet) -> PodDisruptionBudget {
-    PodDisruptionBudget {
-        metadata: metadata(set),
-        spec: Some(PodDisruptionBudgetSpec {
-            max_unavailable: Some(IntOrString::Int(1)),
-            selector: Some(pods(set)),
-            ..PodDisruptionBudgetSpec::default()
-        }),
-        ..PodDisruptionBudget::default()
     }
 }
 

@@ -1,7 +1,8 @@
 //! The StatefulSet of a set's pods.
 //!
 //! The selector, service name, pod management policy and volume claim templates of a StatefulSet
-//! cannot change, so they contain no value that a user can edit.
+//! cannot change, so they contain no value that a user can edit. The exception is the size of volumes, which
+//! the operator changes in their claims.
 
 use std::collections::BTreeMap;
 

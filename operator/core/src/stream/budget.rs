@@ -59,8 +59,14 @@ fn bytes_when_done(
             done.placements.entry(shard.id).or_insert_with(|| placement.clone());
         }
     }
-    let mut after =
-        StreamStatus { desired_boundaries: encode_boundaries(desired), ..status.clone() };
+    let mut pod_addresses = status.pod_addresses.clone();
+    let longest = pod_addresses.iter().max_by_key(|it| it.len()).cloned().unwrap_or_default();
+    pod_addresses.resize(pod_addresses.len().max(target.pods as usize), longest);
+    let mut after = StreamStatus {
+        desired_boundaries: encode_boundaries(desired),
+        pod_addresses,
+        ..status.clone()
+    };
     done.write_to(&mut after);
     size(&after) + size(&stream.metadata) + size(&stream.spec) + CONDITIONS_BYTES
 }

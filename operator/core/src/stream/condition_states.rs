@@ -9,7 +9,7 @@ use resources::{Stream, StreamDataKey};
 
 use super::check::is_normal_while_joining;
 use super::plan::Plan;
-use super::{Observed, lost_shards};
+use super::{Observed, lost_shards, restarts, volume_size};
 use crate::manifests::NodeSet;
 use crate::pod_states::{Pods, low_memory};
 use crate::status::{self, healthy, not_ready, state, unconfirmed};
@@ -171,13 +171,23 @@ fn degraded(
     let readable = shards_in(topology, |state| state != ShardState::Pending);
     let (readable, all) = (pods_of(topology, &readable, observed), all_pods(set, observed));
     if readable.ready < readable.wanted {
-        return status::degraded(reasons::PODS_MISSING, readable.message());
+        let kept = kept_volume(stream, observed).filter(|_| set.has_replicas);
+        return status::degraded(
+            reasons::PODS_MISSING,
+            readable.message() + &kept.unwrap_or_default(),
+        );
     }
+    let too_small = volume_size::too_small(stream, observed);
+    // Users raise the size when a disk is full, and need to see why that has no effect.
+    let with_size = |message: String| match &too_small {
+        Some(too_small) => format!("{message}; {}", too_small.message),
+        None => message,
+    };
     if let Some(failures) = failures(stream, topology, observed) {
-        return status::degraded(reasons::SHARDS_UNAVAILABLE, failures);
+        return status::degraded(reasons::SHARDS_UNAVAILABLE, with_size(failures));
     }
     if let Some(failed) = failed_replicas(topology, observed) {
-        return status::degraded(reasons::REPLICAS_MISSING, failed);
+        return status::degraded(reasons::REPLICAS_MISSING, with_size(failed));
     }
     if all.obstacle.is_some() {
         return status::degraded(reasons::PODS_MISSING, all.message());
@@ -189,8 +199,17 @@ fn degraded(
         );
         state(types::DEGRADED, false, reasons::IO_URING_REFUSED, message)
     });
-    let note = shared_domains(topology, observed).or(note);
-    low_memory(set.role, &set.settings).or(note).unwrap_or_else(healthy)
+    let note =
+        shared_domains(topology, observed).or(volume_size::too_large(stream, observed)).or(note);
+    too_small.or(low_memory(set.role, &set.settings)).or(note).unwrap_or_else(healthy)
+}
+
+/// The end of a message, if a lost volume is not replaced.
+fn kept_volume(stream: &Stream, observed: &Observed) -> Option<String> {
+    observed.lost_volumes.iter().find_map(|(pod, volume)| {
+        let why = restarts::reason_to_keep(stream, volume, observed)?;
+        Some(format!("; pod {pod} keeps its lost volume {why}. For an empty volume now, delete its claim and then the pod"))
+    })
 }
 
 /// The number of replicas that have failed, with one cause.

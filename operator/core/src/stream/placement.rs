@@ -4,9 +4,9 @@
 //! the fewest open shards, so added pods fill up with the next reshards. A pod can be removed when
 //! it stores no readable shard. Each replica counts as a shard.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Shard, ShardState};
+use model::{Shard, ShardId, ShardState};
 use resource_rules::{Topology, names};
 
 use super::{Domains, Observed};
@@ -18,6 +18,8 @@ pub(crate) struct ShardCounts {
     readable: BTreeMap<u32, u32>,
     /// The open shards that the pod should lead.
     led: BTreeMap<u32, u32>,
+    /// The pods of shards that have been opened. Unlike a new pod, such a pod is down if it is not ready.
+    in_service: BTreeSet<u32>,
 }
 
 /// A pod that could get a log of a shard.
@@ -26,6 +28,7 @@ pub(crate) struct Candidate<'a> {
     /// Unknown until the pod is ready.
     pub(crate) domains: Domains<'a>,
     pub(crate) has_log: bool,
+    pub(crate) is_down: bool,
 }
 
 /// False for a closing shard, which will be replaced by its children.
@@ -53,7 +56,8 @@ impl ShardCounts {
     }
 
     /// Adds the logs of a shard to `count` of the candidates, and returns their ordinals. It prefers
-    /// different nodes, then different zones, then pods that have the log, then those with the fewest shards.
+    /// pods that are not down, then different nodes, then different zones, then pods that have the log,
+    /// then those with the fewest shards.
     pub(crate) fn place(
         &mut self,
         candidates: &[Candidate<'_>],
@@ -71,7 +75,12 @@ impl ShardCounts {
                         .filter(|it| domain.is_some() && it.domains[level] == domain)
                         .count()
                 });
-                (sharing, !pod.has_log, shards.get(&pod.ordinal).copied().unwrap_or_default())
+                (
+                    pod.is_down,
+                    sharing,
+                    !pod.has_log,
+                    shards.get(&pod.ordinal).copied().unwrap_or_default(),
+                )
             };
             let is_free = |pod: &&Candidate<'_>| chosen.iter().all(|it| it.ordinal != pod.ordinal);
             let best = candidates.iter().filter(is_free).min_by_key(rank);
@@ -86,6 +95,7 @@ impl ShardCounts {
         let ordinal = |pod: &String| names::ordinal(stateful_set, pod);
         for shard in topology.shards.shards() {
             let wanted = topology.wanted_pods(shard.id).iter().filter_map(ordinal);
+            self.in_service.extend(wanted.clone().filter(|_| shard.state != ShardState::Pending));
             wanted.for_each(|ordinal| self.add(ordinal, is_open(shard)));
         }
         // A group needs its former replicas until the change is complete.
@@ -111,10 +121,13 @@ impl ShardCounts {
     ) {
         topology.drop_removed();
         let name = |ordinal| names::pod(stateful_set, ordinal);
+        // A single log never moves. The reshard of such a stream waits for the pod anyway, which would then stay empty.
+        let avoids_down = replicas != 1 || !observed.neighbours.is_empty();
         let candidate = |ordinal| Candidate {
             ordinal,
             domains: observed.domains(&name(ordinal)),
             has_log: false,
+            is_down: avoids_down && self.is_down(ordinal, stateful_set, observed),
         };
         let candidates: Vec<_> = (0..pods).map(candidate).collect();
         for shard in topology.shards.shards() {
@@ -132,6 +145,28 @@ impl ShardCounts {
                     .want(chosen.into_iter().map(name).collect());
             }
         }
+    }
+
+    fn is_down(&self, ordinal: u32, stateful_set: &str, observed: &Observed) -> bool {
+        self.in_service.contains(&ordinal)
+            && !observed.pods_ready.contains(&names::pod(stateful_set, ordinal))
+    }
+
+    /// The new shards without a log whose pods have mostly gone down since their placement, if other pods could open them.
+    pub(crate) fn stuck_shards(
+        &self,
+        topology: &Topology,
+        target: &Target<'_>,
+        observed: &Observed,
+    ) -> Vec<ShardId> {
+        let is_up = |ordinal: &u32| !self.is_down(*ordinal, target.stateful_set, observed);
+        let can_open = target.replicas as usize / 2 < (0..target.pods).filter(is_up).count();
+        let stuck = topology.placements.iter().filter(|(_, placement)| {
+            let pods =
+                placement.wanted.iter().filter_map(|pod| names::ordinal(target.stateful_set, pod));
+            placement.log.is_none() && pods.filter(is_up).count() <= placement.wanted.len() / 2
+        });
+        stuck.filter(|_| can_open && target.replicas != 1).map(|(shard, _)| *shard).collect()
     }
 
     /// Prefers other leaders for the open shards of pods that lead more than their share.
@@ -218,8 +253,12 @@ mod tests {
     #[test]
     fn new_shards_go_to_the_pods_with_the_fewest() {
         let mut held = held(&[(0, true), (0, true), (1, true), (2, false)]);
-        let pods =
-            [0, 1, 2].map(|ordinal| Candidate { ordinal, domains: [None; 2], has_log: false });
+        let pods = [0, 1, 2].map(|ordinal| Candidate {
+            ordinal,
+            domains: [None; 2],
+            has_log: false,
+            is_down: false,
+        });
         let placed: Vec<u32> = (0..5).flat_map(|_| held.place(&pods, 1, true)).collect();
         assert_eq!(placed, [2, 1, 2, 0, 1]);
     }

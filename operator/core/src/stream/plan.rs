@@ -119,7 +119,8 @@ impl<'a> Plan<'a> {
         }
         self.remove_expired(now.saturating_sub(observed.clock_jump));
         replicas::confirm(&mut self.topology, observed);
-        let lost = replicas::lost_before_opening(&self.topology, observed);
+        let mut lost = replicas::lost_before_opening(&self.topology, observed);
+        lost.extend(self.held().stuck_shards(&self.topology, &self.target(), observed));
         if !lost.is_empty() && !lost_shards::stores_video(stream) {
             lost.into_iter().for_each(|shard| self.topology.shards.renumber_pending(shard));
             self.topology.drop_removed();

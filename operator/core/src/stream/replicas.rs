@@ -234,6 +234,7 @@ impl Target<'_> {
             ordinal,
             domains,
             has_log: current.contains(&ordinal),
+            is_down: false,
         };
         let is_allowed =
             |pod: &Candidate<'_>| may_add && pod.ordinal < self.pods || may_stay && pod.has_log;

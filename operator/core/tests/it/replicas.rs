@@ -154,6 +154,22 @@ fn a_majority_of_the_pods_serves_and_reshards() {
 }
 
 #[test]
+fn new_shards_avoid_pods_that_are_down() {
+    for reconciles_before_the_outage in [0, 1] {
+        // The shard that splits is on pods 0 to 2. Pods 3 and 4 have the fewest shards, and so get its children.
+        let mut cluster = settled(StreamSpec { shards_per_pod: Some(2), ..replicated(3, 3) });
+        let mut boundaries = cluster.stream.status.clone().unwrap().desired_boundaries;
+        boundaries.insert(1, "1000".into());
+        cluster
+            .edit(|spec| (spec.shard_count, spec.shard_boundaries) = (Some(4), Some(boundaries)));
+        (0..reconciles_before_the_outage).for_each(|_| drop(cluster.reconcile()));
+        cluster.away = pods([2, 4]);
+        cluster.reconcile_often();
+        assert_eq!(cluster.open(), 4, "{}", cluster.wanted());
+    }
+}
+
+#[test]
 fn one_replica_stays_on_a_pod_that_works() {
     let mut cluster = settled(replicated(1, 3));
     cluster.away = pods([0]);

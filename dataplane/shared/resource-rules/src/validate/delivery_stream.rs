@@ -85,8 +85,9 @@ pub fn fixed_in_delivery_stream(
     if source(current) != source(changed) {
         return Some("the source cannot be changed: create another DeliveryStream");
     }
-    (current.pool != changed.pool || current.storage != changed.storage)
-        .then_some("pool and storage cannot be changed: create another DeliveryStream")
+    let class = |spec: &DeliveryStreamSpec| spec.storage.clone()?.class_name;
+    (current.pool != changed.pool || class(current) != class(changed))
+        .then_some("pool and storage.className cannot be changed: create another DeliveryStream")
 }
 
 fn check_name(stream: &DeliveryStream, refusals: &mut Refusals) {
