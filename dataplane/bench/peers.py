@@ -14,6 +14,8 @@ The names, by default all of them:
 - disk, disk-3: fio's durable writes of 512 KiB, and a third of them. Needs fio.
 - loopback: the limit on shared processors. A server of `bench` only receives such bodies and writes them durably.
 - baseline-verified, baseline: another build of leat, with --baseline.
+- leat-verified-16, kafka-16: with 16 batches in flight.
+- leat-verified-small, kafka-small: the same with as many records of 300 bytes, which go to 256 shards at random.
 
 Each server starts on an empty directory of the disk of target/, and gets 1 GB as a warm-up. Then 2 GB are measured, or
 1 GB with three copies. The slowest servers get a twentieth of both. All clients repeat prepared records, without
@@ -32,18 +34,20 @@ from functools import partial
 from pathlib import Path
 
 from servers import kinesis, limits
-from servers.harness import DATA, Load, Result
+from servers.harness import DATA, Load, Result, Shape
 from servers.kafka import kafka
 from servers.nats import nats
 
 ONE_COPY = Load(warm_up=1_000_000, measured=2_000_000)
 THREE_COPIES = Load(warm_up=1_000_000, measured=1_000_000)
 SLOW = 1 / 20
+SHAPES = {"16": Shape(batches_in_flight=16), "small": Shape(shards=256, record_bytes=300, batches_in_flight=16)}
 COMPARISONS = {
     "leat-verified": "kafka kafka-flush nats nats-flush kinesalite disk loopback baseline-verified",
     "leat": "disk loopback baseline",
     "gateway": "leat-verified",
     "gateway-3": "gateway kafka-3 kafka-3-flush nats-3 nats-3-flush disk-3",
+    **{f"leat-verified-{shape}": f"kafka-{shape}" for shape in SHAPES},
 }
 
 
@@ -62,6 +66,9 @@ def measurements(options: argparse.Namespace) -> dict[str, Callable[[], Result]]
         found[f"nats{suffix}"] = partial(nats, load, copies, flushes=False)
         found[f"nats{suffix}-flush"] = partial(nats, load.times(SLOW), copies, flushes=True)
         found[f"disk{suffix}"] = partial(limits.disk, load, copies)
+    for name, shape in SHAPES.items():
+        found[f"leat-verified-{name}"] = partial(kinesis.standalone, one._replace(shape=shape), verifies=True)
+        found[f"kafka-{name}"] = partial(kafka, one._replace(shape=shape), 1, flushes=False)
     return found | {
         "loopback": partial(limits.loopback, one),
         "kinesalite": partial(kinesis.kinesalite, one.times(SLOW)),
@@ -70,7 +77,7 @@ def measurements(options: argparse.Namespace) -> dict[str, Callable[[], Result]]
 
 def print_result(name: str, result: Result) -> None:
     rate, time, latency = result
-    line = f"{name:<17} {rate:7.1f} MB/s"
+    line = f"{name:<19} {rate:7.1f} MB/s"
     line += f"  {time:6.2f} ms of processor time for each MB" if time else ""
     line += f"  p99 of single writes {latency:.2f} ms" if latency else ""
     print(line, flush=True)

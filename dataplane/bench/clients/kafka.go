@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -26,12 +27,12 @@ func connectKafka(ctx context.Context, address string, copies, shard int) client
 		kgo.SeedBrokers(address),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerBatchMaxBytes(batchRecords*(recordBytes+recordOverheadBytes)+batchOverheadBytes),
+		kgo.ProducerBatchMaxBytes(int32(batchRecords*(recordBytes+recordOverheadBytes)+batchOverheadBytes)),
 		kgo.ProducerLinger(5*time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 	))
 	retry(ctx, func() (any, error) {
-		_, err := kadm.NewClient(connection).CreateTopic(ctx, shards, int16(copies), nil, topic)
+		_, err := kadm.NewClient(connection).CreateTopic(ctx, int32(shards), int16(copies), nil, topic)
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			return nil, nil
 		}
@@ -44,7 +45,11 @@ func (c *kafkaClient) write(ctx context.Context, record []byte) {
 	batch, isReused := c.batches.Get().([]*kgo.Record)
 	if !isReused {
 		for range batchRecords {
-			batch = append(batch, &kgo.Record{Topic: topic, Partition: c.partition, Value: record})
+			partition := c.partition
+			if clientCount < shards {
+				partition = rand.Int32N(int32(shards))
+			}
+			batch = append(batch, &kgo.Record{Topic: topic, Partition: partition, Value: record})
 		}
 	}
 	must(0, c.ProduceSync(ctx, batch...).FirstErr())
@@ -54,7 +59,11 @@ func (c *kafkaClient) write(ctx context.Context, record []byte) {
 func (c *kafkaClient) count(ctx context.Context) int {
 	return retry(ctx, func() (int, error) {
 		offsets, err := kadm.NewClient(c.Client).ListEndOffsets(ctx, topic)
-		end, _ := offsets.Lookup(topic, c.partition)
-		return int(end.Offset), errors.Join(err, offsets.Error())
+		records := 0
+		for partition := c.partition; partition < int32(shards); partition += clientCount {
+			end, _ := offsets.Lookup(topic, partition)
+			records += int(end.Offset)
+		}
+		return records, errors.Join(err, offsets.Error())
 	})
 }

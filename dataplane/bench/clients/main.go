@@ -1,6 +1,8 @@
-// Writes records of 1 KiB to Kafka or NATS, and prints megabytes per second: clients kafka|nats ADDRESS COPIES RECORDS
+// Writes records to Kafka or NATS, and prints megabytes per second:
 //
-// The load is that of leat in peers.py: four shards, with a client for each, and eight batches in flight for each client.
+//	clients kafka|nats ADDRESS COPIES RECORDS SHARDS RECORD_BYTES BATCHES_IN_FLIGHT
+//
+// The load is that of leat in peers.py. With four shards, each of the four clients has its own. Only Kafka can have more.
 package main
 
 import (
@@ -16,17 +18,22 @@ import (
 )
 
 const (
-	shards          = 4
-	recordBytes     = 1024
-	batchRecords    = 500
-	batchesInFlight = 8
+	clientCount  = 4
+	batchRecords = 500
 )
 
-// A client writes to one shard, which it creates if necessary.
+var (
+	shards      = must(strconv.Atoi(os.Args[5]))
+	recordBytes = must(strconv.Atoi(os.Args[6]))
+	// For each client.
+	batchesInFlight = must(strconv.Atoi(os.Args[7])) / clientCount
+)
+
+// A client creates its shards if necessary.
 type client interface {
 	// write returns when the server has acknowledged a batch of this record. Calls can overlap.
 	write(ctx context.Context, record []byte)
-	// count returns the number of records in the shard.
+	// count returns the number of records in this client's quarter of the shards.
 	count(ctx context.Context) int
 }
 
@@ -38,17 +45,17 @@ var connectors = map[string]func(ctx context.Context, address string, copies, sh
 func main() {
 	log.SetFlags(log.Lshortfile)
 	connect, address, copies := connectors[os.Args[1]], os.Args[2], must(strconv.Atoi(os.Args[3]))
-	batches := must(strconv.Atoi(os.Args[4])) / batchRecords / shards
+	batches := must(strconv.Atoi(os.Args[4])) / batchRecords / clientCount
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
 	record := make([]byte, recordBytes)
 	must(rand.Read(record))
 
-	var clients [shards]client
-	var before [shards]int
+	var clients [clientCount]client
+	stored := 0
 	for shard := range clients {
 		clients[shard] = connect(ctx, address, copies, shard)
-		before[shard] = clients[shard].count(ctx)
+		stored -= clients[shard].count(ctx)
 	}
 
 	started := time.Now()
@@ -66,12 +73,13 @@ func main() {
 	writers.Wait()
 	seconds := time.Since(started).Seconds()
 
-	for shard, client := range clients {
-		if stored := client.count(ctx) - before[shard]; stored != batches*batchRecords {
-			log.Fatalf("shard %d has %d new records, want %d", shard, stored, batches*batchRecords)
-		}
+	for _, client := range clients {
+		stored += client.count(ctx)
 	}
-	fmt.Println(float64(shards*batches*batchRecords*recordBytes) / seconds / 1e6)
+	if sent := clientCount * batches * batchRecords; stored != sent {
+		log.Fatalf("the shards have %d new records, want %d", stored, sent)
+	}
+	fmt.Println(float64(stored*recordBytes) / seconds / 1e6)
 }
 
 // retry repeats a call while the servers start and elect their leaders.

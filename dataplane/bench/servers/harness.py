@@ -13,21 +13,28 @@ ROOT = Path(__file__).resolve().parents[3]
 WORK = ROOT / "target/peers"
 # Empty at the start of each measurement.
 DATA = WORK / "data"
-RECORD_BYTES = 1024
-# A batch of 500 records for each of 4 shards.
+# A batch of 500 records for each of 4 clients.
 RECORDS_STEP = 2_000
 
 Command = Sequence[str | Path]
 
 
+class Shape(NamedTuple):
+    shards: int = 4
+    record_bytes: int = 1024
+    batches_in_flight: int = 32
+
+
 class Load(NamedTuple):
-    """The numbers of records."""
+    """The numbers of records, and how they are written."""
 
     warm_up: int
     measured: int
+    shape: Shape = Shape()
 
     def times(self, factor: float) -> "Load":
-        return Load(*(max(1, round(records * factor / RECORDS_STEP)) * RECORDS_STEP for records in self))
+        warm_up, measured = (max(1, round(records * factor / RECORDS_STEP)) * RECORDS_STEP for records in self[:2])
+        return Load(warm_up, measured, self.shape)
 
 
 class Result(NamedTuple):
@@ -83,10 +90,10 @@ def measure(processes: list[int], load: Load, write: Callable[[int], float]) -> 
     before = processor_seconds(processes)
     rate = write(load.measured)
     milliseconds = 1_000 * (processor_seconds(processes) - before)
-    return Result(rate, milliseconds / (load.measured * RECORD_BYTES / 1e6) if processes else None)
+    return Result(rate, milliseconds / (load.measured * load.shape.record_bytes / 1e6) if processes else None)
 
 
-def go_client(server: str, port: int, copies: int) -> Callable[[int], float]:
+def go_client(server: str, port: int, copies: int, shape: Shape) -> Callable[[int], float]:
     program = WORK / "clients"
     run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", program, ".")
-    return lambda records: float(run(program, server, f"127.0.0.1:{port}", str(copies), str(records)))
+    return lambda records: float(run(program, server, f"127.0.0.1:{port}", *map(str, [copies, records, *shape])))

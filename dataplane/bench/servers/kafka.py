@@ -60,7 +60,7 @@ def kafka(load: Load, copies: int, flushes: bool) -> Result:
     install()
     ports = free_ports(2 * copies)
     brokers, controllers = ports[:copies], ports[copies:]
-    write = go_client("kafka", brokers[0], copies)
+    write = go_client("kafka", brokers[0], copies, load.shape)
     commands: dict[int, Command] = {
         port: [*JAVA, *BROKER_OPTIONS, "kafka.Kafka", configure(node, port, controllers, flushes)]
         for node, port in enumerate(brokers)

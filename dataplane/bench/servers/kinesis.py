@@ -6,12 +6,10 @@ import os
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from .harness import DATA, ROOT, WORK, Command, Load, Result, free_ports, measure, run, running
+from .harness import DATA, ROOT, WORK, Command, Load, Result, Shape, free_ports, measure, run, running
 
 LEAT = ROOT / "target/release/leat"
 STREAM = "peers"
-# As many batches are in flight as with the other clients.
-CONNECTIONS = 32
 SINGLE_WRITES = 5_000
 
 
@@ -30,20 +28,21 @@ def bench(endpoint: str, records: int, *options: str) -> dict[str, Any]:
     return outcome
 
 
-def measure_stream(endpoint: str, processes: list[int], load: Load, connections: int = CONNECTIONS) -> Result:
+def measure_stream(endpoint: str, processes: list[int], load: Load) -> Result:
     def write(records: int) -> float:
-        return float(bench(endpoint, records, f"--connections={connections}")["megabytes_per_second"])
+        options = [f"--connections={load.shape.batches_in_flight}", f"--size={load.shape.record_bytes}"]
+        return float(bench(endpoint, records, *options)["megabytes_per_second"])
 
     result = measure(processes, load, write)
     single = bench(endpoint, min(SINGLE_WRITES, load.measured // 100), "--put-record", "--connections=1")
     return result._replace(single_write_p99_milliseconds=single["put_records_milliseconds"]["p99"])
 
 
-def measure_process(port: int, command: Command, load: Load, connections: int = CONNECTIONS) -> Result:
+def measure_process(port: int, command: Command, load: Load) -> Result:
     with running({port: command}) as processes:
         endpoint = f"http://127.0.0.1:{port}"
-        bench(endpoint, 1, "--create", "--keep", "--shards=4")
-        return measure_stream(endpoint, processes, load, connections)
+        bench(endpoint, 1, "--create", "--keep", f"--shards={load.shape.shards}")
+        return measure_stream(endpoint, processes, load)
 
 
 def standalone(load: Load, verifies: bool, program: Path = LEAT) -> Result:
@@ -87,4 +86,4 @@ def kinesalite(load: Load) -> Result:
     [port] = free_ports(1)
     command = ["node", str(program), f"--port={port}", f"--path={DATA / 'leveldb'}", "--createStreamMs=10"]
     # kinesalite has one thread, so more connections would only wait.
-    return measure_process(port, command, load, connections=2)
+    return measure_process(port, command, load._replace(shape=Shape(batches_in_flight=2)))

@@ -2,12 +2,12 @@
 
 import json
 
-from .harness import DATA, RECORD_BYTES, ROOT, Load, Result, run
+from .harness import DATA, ROOT, Load, Result, run
 
 
 def disk(load: Load, copies: int) -> Result:
     """Four jobs write durably to new files, whose space is allocated but not yet written."""
-    mebibytes = max(1, copies * load.measured * RECORD_BYTES // 4 >> 20)
+    mebibytes = max(1, copies * load.measured * load.shape.record_bytes // 4 >> 20)
     files = ["--name=new", f"--directory={DATA}", "--numjobs=4", f"--size={mebibytes}m", "--fallocate=native"]
     writes = ["--rw=write", "--bs=512k", "--ioengine=psync", "--direct=1", "--sync=dsync"]
     output = run("fio", *files, *writes, "--group_reporting", "--output-format=json")

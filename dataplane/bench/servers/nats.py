@@ -28,7 +28,7 @@ def nats(load: Load, copies: int, flushes: bool) -> Result:
         run("env", f"GOBIN={PROGRAM.parent}", "go", "install", f"github.com/nats-io/nats-server/v2@v{VERSION}")
     ports = free_ports(2 * copies)
     servers, routes = ports[:copies], ports[copies:]
-    write = go_client("nats", servers[0], copies)
+    write = go_client("nats", servers[0], copies, load.shape)
     commands: dict[int, Command] = {
         port: [PROGRAM, "--config", configure(node, port, routes, flushes)] for node, port in enumerate(servers)
     }
