@@ -3646,7 +3646,7 @@ spec:
                 - message: set directPut or stream, not both
                   rule: '!(has(self.directPut) && has(self.stream))'
               storage:
-                description: The persistent volumes that store the records of directPut. Cannot be changed.
+                description: The persistent volumes that store the records of directPut. Only their size can be raised later.
                 nullable: true
                 properties:
                   className:
@@ -3674,8 +3674,8 @@ spec:
             x-kubernetes-validations:
             - message: 'the kind of source cannot be changed: create another DeliveryStream'
               rule: (has(self.source) && has(self.source.stream)) == (has(oldSelf.source) && has(oldSelf.source.stream))
-            - message: 'storage cannot be changed: create another DeliveryStream'
-              rule: has(self.storage) == has(oldSelf.storage) && (!has(self.storage) || self.storage == oldSelf.storage)
+            - message: 'storage.className cannot be changed: create another DeliveryStream'
+              rule: '(has(self.storage) && has(self.storage.className) ? self.storage.className : '''') == (has(oldSelf.storage) && has(oldSelf.storage.className) ? oldSelf.storage.className : '''')'
             - message: 'pool cannot be changed, because stored data would stay behind: create another DeliveryStream'
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'deliveryStreamName cannot be changed: create another DeliveryStream'

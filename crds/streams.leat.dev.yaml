@@ -43,6 +43,8 @@ spec:
       openAPIV3Schema:
         description: Auto-generated derived type for StreamSpec via `CustomResource`
         properties:
+          metadata:
+            type: object
           spec:
             description: |-
               A Kinesis data stream: records in shards, in order within each shard, kept for a retention
@@ -271,10 +273,12 @@ spec:
                 nullable: true
                 type: string
               retentionPeriodHours:
-                description: How long records are kept, in hours. 24 when not set.
+                description: |-
+                  How long records are kept, in hours: 24 to 8760, except in the storage of a video stream. 24
+                  when not set.
                 format: uint32
-                maximum: 8760.0
-                minimum: 24.0
+                maximum: 87600.0
+                minimum: 1.0
                 nullable: true
                 type: integer
               shardBoundaries:
@@ -357,7 +361,9 @@ spec:
                     nullable: true
                     type: integer
                   size:
-                    description: The size of each pod's volume, as in "100Gi". "10Gi" when not set. Cannot be changed.
+                    description: |-
+                      The size of each pod's volume, as in "100Gi". "10Gi" when not set. A larger size expands the
+                      volumes, if their StorageClass allows that. Volumes never shrink.
                     maxLength: 20
                     minLength: 1
                     nullable: true
@@ -403,8 +409,6 @@ spec:
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'storage.className cannot be changed, because volumes cannot: create another Stream'
               rule: (has(self.storage) && has(self.storage.className)) == (has(oldSelf.storage) && has(oldSelf.storage.className)) && (!has(self.storage) || !has(self.storage.className) || self.storage.className == oldSelf.storage.className)
-            - message: 'storage.size cannot be changed, because volume claims of a StatefulSet cannot: create another Stream'
-              rule: (has(self.storage) && has(self.storage.size)) == (has(oldSelf.storage) && has(oldSelf.storage.size)) && (!has(self.storage) || !has(self.storage.size) || self.storage.size == oldSelf.storage.size)
             - message: 'pods and shardsPerPod belong to the pool: remove them, or remove pool'
               rule: '!has(self.pool) || (!has(self.pods) && !has(self.shardsPerPod))'
             - message: 'storage.className, size and deletionPolicy belong to the pool: remove them, or remove pool'
@@ -525,6 +529,13 @@ spec:
                 description: CREATING, ACTIVE, UPDATING or DELETING, as StreamStatus in the AWS API.
                 nullable: true
                 type: string
+              podAddresses:
+                description: |-
+                  The IP address of each pod of the StatefulSet, by its ordinal, or an empty string. With
+                  these addresses, a failover needs no DNS.
+                items:
+                  type: string
+                type: array
               selector:
                 description: |-
                   The label selector for autoscalers. It finds the pods if shardsPerPod and replicas are 1;
@@ -650,6 +661,9 @@ spec:
         - spec
         title: Stream
         type: object
+        x-kubernetes-validations:
+        - message: 'spec.retentionPeriodHours: set 24 to 8760'
+          rule: self.metadata.name.endsWith('-video') || !has(self.spec.retentionPeriodHours) || 24 <= self.spec.retentionPeriodHours && self.spec.retentionPeriodHours <= 8760
     served: true
     storage: true
     subresources:

@@ -363,6 +363,9 @@ pub(crate) struct GatewayArgs {
     #[arg(long, value_name = "COUNT", default_value = "1",
         value_parser = PossibleValuesParser::new(["1", "3", "5"]).try_map(|count| count.parse::<u32>()))]
     pub(crate) default_replicas: u32,
+    /// Refuse applications on Apache Flink without a bucket of their own, because the operator has none for them.
+    #[arg(long, env = "LEAT_NO_FLINK_BUCKET")]
+    pub(crate) no_flink_bucket: bool,
     /// Do not serve the web console at /console/.
     #[arg(long)]
     pub(crate) no_console: bool,

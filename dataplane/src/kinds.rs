@@ -84,8 +84,10 @@ macro_rules! kinds {
                 })
             }
 
-            pub(crate) fn catalogs(&self, namespace: &str, replicas: u32) -> Catalogs {
-                Catalogs { $($field: Arc::new(Namespace::new(&self.$field, namespace).with_replicas(replicas)),)* }
+            pub(crate) fn catalogs(&self, namespace: &str, replicas: u32, installation: resource_rules::Installation) -> Catalogs {
+                Catalogs { $($field: Arc::new(
+                    Namespace::new(&self.$field, namespace).with_replicas(replicas).with_installation(installation),
+                ),)* }
             }
 
             /// A resource, by its type (as in `streams`) and its name in the AWS API.

@@ -290,6 +290,17 @@ spec:
                       minimum: 0.0
                       nullable: true
                       type: integer
+                    identities:
+                      description: |-
+                        For recordFormat Rekognition: the classes that stand for known people. MatchedFaces is empty
+                        for all other classes. When not set, every object is reported as a match, also a stranger.
+                      items:
+                        maxLength: 128
+                        minLength: 1
+                        type: string
+                      maxItems: 2000
+                      nullable: true
+                      type: array
                     lines:
                       description: Lines in the picture. A detection is written when an object crosses one of them.
                       items:
@@ -1317,7 +1328,7 @@ spec:
                 nullable: true
                 type: integer
               storage:
-                description: The persistent volume of each pod. Cannot be changed.
+                description: The persistent volume of each pod. Only its size can be raised later.
                 nullable: true
                 properties:
                   className:
@@ -1469,8 +1480,8 @@ spec:
                 type: object
             type: object
             x-kubernetes-validations:
-            - message: 'storage cannot be changed: create another VideoStream'
-              rule: has(self.storage) == has(oldSelf.storage) && (!has(self.storage) || self.storage == oldSelf.storage)
+            - message: 'storage.className cannot be changed: create another VideoStream'
+              rule: '(has(self.storage) && has(self.storage.className) ? self.storage.className : '''') == (has(oldSelf.storage) && has(oldSelf.storage.className) ? oldSelf.storage.className : '''')'
             - message: 'pool cannot be changed, because stored data would stay behind: create another VideoStream'
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'detections need a Stream: set notifications.stream, or stream of each detector'

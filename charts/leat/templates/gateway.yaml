@@ -80,6 +80,10 @@ spec:
         - --encryption-key-file=/etc/leat/keys/encryption.keys
         - --catalog-copy=/var/lib/leat
         env:
+        {{- if not .Values.flink.storage.bucket }}
+        - name: LEAT_NO_FLINK_BUCKET
+          value: "true"
+        {{- end }}
         - name: POD_NAME
           valueFrom:
             fieldRef:

@@ -70,6 +70,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
         caches,
         replicas: args.default_replicas,
+        installation: resource_rules::Installation { lacks_flink_bucket: args.no_flink_bucket },
         connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),

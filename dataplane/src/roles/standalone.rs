@@ -28,7 +28,7 @@ use std::time::{Duration, Instant};
 
 use analytics_runner::{Applications, RunningApplications};
 use anyhow::{Context, bail};
-use auth::{Authenticator, Caller, CredentialsFile};
+use auth::{Authenticator, CredentialsFile};
 use catalog::{Catalog, Entries, LocalCatalog};
 use encryption::MasterKeys;
 use model::Clock;
@@ -67,6 +67,7 @@ mod applications;
 mod applier;
 mod config_objects;
 mod deliveries;
+mod hidden_streams;
 mod inventory;
 mod manifests;
 mod video_tasks;
@@ -207,7 +208,7 @@ pub(crate) async fn serve(
         apply_files: Some(applier.into_function()),
         id: account.clone(),
         streams,
-        sources: source_streams.clone(),
+        sources: source_streams,
         manifest: {
             let (streams, others) = (Arc::clone(&catalog), catalogs.clone());
             Arc::new(move |plural, name| match plural {
@@ -295,16 +296,9 @@ pub(crate) async fn serve(
     let delivering = Deliveries::new(deliveries::DeliveriesOptions {
         catalog: Arc::clone(&deliveries),
         sources: Arc::clone(&sources),
-        source_streams,
         streams: Arc::clone(&catalog),
         shards: shards.clone(),
         keys: Arc::clone(&keys),
-        caller: Caller {
-            account: args.account_id.clone(),
-            user: "delivery".to_owned(),
-            source_ip: args.listen.ip(),
-            is_secure: true,
-        },
         context,
         delivery_errors,
     });

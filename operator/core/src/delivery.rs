@@ -8,18 +8,18 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
-use resource_rules::delivery::{SourceSettings, destination_version, destination_version_hash};
-use resource_rules::{names, validate_delivery_stream};
+use resource_rules::delivery::{destination_version, destination_version_hash};
+use resource_rules::{names, source_stream_spec};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::delivery_stream::{DeliveryPod, DeliveryStreamStatus};
 use resources::pods::PodSettings;
 use resources::{DeliveryStream, Stream};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::changes::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{Settings, manifests};
-use crate::pod_owners::{foreign_stream, owner};
+use crate::pod_owners::foreign_stream;
 use crate::pod_states::{Pods, is_current, storage_too_small, stream_outage};
 use crate::status::{
     accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
@@ -68,7 +68,7 @@ impl Workload for DeliveryStream {
         let mut status = self.status.clone().unwrap_or_default();
         let generation = self.metadata.generation.unwrap_or_default();
         status.observed_generation = Some(generation);
-        let spec_errors = spec_errors(self, validate_delivery_stream(self));
+        let spec_errors = spec_errors(self, settings);
         let is_invalid = spec_errors.is_some();
         let pods = Pods::of(&observed.children, &observed.obstacles);
         if let Some(refusal) = spec_errors.map(invalid).or_else(|| conflict(self, observed)) {
@@ -170,47 +170,8 @@ fn source_change(
     stream: &DeliveryStream,
     observed: &WorkloadObserved<DeliveryStream>,
 ) -> Option<ObjectChange> {
-    let SourceSettings::DirectPut { shard_count, retention_hours } =
-        SourceSettings::of(&stream.spec)
-    else {
-        return None;
-    };
-    let mut spec = Map::new();
-    spec.insert("shardCount".to_owned(), json!(shard_count));
-    spec.insert("retentionPeriodHours".to_owned(), json!(retention_hours));
-    let direct_put = stream.spec.source.as_ref().and_then(|source| source.direct_put.as_ref());
-    if let Some(replicas) = direct_put.and_then(|it| it.replicas) {
-        spec.insert("replicas".to_owned(), json!(replicas));
-    }
-    if let Some(encryption) = &stream.spec.encryption {
-        spec.insert("encryption".to_owned(), json!(encryption));
-    }
-    if let Some(pool) = &stream.spec.pool {
-        spec.insert("pool".to_owned(), json!(pool));
-    }
-    if let Some(storage) = &stream.spec.storage {
-        spec.insert("storage".to_owned(), json!(storage));
-    }
-    // The other settings could move existing pods away from their volumes.
-    let PodSettings { image_pull_secrets, priority_class_name, .. } =
-        stream.spec.pods.clone().unwrap_or_default();
-    let pods = PodSettings { image_pull_secrets, priority_class_name, ..PodSettings::default() };
-    if pods != PodSettings::default() && stream.spec.pool.is_none() {
-        spec.insert("pods".to_owned(), json!(pods));
-    }
     let name = names::source_stream(stream.metadata.name.as_deref().unwrap_or_default());
-    let object = json!({
-        "apiVersion": resources::API_VERSION,
-        "kind": "Stream",
-        "metadata": {
-            "name": name,
-            "namespace": stream.metadata.namespace,
-            "ownerReferences": [owner("DeliveryStream", &stream.metadata, true)],
-        },
-        "spec": spec,
-    });
-    let existing = observed.stream.as_ref().map(|source| ("Stream", json!(source)));
-    differing(vec![("Stream", object)], &existing.into_iter().collect()).pop()
+    observed.hidden_stream_change(stream, &name, source_stream_spec(&stream.spec)?)
 }
 
 /// The first error that a pod reports for this generation.

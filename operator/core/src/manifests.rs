@@ -18,6 +18,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use node_config::{ADMIN_PORT, WIRE_PORT};
+use resource_rules::Installation;
 use resources::analytics_app::S3Location;
 use resources::pods::PodSettings;
 use serde::Serialize;
@@ -58,6 +59,12 @@ pub struct Settings {
     pub flink_image: String,
     /// Where applications on Flink store their state if their spec names no bucket.
     pub flink_storage: Option<FlinkStorage>,
+}
+
+impl Settings {
+    pub(crate) fn installation(&self) -> Installation {
+        Installation { lacks_flink_bucket: self.flink_storage.is_none() }
+    }
 }
 
 /// A bucket for the state of applications on Flink.

@@ -10,7 +10,6 @@
 //! requests to the pods, and their replies lead to the next change. So a new operator can continue
 //! from the status alone, whenever the previous one stopped.
 
-mod budget;
 mod check;
 mod condition_states;
 mod lost_shards;

@@ -5,17 +5,17 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
-use resource_rules::{names, unsupported_video_fields, validate_video_stream};
+use resource_rules::{media_stream_spec, missing_identities, names, unsupported_video_fields};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::pods::PodSettings;
 use resources::video_stream::VideoStreamStatus;
 use resources::{Stream, VideoStream};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::changes::differing;
 use crate::labels::PodRole;
 use crate::manifests::{NodeSet, Settings, manifests};
-use crate::pod_owners::{foreign_stream, owner};
+use crate::pod_owners::foreign_stream;
 use crate::pod_states::{Pods, is_current, storage_too_small, stream_outage};
 use crate::status::{
     accepted, degraded, find, invalid, not_ready, report, report_refusal, state, unconfirmed,
@@ -23,12 +23,6 @@ use crate::status::{
 use crate::workload::{
     LOOK_PAUSE, RETRY_PAUSE, Workload, WorkloadDecision, WorkloadObserved, spec_errors,
 };
-
-/// One shard for the media of fragments, and one for their index.
-const SHARDS: u32 = 2;
-/// The limits of a Stream, in hours.
-const RETENTION_MIN: u32 = 24;
-const RETENTION_MAX: u32 = 8760;
 
 impl Workload for VideoStream {
     const ROLE: PodRole = PodRole::Video;
@@ -75,7 +69,7 @@ impl Workload for VideoStream {
         let foreign = observed.foreign_object(self);
         let pods = Pods::of(&observed.children, &observed.obstacles);
         let pod_refusal = foreign.clone().filter(|_| self.needs_pods());
-        let refusal = refusal(self).or(pod_refusal).map(invalid);
+        let refusal = spec_errors(self, settings).or(pod_refusal).map(invalid);
         if let Some(refusal) =
             refusal.or_else(|| foreign_stream(media?, "VideoStream", &self.metadata))
         {
@@ -84,8 +78,12 @@ impl Workload for VideoStream {
             status.conditions = report_refusal((before, before), refusal, outage, generation, now);
             return WorkloadDecision::only_status(status, RETRY_PAUSE);
         }
-        let existing = media.map(|media| ("Stream", json!(media))).into_iter().collect();
-        let mut changes = differing(vec![("Stream", media_stream(self))], &existing);
+        let name = names::media_stream(self.metadata.name.as_deref().unwrap_or_default());
+        let mut changes = Vec::from_iter(observed.hidden_stream_change(
+            self,
+            &name,
+            media_stream_spec(&self.spec),
+        ));
         let set = observed.node_set(self, u32::from(!observed.members.is_empty()));
         let needs_secret = foreign.is_none() && 0 < set.pods;
         let owners = if needs_secret { set.owners.clone() } else { Vec::new() };
@@ -118,52 +116,6 @@ impl Workload for VideoStream {
         }
         written
     }
-}
-
-fn refusal(stream: &VideoStream) -> Option<String> {
-    if let Some(errors) = spec_errors(stream, validate_video_stream(stream)) {
-        return Some(errors);
-    }
-    if stream.spec.retention_hours.is_some_and(|hours| RETENTION_MAX < hours) {
-        return Some(format!("spec.retentionHours: set at most {RETENTION_MAX}"));
-    }
-    // Gateways read the bucket, and must not do so with their own identity.
-    let warm = stream.spec.warm_storage.as_ref().filter(|warm| warm.s3.credentials.is_none());
-    warm.map(|_| "spec.warmStorage.s3.credentials: set an access key for the bucket".to_owned())
-}
-
-fn media_stream(stream: &VideoStream) -> Value {
-    let wanted = &stream.spec;
-    let hours = wanted.retention_hours.unwrap_or_default().clamp(RETENTION_MIN, RETENTION_MAX);
-    let mut storage = match json!(wanted.storage) {
-        Value::Object(storage) => storage,
-        _ => Map::new(),
-    };
-    if let Some(mib) = wanted.retention_size_mib {
-        storage.insert("retentionBytesPerShard".to_owned(), json!(mib << 20));
-    }
-    let mut spec = json!({"shardCount": SHARDS, "retentionPeriodHours": hours});
-    for (field, value) in [
-        ("encryption", json!(wanted.encryption)),
-        ("replicas", json!(wanted.replicas)),
-        ("pool", json!(wanted.pool)),
-        ("pods", json!(wanted.pods)),
-        ("storage", if storage.is_empty() { Value::Null } else { storage.into() }),
-    ] {
-        if !value.is_null() {
-            spec[field] = value;
-        }
-    }
-    json!({
-        "apiVersion": resources::API_VERSION,
-        "kind": "Stream",
-        "metadata": {
-            "name": names::media_stream(stream.metadata.name.as_deref().unwrap_or_default()),
-            "namespace": stream.metadata.namespace,
-            "ownerReferences": [owner("VideoStream", &stream.metadata, true)],
-        },
-        "spec": spec,
-    })
 }
 
 /// The video stream is ready when its storage is, and its pod, if it needs one, works without an error.
@@ -199,6 +151,11 @@ fn condition_states(
     } else {
         media.and_then(storage_too_small).unwrap_or_else(|| pods.health(set.role, &set.settings))
     };
+    // A note, because a detector of objects is right to report all of them.
+    let note = missing_identities(&stream.spec).filter(|_| !health.holds);
+    let note =
+        note.map(|it| state(types::DEGRADED, false, reasons::IDENTITIES_MISSING, it.to_string()));
+    let health = note.unwrap_or(health);
     [accepted(), ready, pods.progressing(is_applying || is_storage_changing), health]
 }
 
@@ -301,10 +258,31 @@ mod tests {
     }
 
     #[test]
+    fn the_storage_keeps_video_as_long_as_the_spec_says() {
+        for (hours, kept) in [(0, 1), (2, 2), (17_024, 17_024), (87_600, 87_600)] {
+            let media =
+                decide(&video(&format!("retentionHours: {hours}")), None).changes.remove(0).object;
+            assert_eq!(resource_rules::validate(&active(media)).unwrap().retention_hours, kept);
+        }
+    }
+
+    #[test]
+    fn the_format_of_rekognition_gets_a_warning_without_identities() {
+        for (more, reason) in [("", "IdentitiesMissing"), (", identities: []", "Healthy")] {
+            let stream = video(&format!(
+                "detectors: [{{name: a, stream: {{name: b}}, recordFormat: Rekognition, \
+                 openInference: {{url: 'http://c', model: d}}{more}}}]"
+            ));
+            let conditions = decide(&stream, None).status.conditions;
+            assert_eq!(find(&conditions, types::DEGRADED).unwrap().reason, reason);
+        }
+    }
+
+    #[test]
     fn invalid_settings_are_refused() {
-        let decided = decide(&video("retentionHours: 9000"), None);
+        let decided = decide(&video("retentionHours: 90000"), None);
         assert_eq!(decided.changes, Vec::new());
         let refused = &decided.status.conditions[0];
-        assert_eq!(refused.message, "spec.retentionHours: set at most 8760");
+        assert_eq!(refused.message, "spec.retentionHours: 90000; set 0 to 87600");
     }
 }

@@ -8,13 +8,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, OwnerReference};
 use kube_core::object::{HasSpec, HasStatus};
 use kube_core::{Resource, ResourceExt};
 use model::UnixMillis;
-use resource_rules::{SpecError, secret_names};
-use resources::Stream;
+use resource_rules::{Admission, secret_names};
 use resources::pods::PodSettings;
+use resources::{Stream, StreamSpec};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::changes::ObjectChange;
+use crate::changes::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{Evictions, NodeSet, Settings, scheduling};
 use crate::obstacles::Obstacles;
@@ -28,7 +28,11 @@ pub(crate) const LOOK_PAUSE: Duration = Duration::from_secs(60);
 
 /// A kind of resource that runs in the pods of a StatefulSet.
 pub trait Workload:
-    Resource<DynamicType = ()> + HasSpec<Spec: Serialize> + HasStatus<Status: PartialEq> + Clone
+    Resource<DynamicType = ()>
+    + HasSpec<Spec: Serialize>
+    + HasStatus<Status: PartialEq>
+    + Admission
+    + Clone
 {
     const ROLE: PodRole;
 
@@ -146,6 +150,20 @@ impl<K: Workload> WorkloadObserved<K> {
         foreign_object(&self.children, &resource.stateful_set(), &members)
     }
 
+    /// The change of the hidden stream that stores the records of a resource, if it is missing or differs.
+    pub(crate) fn hidden_stream_change(
+        &self,
+        resource: &K,
+        name: &str,
+        spec: StreamSpec,
+    ) -> Option<ObjectChange> {
+        let mut wanted = Stream::new(name, spec);
+        wanted.metadata.namespace = resource.namespace();
+        wanted.metadata.owner_references = Some(vec![owner(&K::kind(&()), resource.meta(), true)]);
+        let existing = self.stream.iter().map(|stream| ("Stream", json!(stream))).collect();
+        differing(vec![("Stream", json!(wanted))], &existing).pop()
+    }
+
     /// The StatefulSet of all members, without volumes.
     pub(crate) fn node_set(&self, resource: &K, pods: u32) -> NodeSet {
         let (members, is_own) = (&self.members, resource.pool().is_none());
@@ -172,12 +190,9 @@ impl<K: Workload> WorkloadObserved<K> {
 }
 
 /// The errors of a spec: those of its validation, or else that of its settings for pods.
-pub(crate) fn spec_errors<T>(
-    resource: &impl Workload,
-    validated: Result<T, Vec<SpecError>>,
-) -> Option<String> {
-    match validated {
-        Ok(_) => scheduling::spec_error(resource.pod_settings()),
+pub(crate) fn spec_errors(resource: &impl Workload, settings: &Settings) -> Option<String> {
+    match resource.admit(settings.installation()) {
+        Ok(()) => scheduling::spec_error(resource.pod_settings()),
         Err(errors) => Some(errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")),
     }
 }

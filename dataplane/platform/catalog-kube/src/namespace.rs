@@ -12,6 +12,7 @@ use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::{Api, Error, ResourceExt};
 use model::StreamName;
 use resource_catalog::{CatalogResource, ResourceEdit};
+use resource_rules::Installation;
 use resources::Stream;
 use tokio::sync::watch;
 
@@ -25,18 +26,40 @@ pub struct Namespace<K: CatalogResource> {
     cache: Arc<ResourceCache<K>>,
     namespace: Arc<str>,
     new_replicas: u32,
+    installation: Installation,
 }
 
 impl<K: CatalogResource> Namespace<K> {
     #[must_use]
     pub fn new(cache: &Arc<ResourceCache<K>>, namespace: &str) -> Namespace<K> {
-        Namespace { cache: Arc::clone(cache), namespace: namespace.into(), new_replicas: 1 }
+        Namespace {
+            cache: Arc::clone(cache),
+            namespace: namespace.into(),
+            new_replicas: 1,
+            installation: Installation::default(),
+        }
     }
 
     /// Sets the number of replicas of the resources that this catalog creates. The AWS API has no such setting.
     #[must_use]
     pub fn with_replicas(self, new_replicas: u32) -> Namespace<K> {
         Namespace { new_replicas, ..self }
+    }
+
+    #[must_use]
+    pub fn with_installation(self, installation: Installation) -> Namespace<K> {
+        Namespace { installation, ..self }
+    }
+
+    fn admit(&self, resource: &K) -> Result<(), ChangeError> {
+        resource.admit(self.installation).map_err(|errors| {
+            let errors: Vec<_> = errors.iter().map(ToString::to_string).collect();
+            ChangeError::Refused(format!(
+                "the {} would be invalid: {}",
+                K::kind(&()),
+                errors.join("; ")
+            ))
+        })
     }
 
     fn api(&self) -> Api<K> {
@@ -59,6 +82,9 @@ impl<K: CatalogResource> Namespace<K> {
             return self.delete(&entry).await;
         }
         let ResourceEdit { status, rest } = entry.resource.edit(&entry.value, &wanted);
+        if let Some(changed) = rest.as_ref().filter(|it| it.spec() != entry.resource.spec()) {
+            self.admit(changed)?;
+        }
         let (api, params) = (self.api(), write_params());
         let mut stored = (*entry.resource).clone();
         if let Some(status) = status {
@@ -184,6 +210,7 @@ impl<K: CatalogResource> Entries<K::Entry> for Namespace<K> {
             if self.new_replicas != 1 {
                 resource.set_replicas(self.new_replicas);
             }
+            self.admit(&resource)?;
             let created = match self.api().create(&write_params(), &resource).await {
                 Ok(stored) => {
                     self.cache.insert(stored).ok_or(ChangeError::Missing(name.clone()))?

@@ -9,7 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube_core::object::HasSpec;
 use kube_core::{Resource, ResourceExt};
 use model::{StreamName, StreamUid, UnixMillis};
-use resource_rules::names;
+use resource_rules::{Admission, names};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -35,6 +35,7 @@ pub struct ResourceEdit<K> {
 pub trait CatalogResource:
     Resource<DynamicType = (), Scope = NamespaceResourceScope>
     + HasSpec<Spec: PartialEq + Serialize>
+    + Admission
     + Clone
     + Debug
     + Serialize

@@ -10,7 +10,9 @@ use catalog::{
 };
 use kube_core::ResourceExt;
 use model::{Boundaries, ScaleLimits, ShardMap, UnixMillis, limits};
-use resource_rules::{Topology, ValidMode, decode_boundaries, encode_boundaries, validate};
+use resource_rules::{
+    Topology, ValidMode, decode_boundaries, encode_boundaries, retention_hours_range, validate,
+};
 use resources::{
     DistributionStrategy, Encryption, Limits, Mode as SpecMode, ShardLevelMetric, Stream,
     StreamConsumer, StreamDataKey, StreamSpec, StreamStatus,
@@ -27,7 +29,7 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
     let Topology { shards, mut pods, mut placements } =
         topology.unwrap_or_else(|| Topology::new(ShardMap::new(&desired, created)));
     placements.iter_mut().for_each(|(shard, it)| it.preferred_leader = pods.remove(shard));
-    let settings = settings(&resource.spec, &data_keys);
+    let settings = settings(resource, &data_keys);
     Ok(CatalogStream {
         name,
         uid,
@@ -77,7 +79,8 @@ fn phase(
     }
 }
 
-fn settings(spec: &StreamSpec, data_keys: &[DataKey]) -> Settings {
+fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
+    let (spec, (hours_min, hours_max)) = (&resource.spec, retention_hours_range(resource));
     let hours = spec.retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN);
     let kib = spec.max_record_size_kib.unwrap_or(limits::RECORD_KIB_DEFAULT);
     let data_key = |encryption: &Encryption| {
@@ -86,7 +89,7 @@ fn settings(spec: &StreamSpec, data_keys: &[DataKey]) -> Settings {
     };
     Settings {
         // The schema limits these values, but a resource may be older than the limits.
-        retention_hours: hours.clamp(limits::RETENTION_HOURS_MIN, limits::RETENTION_HOURS_MAX),
+        retention_hours: hours.clamp(hours_min, hours_max),
         record_kib_max: kib.clamp(limits::RECORD_KIB_MIN, limits::RECORD_KIB_MAX),
         limits: match spec.limits {
             Some(Limits::Aws) => RecordLimits::Aws,

@@ -23,6 +23,8 @@ pub const NEXT_TOKEN_LIFETIME: Duration = Duration::from_secs(300);
 /// The minimum and default retention.
 pub const RETENTION_HOURS_MIN: u32 = 24;
 pub const RETENTION_HOURS_MAX: u32 = 8_760;
+/// The longest retention of a video stream.
+pub const VIDEO_RETENTION_HOURS_MAX: u32 = 87_600;
 pub const PARTITION_KEY_CHARS_MAX: usize = 256;
 /// Tags per stream.
 pub const TAGS_MAX: usize = 50;

@@ -1,19 +1,24 @@
 //! Rules for the custom resources that the operator and the data plane share: validation, defaults,
 //! and the names of objects. All functions are pure: no client, no clock, no file.
 
+mod admission;
 mod application;
 pub mod delivery;
+mod hidden_streams;
 mod manifest;
 pub mod names;
 mod references;
+pub mod status_size;
 mod topology;
 mod validate;
 mod video;
 
+pub use admission::{Admission, Installation};
 pub use application::{
     application_version, application_version_hash, pending_restore, requested_version,
     restore_of_run, versioned_spec, with_version,
 };
+pub use hidden_streams::{media_stream_spec, source_stream_spec};
 pub use manifest::{Manifest, ManifestError, parse_manifests};
 pub use references::{config_map_names, secret_entries, secret_names};
 pub use topology::{
@@ -21,7 +26,8 @@ pub use topology::{
 };
 pub use validate::{
     SpecError, ValidMode, ValidStream, delivery_settings, fixed_in_delivery_stream, is_count_of,
-    spec_schema, validate, validate_analytics_app, validate_analytics_snapshot, validate_by_schema,
-    validate_delivery_stream, validate_video_stream,
+    retention_hours_range, spec_schema, validate, validate_analytics_app,
+    validate_analytics_snapshot, validate_by_schema, validate_delivery_stream,
+    validate_video_stream,
 };
-pub use video::unsupported_video_fields;
+pub use video::{missing_identities, unsupported_video_fields};

@@ -96,8 +96,8 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
         None
     });
     let retention_hours = spec.retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN);
-    if !(limits::RETENTION_HOURS_MIN..=limits::RETENTION_HOURS_MAX).contains(&retention_hours) {
-        let (min, max) = (limits::RETENTION_HOURS_MIN, limits::RETENTION_HOURS_MAX);
+    let (min, max) = retention_hours_range(stream);
+    if !(min..=max).contains(&retention_hours) {
         let what = format!("{retention_hours} hours; set {min} to {max}");
         errors.refuse("spec.retentionPeriodHours", what);
     }
@@ -154,6 +154,15 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             pool: spec.pool.is_some(),
         }),
         _ => Err(errors.into_errors()),
+    }
+}
+
+/// The shortest and the longest retention of a stream.
+#[must_use]
+pub fn retention_hours_range(stream: &Stream) -> (u32, u32) {
+    match stream.stores_video() {
+        true => (1, limits::VIDEO_RETENTION_HOURS_MAX),
+        false => (limits::RETENTION_HOURS_MIN, limits::RETENTION_HOURS_MAX),
     }
 }
 

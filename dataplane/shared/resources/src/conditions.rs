@@ -86,6 +86,8 @@ pub mod reasons {
     pub const REPLICAS_SHARE_ZONE: &str = "ReplicasShareZone";
     /// Degraded is True: a replica does not work, although its pod is ready.
     pub const REPLICAS_MISSING: &str = "ReplicasMissing";
+    /// Degraded is False, with a note: a detector reports each object as a known face.
+    pub const IDENTITIES_MISSING: &str = "IdentitiesMissing";
     /// Degraded is True: a volume has not grown to `storage.size`.
     pub const VOLUME_TOO_SMALL: &str = "VolumeTooSmall";
     /// Degraded is False, with a note: a volume is larger than `storage.size`.

@@ -17,7 +17,7 @@ mod stream;
 pub mod video_stream;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    CustomResourceDefinition, JSON,
+    CustomResourceDefinition, JSON, JSONSchemaProps, ValidationRule,
 };
 use kube_core::CustomResourceExt;
 
@@ -39,7 +39,7 @@ pub const API_VERSION: &str = "leat.dev/v1alpha1";
 #[must_use]
 pub fn definitions() -> Vec<CustomResourceDefinition> {
     let all = [
-        Stream::crd(),
+        with_retention_rule(Stream::crd()),
         DeliveryStream::crd(),
         AnalyticsApp::crd(),
         AnalyticsSnapshot::crd(),
@@ -47,6 +47,22 @@ pub fn definitions() -> Vec<CustomResourceDefinition> {
         SignalingChannel::crd(),
     ];
     all.map(with_default_status).into()
+}
+
+/// Only a rule at the root can see the name of a resource, and no rule can see its owner.
+fn with_retention_rule(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
+    let rule = "self.metadata.name.endsWith('-video') || !has(self.spec.retentionPeriodHours) || \
+        24 <= self.spec.retentionPeriodHours && self.spec.retentionPeriodHours <= 8760";
+    let message = Some("spec.retentionPeriodHours: set 24 to 8760".to_owned());
+    let rule = ValidationRule { rule: rule.to_owned(), message, ..ValidationRule::default() };
+    let versions = definition.spec.versions.iter_mut();
+    for schema in versions.filter_map(|it| it.schema.as_mut()?.open_api_v3_schema.as_mut()) {
+        schema.x_kubernetes_validations = Some(vec![rule.clone()]);
+        let metadata =
+            JSONSchemaProps { type_: Some("object".to_owned()), ..JSONSchemaProps::default() };
+        schema.properties.get_or_insert_default().insert("metadata".to_owned(), metadata);
+    }
+    definition
 }
 
 /// Helm and Flux take a resource without a status for ready. With this default, they wait for the operator.

@@ -126,8 +126,9 @@ pub struct StreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard_boundaries: Option<Vec<String>>,
 
-    /// How long records are kept, in hours. 24 when not set.
-    #[schemars(range(min = 24, max = 8760))]
+    /// How long records are kept, in hours: 24 to 8760, except in the storage of a video stream. 24
+    /// when not set.
+    #[schemars(range(min = 1, max = 87600))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention_period_hours: Option<u32>,
 
@@ -443,6 +444,12 @@ impl Stream {
     pub fn stream_name(&self) -> &str {
         let name = self.spec.stream_name.as_deref().or(self.metadata.name.as_deref());
         name.unwrap_or_default()
+    }
+
+    /// True for the hidden stream of a VideoStream.
+    #[must_use]
+    pub fn stores_video(&self) -> bool {
+        self.metadata.owner_references.iter().flatten().any(|owner| owner.kind == "VideoStream")
     }
 
     /// The creation time that the API server recorded.

@@ -26,6 +26,7 @@ pub(super) struct AccountsOptions {
     pub(super) video_endpoint: String,
     /// The number of replicas of the resources that clients create.
     pub(super) replicas: u32,
+    pub(super) installation: resource_rules::Installation,
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
@@ -115,7 +116,7 @@ impl Namespaces {
             streams: shared.streams(account, streams, Some(authorizer)),
             // Firehose checks permissions before it stores records there.
             sources: shared.streams(account, sources, None),
-            catalogs: caches.catalogs(namespace, *replicas),
+            catalogs: caches.catalogs(namespace, *replicas, self.options.installation),
             manifest: {
                 let (all, own) = (Arc::clone(caches), namespace.to_owned());
                 Arc::new(move |plural, name| all.manifest(plural, &own, name))

@@ -10,21 +10,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use auth::Caller;
-use aws_protocol::{ApiError, Encoding};
-use aws_service::Request;
-use catalog::{Catalog, ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
+use catalog::{Catalog, ChangeError, Entries, LocalCatalog, Phase, Stream};
 use delivery::{Context, Groups, RunResult, Sharing, Source, consumer_names};
-use encryption::{MasterKeys, UnwrapError};
-use model::Boundaries;
+use encryption::MasterKeys;
 use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
-use resource_rules::delivery::SourceSettings;
-use serde_json::json;
+use resource_rules::source_stream_spec;
+use resources::{Encryption, StreamSpec};
 use shard::Shards;
-use streams_api::StreamsService;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
+use super::hidden_streams::{self, HiddenStreamError, master_key};
 use crate::services::intake::DeliveryErrors;
 
 /// The interval between retries.
@@ -37,14 +33,11 @@ pub(super) struct DeliveriesOptions {
     pub(super) catalog: Arc<DeliveryCatalog>,
     /// The streams that store the records of DirectPut producers.
     pub(super) sources: Arc<LocalCatalog>,
-    /// The service on `sources`.
-    pub(super) source_streams: StreamsService,
     /// The streams of users.
     pub(super) streams: Arc<LocalCatalog>,
     pub(super) shards: Shards,
     pub(super) keys: Arc<MasterKeys>,
     pub(super) context: Arc<Context>,
-    pub(super) caller: Caller,
     /// Receives the errors of invalid configurations, so that producers get them.
     pub(super) delivery_errors: DeliveryErrors,
 }
@@ -118,13 +111,6 @@ pub(super) async fn wait_until_serving(
     tokio::time::timeout(START_MAX, serving).await.is_ok()
 }
 
-/// The master key for new records of a source stream.
-pub(super) fn master_key(source: &Stream) -> Option<&str> {
-    let number = source.settings.encryption?;
-    let key = source.data_keys.iter().find(|key| key.number == number);
-    key.map(|key| key.key_id.as_str())
-}
-
 /// The master key for the producers' records in the spec.
 fn wanted_master_key(stream: &DeliveryStream) -> Option<&str> {
     stream.spec.encryption.as_ref().map(|encryption| encryption.key_id.as_str())
@@ -141,10 +127,8 @@ pub(super) struct Deliveries {
 enum DeliveryStepError {
     #[error(transparent)]
     Change(#[from] ChangeError),
-    #[error("create a data key for the producers' records")]
-    DataKey(#[from] UnwrapError),
-    #[error("change the encryption of the producers' records")]
-    Encryption(#[source] ApiError),
+    #[error("configure the storage of the producers' records")]
+    Source(#[from] HiddenStreamError),
     #[error("remove the checkpoints of the delivery stream from a shard")]
     Forget(#[source] shard::AppendError),
 }
@@ -184,13 +168,19 @@ impl Deliveries {
     }
 
     async fn reconcile_all(&mut self) -> bool {
-        let mut failed = false;
-        self.remove_orphans().await;
+        let DeliveriesOptions { catalog, sources, .. } = &self.options;
+        let is_owned = |source: &Stream| {
+            catalog.get(&source.name).is_some_and(|owner| owner.uid == source.uid)
+        };
+        let mut failed = !hidden_streams::remove_orphans(sources, is_owned).await;
         for stream in self.options.catalog.list(None, usize::MAX) {
             match self.reconcile(&stream).await {
                 Ok(is_done) => failed |= !is_done,
                 // A concurrent change of the delivery stream also wakes this task.
-                Err(DeliveryStepError::Change(ChangeError::Conflict(_))) => failed = true,
+                Err(
+                    DeliveryStepError::Change(ChangeError::Conflict(_))
+                    | DeliveryStepError::Source(HiddenStreamError::Change(ChangeError::Conflict(_))),
+                ) => failed = true,
                 Err(error) => {
                     failed = true;
                     let error = anyhow::Error::from(error);
@@ -207,9 +197,8 @@ impl Deliveries {
         if stream.phase == DeliveryPhase::Deleting {
             return self.delete(stream).await;
         }
-        if let SourceSettings::DirectPut { shard_count, retention_hours } =
-            SourceSettings::of(&stream.spec)
-            && !self.reconcile_source(stream, shard_count, retention_hours).await?
+        if let Some(spec) = source_stream_spec(&stream.spec)
+            && !self.reconcile_source(stream, spec).await?
         {
             return Ok(true);
         }
@@ -218,12 +207,7 @@ impl Deliveries {
             self.options.catalog.replace(active).await?;
             return Ok(true);
         }
-        let is_started = self.start_delivery(stream);
-        // A failed change of the encryption does not prevent the delivery.
-        if stream.is_direct_put() {
-            self.encrypt(stream).await?;
-        }
-        Ok(is_started)
+        Ok(self.start_delivery(stream))
     }
 
     /// Starts the delivery, or restarts it after a change. Returns false while the previous configuration is still
@@ -254,76 +238,23 @@ impl Deliveries {
         Some(format!("spec.encryption.keyId: the key file has no key {key_id}"))
     }
 
-    /// Removes the source streams of deleted delivery streams.
-    async fn remove_orphans(&self) {
-        for source in self.options.sources.list(None, usize::MAX) {
-            let owner = self.options.catalog.get(&source.name);
-            let is_owned = owner.is_some_and(|owner| owner.uid == source.uid);
-            if !is_owned && source.phase != Phase::Deleting {
-                let deleting = Stream { phase: Phase::Deleting, ..(*source).clone() };
-                if let Err(error) = self.options.sources.replace(deleting).await {
-                    tracing::warn!(delivery_stream = %source.name, "removing the records of a deleted delivery stream failed, retrying: {error}");
-                }
-            }
-        }
-    }
-
-    /// Creates or updates the source stream of a DirectPut delivery stream. Returns true once it accepts records.
+    /// Returns true once the source stream of a DirectPut delivery stream accepts records.
     async fn reconcile_source(
         &self,
         stream: &DeliveryStream,
-        shard_count: u32,
-        retention_hours: u32,
-    ) -> Result<bool, DeliveryStepError> {
-        let desired =
-            Boundaries::uniform(shard_count).expect("the spec is valid: at least one shard");
-        let Some(current) = self.options.sources.get(&stream.name) else {
-            let settings = Settings { retention_hours, ..Settings::default() };
-            let (name, now) = (stream.name.clone(), self.options.context.clock.now());
-            let mut made = Stream::new(name, stream.uid, now, desired, settings);
-            let why = self.missing_key(stream);
-            if let Some(key_id) = wanted_master_key(stream).filter(|_| why.is_none()) {
-                // Encrypts the first record, too: `encrypt` needs an active stream.
-                streams_api::set_master_key(&mut made, &self.options.keys, key_id)?;
-            }
-            self.options.delivery_errors.set(stream.uid, why);
-            self.options.sources.create(made).await?;
-            return Ok(false);
-        };
-        if current.uid != stream.uid {
-            // The source stream of a deleted delivery stream with this name is still being removed.
-            return Ok(false);
+        mut spec: StreamSpec,
+    ) -> Result<bool, HiddenStreamError> {
+        let DeliveriesOptions { sources, keys, delivery_errors, .. } = &self.options;
+        // Producers get this error, and the stored records are still delivered.
+        if let Some(why) = self.missing_key(stream) {
+            let current = sources.get(&stream.name);
+            spec.encryption = current
+                .as_deref()
+                .and_then(master_key)
+                .map(|id| Encryption { key_id: id.to_owned() });
+            delivery_errors.set(stream.uid, Some(why));
         }
-        if current.phase == Phase::Active {
-            let mut changed = (*current).clone();
-            changed.settings.retention_hours = retention_hours;
-            if changed.desired != desired {
-                (changed.desired, changed.phase) = (desired, Phase::Updating);
-            }
-            if changed != *current {
-                self.options.sources.replace(changed).await?;
-            }
-        }
-        Ok(matches!(current.phase, Phase::Active | Phase::Updating))
-    }
-
-    /// Starts or stops the encryption of the source stream.
-    async fn encrypt(&self, stream: &DeliveryStream) -> Result<(), DeliveryStepError> {
-        let Some(source) = self.options.sources.get(&stream.name) else { return Ok(()) };
-        let (operation, key) = match (master_key(&source), wanted_master_key(stream)) {
-            (Some(current), Some(wanted)) if current == wanted => return Ok(()),
-            (None, None) => return Ok(()),
-            (_, Some(wanted)) if !self.options.keys.contains(wanted) => return Ok(()),
-            (_, Some(wanted)) => ("StartStreamEncryption", wanted),
-            (Some(current), None) => ("StopStreamEncryption", current),
-        };
-        let body =
-            json!({"StreamName": stream.name.as_str(), "EncryptionType": "KMS", "KeyId": key});
-        let (body, caller) = (body.to_string(), &self.options.caller);
-        let body = &body.into();
-        let request = Request { operation, encoding: Encoding::Json, caller, body };
-        let called = aws_service::call(&self.options.source_streams, request);
-        called.await.map(drop).map_err(DeliveryStepError::Encryption)
+        hidden_streams::reconcile(sources, keys, (stream.name.clone(), stream.uid), &spec).await
     }
 
     async fn delete(&mut self, stream: &DeliveryStream) -> Result<bool, DeliveryStepError> {
@@ -333,10 +264,7 @@ impl Deliveries {
         if stream.is_direct_put() {
             match self.options.sources.get(&stream.name) {
                 Some(source) if source.uid == stream.uid => {
-                    if source.phase != Phase::Deleting {
-                        let deleting = Stream { phase: Phase::Deleting, ..(*source).clone() };
-                        self.options.sources.replace(deleting).await?;
-                    }
+                    hidden_streams::remove(&self.options.sources, &source).await?;
                     return Ok(true);
                 }
                 _ => {}

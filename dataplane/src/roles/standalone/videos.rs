@@ -4,23 +4,22 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
+use catalog::{Entries, LocalCatalog, Stream};
 use connectors::Stores;
-use encryption::{MasterKeys, UnwrapError};
-use model::{Boundaries, Clock, SystemClock};
-use resource_catalog::{VideoCatalog, VideoStream};
+use encryption::MasterKeys;
+use model::SystemClock;
+use resource_catalog::VideoCatalog;
+use resource_rules::media_stream_spec;
 use tokio::task::JoinHandle;
 use video_store::{VideoStore, VideoStoreOptions};
 
-use super::deliveries::master_key;
+use super::hidden_streams;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::services::Shared;
 use crate::services::buckets::BucketReader;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// One shard for the media of fragments, and one for their index.
-const SHARDS: u32 = 2;
 
 /// The URL that GetDataEndpoint returns. It is known once the server listens.
 #[derive(Clone, Default)]
@@ -46,14 +45,6 @@ pub(super) struct Videos {
     /// The hidden streams.
     pub(super) media: Arc<LocalCatalog>,
     pub(super) keys: Arc<MasterKeys>,
-}
-
-#[derive(Debug, thiserror::Error)]
-enum VideoStepError {
-    #[error(transparent)]
-    Change(#[from] ChangeError),
-    #[error("create a data key for the fragments")]
-    DataKey(#[from] UnwrapError),
 }
 
 impl Videos {
@@ -93,53 +84,15 @@ impl Videos {
         let mut failed = false;
         let videos = self.catalog.list(None, usize::MAX);
         for video in &videos {
-            if let Err(error) = self.reconcile(video).await {
+            let (id, spec) = ((video.media_stream(), video.uid), media_stream_spec(&video.spec));
+            if let Err(error) = hidden_streams::reconcile(&self.media, &self.keys, id, &spec).await
+            {
                 failed = true;
                 let error = anyhow::Error::from(error);
                 tracing::warn!(video_stream = %video.name, "configuring the storage of a video stream failed, retrying: {error:#}");
             }
         }
-        for hidden in self.media.list(None, usize::MAX) {
-            let is_owned = videos.iter().any(|video| video.uid == hidden.uid);
-            if !is_owned && hidden.phase != Phase::Deleting {
-                let deleting = Stream { phase: Phase::Deleting, ..(*hidden).clone() };
-                failed |= self.media.replace(deleting).await.is_err();
-            }
-        }
-        failed
-    }
-
-    async fn reconcile(&self, video: &VideoStream) -> Result<(), VideoStepError> {
-        let name = video.media_stream();
-        let current = self.media.get(&name);
-        let mut wanted = match &current {
-            Some(current) if current.phase == Phase::Active => (**current).clone(),
-            // Its change wakes this task.
-            Some(_) => return Ok(()),
-            None => {
-                let boundaries =
-                    Boundaries::uniform(SHARDS).expect("there are at least two shards");
-                let now = SystemClock.now();
-                Stream::new(name, video.uid, now, boundaries, Settings::default())
-            }
-        };
-        // Without retention, GetMedia still reads the last fragments.
-        wanted.settings.retention_hours = video.retention_hours().max(1);
-        wanted.settings.retention_bytes_per_shard =
-            video.spec.retention_size_mib.map(|it| it << 20);
-        let key_id = video.spec.encryption.as_ref().map(|encryption| encryption.key_id.as_str());
-        match key_id {
-            Some(key_id) if master_key(&wanted) == Some(key_id) => {}
-            Some(key_id) => {
-                streams_api::set_master_key(&mut wanted, &self.keys, key_id)?;
-            }
-            None => wanted.settings.encryption = None,
-        }
-        match current {
-            None => self.media.create(wanted).await.map(drop)?,
-            Some(current) if *current != wanted => self.media.replace(wanted).await.map(drop)?,
-            Some(_) => {}
-        }
-        Ok(())
+        let is_owned = |hidden: &Stream| videos.iter().any(|video| video.uid == hidden.uid);
+        !hidden_streams::remove_orphans(&self.media, is_owned).await || failed
     }
 }

@@ -80,6 +80,9 @@ impl Analysis {
     #[must_use]
     pub(crate) fn start(context: &Arc<Context>, stream: &Arc<VideoStream>) -> Analysis {
         let (name, spec) = (stream.name.as_str(), &stream.spec);
+        if let Some(warning) = resource_rules::missing_identities(spec) {
+            tracing::warn!(video_stream = name, "{warning}");
+        }
         let Context { region, account, .. } = &**context;
         let arn = format!("arn:aws:kinesisvideo:{region}:{account}:{}", stream.arn_resource());
         let alerts = Alerts::new(spec.alerts.as_deref().unwrap_or_default());

@@ -14,7 +14,7 @@ use resources::pods::SecretRef;
 use resources::video_stream::{Rtsp, RtspTransport};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use video_store::{RecordingStep, VideoStore};
+use video_store::{CameraLease, RecordingStep, VideoStore};
 
 /// The pause after a failed connection. It doubles up to the maximum until media arrives.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -45,6 +45,8 @@ pub(crate) struct CameraStatus {
 pub(crate) struct Cameras {
     videos: VideoStore,
     secrets: Arc<dyn Secrets>,
+    /// The id of this process in leases.
+    holder: u64,
     running: HashMap<StreamUid, RunningCamera>,
 }
 
@@ -66,8 +68,8 @@ impl SharedStatus {
 
 impl Cameras {
     /// `videos` stores the media. Secrets are read for each connection.
-    pub(crate) fn new(videos: VideoStore, secrets: Arc<dyn Secrets>) -> Cameras {
-        Cameras { videos, secrets, running: HashMap::new() }
+    pub(crate) fn new(videos: VideoStore, secrets: Arc<dyn Secrets>, holder: u64) -> Cameras {
+        Cameras { videos, secrets, holder, running: HashMap::new() }
     }
 
     /// Starts, changes and stops cameras, so that those of these video streams run.
@@ -93,6 +95,7 @@ impl Cameras {
         let (stop, stopped) = watch::channel(false);
         let status = SharedStatus::default();
         let recorder = Recorder {
+            lease: CameraLease::new(self.holder),
             videos: self.videos.clone(),
             secrets: Arc::clone(&self.secrets),
             stream: Arc::clone(stream),
@@ -129,6 +132,7 @@ impl RunningCamera {
 
 /// The task of a camera.
 struct Recorder {
+    lease: CameraLease,
     videos: VideoStore,
     secrets: Arc<dyn Secrets>,
     stream: Arc<VideoStream>,
@@ -151,6 +155,8 @@ enum RecordError {
     /// The recording logs the reason.
     #[error("a fragment was refused and is lost")]
     Refused,
+    #[error("another process records it, or did so in the last seconds")]
+    Leased,
 }
 
 impl Recorder {
@@ -158,6 +164,9 @@ impl Recorder {
         let mut pause = PAUSE_MIN;
         let mut logged = None;
         while let Err(error) = self.record().await {
+            if let RecordError::Leased = error {
+                pause = PAUSE_MIN;
+            }
             let error = error.to_string();
             let had_media = {
                 let mut status = self.status.lock();
@@ -182,6 +191,10 @@ impl Recorder {
     /// Stores the media of one connection. Returns `Ok` when the task is stopped.
     async fn record(&mut self) -> Result<(), RecordError> {
         let settings = self.camera_settings()?;
+        // Cameras allow few connections. A fault of the storage matters only once there is a fragment.
+        if let Err(error @ RecordError::Leased) = self.acquire_lease().await {
+            return Err(error);
+        }
         let mut camera = tokio::select! {
             () = wait_for_stop(&mut self.stopped) => return Ok(()),
             camera = Camera::connect(&settings) => camera?,
@@ -201,6 +214,12 @@ impl Recorder {
             self.store(&rest).await?;
         }
         ended
+    }
+
+    async fn acquire_lease(&mut self) -> Result<(), RecordError> {
+        let is_held =
+            self.lease.acquire(&self.videos, &self.stream).await.map_err(storage_error)?;
+        is_held.then_some(()).ok_or(RecordError::Leased)
     }
 
     fn camera_settings(&self) -> Result<CameraSettings, RecordError> {
@@ -228,7 +247,7 @@ impl Recorder {
     }
 
     /// Stores a fragment. It tries again for a while, because shards can be away for a moment.
-    async fn store(&self, fragment: &[u8]) -> Result<(), RecordError> {
+    async fn store(&mut self, fragment: &[u8]) -> Result<(), RecordError> {
         let mut attempt = 1;
         loop {
             match self.try_store(fragment).await {
@@ -240,8 +259,9 @@ impl Recorder {
         }
     }
 
-    async fn try_store(&self, fragment: &[u8]) -> Result<(), RecordError> {
+    async fn try_store(&mut self, fragment: &[u8]) -> Result<(), RecordError> {
         self.videos.wait_until_ready(&self.stream).await;
+        self.acquire_lease().await?;
         let recording = self.videos.record(Arc::clone(&self.stream), 0).await;
         let mut recording = recording.map_err(storage_error)?;
         for piece in fragment.chunks(PIECE_BYTES).map(Some).chain([None]) {

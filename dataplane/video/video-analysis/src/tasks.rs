@@ -37,7 +37,7 @@ fn is_same(before: &VideoStreamSpec, now: &VideoStreamSpec) -> bool {
 impl VideoTasks {
     pub fn new(context: Context) -> VideoTasks {
         let secrets = Arc::clone(&context.environment.secrets);
-        let cameras = Cameras::new(context.video.clone(), secrets);
+        let cameras = Cameras::new(context.video.clone(), secrets, context.holder);
         VideoTasks {
             context: Arc::new(context),
             cameras,

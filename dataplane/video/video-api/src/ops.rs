@@ -76,7 +76,7 @@ pub static DECLARATION: Declaration = Declaration {
 };
 
 /// Ten years.
-const RETENTION_HOURS_MAX: i64 = 87_600;
+const RETENTION_HOURS_MAX: i64 = model::limits::VIDEO_RETENTION_HOURS_MAX as i64;
 
 operations! {
     VideoService signed "kinesisvideo"

@@ -12,6 +12,7 @@
 //! entry so far. With warm storage, the index outlives the media, which is then read from a bucket.
 
 mod bucket;
+mod camera_lease;
 mod entry;
 mod fragment_number;
 mod hold;
@@ -24,6 +25,7 @@ mod stream_state;
 mod video_store;
 
 pub use bucket::{Buckets, ObjectKeys};
+pub use camera_lease::CameraLease;
 pub use entry::{FragmentEntry, PartialSegment, SelectorClock};
 pub use fragment_number::{FragmentNumber, NotFragmentNumber};
 pub use memory::{Reservation, Share, StreamMemory, VideoMemory};

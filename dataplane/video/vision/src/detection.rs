@@ -17,6 +17,7 @@ pub struct Detection {
     pub method: Method,
     name: String,
     format: RecordFormat,
+    identities: Option<Vec<String>>,
     /// Areas without objects. Motion detection excludes their pixels itself.
     excluded: Vec<Polygon>,
     tracker: Tracker,
@@ -76,6 +77,7 @@ impl Detection {
             method,
             name: detector.name.clone(),
             format: detector.record_format.unwrap_or(RecordFormat::Leat),
+            identities: detector.identities.clone(),
             excluded,
             events: Events::new(included.into_iter(), lines, cooldown_seconds),
             objects: Vec::new(),
@@ -118,7 +120,9 @@ impl Detection {
     pub fn record(&self, source: &Source, event: &Event) -> Option<Vec<u8>> {
         match self.format {
             RecordFormat::Leat => Some(event_record(source, &self.name, event)),
-            RecordFormat::Rekognition => rekognition_record(source, event),
+            RecordFormat::Rekognition => {
+                rekognition_record(source, event, self.identities.as_deref())
+            }
         }
     }
 }

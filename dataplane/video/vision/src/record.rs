@@ -181,8 +181,13 @@ pub(crate) fn level_record(source: &Source, detector: &str, decibels: f64) -> Ve
     record.to_string().into_bytes()
 }
 
-/// The format of Amazon Rekognition's face search. It only says that an object was found.
-pub(crate) fn rekognition_record(source: &Source, event: &Event) -> Option<Vec<u8>> {
+/// The format of Amazon Rekognition's face search. It only says that an object was found. Without `identities`, each
+/// class counts as one.
+pub(crate) fn rekognition_record(
+    source: &Source,
+    event: &Event,
+    identities: Option<&[String]>,
+) -> Option<Vec<u8>> {
     if event.event_type != EventType::Appeared {
         return None;
     }
@@ -194,6 +199,18 @@ pub(crate) fn rekognition_record(source: &Source, event: &Event) -> Option<Vec<u
     });
     let confidence = rounded(event.object.confidence_percent.unwrap_or(100.0));
     let class = &event.object.class;
+    let matched = identities.is_none_or(|identities| identities.contains(class)).then(|| {
+        json!({
+            "Similarity": confidence,
+            "Face": {
+                "BoundingBox": bounds,
+                "FaceId": class,
+                "Confidence": confidence,
+                "ImageId": class,
+                "ExternalImageId": class,
+            },
+        })
+    });
     let record = json!({
         "InputInformation": {"KinesisVideo": {
             "StreamArn": source.arn,
@@ -207,16 +224,7 @@ pub(crate) fn rekognition_record(source: &Source, event: &Event) -> Option<Vec<u
             "DetectedFace": {
                 "BoundingBox": bounds, "Confidence": confidence, "Landmarks": []
             },
-            "MatchedFaces": [{
-                "Similarity": confidence,
-                "Face": {
-                    "BoundingBox": bounds,
-                    "FaceId": class,
-                    "Confidence": confidence,
-                    "ImageId": class,
-                    "ExternalImageId": class,
-                },
-            }],
+            "MatchedFaces": matched.as_slice(),
         }],
     });
     Some(record.to_string().into_bytes())

@@ -46,7 +46,7 @@ pub use snapshot::{
     snapshot_source, snapshot_trigger,
 };
 
-use crate::analytics::sql::{note_version, refused};
+use crate::analytics::sql::{note_version, refusal, refused};
 use crate::changes::{ObjectChange, differing};
 use crate::difference::quantity;
 use crate::manifests::Settings;
@@ -195,18 +195,6 @@ pub fn decide_flink(
     status.flink = Some(step.flink);
     let next = if is_settled { LOOK_PAUSE } else { STEP_PAUSE };
     FlinkDecision { changes, removals, status, request: step.request, next }
-}
-
-fn refusal(app: &AnalyticsApp, settings: &Settings, namesake: Option<&str>) -> Option<String> {
-    let checkpointing = RunSettings::of(app, settings).checkpointing;
-    if checkpointing.enabled != Some(false) && checkpointing.s3.is_none() {
-        return Some(
-            "spec.checkpointing.s3: is required with runtime Flink; set a bucket, or set checkpointing.enabled to false for an \
-             application that may lose its state"
-                .to_owned(),
-        );
-    }
-    crate::analytics::sql::refusal(app, namesake)
 }
 
 fn cluster<'a>(

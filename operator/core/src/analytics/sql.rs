@@ -5,9 +5,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
-use resource_rules::{
-    application_version, application_version_hash, config_map_names, names, validate_analytics_app,
-};
+use resource_rules::{application_version, application_version_hash, config_map_names, names};
 use resources::AnalyticsApp;
 use resources::analytics_app::{
     AnalyticsAppStatus, AppState, ApplicationStatus, FlinkStatus, Runtime,
@@ -74,7 +72,7 @@ impl Workload for AnalyticsApp {
         status.observed_generation = Some(generation);
         let foreign = || observed.foreign_object(self);
         let pods = Pods::of(&observed.children, &observed.obstacles);
-        if let Some(why) = refusal(self, observed.namesake.as_deref()).or_else(foreign) {
+        if let Some(why) = refusal(self, settings, observed.namesake.as_deref()).or_else(foreign) {
             refused(&mut status, why, pods.outage(), now);
             return WorkloadDecision::only_status(status, LOOK_PAUSE);
         }
@@ -156,8 +154,12 @@ pub(crate) fn refused(
 }
 
 /// Why the spec cannot be accepted.
-pub(crate) fn refusal(app: &AnalyticsApp, namesake: Option<&str>) -> Option<String> {
-    spec_errors(app, validate_analytics_app(app)).or_else(|| name_conflict(app, namesake))
+pub(crate) fn refusal(
+    app: &AnalyticsApp,
+    settings: &Settings,
+    namesake: Option<&str>,
+) -> Option<String> {
+    spec_errors(app, settings).or_else(|| name_conflict(app, namesake))
 }
 
 fn node_set(app: &AnalyticsApp, observed: &WorkloadObserved<AnalyticsApp>) -> NodeSet {

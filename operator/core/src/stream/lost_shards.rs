@@ -18,12 +18,8 @@ const NAMED_MAX: usize = 200;
 /// The shards in an annotation. The shards of a video stream have fixed numbers, so they cannot be replaced.
 fn annotated(stream: &Stream, annotation: &str) -> Option<Vec<ShardId>> {
     let numbers = stream.metadata.annotations.as_ref()?.get(annotation)?;
-    let numbers = numbers.split(',').filter(|_| !stores_video(stream));
+    let numbers = numbers.split(',').filter(|_| !stream.stores_video());
     Some(numbers.filter_map(|number| number.trim().parse().ok().map(ShardId)).collect())
-}
-
-pub(super) fn stores_video(stream: &Stream) -> bool {
-    stream.metadata.owner_references.iter().flatten().any(|owner| owner.kind == "VideoStream")
 }
 
 /// True when the shard's log has failed. A replica on a pod that is not ready may still have the records.
@@ -85,7 +81,7 @@ pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -
         format!("kubectl annotate stream {name} -n {namespace} --overwrite {annotation}={numbers}")
     };
     let give_up = "Restore the volume. If it is permanently lost, accept the loss of its records";
-    if stores_video(stream) {
+    if stream.stores_video() {
         format!("{give_up}: kubectl delete stream {name} -n {namespace}")
     } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
         format!("{give_up}: {}", annotate(names::ABANDON_SHARDS))

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Shard, ShardId, ShardState};
+use resource_rules::status_size::ReplicaTarget;
 use resource_rules::{Topology, names};
 
 use super::{Domains, Observed};
@@ -116,7 +117,7 @@ impl ShardCounts {
     pub(crate) fn place_shards(
         &mut self,
         topology: &mut Topology,
-        &Target { replicas, stateful_set, pods }: &Target<'_>,
+        &ReplicaTarget { replicas, stateful_set, pods }: &ReplicaTarget<'_>,
         observed: &Observed,
     ) {
         topology.drop_removed();
@@ -156,7 +157,7 @@ impl ShardCounts {
     pub(crate) fn stuck_shards(
         &self,
         topology: &Topology,
-        target: &Target<'_>,
+        target: &ReplicaTarget<'_>,
         observed: &Observed,
     ) -> Vec<ShardId> {
         let is_up = |ordinal: &u32| !self.is_down(*ordinal, target.stateful_set, observed);
@@ -189,14 +190,6 @@ impl ShardCounts {
         *self.led.entry(leader).or_default() += 1;
         leader
     }
-}
-
-/// The replicas that each shard should have.
-pub(crate) struct Target<'a> {
-    pub(crate) replicas: u32,
-    pub(crate) stateful_set: &'a str,
-    /// The number of pods that the open shards need.
-    pub(crate) pods: u32,
 }
 
 /// What the streams of a set need.

@@ -6,14 +6,13 @@ use std::time::Duration;
 use model::{
     Boundaries, LogState, Offset, ReshardStep, ScaleLimits, ShardId, ShardState, UnixMillis,
 };
+use resource_rules::status_size::{self, ReplicaTarget};
 use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
 use resources::{Stream, StreamStatus};
 
-use super::{
-    Observed, PodReply, ShardAction, ShardRequest, budget, lost_shards, recovery, replicas,
-};
+use super::{Observed, PodReply, ShardAction, ShardRequest, lost_shards, recovery, replicas};
 use crate::manifests::Settings;
-use crate::stream::placement::{Demand, ShardCounts, Target};
+use crate::stream::placement::{Demand, ShardCounts};
 
 /// The shards of a stream and their desired state.
 pub(super) struct Plan<'a> {
@@ -120,13 +119,15 @@ impl<'a> Plan<'a> {
         self.remove_expired(now.saturating_sub(observed.clock_jump));
         replicas::confirm(&mut self.topology, observed);
         let mut lost = replicas::lost_before_opening(&self.topology, observed);
-        lost.extend(self.held().stuck_shards(&self.topology, &self.target(), observed));
-        if !lost.is_empty() && !lost_shards::stores_video(stream) {
+        if observed.is_rolled_out && self.topology.shards.is_changing() {
+            lost.extend(self.held().stuck_shards(&self.topology, &self.target(), observed));
+        }
+        if !lost.is_empty() && !stream.stores_video() {
             lost.into_iter().for_each(|shard| self.topology.shards.renumber_pending(shard));
             self.topology.drop_removed();
             return self.place(observed);
         }
-        self.target().reduce_new_placements(&mut self.topology);
+        replicas::reduce_new_placements(&self.target(), &mut self.topology);
         self.change_shards(stream, status, observed, now);
         // The shard gets its children with the next reconcile, once the API server has stored its survivor.
         let inspections = recovery::choose_survivors(stream, &mut self.topology, observed);
@@ -168,13 +169,16 @@ impl<'a> Plan<'a> {
 
     fn change_replicas(&mut self, stream: &Stream, status: &StreamStatus, observed: &Observed) {
         let target = self.target();
-        if let Some(why) = budget::no_room_for_replicas(stream, status, &self.topology, &target) {
+        if let Some(why) =
+            status_size::no_room_for_replicas(stream, status, &self.topology, &target)
+        {
             self.no_room = Some(why);
         // Pods of an earlier version would not take part.
         } else if observed.is_rolled_out {
             let mut held = self.held();
             held.balance_leaders(&mut self.topology, self.set_name);
-            self.pending.requests = target.change_placements(&mut self.topology, held, observed);
+            self.pending.requests =
+                replicas::change_placements(&target, &mut self.topology, held, observed);
         }
     }
 
@@ -203,7 +207,7 @@ impl<'a> Plan<'a> {
     /// shards become the desired ones.
     fn check_room(&mut self, stream: &Stream, status: &StreamStatus) -> bool {
         let (topology, desired) = (&self.topology, &self.desired);
-        self.no_room = budget::no_room(stream, status, topology, desired, &self.target());
+        self.no_room = status_size::no_room(stream, status, topology, desired, &self.target());
         if self.no_room.is_some() {
             self.desired =
                 topology.shards.boundaries().expect("shards that do not change are open");
@@ -249,10 +253,10 @@ impl<'a> Plan<'a> {
 
     /// During a reshard, there can be more open shards than the desired ones, but no pods are added
     /// for them.
-    fn target(&self) -> Target<'a> {
+    fn target(&self) -> ReplicaTarget<'a> {
         let (mut demand, replicas) = (self.others_demand, self.valid.replicas);
         demand.add(self.desired.starting().len(), replicas);
-        Target { replicas, stateful_set: self.set_name, pods: demand.pods(self.per_pod) }
+        ReplicaTarget { replicas, stateful_set: self.set_name, pods: demand.pods(self.per_pod) }
     }
 
     /// The open shards of an on-demand stream, with their pods. Their load counts only while no

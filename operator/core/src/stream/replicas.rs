@@ -10,10 +10,11 @@ use std::collections::BTreeMap;
 
 use membership::{Member, Members, Placement};
 use model::{Shard, ShardId, ShardState};
+use resource_rules::status_size::ReplicaTarget;
 use resource_rules::{Topology, names};
 use wire::{LogInfo, ReplicaInfo, ReplicaState};
 
-use super::placement::{Candidate, ShardCounts, Target, is_open};
+use super::placement::{Candidate, ShardCounts, is_open};
 use super::requests::{PodLogs, PodReply, ShardAction, ShardRequest};
 use super::{Domains, Observed};
 
@@ -144,108 +145,112 @@ pub(super) fn forget_removed_pods(topology: &mut Topology, stateful_set: &str, p
 /// The node and the zone of each pod that is ready, by the ordinal of the pod.
 type ReadyPods<'a> = BTreeMap<u32, Domains<'a>>;
 
-impl Target<'_> {
-    /// Changes the wanted pods of shards that have another number of replicas, that keep an unneeded pod, or that can be on
-    /// more nodes or zones. Returns the requests for the ids of single logs, without which these cannot get a placement.
-    pub(super) fn change_placements(
-        &self,
-        topology: &mut Topology,
-        mut held: ShardCounts,
-        observed: &Observed,
-    ) -> Vec<ShardRequest> {
-        let changing = topology.placements.values().filter(|it| !it.is_complete).count();
-        let (mut room, mut requests) = (CHANGES_MAX.saturating_sub(changing), Vec::new());
-        let ordinal =
-            |pod: &String| Some((names::ordinal(self.stateful_set, pod)?, observed.domains(pod)));
-        let ready: ReadyPods<'_> = observed.pods_ready.iter().filter_map(ordinal).collect();
-        for shard in topology.shards.shards() {
-            let is_changing = topology.placements.get(&shard.id).is_some_and(|it| !it.is_complete);
-            if room == 0 && !is_changing || !self.may_change(shard, topology, observed) {
-                continue;
-            }
-            let current = topology.wanted_pods(shard.id).to_vec();
-            let Some(chosen) = self.choose(shard, &current, &ready, &mut held) else { continue };
-            let drops_pod = current.iter().any(|pod| !chosen.contains(pod));
-            let is_same = !drops_pod && chosen.len() == current.len();
-            // A majority completes a change, so the dropped replicas could be needed for the number of copies.
-            if is_same || drops_pod && !observed.has_no_failure(shard.id, &chosen) {
-                continue;
-            }
-            room -= usize::from(!is_changing);
-            let known = topology.placements.remove(&shard.id);
-            let Some(mut placement) = known.or_else(|| first_placement(shard.id, observed)) else {
-                requests.push(ShardRequest {
-                    pods: current,
-                    shard: shard.id,
-                    action: ShardAction::Inspect,
-                });
-                continue;
+/// Changes the wanted pods of shards that have another number of replicas, that keep an unneeded pod, or that can be on
+/// more nodes or zones. Returns the requests for the ids of single logs, without which these cannot get a placement.
+pub(super) fn change_placements(
+    target: &ReplicaTarget<'_>,
+    topology: &mut Topology,
+    mut held: ShardCounts,
+    observed: &Observed,
+) -> Vec<ShardRequest> {
+    let changing = topology.placements.values().filter(|it| !it.is_complete).count();
+    let (mut room, mut requests) = (CHANGES_MAX.saturating_sub(changing), Vec::new());
+    let ordinal =
+        |pod: &String| Some((names::ordinal(target.stateful_set, pod)?, observed.domains(pod)));
+    let ready: ReadyPods<'_> = observed.pods_ready.iter().filter_map(ordinal).collect();
+    for shard in topology.shards.shards() {
+        let is_changing = topology.placements.get(&shard.id).is_some_and(|it| !it.is_complete);
+        if room == 0 && !is_changing || !may_change(target, shard, topology, observed) {
+            continue;
+        }
+        let current = topology.wanted_pods(shard.id).to_vec();
+        let Some(chosen) = choose(target, shard, &current, &ready, &mut held) else { continue };
+        let drops_pod = current.iter().any(|pod| !chosen.contains(pod));
+        let is_same = !drops_pod && chosen.len() == current.len();
+        // A majority completes a change, so the dropped replicas could be needed for the number of copies.
+        if is_same || drops_pod && !observed.has_no_failure(shard.id, &chosen) {
+            continue;
+        }
+        room -= usize::from(!is_changing);
+        let known = topology.placements.remove(&shard.id);
+        let Some(mut placement) = known.or_else(|| first_placement(shard.id, observed)) else {
+            requests.push(ShardRequest {
+                pods: current,
+                shard: shard.id,
+                action: ShardAction::Inspect,
+            });
+            continue;
+        };
+        // Otherwise the log has named other pods, and the next reconcile chooses again.
+        if placement.wanted == current {
+            placement.want(chosen);
+        }
+        topology.placements.insert(shard.id, placement);
+    }
+    requests
+}
+
+/// Lowers the number of replicas of shards without a log, which may be waiting for pods that cannot start.
+pub(super) fn reduce_new_placements(target: &ReplicaTarget<'_>, topology: &mut Topology) {
+    for (shard, placement) in &mut topology.placements {
+        if placement.log.is_none() && (target.replicas as usize) < placement.wanted.len() {
+            let pod = |at: u32| {
+                names::pod(target.stateful_set, (shard.0 % target.pods + at) % target.pods)
             };
-            // Otherwise the log has named other pods, and the next reconcile chooses again.
-            if placement.wanted == current {
-                placement.want(chosen);
-            }
-            topology.placements.insert(shard.id, placement);
-        }
-        requests
-    }
-
-    /// Lowers the number of replicas of shards without a log, which may be waiting for pods that cannot start.
-    pub(super) fn reduce_new_placements(&self, topology: &mut Topology) {
-        for (shard, placement) in &mut topology.placements {
-            if placement.log.is_none() && (self.replicas as usize) < placement.wanted.len() {
-                let pod =
-                    |at: u32| names::pod(self.stateful_set, (shard.0 % self.pods + at) % self.pods);
-                placement.want((0..self.replicas).map(pod).collect());
-                topology.pods.insert(*shard, pod(0));
-            }
+            placement.want((0..target.replicas).map(pod).collect());
+            topology.pods.insert(*shard, pod(0));
         }
     }
+}
 
-    fn may_change(&self, shard: &Shard, topology: &Topology, observed: &Observed) -> bool {
-        let Some(Placement { wanted, .. }) = topology.placements.get(&shard.id) else {
-            let works =
-                observed.has_majority(topology, shard.id) && observed.failure(shard.id).is_none();
-            return self.replicas != 1 && works;
-        };
-        let is_unneeded = |pod: &String| Some(self.pods) <= names::ordinal(self.stateful_set, pod);
-        wanted.len() != self.replicas as usize
-            || is_open(shard) && wanted.iter().any(is_unneeded)
-            || observed.most_in_a_domain(wanted).iter().any(|most| 1 < *most)
-    }
+fn may_change(
+    target: &ReplicaTarget<'_>,
+    shard: &Shard,
+    topology: &Topology,
+    observed: &Observed,
+) -> bool {
+    let Some(Placement { wanted, .. }) = topology.placements.get(&shard.id) else {
+        let works =
+            observed.has_majority(topology, shard.id) && observed.failure(shard.id).is_none();
+        return target.replicas != 1 && works;
+    };
+    let is_unneeded = |pod: &String| Some(target.pods) <= names::ordinal(target.stateful_set, pod);
+    wanted.len() != target.replicas as usize
+        || is_open(shard) && wanted.iter().any(is_unneeded)
+        || observed.most_in_a_domain(wanted).iter().any(|most| 1 < *most)
+}
 
-    /// Returns `None` while too few pods are ready.
-    fn choose(
-        &self,
-        shard: &Shard,
-        current: &[String],
-        ready: &ReadyPods<'_>,
-        held: &mut ShardCounts,
-    ) -> Option<Vec<String>> {
-        let current: Vec<u32> =
-            current.iter().filter_map(|pod| names::ordinal(self.stateful_set, pod)).collect();
-        // New replicas wait for all pods. Otherwise, the first pods that start would get all of them.
-        let may_add = ready.range(..self.pods).count() == self.pods as usize;
-        // A closed shard is not copied to fewer pods, which may lack the space for it.
-        let needs_copy =
-            current.iter().filter(|it| **it < self.pods).count() < self.replicas as usize;
-        let may_stay = !may_add || !is_open(shard) && needs_copy;
-        let candidate = |(&ordinal, &domains)| Candidate {
-            ordinal,
-            domains,
-            has_log: current.contains(&ordinal),
-            is_down: false,
-        };
-        let is_allowed =
-            |pod: &Candidate<'_>| may_add && pod.ordinal < self.pods || may_stay && pod.has_log;
-        let candidates: Vec<_> = ready.iter().map(candidate).filter(is_allowed).collect();
-        if candidates.len() < self.replicas as usize {
-            return None;
-        }
-        current.iter().for_each(|ordinal| held.remove(*ordinal, is_open(shard)));
-        let chosen = held.place(&candidates, self.replicas, is_open(shard));
-        Some(chosen.into_iter().map(|ordinal| names::pod(self.stateful_set, ordinal)).collect())
+/// Returns `None` while too few pods are ready.
+fn choose(
+    target: &ReplicaTarget<'_>,
+    shard: &Shard,
+    current: &[String],
+    ready: &ReadyPods<'_>,
+    held: &mut ShardCounts,
+) -> Option<Vec<String>> {
+    let current: Vec<u32> =
+        current.iter().filter_map(|pod| names::ordinal(target.stateful_set, pod)).collect();
+    // New replicas wait for all pods. Otherwise, the first pods that start would get all of them.
+    let may_add = ready.range(..target.pods).count() == target.pods as usize;
+    // A closed shard is not copied to fewer pods, which may lack the space for it.
+    let needs_copy =
+        current.iter().filter(|it| **it < target.pods).count() < target.replicas as usize;
+    let may_stay = !may_add || !is_open(shard) && needs_copy;
+    let candidate = |(&ordinal, &domains)| Candidate {
+        ordinal,
+        domains,
+        has_log: current.contains(&ordinal),
+        is_down: false,
+    };
+    let is_allowed =
+        |pod: &Candidate<'_>| may_add && pod.ordinal < target.pods || may_stay && pod.has_log;
+    let candidates: Vec<_> = ready.iter().map(candidate).filter(is_allowed).collect();
+    if candidates.len() < target.replicas as usize {
+        return None;
     }
+    current.iter().for_each(|ordinal| held.remove(*ordinal, is_open(shard)));
+    let chosen = held.place(&candidates, target.replicas, is_open(shard));
+    Some(chosen.into_iter().map(|ordinal| names::pod(target.stateful_set, ordinal)).collect())
 }
 
 /// The placement of a shard that has none in the status, once its pod has reported the log. The log has members if a version

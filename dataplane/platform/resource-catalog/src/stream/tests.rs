@@ -147,3 +147,16 @@ fn the_phase_is_the_operators_until_the_spec_changes() {
         ));
     assert_eq!(resource.to_catalog().unwrap().phase, Phase::Deleting);
 }
+
+#[test]
+fn only_the_storage_of_a_video_stream_keeps_records_beyond_a_year() {
+    for (owner, hours) in [("VideoStream", 17_024), ("DeliveryStream", 8_760)] {
+        let mut resource = Stream::new(
+            "gate",
+            StreamSpec { retention_period_hours: Some(17_024), ..StreamSpec::default() },
+        );
+        resource.owner_references_mut().push(Default::default());
+        resource.owner_references_mut()[0].kind = owner.to_owned();
+        assert_eq!(settings(&resource, &[]).retention_hours, hours);
+    }
+}

@@ -128,12 +128,31 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
     detector.open_inference.iter().for_each(|model| check_model(path, model, refusals));
     detector.sampling.iter().for_each(|sampling| check_sampling(path, sampling, refusals));
     check_zones(path, detector.zones.as_deref().unwrap_or_default(), refusals);
+    check_identities(path, detector, refusals);
     check_lines(path, detector.lines.as_deref().unwrap_or_default(), refusals);
     refusals.refuse_if(
         detector.record_format == Some(RecordFormat::Rekognition) && detector.motion.is_some(),
         &format!("{path}.recordFormat"),
         "Rekognition is for openInference, because motion has no confidence; remove recordFormat",
     );
+}
+
+fn check_identities(path: &str, detector: &Detector, refusals: &mut Refusals) {
+    let Some(identities) = &detector.identities else { return };
+    refusals.refuse_if(
+        detector.record_format != Some(RecordFormat::Rekognition),
+        &format!("{path}.identities"),
+        "is for recordFormat Rekognition; set that format, or remove identities",
+    );
+    let labels = detector.open_inference.as_ref().and_then(|model| model.labels.as_ref());
+    for (at, class) in identities.iter().enumerate() {
+        if labels.is_some_and(|labels| !labels.contains(class)) {
+            let what = format!(
+                "{class:?} is not in openInference.labels; add it there, or remove it here"
+            );
+            refusals.refuse(format!("{path}.identities[{at}]"), what);
+        }
+    }
 }
 
 fn check_motion(path: &str, motion: &MotionDetector, refusals: &mut Refusals) {

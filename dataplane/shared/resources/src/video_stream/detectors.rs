@@ -63,6 +63,12 @@ pub struct Detector {
     /// The format of the records. Leat when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record_format: Option<RecordFormat>,
+
+    /// For recordFormat Rekognition: the classes that stand for known people. MatchedFaces is empty
+    /// for all other classes. When not set, every object is reported as a match, also a stranger.
+    #[schemars(length(max = 2000), inner(length(min = 1, max = 128)))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identities: Option<Vec<String>>,
 }
 
 /// The format of the records. Leat: one JSON object for each detection. Rekognition: the format in

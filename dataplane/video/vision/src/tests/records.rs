@@ -22,8 +22,13 @@ fn source(offset_ms: i64) -> Source<'static> {
 }
 
 fn check_record(format: &str, want: &Expect) {
+    want.assert_eq(&serde_json::to_string_pretty(&record_of_person(format, "null")).unwrap());
+}
+
+fn record_of_person(format: &str, identities: &str) -> Value {
     let json = format!(
         r#"{{"name": "people", "recordFormat": "{format}", "openInference": {{"url": "http://t", "model": "m"}},
+            "identities": {identities},
             "zones": [{{"name": "yard", "polygon": [{{"xPercent": 0, "yPercent": 0}},
                 {{"xPercent": 100, "yPercent": 0}}, {{"xPercent": 100, "yPercent": 100}}]}}]}}"#
     );
@@ -44,8 +49,16 @@ fn check_record(format: &str, want: &Expect) {
             records.extend(detection.record(&source(offset_ms), &event));
         }
     }
-    let record: Value = serde_json::from_slice(records.last().unwrap()).unwrap();
-    want.assert_eq(&serde_json::to_string_pretty(&record).unwrap());
+    serde_json::from_slice(records.last().unwrap()).unwrap()
+}
+
+#[test]
+fn only_identities_are_matched_faces() {
+    for (identities, matches) in [("[]", 0), (r#"["alice"]"#, 0), (r#"["alice", "person"]"#, 1)] {
+        let face = &record_of_person("Rekognition", identities)["FaceSearchResponse"][0];
+        assert_eq!(face["MatchedFaces"].as_array().unwrap().len(), matches, "{identities}");
+        assert_eq!(face["DetectedFace"]["Confidence"], 87.12);
+    }
 }
 
 #[test]

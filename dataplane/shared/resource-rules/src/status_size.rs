@@ -7,11 +7,11 @@
 
 use membership::Placement;
 use model::{Boundaries, Offset, ShardState, UnixMillis};
-use resource_rules::{Topology, encode_boundaries, names};
 use resources::{Stream, StreamStatus};
 use serde::Serialize;
 
-use super::placement::Target;
+use crate::names;
+use crate::topology::{Topology, encode_boundaries};
 
 /// The maximum size of a stream as JSON, in bytes. etcd accepts objects of 1.5 MiB. The rest is
 /// reserved for managed fields and for additions during a reshard, such as consumers, data keys and
@@ -24,6 +24,14 @@ const ORDINAL_MAX: u32 = 99_999;
 /// More changes than the replicas of a shard are expected to have.
 const COUNT_MAX: u64 = 999;
 
+/// The replicas that each shard should have.
+pub struct ReplicaTarget<'a> {
+    pub replicas: u32,
+    pub stateful_set: &'a str,
+    /// The number of pods that the open shards need.
+    pub pods: u32,
+}
+
 /// The size of the stream after the reshard to `desired`, which is its maximum during the reshard.
 /// Unknown values, such as the end offsets of shards, count with their maximum length.
 fn bytes_when_done(
@@ -31,7 +39,7 @@ fn bytes_when_done(
     status: &StreamStatus,
     topology: &Topology,
     desired: &Boundaries,
-    target: &Target<'_>,
+    target: &ReplicaTarget<'_>,
 ) -> usize {
     let mut done = topology.clone();
     loop {
@@ -77,12 +85,13 @@ fn size(part: &impl Serialize) -> usize {
 
 /// The reason why the reshard to `desired` cannot begin, and what to do; `None` when the status has
 /// room.
-pub(super) fn no_room(
+#[must_use]
+pub fn no_room(
     stream: &Stream,
     status: &StreamStatus,
     topology: &Topology,
     desired: &Boundaries,
-    target: &Target<'_>,
+    target: &ReplicaTarget<'_>,
 ) -> Option<String> {
     let bytes = bytes_when_done(stream, status, topology, desired, target);
     if bytes <= STREAM_BYTES_MAX {
@@ -107,11 +116,12 @@ pub(super) fn no_room(
 }
 
 /// The reason why the shards that are not replicated cannot become so; `None` when the status has room.
-pub(super) fn no_room_for_replicas(
+#[must_use]
+pub fn no_room_for_replicas(
     stream: &Stream,
     status: &StreamStatus,
     topology: &Topology,
-    target: &Target<'_>,
+    target: &ReplicaTarget<'_>,
 ) -> Option<String> {
     if target.replicas == 1 || topology.placements.len() == topology.pods.len() {
         return None;

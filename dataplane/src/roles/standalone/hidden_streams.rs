@@ -1,0 +1,90 @@
+//! Creates, changes and removes the hidden streams of delivery streams and video streams. Each has the uid of its owner.
+
+use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
+use encryption::{MasterKeys, UnwrapError};
+use model::{Boundaries, Clock, StreamName, StreamUid, SystemClock, limits};
+use resources::StreamSpec;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum HiddenStreamError {
+    #[error(transparent)]
+    Change(#[from] ChangeError),
+    #[error("create a data key")]
+    DataKey(#[from] UnwrapError),
+}
+
+/// The master key for new records.
+pub(super) fn master_key(stream: &Stream) -> Option<&str> {
+    let number = stream.settings.encryption?;
+    let key = stream.data_keys.iter().find(|key| key.number == number);
+    key.map(|key| key.key_id.as_str())
+}
+
+/// Takes one step towards the spec. Returns true once the stream accepts records. The caller repeats this after each change
+/// of the catalog.
+pub(super) async fn reconcile(
+    catalog: &LocalCatalog,
+    keys: &MasterKeys,
+    (name, uid): (StreamName, StreamUid),
+    spec: &StreamSpec,
+) -> Result<bool, HiddenStreamError> {
+    let desired =
+        Boundaries::uniform(spec.shard_count.unwrap_or(1)).expect("the owner's spec is valid");
+    let Some(current) = catalog.get(&name) else {
+        let mut new = Stream::new(name, uid, SystemClock.now(), desired, Settings::default());
+        configure(&mut new, spec, keys)?;
+        catalog.create(new).await?;
+        return Ok(false);
+    };
+    // With another uid, the stream of a deleted owner is still being removed.
+    if current.uid != uid || current.phase != Phase::Active {
+        return Ok(current.uid == uid && current.phase == Phase::Updating);
+    }
+    let mut wanted = Stream { desired, ..(*current).clone() };
+    configure(&mut wanted, spec, keys)?;
+    if wanted.desired != current.desired
+        || wanted.settings.encryption != current.settings.encryption
+    {
+        wanted.phase = Phase::Updating;
+    }
+    if wanted != *current {
+        catalog.replace(wanted).await?;
+    }
+    Ok(true)
+}
+
+fn configure(stream: &mut Stream, spec: &StreamSpec, keys: &MasterKeys) -> Result<(), UnwrapError> {
+    stream.settings.retention_hours =
+        spec.retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN);
+    stream.settings.retention_bytes_per_shard =
+        spec.storage.as_ref().and_then(|it| it.retention_bytes_per_shard);
+    match &spec.encryption {
+        Some(encryption) => drop(streams_api::set_master_key(stream, keys, &encryption.key_id)?),
+        None => stream.settings.encryption = None,
+    }
+    Ok(())
+}
+
+/// Begins to remove the streams whose owners are gone. Returns false if that has to be repeated.
+pub(super) async fn remove_orphans(
+    catalog: &LocalCatalog,
+    is_owned: impl Fn(&Stream) -> bool,
+) -> bool {
+    let mut is_done = true;
+    for stream in catalog.list(None, usize::MAX) {
+        if !is_owned(&stream)
+            && let Err(error) = remove(catalog, &stream).await
+        {
+            tracing::warn!(stream = %stream.name, "removing the records of a deleted resource failed, retrying: {error}");
+            is_done = false;
+        }
+    }
+    is_done
+}
+
+pub(super) async fn remove(catalog: &LocalCatalog, stream: &Stream) -> Result<(), ChangeError> {
+    if stream.phase != Phase::Deleting {
+        catalog.replace(Stream { phase: Phase::Deleting, ..stream.clone() }).await?;
+    }
+    Ok(())
+}
