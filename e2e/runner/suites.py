@@ -70,6 +70,7 @@ LOCAL_FLINK = modules("kubernetes", "flink::local")
 HELM = modules("kubernetes", "helm", "installation")
 REPLICATION = modules("kubernetes", "replication")
 PLANTED = modules("kubernetes", "replication::planted")
+OUTAGES = modules("kubernetes", "replication::outages")
 PRODUCTS = modules("kubernetes", "replication::products")
 UPGRADE = modules("kubernetes", "replication::upgrade")
 PODS_WITH_S3 = named("deliveries::", "products::", "in_warm_storage", "read_a_delivery_stream", "flink::")
@@ -154,9 +155,10 @@ SUITES = [
         "replication",
         "faults of replicas on three nodes, with a check of the histories",
         [
-            RustTests("faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {UPGRADE}", HISTORIES, DISKS),
+            RustTests("faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {UPGRADE}", HISTORIES, DISKS),
             RustTests("planted", PLANTED, HISTORIES, DISKS),
             RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),
+            RustTests("outages", OUTAGES, [*BASE, THREE_NODES], DISKS, threads=1),
             RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],
     ),

@@ -80,14 +80,15 @@ impl Namespace {
         Ok(fault)
     }
 
-    /// Takes all free space of a pod's volume, which must be from after [`Cluster::use_disks`].
+    /// Takes all but `free_mib` of the free space of a pod's volume, which must be from after [`Cluster::use_disks`].
     ///
     /// # Errors
     /// The pod has no such volume.
-    pub fn fill_disk(&self, pod: &str) -> anyhow::Result<PodFault> {
+    pub fn fill_disk(&self, pod: &str, free_mib: u32) -> anyhow::Result<PodFault> {
         let filler = self.disk_of(pod)?.join("filler");
         // This fails, and keeps the space that it has got.
         let _ = output_of(Command::new("fallocate").args(["--length", "1T"]).arg(&filler));
+        output_of(Command::new("truncate").arg(format!("--size=-{free_mib}M")).arg(&filler))?;
         let mut heal = Command::new("rm");
         heal.arg(filler);
         Ok(PodFault { heal, _network: None })
@@ -103,6 +104,17 @@ impl Namespace {
         let mut heal = Command::new("fsfreeze");
         heal.arg("--unfreeze").arg(disk);
         Ok(PodFault { heal, _network: None })
+    }
+
+    /// The memory of a pod's process that the kernel cannot reclaim, in MiB.
+    ///
+    /// # Errors
+    /// The pod has no processes.
+    pub fn anonymous_mib(&self, pod: &str) -> anyhow::Result<u64> {
+        let process = Local::pod_processes(self.name(), pod)?[0];
+        let status = std::fs::read_to_string(format!("/proc/{process}/status"))?;
+        let kib = status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.strip_suffix("kB"));
+        Ok(kib.unwrap_or_default().trim().parse::<u64>()? >> 10)
     }
 
     fn disk_of(&self, pod: &str) -> anyhow::Result<PathBuf> {

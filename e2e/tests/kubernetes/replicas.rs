@@ -174,31 +174,6 @@ async fn an_update_waits_for_a_pod_that_is_down_and_stops_at_a_faulty_template()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pod_whose_node_and_volume_are_gone_is_replaced() {
-    let fixture = Fixture::with_clicks("vanished", 3, "{shardCount: 3, replicas: 3}").await;
-    fixture.wait_for_replicas("clicks", 3);
-    let load = Load::start(&fixture.client, "clicks", 3);
-    let (namespace, claim) = (fixture.namespace.name(), format!("data-{}", PODS[0]));
-    let class = fixture.kubectl(&["get", "pvc", &claim, "-o", "jsonpath={.spec.storageClassName}"]);
-    // The next claim of the pod gets this volume. That is what the deletion of a node leaves behind.
-    let volume = format!(
-        "{{apiVersion: v1, kind: PersistentVolume, metadata: {{name: {namespace}}}, spec: {{
-          storageClassName: {class}, capacity: {{storage: 1Ti}}, accessModes: [ReadWriteOnce],
-          claimRef: {{namespace: {namespace}, name: {claim}}}, local: {{path: /gone}},
-          nodeAffinity: {{required: {{nodeSelectorTerms: [{{matchExpressions: [
-            {{key: kubernetes.io/hostname, operator: In, values: [gone]}}]}}]}}}}}}}}"
-    );
-    fixture.namespace.apply(&volume).unwrap();
-    fixture.lose_volume(PODS[0]);
-    fixture.wait_for_condition(CLICKS, "Degraded", &["PodsMissing", "cannot be scheduled"]);
-    fixture.wait_for_replicas("clicks", 3);
-    let events = fixture.kubectl(&["events", "--for", CLICKS]);
-    assert!(events.contains("no node can reach the volume of pod clicks-stream-0"), "{events}");
-    fixture.kubectl(&["delete", "pv", namespace]);
-    load.finish().await.check(&fixture.client, "clicks").await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_shard_that_has_lost_its_majority_goes_on_by_the_command_of_the_manual() {
     let fixture = Fixture::with_clicks("forced", 2, "{shardCount: 2, replicas: 3}").await;
     fixture.wait_for_replicas("clicks", 3);

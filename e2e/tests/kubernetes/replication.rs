@@ -1,7 +1,9 @@
 //! The suite `replication`: streams with three replicas on three nodes, each volume with a file system of its own.
 
+mod capacity;
 mod faults;
 mod history;
+mod outages;
 mod products;
 mod upgrade;
 

@@ -198,7 +198,7 @@ async fn invalid_resources_are_refused_with_a_reason() {
         ("{pool: other}", "cannot be moved into or out of a pool"),
         ("{streamName: other}", "streamName cannot be changed"),
         ("{storage: {className: other}}", "className cannot be changed"),
-        ("{storage: {size: 20Gi}}", "size cannot be changed"),
+        ("{retentionPeriodHours: 7}", "set 24 to 8760"),
     ] {
         let error = refused(spec);
         assert!(error.contains(why), "{spec}: {error}");

@@ -47,7 +47,7 @@ impl Fault {
         let faults: Vec<_> =
             pods.iter().map(|pod| self.begin(fixture, pod, variant).unwrap()).collect();
         if let Fault::FullDisk = self {
-            // The pod notices that with its next segment, or with the log of a new shard.
+            // The pod notices that with its next write.
             let has_noticed = || Ok((0 < fixture.metric(&pods[0], FULL_DISKS)?).then_some(()));
             wait("a full disk", READY_MAX, has_noticed).unwrap();
         }
@@ -84,7 +84,7 @@ impl Fault {
             Fault::CutOneWay => {
                 return cut(&[directions[variant as usize % 2]], 2 <= variant % 4).map(Some);
             }
-            Fault::FullDisk => return namespace.fill_disk(pod).map(Some),
+            Fault::FullDisk => return namespace.fill_disk(pod, 0).map(Some),
             Fault::HungDisk => return namespace.hang_disk(pod).map(Some),
             Fault::Wipe => {
                 // The pod gets no time to pass its leaderships on.
@@ -97,7 +97,7 @@ impl Fault {
     }
 }
 
-fn pods_of(set: &str) -> impl Iterator<Item = String> {
+pub(super) fn pods_of(set: &str) -> impl Iterator<Item = String> {
     (0..3).map(move |ordinal| format!("{set}-{ordinal}"))
 }
 
@@ -124,8 +124,15 @@ impl Fixture {
         .unwrap()
     }
 
+    /// A pod that leads a shard, also an idle one.
+    pub(super) fn leader(&self, set: &str) -> String {
+        let leads =
+            |pod: &String| self.metric(pod, "leat_replica_leaders").is_ok_and(|count| count != 0);
+        wait("a leader", READY_MAX, || Ok(pods_of(set).find(leads))).unwrap()
+    }
+
     /// The sum over all labels.
-    fn metric(&self, pod: &str, name: &str) -> anyhow::Result<u64> {
+    pub(super) fn metric(&self, pod: &str, name: &str) -> anyhow::Result<u64> {
         let request = b"GET /metrics HTTP/1.1\r\nhost: pod\r\nconnection: close\r\n\r\n";
         let (_, metrics) = exchange(&format!("{}:8080", self.address(pod)), request, b"")?;
         let samples = metrics.lines().filter(|line| line.starts_with(name));
