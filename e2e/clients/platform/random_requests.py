@@ -93,12 +93,18 @@ def send(service: str, operation: str, stream_arn: str) -> dict[str, Any] | None
     """Returns the first request that succeeds."""
     shape = api(service).meta.service_model.operation_model(operation).input_shape
     named = {name: value for name, value in current(service).items() if name in shape.members}
+    destinations = [it for it in shape.members if it.endswith(("DestinationConfiguration", "DestinationUpdate"))]
     for _ in range(ATTEMPTS):
         if operation.startswith("Create"):
             named = dict.fromkeys(named, RANDOM.choice(["a", "A_.", "a" * 50]) + str(RANDOM.getrandbits(32)))
-        request = generate(shape, "", dict.fromkeys(["ResourceARN", "KinesisStreamARN"], stream_arn)) | named
-        for other_name in ["StreamARN", "StreamId", "ConditionalToken"]:
-            request.pop(other_name, None)
+        known = dict.fromkeys(["ResourceARN", "KinesisStreamARN"], stream_arn)
+        request = generate(shape, "", known)
+        for surplus in ["StreamARN", "StreamId", "ConditionalToken", *destinations]:
+            request.pop(surplus, None)
+        if destinations:
+            chosen = RANDOM.choice(destinations)
+            request[chosen] = generate(shape.members[chosen], chosen, known)
+        request |= named or {"StreamARN" if "StreamARN" in shape.members else "ResourceARN": stream_arn}
         try:
             getattr(api(service), xform_name(operation))(**request)
         except (ClientError, ParamValidationError):

@@ -12,7 +12,7 @@ spec: {retentionHours: 24, pool: all}
 apiVersion: leat.dev/v1alpha1
 kind: DeliveryStream
 metadata: {name: direct}
-spec: {pool: all, destination: {stream: {name: clicks}}}
+spec: {pool: all, destination: {s3: {bucket: lake, endpoint: 'http://127.0.0.1:9'}}}
 ";
 
 #[tokio::test(flavor = "multi_thread")]
