@@ -51,7 +51,8 @@ def api(service: str) -> Any:  # noqa: ANN401
     return client(service, ENDPOINT)
 
 
-def generate(shape: Shape, name: str, known: dict[str, object]) -> object:
+def generate(shape: Shape, name: str, known: dict[str, object], rank: int | None) -> object:
+    """With a `rank`, each number is that many steps below its largest value."""
     if name in known:
         return known[name]
     if name in CHOICES:
@@ -61,11 +62,12 @@ def generate(shape: Shape, name: str, known: dict[str, object]) -> object:
         case "structure":
             share = min(0.6, 1.5 / max(1, len(shape.members) - len(shape.required_members)))
             names = [it for it in shape.members if it in shape.required_members or RANDOM.random() < share]
-            return {it: generate(shape.members[it], it, known) for it in names}
+            return {it: generate(shape.members[it], it, known, rank) for it in names}
         case "list":
-            return [generate(shape.member, name, known) for _ in range(RANDOM.choice([1, 1, 2]))]
+            return [generate(shape.member, name, known, rank) for _ in range(RANDOM.choice([1, 1, 2]))]
         case "integer" | "long":
-            return RANDOM.choice([low, high, *(number for number in NUMBERS if low <= number <= high)])
+            numbers = sorted({low, high, *(number for number in NUMBERS if low <= number <= high)}, reverse=True)
+            return RANDOM.choice(numbers) if rank is None else numbers[rank % len(numbers)]
         case "boolean":
             return RANDOM.random() < 0.5
         case "string" if shape.enum:
@@ -89,21 +91,22 @@ def current(service: str) -> dict[str, object]:
     return {"StreamName": "clicks"}
 
 
-def send(service: str, operation: str, stream_arn: str) -> dict[str, Any] | None:
+def send(service: str, operation: str, stream_arn: str, seeks_limits: bool) -> dict[str, Any] | None:
     """Returns the first request that succeeds."""
     shape = api(service).meta.service_model.operation_model(operation).input_shape
     named = {name: value for name, value in current(service).items() if name in shape.members}
     destinations = [it for it in shape.members if it.endswith(("DestinationConfiguration", "DestinationUpdate"))]
-    for _ in range(ATTEMPTS):
+    for attempt in range(ATTEMPTS):
+        rank = attempt // 4 if seeks_limits else None
         if operation.startswith("Create"):
             named = dict.fromkeys(named, RANDOM.choice(["a", "A_.", "a" * 50]) + str(RANDOM.getrandbits(32)))
         known = dict.fromkeys(["ResourceARN", "KinesisStreamARN"], stream_arn)
-        request = generate(shape, "", known)
+        request = generate(shape, "", known, rank)
         for surplus in ["StreamARN", "StreamId", "ConditionalToken", *destinations]:
             request.pop(surplus, None)
         if destinations:
             chosen = RANDOM.choice(destinations)
-            request[chosen] = generate(shape.members[chosen], chosen, known)
+            request[chosen] = generate(shape.members[chosen], chosen, known, rank)
         request |= named or {"StreamARN" if "StreamARN" in shape.members else "ResourceARN": stream_arn}
         try:
             getattr(api(service), xform_name(operation))(**request)
@@ -134,11 +137,11 @@ def main() -> None:
     api("kinesisanalyticsv2").create_application(**application)
     operations = {service: names.split() for service, names in OPERATIONS.items()}
     successes = Counter({(service, name): 0 for service, names in operations.items() for name in names})
-    for _ in range(int(ROUNDS)):
+    for number in range(int(ROUNDS)):
         # A second change of a resource before the check could hide the first.
         for step in range(max(map(len, operations.values()))):
             calls = [(service, names[step]) for service, names in operations.items() if step < len(names)]
-            requests = {call: send(*call, summary["StreamARN"]) for call in calls}
+            requests = {call: send(*call, summary["StreamARN"], seeks_limits=number % 2 == 0) for call in calls}
             successes.update(call for call, request in requests.items() if request)
             check(requests)
     print(successes)
