@@ -273,6 +273,11 @@ impl<S: Storage> Recovery<S> {
         if let Some(lost) = recovered.lost.take_if(|_| !recovered.hard_state.is_empty()) {
             return Err(OpenError::StartLost { path: lost.path });
         }
+        // The witness counts records, and so misses a segment that had only commands.
+        if !recovered.hard_state.is_empty() && recovered.image_index < segments[0].start.index {
+            let path = segment::path(&self.directory, segments[0].number - 1);
+            return Err(OpenError::StartLost { path });
+        }
         if !active.size_bytes.is_multiple_of(BLOCK_BYTES as u64) {
             return Err(self.corrupt(active.number, active.size_bytes, "the file was shortened"));
         }

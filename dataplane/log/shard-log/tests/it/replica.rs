@@ -145,16 +145,19 @@ fn trimming_stops_at_its_limit() {
 
 #[test]
 fn a_replica_without_its_oldest_segment_is_refused_each_time() {
-    on_log_thread(async {
-        let sim = Sim::new(1);
-        let mut log = create(&sim, options()).await;
-        log.writer.set_image(9, Vec::new());
-        append(&mut log, &[2; 9]).await;
-        log.writer.close().await.unwrap();
-        sim.lose(&segment_path(1));
-        for _ in 0..2 {
-            let opened = open(&sim, OpenMode::Existing).await;
-            assert!(matches!(opened, Err(OpenError::StartLost { .. })));
-        }
-    });
+    // The segment has records, or only commands that no image includes.
+    for (term, image_index) in [(2, 9), (1, 0)] {
+        on_log_thread(async {
+            let sim = Sim::new(1);
+            let mut log = create(&sim, options()).await;
+            log.writer.set_image(image_index, Vec::new());
+            append(&mut log, &[term; 9]).await;
+            log.writer.close().await.unwrap();
+            sim.lose(&segment_path(1));
+            for _ in 0..2 {
+                let opened = open(&sim, OpenMode::Existing).await;
+                assert!(matches!(opened, Err(OpenError::StartLost { .. })), "term {term}");
+            }
+        });
+    }
 }
