@@ -21,7 +21,17 @@ type kafkaClient struct {
 	batches   sync.Pool
 }
 
+// With many partitions, the clients share one producer, which fills its batches better.
+var producer *kgo.Client
+
 func connectKafka(ctx context.Context, address string, copies, shard int) client {
+	if producer == nil || shards == clientCount {
+		producer = newProducer(ctx, address, copies)
+	}
+	return &kafkaClient{Client: producer, partition: int32(shard)}
+}
+
+func newProducer(ctx context.Context, address string, copies int) *kgo.Client {
 	const recordOverheadBytes, batchOverheadBytes = 11, 100
 	connection := must(kgo.NewClient(
 		kgo.SeedBrokers(address),
@@ -38,7 +48,7 @@ func connectKafka(ctx context.Context, address string, copies, shard int) client
 		}
 		return nil, err
 	})
-	return &kafkaClient{Client: connection, partition: int32(shard)}
+	return connection
 }
 
 func (c *kafkaClient) write(ctx context.Context, record []byte) {
