@@ -156,7 +156,7 @@ fn a_majority_of_the_pods_serves_and_reshards() {
 #[test]
 fn new_shards_avoid_pods_that_are_down() {
     for reconciles_before_the_outage in [0, 1] {
-        // The shard that splits is on pods 0 to 2. Pods 3 and 4 have the fewest shards, and so get its children.
+        // With all pods up, one child of the split would have two of its replicas on pods 2 and 4.
         let mut cluster = settled(StreamSpec { shards_per_pod: Some(2), ..replicated(3, 3) });
         let mut boundaries = cluster.stream.status.clone().unwrap().desired_boundaries;
         boundaries.insert(1, "1000".into());
