@@ -10,8 +10,10 @@ use storage::Backend;
 use telemetry::LogFormat;
 
 use crate::commands::apply::ApplyArgs;
+use crate::commands::delete::DeleteArgs;
 use crate::commands::get::GetArgs;
 use crate::commands::put::PutArgs;
+use crate::commands::sql::QueryArgs;
 use crate::commands::tail::TailArgs;
 use crate::server::host_name;
 use crate::turn::TurnArgs;
@@ -47,7 +49,7 @@ pub(crate) enum Command {
     /// Write the lines of a file or of standard input to a stream.
     ///
     ///   echo hello | leat put clicks --create
-    ///   leat put flights flights.csv --key carrier
+    ///   leat put flights flights.csv --key carrier --to-json
     #[command(verbatim_doc_comment)]
     Put(PutArgs),
     /// Print the records of a stream as they arrive.
@@ -61,6 +63,11 @@ pub(crate) enum Command {
     Get(GetArgs),
     /// Create or change the resources of a running `leat standalone`, like `kubectl apply`.
     Apply(ApplyArgs),
+    /// Delete a stream, a delivery, an application or a camera, after a confirmation.
+    ///
+    ///   leat delete stream clicks
+    #[command(verbatim_doc_comment)]
+    Delete(DeleteArgs),
     /// Print a script that completes commands and options in a shell.
     ///
     ///   source <(leat completions bash)
@@ -136,27 +143,13 @@ pub(crate) enum SqlCommand {
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
     },
-    /// Run a query over live streams, and print its rows until Ctrl-C.
+    /// Run a query over streams, and print its rows.
     ///
+    ///   leat sql query --no-follow "SELECT city, SUM(total) AS total FROM orders GROUP BY city"
     ///   leat sql query "SELECT page, COUNT(*) AS views FROM clicks
     ///                   GROUP BY page, STEP(clicks.ROWTIME BY INTERVAL '10' SECOND)"
     #[command(verbatim_doc_comment)]
-    Query(QueryArgs),
-}
-
-#[derive(Debug, clap::Args)]
-pub(crate) struct QueryArgs {
-    /// The query. It names streams and members of their records, as in "SELECT page FROM clicks".
-    #[arg(value_name = "SELECT")]
-    pub(crate) query: String,
-    /// Begin with the oldest records instead of new ones.
-    #[arg(long)]
-    pub(crate) from_oldest: bool,
-    /// Show the operators of the query, and do not run it.
-    #[arg(long)]
-    pub(crate) explain: bool,
-    #[command(flatten)]
-    pub(crate) client: kinesis_client::ClientArgs,
+    Query(Box<QueryArgs>),
 }
 
 #[derive(Debug, clap::Args)]

@@ -2,6 +2,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod completions;
+pub(crate) mod delete;
 pub(crate) mod demo;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod flink;
@@ -10,4 +11,5 @@ pub(crate) mod output;
 pub(crate) mod put;
 pub(crate) mod seccomp;
 pub(crate) mod sql;
+mod start;
 pub(crate) mod tail;

@@ -19,13 +19,14 @@ mod server;
 mod services;
 mod tls;
 mod turn;
+mod usable_fields;
 
 use std::time::{Duration, Instant};
 
 use allocator as _;
 use clap::Parser;
 
-use crate::args::{Args, Command};
+use crate::args::{Args, Command, SqlCommand};
 
 /// The time for background threads to end after everything else has stopped.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(1);
@@ -49,7 +50,13 @@ fn main() -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let is_for_people = matches!(
         args.command,
-        Command::Demo(_) | Command::Put(_) | Command::Tail(_) | Command::Get(_) | Command::Apply(_)
+        Command::Demo(_)
+            | Command::Put(_)
+            | Command::Tail(_)
+            | Command::Get(_)
+            | Command::Apply(_)
+            | Command::Delete(_)
+            | Command::Sql(SqlCommand::Query(_))
     );
     if is_for_people {
         telemetry::start_logging_of_warnings();
@@ -66,6 +73,7 @@ fn main() -> anyhow::Result<()> {
             Command::Tail(args) => commands::tail::run(&args).await,
             Command::Get(args) => commands::get::run(&args).await,
             Command::Apply(args) => commands::apply::run(&args).await,
+            Command::Delete(args) => commands::delete::run(&args).await,
             Command::Completions { shell } => {
                 commands::completions::run(shell);
                 Ok(())

@@ -20,7 +20,9 @@ JQ = Setup("jq", "e2e/packages.sh jq:jq")
 NEXTEST = Setup("nextest", "e2e/download.sh nextest")
 BUILD = Setup("build", "cargo build --locked --workspace --bins --tests --keep-going")
 PYTHON = Setup("python", "e2e/setup.sh python3-venv")
-TOOLS = Setup("tools", "e2e/packages.sh curl faketime ffmpeg openssl && e2e/download.sh flights")
+TOOLS = Setup(
+    "tools", "e2e/packages.sh curl faketime ffmpeg openssl && e2e/download.sh flights && e2e/download.sh vega"
+)
 JAVA = Setup("java", "e2e/packages.sh javac:default-jdk-headless mvn:maven")
 GO_AND_NODE = Setup("go-and-node", "e2e/packages.sh go:golang-go node:nodejs npm:npm")
 CHROMIUM = Setup("chromium", "e2e/packages.sh /usr/bin/chromium:chromium")

@@ -745,10 +745,12 @@ spec:
                   dialect:
                     description: |-
                       The SQL dialect of code. Kinesis: that of runtime SQL-1_0, with streams, pumps and ROWTIME.
-                      Flink: that of Flink SQL, with its windowing table functions. Kinesis when not set.
+                      Flink: that of Flink SQL, with its windowing table functions. Query: one SELECT as for
+                      `leat sql query`, whose rows are in the stream RESULT. Kinesis when not set.
                     enum:
                     - Kinesis
                     - Flink
+                    - Query
                     nullable: true
                     type: string
                   inputs:
@@ -2006,6 +2008,15 @@ spec:
                     type: string
                   lastError:
                     description: Why the application does not go on. Not set while it does.
+                    nullable: true
+                    type: string
+                  lastRefusal:
+                    description: Why the last of these records or rows was refused, without the texts of the record.
+                    nullable: true
+                    type: string
+                  lastRefusalTime:
+                    description: When the last record or row was refused, RFC 3339.
+                    format: date-time
                     nullable: true
                     type: string
                   late:

@@ -8,7 +8,7 @@ use kinesis_client::{CallError, Client, ClientArgs, Service};
 use model::{Clock, SystemClock};
 use serde_json::{Value, json};
 
-use super::output::{note, print, printable};
+use super::output::{counted, note, print, printable};
 
 /// The resources that are described at a time.
 const CALLS_MAX: usize = 4;
@@ -25,7 +25,7 @@ pub(crate) struct GetArgs {
 }
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
-enum ResourceKind {
+pub(super) enum ResourceKind {
     #[value(alias = "stream")]
     Streams,
     #[value(aliases = ["delivery", "deliverystream", "deliverystreams"])]
@@ -52,10 +52,11 @@ type Row = Vec<String>;
 
 pub(crate) async fn run(args: &GetArgs) -> anyhow::Result<()> {
     let all: &[ResourceKind] = clap::ValueEnum::value_variants();
+    let leat = Client::new(&args.client, Service::LEAT_RESOURCES)?;
     let (mut tables, mut errors) = (Vec::new(), Vec::new());
     for kind in if args.kind.is_some() { args.kind.as_slice() } else { all } {
         let Listing { noun, service, columns, .. } = kind.listing();
-        match kind.rows(&Client::new(&args.client, service)?).await {
+        match kind.rows(&Client::new(&args.client, service)?, &leat).await {
             Ok(rows) if rows.is_empty() => {}
             Ok(rows) => tables.push(table(columns, &rows)),
             // A user can lack the permission for one kind.
@@ -74,7 +75,15 @@ pub(crate) async fn run(args: &GetArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
+pub(super) async fn stream_names(client: &Client) -> Result<Vec<String>, CallError> {
+    Ok(ResourceKind::Streams.listing().items(client).await?.iter().map(cell).collect())
+}
+
 impl ResourceKind {
+    pub(super) fn service(self) -> Service {
+        self.listing().service
+    }
+
     fn listing(self) -> Listing {
         match self {
             ResourceKind::Streams => Listing {
@@ -112,12 +121,13 @@ impl ResourceKind {
         }
     }
 
-    async fn rows(self, client: &Client) -> Result<Vec<Row>, CallError> {
+    async fn rows(self, client: &Client, leat: &Client) -> Result<Vec<Row>, CallError> {
         let items = self.listing().items(client).await?;
+        let leat = Some(leat).filter(|_| client.is_leat());
         let describe = async |item| match self {
             ResourceKind::Streams => describe_stream(client, item).await,
-            ResourceKind::Deliveries => describe_delivery(client, item).await,
-            ResourceKind::Applications => describe_application(client, item).await,
+            ResourceKind::Deliveries => describe_delivery(client, leat, item).await,
+            ResourceKind::Applications => describe_application(client, leat, item).await,
             ResourceKind::Cameras => Ok(describe_camera(client, item).await),
         };
         let rows: Vec<_> = stream::iter(&items).map(describe).buffered(CALLS_MAX).collect().await;
@@ -154,7 +164,11 @@ async fn describe_stream(client: &Client, name: &Value) -> Result<Row, CallError
     ])
 }
 
-async fn describe_delivery(client: &Client, name: &Value) -> Result<Row, CallError> {
+async fn describe_delivery(
+    client: &Client,
+    leat: Option<&Client>,
+    name: &Value,
+) -> Result<Row, CallError> {
     let request = json!({"DeliveryStreamName": name});
     let reply: Value = client.call("DescribeDeliveryStream", &request).await?;
     let delivery = &reply["DeliveryStreamDescription"];
@@ -163,24 +177,37 @@ async fn describe_delivery(client: &Client, name: &Value) -> Result<Row, CallErr
     let destination = &delivery["Destinations"][0];
     let members = destination.as_object().into_iter().flat_map(|members| members.keys());
     let of_aws = members.filter_map(|name| name.strip_suffix("DestinationDescription")).next_back();
+    let status = own_status(leat, "GetDeliveryStatus", name).await;
+    let refusals = status["Refusals"].as_array().into_iter().flatten();
+    let refused = refusals.filter_map(|it| it["Records"].as_u64()).sum();
     Ok(vec![
         cell(name),
         cell(&delivery["DeliveryStreamStatus"]),
         source.map_or_else(|| cell(&delivery["DeliveryStreamType"]), str::to_owned),
         of_aws.map_or_else(|| cell(&destination["DestinationType"]), str::to_owned),
-        cell(&delivery["FailureDescription"]["Details"]),
+        error_cell(
+            &delivery["FailureDescription"]["Details"],
+            refused,
+            &status["Refusals"][0]["Code"],
+        ),
     ])
 }
 
-async fn describe_application(client: &Client, summary: &Value) -> Result<Row, CallError> {
+async fn describe_application(
+    client: &Client,
+    leat: Option<&Client>,
+    summary: &Value,
+) -> Result<Row, CallError> {
     let request = json!({"ApplicationName": summary["ApplicationName"]});
     let reply: Value = client.call("DescribeApplication", &request).await?;
     let application = &reply["ApplicationDetail"];
+    let status = own_status(leat, "GetApplicationStatus", &summary["ApplicationName"]).await;
+    let refused = status["Progress"]["Refused"].as_u64().unwrap_or(0);
     Ok(vec![
         cell(&application["ApplicationName"]),
         cell(&application["ApplicationStatus"]),
         cell(&application["RuntimeEnvironment"]),
-        cell(&application["FailureDescription"]),
+        error_cell(&application["FailureDescription"], refused, &status["Progress"]["LastRefusal"]),
     ])
 }
 
@@ -206,6 +233,22 @@ async fn describe_camera(client: &Client, camera: &Value) -> Row {
         cell(&camera["DataRetentionInHours"]) + "h",
         cell(&last_media.into()),
     ]
+}
+
+/// The status that only Leat has. It is null for AWS, and for versions of Leat without it.
+async fn own_status(leat: Option<&Client>, operation: &str, name: &Value) -> Value {
+    let Some(leat) = leat else { return Value::Null };
+    leat.call(operation, &json!({"Name": name})).await.unwrap_or_else(|error| {
+        note(&format!("warning: the refused records of {} are unknown: {error}", cell(name)));
+        Value::Null
+    })
+}
+
+fn error_cell(failure: &Value, refused: u64, last_reason: &Value) -> String {
+    match failure.is_null() && 0 < refused {
+        true => format!("refused {}: {}", counted(refused, "record"), cell(last_reason)),
+        false => cell(failure),
+    }
 }
 
 fn cell(value: &Value) -> String {

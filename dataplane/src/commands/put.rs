@@ -1,16 +1,19 @@
 //! `leat put`: writes the lines of a file to a stream.
 //!
 //! ```text
-//!  lines ─► input (with csv and json) ─► queue ─► kinesis_client::StreamWriter
-//!  └──────── a thread that can block ─────┘
+//!  array ─► lines ─► input (with csv, json, export and to_json) ─► queue ─► kinesis_client::StreamWriter
+//!  └─────────────────── a thread that can block ───────────────────┘
 //! ```
 
+mod array;
 mod csv;
+mod export;
 mod input;
 mod json;
 mod lines;
 #[cfg(test)]
 mod tests;
+mod to_json;
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
@@ -65,7 +68,16 @@ pub(crate) async fn run(args: PutArgs) -> anyhow::Result<()> {
             created.with_context(|| format!("create stream {stream}"))?;
         }
     }
-    let input = Input::new(progress.wrap_read(source), args.input.clone(), file);
+    let mut input = Input::new(progress.wrap_read(source), args.input.clone(), file);
+    if let Some(path) = file.filter(|path| args.input.to_json && path.is_file()) {
+        progress.set_message("finding the types of the columns");
+        input.find_text_columns(Input::new(
+            progress.wrap_read(File::open(path)?),
+            args.input.clone(),
+            file,
+        ));
+        progress.reset();
+    }
     let chunks = read_in_background(input, name, progress.clone());
     let mut writer = StreamWriter::new(client, stream, Duration::from_secs(args.retry_seconds));
     let result = tokio::select! {

@@ -1,6 +1,7 @@
 //! `leat sql`: checks and tests SQL applications, and runs queries.
 
 mod query;
+mod reader;
 
 use std::fs;
 use std::path::Path;
@@ -14,6 +15,7 @@ use resources::analytics_app::{ReferenceDataSource, Runtime, SqlApp};
 
 use crate::args::SqlCommand;
 use crate::commands::output::print;
+pub(crate) use query::QueryArgs;
 
 pub(crate) async fn run(command: &SqlCommand) -> anyhow::Result<()> {
     let mut results = Vec::new();

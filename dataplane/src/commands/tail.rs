@@ -4,12 +4,16 @@ use std::io::IsTerminal;
 
 use anyhow::Context;
 use base64_simd::STANDARD;
-use jiff::{SignedDuration, Span, SpanRelativeTo, Timestamp};
+use jiff::Timestamp;
 use kinesis_client::{Client, ClientArgs, Record, Service, Start, StreamReader};
-use model::{Clock, SystemClock, UnixMillis};
+use processing::{UserRecord, user_records, with_readable_letters};
 use serde::Serialize;
 
-use super::output::{note, pipe_closed, printable, write};
+use super::output::{counted, note, pipe_closed, printable, write};
+use super::start::start_option;
+
+/// Decompressed records are printed in parts of about this size.
+const BUFFER_BYTES: usize = 1 << 20;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct TailArgs {
@@ -17,7 +21,7 @@ pub(crate) struct TailArgs {
     stream: String,
     /// Where to begin: now, oldest, an age such as 10m or 2h, or a time such as 2026-03-01T09:00:00Z.
     /// Default: now; with --no-follow, oldest.
-    #[arg(long, value_name = "START", value_parser = |text: &str| parse_start(text, SystemClock.now()))]
+    #[arg(long, value_name = "START", value_parser = start_option)]
     from: Option<Start>,
     /// Exit after the newest record, instead of waiting for more.
     #[arg(long)]
@@ -28,6 +32,13 @@ pub(crate) struct TailArgs {
     /// Print each record as a JSON object, with its shard, sequence number, time and partition key.
     #[arg(long)]
     json: bool,
+    /// Decompress gzip, zlib and Zstandard, split messages of CloudWatch Logs, and show escaped letters of JSON.
+    /// Default: only on a terminal, without --json.
+    #[arg(long)]
+    decode: bool,
+    /// Do not decode records, also on a terminal.
+    #[arg(long, conflicts_with = "decode")]
+    raw: bool,
     #[command(flatten)]
     client: ClientArgs,
 }
@@ -52,13 +63,18 @@ enum Content<'a> {
 }
 
 pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
-    tokio::select! {
-        ended = follow(args) => ended.with_context(|| format!("read stream {}", args.stream)),
+    let mut undecoded = 0;
+    let result = tokio::select! {
+        ended = follow(args, &mut undecoded) => ended.with_context(|| format!("read stream {}", args.stream)),
         () = pipe_closed() => Ok(()),
+    };
+    if 0 < undecoded {
+        note(&format!("warning: {} could not be decoded", counted(undecoded, "record")));
     }
+    result
 }
 
-async fn follow(args: &TailArgs) -> anyhow::Result<()> {
+async fn follow(args: &TailArgs, undecoded: &mut u64) -> anyhow::Result<()> {
     let start = args.from.unwrap_or(if args.no_follow { Start::Oldest } else { Start::Now });
     let client = Client::new(&args.client, Service::STREAMS)?;
     let mut reader = StreamReader::start(&client, &args.stream, start).await?.retrying_forever();
@@ -66,10 +82,14 @@ async fn follow(args: &TailArgs) -> anyhow::Result<()> {
     if is_terminal && args.from.is_none() && !args.no_follow {
         note("waiting for new records; --from oldest shows the earlier ones, too");
     }
+    let decodes = args.decode || is_terminal && !args.raw && !args.json;
     let mut left = args.count.unwrap_or(usize::MAX);
     while 0 < left && !(args.no_follow && reader.has_caught_up()) {
         let mut lines = Vec::new();
-        for record in reader.read().await?.into_iter().flat_map(deaggregate).take(left) {
+        let stored = reader.read().await?.into_iter().flat_map(deaggregate);
+        for record in
+            stored.flat_map(|it| if decodes { decode(it, undecoded) } else { vec![it] }).take(left)
+        {
             let json = args.json.then(|| to_json(&record)).transpose()?;
             let line = json.as_deref().unwrap_or(&record.data);
             let line = line.strip_suffix(b"\n").unwrap_or(line);
@@ -79,6 +99,9 @@ async fn follow(args: &TailArgs) -> anyhow::Result<()> {
             }
             lines.push(b'\n');
             left -= 1;
+            if BUFFER_BYTES <= lines.len() {
+                write(&std::mem::take(&mut lines));
+            }
         }
         write(&lines);
     }
@@ -87,13 +110,28 @@ async fn follow(args: &TailArgs) -> anyhow::Result<()> {
 
 /// Splits a record of the Kinesis Producer Library into the records of its user.
 fn deaggregate(record: Record) -> Vec<Record> {
-    let Some(parts) = processing::deaggregate(&record.data) else { return vec![record] };
-    let of_user = |part: processing::UserRecord| Record {
+    let parts = user_records(record.partition_key.clone().into(), record.data.clone());
+    let of_user = |part: UserRecord| Record {
         partition_key: String::from_utf8_lossy(&part.partition_key).into_owned(),
         data: part.data,
         ..record.clone()
     };
     parts.into_iter().map(of_user).collect()
+}
+
+/// A record that cannot be decoded stays as it is.
+fn decode(record: Record, undecoded: &mut u64) -> Vec<Record> {
+    let parts = processing::decode(&record.data).unwrap_or_else(|error| {
+        *undecoded += 1;
+        if undecoded.is_power_of_two() {
+            note(&format!(
+                "warning: printing a record as it is stored ({undecoded} so far). {error}"
+            ));
+        }
+        vec![record.data.clone()]
+    });
+    let readable = parts.iter().map(|data| with_readable_letters(data).into_owned());
+    readable.map(|data| Record { data: data.into(), ..record.clone() }).collect()
 }
 
 fn to_json(record: &Record) -> anyhow::Result<Vec<u8>> {
@@ -107,38 +145,4 @@ fn to_json(record: &Record) -> anyhow::Result<Vec<u8>> {
             Err(_) => Content::DataBase64(STANDARD.encode_to_string(&record.data)),
         },
     })?)
-}
-
-fn parse_start(text: &str, now: UnixMillis) -> Result<Start, &'static str> {
-    let age = || {
-        let age = text.parse::<Span>().ok()?.to_duration(SpanRelativeTo::days_are_24_hours());
-        age.ok().map(SignedDuration::unsigned_abs)
-    };
-    let time = || Some(text.parse::<Timestamp>().ok()?.as_millisecond().max(0).unsigned_abs());
-    match &*text.to_lowercase() {
-        "now" | "latest" => Ok(Start::Now),
-        "oldest" | "trim_horizon" => Ok(Start::Oldest),
-        _ => age().map(|age| now.saturating_sub(age)).or_else(|| time().map(UnixMillis)).map(Start::At).ok_or(
-            "expected now, oldest, an age such as 10m, or a time with its zone, such as 2026-03-01T09:00:00Z",
-        ),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_start_is_a_word_an_age_or_a_time_with_its_zone() {
-        let start = |text| parse_start(text, UnixMillis(100_000_000)).ok();
-        let at = |millis| Some(Start::At(UnixMillis(millis)));
-        assert_eq!(start("TRIM_HORIZON"), Some(Start::Oldest));
-        assert_eq!(start("10m"), at(99_400_000));
-        assert_eq!(start("1d ago"), at(13_600_000));
-        assert_eq!(start("1970-01-01 02:00:01.5+01:00"), at(3_601_500));
-        assert_eq!(start("1969-01-01T00:00:00Z"), at(0));
-        for ambiguous in ["2026-03-01 09:00", "01/02/2026", "10", ""] {
-            assert_eq!(start(ambiguous), None, "{ambiguous}");
-        }
-    }
 }

@@ -101,7 +101,12 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,
-        console: Console { is_enabled: !args.no_console, needs_key: true, region: args.region },
+        console: Console {
+            is_enabled: !args.no_console,
+            is_standalone: false,
+            needs_key: true,
+            region: args.region,
+        },
         dashboards: Some(dashboards),
     });
     let stopped = host::stop_signal()?;

@@ -250,7 +250,8 @@ pub(crate) async fn serve(
                 streams: Arc::clone(&catalog) as Arc<dyn Catalog>,
                 sources: Arc::clone(&sources) as Arc<dyn Catalog>,
                 shards: shards.clone(),
-                stores: Some(Arc::clone(&context.stores)),
+                environment: Some(context.environment()),
+                identity: shared.identity(account),
             }),
         },
         video: AccountVideo {
@@ -351,6 +352,7 @@ pub(crate) async fn serve(
         channels: connector,
         console: Console {
             is_enabled: !args.no_console,
+            is_standalone: true,
             needs_key: args.credentials_file.is_some(),
             region: args.region.clone(),
         },

@@ -5,6 +5,7 @@ use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 
 use super::response::{ReplyBody, plain, typed};
+use crate::usable_fields::usable_schema;
 
 pub(crate) const PATH: &str = "/console/";
 
@@ -42,6 +43,7 @@ const HEADERS: [(&str, &str); 5] = [
 
 pub(crate) struct Console {
     pub(crate) is_enabled: bool,
+    pub(crate) is_standalone: bool,
     /// False if the server accepts any access key.
     pub(crate) needs_key: bool,
     pub(crate) region: String,
@@ -60,7 +62,7 @@ impl Console {
             _ if !self.is_enabled => plain(StatusCode::NOT_FOUND, "The console is turned off.\n"),
             None => redirect(),
             Some("settings.json") => typed("application/json", self.settings().into()),
-            Some(name) => schema(name)
+            Some(name) => schema(name, self.is_standalone)
                 .unwrap_or_else(|| file(name, request.headers().get(header::IF_NONE_MATCH))),
         };
         for (name, value) in HEADERS {
@@ -92,9 +94,9 @@ fn redirect() -> Response<ReplyBody> {
 }
 
 /// The fields of a kind, from which the console makes its forms: `schemas/Stream.json`.
-fn schema(name: &str) -> Option<Response<ReplyBody>> {
+fn schema(name: &str, is_standalone: bool) -> Option<Response<ReplyBody>> {
     let kind = name.strip_prefix("schemas/")?.strip_suffix(".json")?;
-    let json = serde_json::to_string(resource_rules::spec_schema(kind)?).ok()?;
+    let json = usable_schema(kind, is_standalone)?.to_string();
     Some(typed("application/json", json.into()))
 }
 

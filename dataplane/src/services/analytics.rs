@@ -5,17 +5,22 @@ use std::time::Duration;
 
 use analytics::{Format, InputSchema, Record};
 use analytics_api::{DiscoveredSchema, Sample, SampleSource, Samples};
+use aws_service::Identity;
+use bytes::Bytes;
 use catalog::Catalog;
-use connectors::Stores;
+use connectors::{Environment, Preprocessor};
 use futures_util::future::select_all;
-use model::{Offset, ShardState, StreamName, UnixMillis};
+use model::{
+    DeliveryRecord, Offset, Origin, SequenceNumber, ShardId, ShardState, StreamName, UnixMillis,
+};
 use object_store::ObjectStoreExt;
 use object_store::path::Path;
-use processing::deaggregate;
+use processing::user_records;
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::analytics_app::{
     CsvFormat, JsonFormat, RecordColumn, RecordFormat, RecordSchema, S3Location,
 };
+use resources::delivery_stream::Transform;
 use shard::{ReadRequest, ShardHandle, Shards};
 
 /// The number of records of each shard.
@@ -25,14 +30,16 @@ const BYTES_MAX: usize = 256 << 10;
 const STREAM_BYTES_MAX: usize = 1 << 20;
 /// How long a request waits for records of an empty stream.
 const WAIT_MAX: Duration = Duration::from_secs(10);
+const FUNCTION_WAIT_MAX: Duration = Duration::from_secs(20);
 
 pub(crate) struct SampleReader {
     pub(crate) streams: Arc<dyn Catalog>,
     /// The streams with the records of producers of delivery streams.
     pub(crate) sources: Arc<dyn Catalog>,
     pub(crate) shards: Shards,
-    /// `None` on Kubernetes, where users do not have the rights of the gateway on buckets.
-    pub(crate) stores: Option<Arc<dyn Stores>>,
+    /// `None` on Kubernetes, where users do not have the rights of the gateway on buckets and functions.
+    pub(crate) environment: Option<Environment>,
+    pub(crate) identity: Identity,
 }
 
 impl Samples for SampleReader {
@@ -47,6 +54,18 @@ impl Samples for SampleReader {
                 }
                 SampleSource::Object(location) => self.object(&location).await,
             }
+        })
+    }
+
+    fn process(
+        &self,
+        records: Vec<Vec<u8>>,
+        transform: Transform,
+        source_arn: String,
+    ) -> Sample<'_> {
+        Box::pin(async move {
+            let processed = self.call_function(records, &transform, source_arn).await;
+            processed.map_err(|why| format!("InputProcessingConfiguration: {why}"))
         })
     }
 
@@ -89,7 +108,7 @@ impl SampleReader {
         catalog: &dyn Catalog,
         name: &StreamName,
         from_oldest: bool,
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<Vec<Vec<u8>>, String> {
         let missing = || format!("Stream {name} does not exist.");
         let stream = catalog.get(name).ok_or_else(missing)?;
         let shards = stream.shards.shards().iter().filter(|it| it.state != ShardState::Pending);
@@ -107,8 +126,39 @@ impl SampleReader {
         Ok(records)
     }
 
-    async fn object(&self, location: &S3Location) -> Result<Vec<String>, String> {
-        let stores = self.stores.as_ref();
+    async fn call_function(
+        &self,
+        records: Vec<Vec<u8>>,
+        transform: &Transform,
+        source_arn: String,
+    ) -> Result<Vec<Vec<u8>>, String> {
+        let environment = self.environment.as_ref();
+        let environment =
+            environment.ok_or("a gateway calls no functions; use `leat standalone`.")?;
+        let Identity { region, account } = &self.identity;
+        let arn =
+            format!("arn:aws:kinesisanalytics:{region}:{account}:application/DiscoverInputSchema");
+        let function = Preprocessor::new(environment, Some(transform), arn, source_arn, region);
+        let function = function.map_err(|error| error.to_string())?;
+        let (shard, arrival) = (ShardId(0), environment.clock.now());
+        let record = |(data, offset): (Vec<u8>, Offset)| {
+            let sequence_number = SequenceNumber::of_record(shard, arrival, offset, arrival);
+            let origin = Origin { shard, offset, sub: 0, sequence_number, arrival };
+            DeliveryRecord { data: data.into(), partition_key: Bytes::new(), origin }
+        };
+        let records = records.into_iter().zip((0..).map(Offset)).map(record).collect();
+        let done = tokio::time::timeout(FUNCTION_WAIT_MAX, function.run(records)).await;
+        let done =
+            done.map_err(|_| "the function cannot be reached; the server's log has the reason.")?;
+        let done = done.map_err(|error| error.to_string())?;
+        match done.failed.into_iter().next().filter(|_| done.records.is_empty()) {
+            Some((_, why)) => Err(why),
+            None => Ok(done.records.into_iter().map(|record| record.data.into()).collect()),
+        }
+    }
+
+    async fn object(&self, location: &S3Location) -> Result<Vec<Vec<u8>>, String> {
+        let stores = self.environment.as_ref().map(|it| &it.stores);
         let stores = stores.ok_or("S3 objects are not supported here; use a stream.")?;
         let bucket = Bucket::S3(S3Bucket::new(location.bucket.clone()));
         let text = |error: &dyn std::fmt::Display| error.to_string();
@@ -124,11 +174,11 @@ impl SampleReader {
             Some((whole, _)) if BYTES_MAX as u64 <= size => whole,
             _ => &start,
         };
-        Ok(vec![whole.to_owned()])
+        Ok(vec![whole.into()])
     }
 }
 
-async fn read_all(shards: &[ShardHandle], from_oldest: bool) -> Result<Vec<String>, String> {
+async fn read_all(shards: &[ShardHandle], from_oldest: bool) -> Result<Vec<Vec<u8>>, String> {
     let mut records = Vec::new();
     for shard in shards {
         let oldest = shard.start_offset().await.map_err(|error| error.to_string())?;
@@ -143,13 +193,9 @@ async fn read_all(shards: &[ShardHandle], from_oldest: bool) -> Result<Vec<Strin
             charged: false,
         };
         let reply = shard.read(request).await.map_err(|error| error.to_string())?;
-        let parts = reply.owned_records().flat_map(|record| match deaggregate(&record.data) {
-            Some(parts) => parts.into_iter().map(|part| part.data).collect(),
-            None => vec![record.data],
-        });
-        let texts = parts.filter_map(|data| String::from_utf8(data.to_vec()).ok());
-        records.extend(texts.take(RECORDS_MAX));
-        if STREAM_BYTES_MAX <= records.iter().map(String::len).sum() {
+        let parts = reply.owned_records().flat_map(|it| user_records(it.partition_key, it.data));
+        records.extend(parts.map(|part| part.data.to_vec()).take(RECORDS_MAX));
+        if STREAM_BYTES_MAX <= records.iter().map(Vec::len).sum() {
             break;
         }
     }

@@ -17,6 +17,7 @@ use resources::video_stream::VideoAnalysisProgress;
 use serde::{Deserialize, Serialize};
 use shard::Shards;
 use tokio::sync::watch;
+use ts_rs::TS;
 
 use super::{Account, FindManifest, Lookup, Shared};
 use crate::kinds::Catalogs;
@@ -31,6 +32,8 @@ mod get_video_status;
 mod queue;
 mod run_query;
 mod test_delivery;
+#[cfg(test)]
+mod typescript;
 
 pub(super) static DECLARATION: Declaration = Declaration {
     large_replies: &[("TestDelivery", 1 << 20)],
@@ -131,7 +134,7 @@ impl Service for InspectionService {
 }
 
 /// A source or a destination of records.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
 struct Link {
     /// The name of its field in resources, such as `stream` or `s3`.
@@ -144,10 +147,12 @@ impl Link {
         Link { r#type, name: name.to_owned() }
     }
 
-    /// Only the host, because the other parts of a URL can be secret.
+    /// Only the host and the port, because the other parts of a URL can be secret.
     fn of_url(r#type: &'static str, url: &str) -> Link {
         let url = url.parse::<http::Uri>().ok();
-        Link::new(r#type, url.as_ref().and_then(http::Uri::host).unwrap_or_default())
+        let host = url.as_ref().and_then(http::Uri::host).unwrap_or_default();
+        let port = url.as_ref().and_then(http::Uri::port_u16);
+        Link { r#type, name: port.map_or_else(|| host.to_owned(), |port| format!("{host}:{port}")) }
     }
 }
 
@@ -191,11 +196,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_has_only_the_host_of_a_url() {
+    fn a_link_has_only_the_host_and_the_port_of_a_url() {
         let name = |url| Link::of_url("webhook", url).name;
         assert_eq!(
             name("https://ada:secret@hooks.example:8443/secret?key=secret"),
-            "hooks.example"
+            "hooks.example:8443"
         );
         assert_eq!(name("rtsp://10.0.0.7/user=admin&password=secret"), "10.0.0.7");
         assert_eq!(name("http://not a URL/secret"), "");

@@ -39,7 +39,7 @@ pub(crate) struct ManifestFile {
 }
 
 /// Lines for people.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, ts_rs::TS)]
 #[serde(rename_all = "PascalCase")]
 pub(crate) struct Applied {
     pub(crate) changes: Vec<String>,

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use aws_protocol::ApiError;
 use aws_service::{internal, invalid_argument};
-use processing::{RecordFilter, UserRecord, deaggregate, on_deep_stack};
+use processing::{RecordFilter, UserRecord, on_deep_stack, user_records};
 use shard::OwnedRecord;
 use streams_api::{Conditions, Found};
 
@@ -38,8 +38,7 @@ pub(super) fn search(
 }
 
 fn compare(record: &OwnedRecord, filter: &RecordFilter, started: Instant, found: &mut Found) {
-    let (partition_key, data) = (record.partition_key.clone(), record.data.clone());
-    let parts = deaggregate(&data).unwrap_or_else(|| vec![UserRecord { partition_key, data }]);
+    let parts = user_records(record.partition_key.clone(), record.data.clone());
     let mut matching = Vec::new();
     for (at, UserRecord { partition_key, data }) in parts.iter().enumerate() {
         let result = match at == 0 || started.elapsed() < TIME_MAX {

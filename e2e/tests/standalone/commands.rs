@@ -1,7 +1,8 @@
-//! The commands for people: `put`, `tail`, `get`, `apply` and `demo`.
+//! The commands for people: `put`, `tail`, `get`, `apply`, `delete`, `sql query` and `demo`.
 
 pub(crate) mod apply;
 mod demo;
+mod queries;
 mod records;
 
 use std::io::Write;

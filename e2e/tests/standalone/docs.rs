@@ -108,6 +108,7 @@ fn the_commands_for_sql_applications_work_as_pasted() {
 fn the_commands_for_new_users_work_as_pasted() {
     run_as_pasted("docs/getting-started.md");
     run_as_pasted("docs/commands.md");
+    run_as_pasted("docs/analytics/queries.md");
     run_as_pasted("docs/delivery/directory.md");
 }
 

@@ -162,10 +162,13 @@ impl InputProcessing {
     pub(crate) fn apply(&self, input: &mut SqlInput, details: &mut PartDetails) {
         let function = self.InputLambdaProcessor.clone().unwrap_or_default();
         details.function.update(&function);
-        if let Some(function_arn) = function.ResourceARN {
-            let lambda = LambdaTransform { function_arn, ..LambdaTransform::default() };
-            input.processing = Some(Transform { lambda: Some(lambda), ..Transform::default() });
-        }
+        input.processing = self.transform().or(input.processing.take());
+    }
+
+    pub(crate) fn transform(&self) -> Option<Transform> {
+        let function_arn = self.InputLambdaProcessor.as_ref()?.ResourceARN.clone()?;
+        let lambda = LambdaTransform { function_arn, ..LambdaTransform::default() };
+        Some(Transform { lambda: Some(lambda), ..Transform::default() })
     }
 }
 

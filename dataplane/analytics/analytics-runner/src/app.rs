@@ -3,13 +3,14 @@
 mod check;
 mod flink;
 mod outline;
+mod query;
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use analytics::{
     Application, ERROR_STREAM, Format, InputColumn, InputSchema, OutputFormat, ParseTypeError,
-    PartitionKey, Relation, SqlError, TableWriter, error_stream, plan,
+    PartitionKey, Relation, SqlError, TableWriter, Type, error_stream, plan,
 };
 use model::{StreamName, UnixMillis};
 use resource_rules::SpecError;
@@ -22,6 +23,7 @@ pub use self::check::{table_warnings, warnings};
 pub(crate) use self::outline::outline;
 pub use self::outline::{Endpoint, Outline};
 use crate::avro::AvroSchema;
+use crate::decoder::RecordDecoder;
 use crate::output::Destination;
 use crate::source::InputSource;
 
@@ -42,8 +44,8 @@ pub(crate) struct AppInput {
     pub(crate) name_prefix: String,
     pub(crate) source: InputSource,
     pub(crate) schema: Arc<InputSchema>,
-    /// Converts the records to JSON first.
-    pub(crate) avro: Option<AvroSchema>,
+    /// Converts the records before the schema reads them.
+    pub(crate) decoder: Option<RecordDecoder>,
     /// The streams of the application over which the shards are distributed.
     pub(crate) targets: Range<usize>,
     /// True to begin with the oldest record, and false to begin with the first one after the start.
@@ -103,6 +105,9 @@ impl App {
         }
         if sql.dialect == Some(SqlDialect::Flink) && errors.is_empty() {
             return flink::app(sql, tables, table_relations, now);
+        }
+        if sql.dialect == Some(SqlDialect::Query) {
+            return query::app(sql, now);
         }
         let (mut inputs, mut relations) = (Vec::new(), Vec::new());
         for (at, input) in sql.inputs.iter().enumerate() {
@@ -180,6 +185,19 @@ fn read_input(
     relations: &mut Vec<Relation>,
 ) -> Result<AppInput, Vec<SpecError>> {
     let schema = read_schema(&format!("{field}.schema"), &input.schema)?;
+    let first = relations.len();
+    let count = input.parallelism.unwrap_or(1);
+    let names = (1..=count).map(|number| format!("{}_{number:03}", input.name_prefix));
+    relations.extend(names.map(|name| schema.stream(&name)));
+    app_input(field, input, schema, first..relations.len())
+}
+
+fn app_input(
+    field: &str,
+    input: &SqlInput,
+    schema: InputSchema,
+    targets: Range<usize>,
+) -> Result<AppInput, Vec<SpecError>> {
     let name = |kind: &str, name: &str| {
         let name = name.parse::<StreamName>();
         name.map_err(|wrong| vec![error(format!("{field}.{kind}.name"), wrong.to_string())])
@@ -193,16 +211,12 @@ fn read_input(
     let avro = avro
         .transpose()
         .map_err(|wrong| vec![error(format!("{field}.schema.format.avro.schema"), wrong)])?;
-    let first = relations.len();
-    let count = input.parallelism.unwrap_or(1);
-    let names = (1..=count).map(|number| format!("{}_{number:03}", input.name_prefix));
-    relations.extend(names.map(|name| schema.stream(&name)));
     Ok(AppInput {
         name_prefix: input.name_prefix.clone(),
         source,
         schema: Arc::new(schema),
-        avro,
-        targets: first..relations.len(),
+        decoder: avro.map(|schema| RecordDecoder::Avro(Box::new(schema))),
+        targets,
         from_oldest: input.starting_position == Some(InputStartingPosition::TrimHorizon),
     })
 }
@@ -210,18 +224,9 @@ fn read_input(
 fn read_schema(field: &str, schema: &RecordSchema) -> Result<InputSchema, Vec<SpecError>> {
     let json = schema.format.json.as_ref();
     let row_path = json.and_then(|json| json.record_row_path.as_deref());
-    let format = match &schema.format.csv {
-        None => Format::Json,
-        Some(csv) => Format::Csv {
-            column_delimiter: csv.record_column_delimiter.clone().unwrap_or_else(|| ",".to_owned()),
-            row_delimiter: csv.record_row_delimiter.clone().unwrap_or_else(|| "\n".to_owned()),
-        },
-    };
     let column = |(at, column): (usize, &RecordColumn)| {
         let field = format!("{field}.columns[{at}]");
-        let kind = column.sql_type.parse().map_err(|wrong: ParseTypeError| {
-            error(format!("{field}.sqlType"), wrong.to_string())
-        })?;
+        let kind = read_type(&field, column)?;
         let path = match (&column.mapping, &schema.format.csv) {
             (None, Some(_)) => None,
             (None, None) => Some(format!("$['{}']", column.name)),
@@ -238,8 +243,22 @@ fn read_schema(field: &str, schema: &RecordSchema) -> Result<InputSchema, Vec<Sp
     let columns = schema.columns.iter().enumerate().map(column);
     let columns = columns.collect::<Result<Vec<InputColumn>, SpecError>>();
     let columns = columns.map_err(|wrong| vec![wrong])?;
-    InputSchema::with_row_path(format, columns, row_path.unwrap_or("$"))
+    InputSchema::with_row_path(read_format(schema), columns, row_path.unwrap_or("$"))
         .map_err(|wrong| vec![error(format!("{field}.columns"), wrong.to_string())])
+}
+
+fn read_format(schema: &RecordSchema) -> Format {
+    schema.format.csv.as_ref().map_or(Format::Json, |csv| Format::Csv {
+        column_delimiter: csv.record_column_delimiter.clone().unwrap_or_else(|| ",".to_owned()),
+        row_delimiter: csv.record_row_delimiter.clone().unwrap_or_else(|| "\n".to_owned()),
+    })
+}
+
+fn read_type(field: &str, column: &RecordColumn) -> Result<Type, SpecError> {
+    column
+        .sql_type
+        .parse()
+        .map_err(|wrong: ParseTypeError| error(format!("{field}.sqlType"), wrong.to_string()))
 }
 
 fn destination(output: &SqlOutput) -> Option<Destination> {

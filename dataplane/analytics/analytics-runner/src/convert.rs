@@ -9,6 +9,7 @@ use rayon::prelude::*;
 use shard::OwnedRecord;
 
 use crate::app::{App, AppInput};
+use crate::decoder::RecordDecoder;
 use crate::input::InputRecords;
 use crate::progress::to_signed;
 use crate::source::RecordRun;
@@ -16,6 +17,10 @@ use crate::source::RecordRun;
 /// The records that one thread converts to a batch of rows.
 const CHUNK_RECORDS_MAX: usize = 4_096;
 const CHUNK_BYTES_MAX: usize = 1 << 20;
+/// The error stream shows at most this much of a record.
+const REFUSED_BYTES_MAX: usize = 24 << 10;
+/// Further errors of one record do not repeat its data.
+const REPETITIONS_MAX: usize = 1_000;
 
 #[derive(Default)]
 pub(crate) struct InputRows {
@@ -31,6 +36,8 @@ pub(crate) struct RefusedRecord {
     pub(crate) message: String,
     pub(crate) rowtime: i64,
     pub(crate) data: Bytes,
+    /// True if `processing` has failed. Its messages can have any part of the record.
+    pub(crate) is_from_processing: bool,
 }
 
 /// Some records of a run.
@@ -52,6 +59,7 @@ pub(crate) fn convert(app: &App, inputs: Vec<InputRecords>, reached: UnixMillis)
             message,
             rowtime: to_signed(time.max(reached)),
             data,
+            is_from_processing: true,
         };
         all.refused.extend(failed.into_iter().map(refuse));
         // Each shard belongs to one of the streams of the input.
@@ -119,31 +127,34 @@ impl Converter<'_> {
             }
         }
         let mut result = InputRows::default();
-        let Some(avro) = &self.input.avro else {
+        let Some(decoder) = &self.input.decoder else {
             self.read(&records, &records, &mut result);
             return result;
         };
-        // As JSON, records are much larger, so only some are decoded at a time.
+        // Decoded records are much larger, so only some are decoded at a time.
         let mut rest = records.into_iter();
         while 0 < rest.len() {
             let (mut originals, mut texts, mut bytes) = (Vec::new(), Vec::new(), 0);
             while bytes < CHUNK_BYTES_MAX
                 && let Some(record) = rest.next()
             {
-                match avro.to_json(record.data) {
-                    Ok(text) => {
-                        bytes += text.len();
-                        originals.push(record);
-                        texts.push(text);
+                match decoder.decode(record.data) {
+                    Ok(parts) => {
+                        bytes += parts.iter().map(Bytes::len).sum::<usize>();
+                        originals.extend(std::iter::repeat_n(record, parts.len()));
+                        texts.extend(parts);
                     }
                     Err(message) => result.refused.push(refuse(&record, message)),
                 }
             }
-            let decoded = originals
-                .iter()
-                .zip(&texts)
-                .map(|(record, text)| Record { data: text.as_bytes(), ..record.clone() });
-            self.read(&decoded.collect::<Vec<_>>(), &originals, &mut result);
+            let decoded = originals.iter().zip(&texts);
+            let decoded = Vec::from_iter(
+                decoded.map(|(record, text)| Record { data: text, ..record.clone() }),
+            );
+            // Each refused event of CloudWatch Logs would repeat the whole record.
+            let reported =
+                if matches!(decoder, RecordDecoder::Query) { &decoded } else { &originals };
+            self.read(&decoded, reported, &mut result);
         }
         result
     }
@@ -151,12 +162,18 @@ impl Converter<'_> {
     fn read(&self, records: &[Record<'_>], originals: &[Record<'_>], result: &mut InputRows) {
         let (rows, errors) = self.input.schema.read(records);
         result.rows.push((self.target, rows));
-        result
-            .refused
-            .extend(errors.into_iter().map(|(at, message)| refuse(&originals[at], message)));
+        for of_record in errors.chunk_by(|one, next| one.0 == next.0) {
+            let refused = refuse(&originals[of_record[0].0], String::new());
+            result.refused.extend(of_record.iter().enumerate().map(|(count, (_, message))| {
+                let data =
+                    if count < REPETITIONS_MAX { refused.data.clone() } else { Bytes::new() };
+                RefusedRecord { message: message.clone(), data, ..refused }
+            }));
+        }
     }
 }
 
 fn refuse(record: &Record<'_>, message: String) -> RefusedRecord {
-    RefusedRecord { message, rowtime: record.time, data: Bytes::copy_from_slice(record.data) }
+    let data = Bytes::copy_from_slice(&record.data[..record.data.len().min(REFUSED_BYTES_MAX)]);
+    RefusedRecord { message, rowtime: record.time, data, is_from_processing: false }
 }

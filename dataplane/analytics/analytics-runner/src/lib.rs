@@ -23,6 +23,7 @@ mod checkpoint;
 mod checkpointer;
 mod context;
 mod convert;
+mod decoder;
 mod error;
 mod files;
 mod input;

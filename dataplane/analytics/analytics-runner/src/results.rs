@@ -25,6 +25,8 @@ pub(crate) struct Results {
     pub(crate) errors: Rows,
     /// The number of records and rows with errors.
     pub(crate) refused: usize,
+    /// The error of the last of them, or empty.
+    pub(crate) last_refusal: String,
     /// The number of rows that came too late for their window.
     pub(crate) late: usize,
     /// The first error, with the name of its pump.
@@ -45,6 +47,14 @@ impl Results {
             refused.extend(part.refused);
         }
         let output = engine.advance(to_signed(bound))?;
+        let of_record = refused.last().map(|it| match it.is_from_processing {
+            true => {
+                "the processing of the input has failed; error_stream and the log have the reason"
+            }
+            false => &*it.message,
+        });
+        let of_row = output.errors.iter().rfind(|it| it.late.is_none()).map(|it| &*it.message);
+        let last_refusal = of_row.or(of_record).unwrap_or_default().to_owned();
         let of_records = refused.iter().map(|it| RefusedRow {
             message: &it.message,
             rowtime: it.rowtime,
@@ -64,6 +74,7 @@ impl Results {
         Ok(Results {
             errors: error_rows(to_signed(bound), &refused),
             refused: refused.len() - late,
+            last_refusal,
             late,
             first_error: refused
                 .first()

@@ -368,7 +368,11 @@ impl<'a> Runner<'a> {
                         }
                     };
                     status.metrics.rows.inc_by(part.len() as u64 - too_large);
-                    status.metrics.refused.inc_by(too_large);
+                    status.add_refusals(
+                        too_large,
+                        "a row is too large for its output",
+                        self.context.environment.clock.now(),
+                    );
                     self.progress.accepted[at] += part.len() as u64;
                     self.is_changed = true;
                     self.save_if_due().await?;
@@ -383,7 +387,8 @@ impl<'a> Runner<'a> {
     }
 
     fn report(&mut self, results: &Results) {
-        self.status.metrics.refused.inc_by(results.refused as u64);
+        let now = self.context.environment.clock.now();
+        self.status.add_refusals(results.refused as u64, &results.last_refusal, now);
         self.status.metrics.late.inc_by(results.late as u64);
         let is_due = self.last_report.is_none_or(|last| REPORT_PAUSE <= last.elapsed());
         if let (Some((pump, message)), true) = (&results.first_error, is_due) {

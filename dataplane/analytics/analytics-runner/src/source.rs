@@ -17,6 +17,7 @@ use crate::progress::Position;
 const STREAM_BYTES_MAX: usize = 32 << 20;
 const READ_BYTES_MIN: usize = 64 << 10;
 const READ_BYTES_MAX: usize = 1 << 20;
+const COMPRESSED_BYTES_MAX: usize = 256 << 10;
 /// Results are delivered after each read, and should not wait for long.
 const READ_RECORDS_MAX: usize = 8_192;
 
@@ -188,6 +189,20 @@ impl InputReader {
         let reads = self.shards.values_mut().map(|shard| shard.read(now, bytes_max));
         let bounds = try_join_all(reads).await?;
         bounds.into_iter().min().map(|bound| bound.min(now)).ok_or_else(not_ready)
+    }
+
+    /// The bound of a step with few compressed records. `None` if all waiting records fit.
+    pub(crate) fn bound_of_compressed(&self) -> Option<UnixMillis> {
+        let share = COMPRESSED_BYTES_MAX / self.shards.len().max(1);
+        let bound = |shard: &InputShard| {
+            let mut bytes = 0;
+            shard.waiting.iter().find_map(|(time, records)| {
+                let binary = records.iter().filter(|it| str::from_utf8(&it.data).is_err());
+                bytes += binary.map(|record| record.data.len()).sum::<usize>();
+                (share <= bytes).then_some(UnixMillis(time.0 + 1))
+            })
+        };
+        self.shards.values().filter_map(bound).min()
     }
 
     /// Removes the records before `bound`, and returns them in the order of their arrival.

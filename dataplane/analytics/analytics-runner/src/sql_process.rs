@@ -27,7 +27,8 @@ use serde_json::json;
 
 use crate::app::{self, Outline};
 use crate::applications::check_spec;
-use crate::query::QueryInput;
+use crate::query::reply::QueryInput;
+use crate::query::{self, SampledStream};
 pub use message::COMMAND;
 use message::Task;
 pub use session::Session;
@@ -37,9 +38,9 @@ const MEMORY_BYTES_MAX: u64 = 128 << 20;
 const TIME_MAX: Duration = Duration::from_secs(10);
 const RESULT_BYTES_MAX: usize = 512 << 10;
 
-/// See [`QueryInput::discover`].
-pub fn discover(stream: String, samples: Vec<String>) -> Result<QueryInput, String> {
-    call(&Task::Discover { stream, samples })?
+/// See [`query::discover`].
+pub fn discover(stream: SampledStream) -> Result<QueryInput, String> {
+    call(&Task::Discover(stream))?
 }
 
 /// Returns the errors of [`check_spec`].
@@ -73,10 +74,10 @@ pub fn serve() -> io::Result<()> {
     let limit_planning =
         || limit_resources(MEMORY_BYTES_MAX + PLANNER_STACK_BYTES as u64, TIME_MAX);
     match task {
-        Task::Query(job) => rows::serve(&job),
-        Task::Discover { stream, samples } => {
+        Task::Query(settings, export) => rows::serve(settings, export),
+        Task::Discover(stream) => {
             limit_resources(MEMORY_BYTES_MAX, TIME_MAX)?;
-            reply(&QueryInput::discover(&stream, &samples))
+            reply(&query::discover(stream).map(|found| QueryInput::from(&found)))
         }
         Task::Check { spec_json, now } => {
             limit_planning()?;

@@ -3,11 +3,14 @@
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use analytics::without_values;
 use model::UnixMillis;
 use resources::analytics_app::AppProgress;
 
 use crate::metrics::AppMetrics;
 use crate::progress::{rfc_3339, to_signed};
+
+const REASON_CHARS_MAX: usize = 300;
 
 /// The state of a running application.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,6 +32,8 @@ pub struct Status {
     pub records: u64,
     pub rows: u64,
     pub refused: u64,
+    /// The time and the reason of the last refusal.
+    pub last_refusal: Option<(UnixMillis, String)>,
     /// The number of rows that came too late for their window.
     pub late: u64,
     /// Why the application does not go on, why its last checkpoint failed, or why an output receives nothing.
@@ -47,6 +52,11 @@ impl From<Status> for AppProgress {
             records: status.records,
             rows: status.rows,
             refused: status.refused,
+            last_refusal_time: status
+                .last_refusal
+                .as_ref()
+                .and_then(|(time, _)| rfc_3339(to_signed(*time))),
+            last_refusal: status.last_refusal.map(|(_, reason)| reason),
             late: status.late,
             last_error: status.error,
             watermark: status.watermark,
@@ -79,6 +89,7 @@ pub(crate) struct StatusReport {
     error: Mutex<Option<String>>,
     checkpoint_error: Mutex<Option<String>>,
     unused_outputs: Mutex<Option<String>>,
+    last_refusal: Mutex<Option<(UnixMillis, String)>>,
 }
 
 impl StatusReport {
@@ -94,6 +105,7 @@ impl StatusReport {
             error: Mutex::new(None),
             checkpoint_error: Mutex::new(None),
             unused_outputs: Mutex::new(None),
+            last_refusal: Mutex::new(None),
         }
     }
 
@@ -112,6 +124,14 @@ impl StatusReport {
         let is_new = *current != error;
         *current = error;
         is_new
+    }
+
+    pub(crate) fn add_refusals(&self, count: u64, reason: &str, now: UnixMillis) {
+        if 0 < count {
+            let reason = without_values(reason).chars().take(REASON_CHARS_MAX).collect();
+            *self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner) = Some((now, reason));
+            self.metrics.refused.inc_by(count);
+        }
     }
 
     pub(crate) fn set_delivered(&self, until: UnixMillis, watermark: i64) {
@@ -152,6 +172,7 @@ impl StatusReport {
             records: metrics.records.get(),
             rows: metrics.rows.get(),
             refused: metrics.refused.get(),
+            last_refusal: self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone(),
             late: metrics.late.get(),
             error: [&self.error, &self.checkpoint_error, &self.unused_outputs]
                 .into_iter()

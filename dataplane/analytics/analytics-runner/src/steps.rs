@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use crate::app::App;
 use crate::context::Context;
 use crate::convert::{InputRows, convert};
+use crate::decoder::RecordDecoder;
 use crate::input::InputProcessor;
 use crate::progress::Position;
 use crate::source::{InputReader, SourceError};
@@ -156,7 +157,11 @@ impl StepReader {
                 "{expired} records expired before an SQL application had read them"
             );
         }
-        let bound = bounds.into_iter().min().unwrap_or(now);
+        let inputs = self.app.inputs.iter().zip(&self.readers);
+        let decompressed =
+            inputs.filter(|(it, _)| matches!(it.decoder, Some(RecordDecoder::Query)));
+        let limits = decompressed.filter_map(|(_, reader)| reader.bound_of_compressed());
+        let bound = bounds.into_iter().chain(limits).min().unwrap_or(now);
         // After a clock was set back, records can be older than the last step. They would keep their shard from reading more.
         let has_old_records =
             self.readers.iter().filter_map(InputReader::earliest).any(|time| time < self.reached);

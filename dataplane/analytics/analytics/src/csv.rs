@@ -36,6 +36,15 @@ impl CsvSyntax {
         }
     }
 
+    pub(crate) fn is_whole_lines(&self) -> bool {
+        self.column_delimiter == self.row_delimiter
+    }
+
+    /// A query reads whole lines with their quotes.
+    pub(crate) fn for_query(self) -> CsvSyntax {
+        CsvSyntax { quote: self.quote.filter(|_| !self.is_whole_lines()), ..self }
+    }
+
     /// The rows of a text, each with at most `fields_max` fields.
     pub(crate) fn rows(&self, text: &str, fields_max: usize) -> impl Iterator<Item = Fields> {
         let mut rest = text;

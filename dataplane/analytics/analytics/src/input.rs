@@ -2,6 +2,7 @@
 
 mod builder;
 mod discover;
+mod exact;
 mod flink;
 mod json;
 mod json_object;
@@ -14,15 +15,18 @@ use arrow_array::{ArrayRef, Int64Array, LargeStringArray};
 use arrow_buffer::OffsetBuffer;
 
 use crate::csv::CsvSyntax;
-use crate::expression::convert::{self, Conversion, parse_exact, parsed, shown};
+use crate::expression::convert::{self, Conversion, parse_exact, parsed};
 use crate::output::OutputFormat;
 use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar};
 use crate::time;
 use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type};
 use builder::ColumnBuilder;
-pub use discover::{discover, discover_for_query};
+pub use discover::discover;
+pub(crate) use discover::plain_name;
+pub(crate) use exact::{exact_double, is_code, parse_time, with_quoted_nan};
 pub(crate) use flink::FlinkRules;
+pub(crate) use json::{Segment, parse as parse_path, path_step};
 use json_object::ObjectPaths;
 pub use table::ReferenceTable;
 
@@ -36,6 +40,8 @@ const HIDDEN: [(&str, Type); 4] = [
 
 /// The first records of a batch tell how much memory its texts will need.
 const SAMPLE_RECORDS: usize = 32;
+
+const MISMATCH: &str = " is not a value of ";
 
 /// The first bytes of compressed data.
 const COMPRESSIONS: [(&[u8], &str); 3] =
@@ -83,6 +89,10 @@ pub struct InputSchema {
     objects: Option<ObjectPaths>,
     /// `None` for the rules of AWS's input mapping.
     flink: Option<FlinkRules>,
+    /// True for the rules of queries instead.
+    is_exact: bool,
+    /// The position of each column in a row of CSV.
+    positions: Vec<usize>,
 }
 
 #[derive(Debug)]
@@ -98,13 +108,16 @@ type RowResult = Result<Vec<Scalar>, String>;
 struct Reading<'a> {
     columns: &'a [InputColumn],
     flink: Option<&'a FlinkRules>,
+    is_exact: bool,
+    positions: &'a [usize],
     /// The values of a table's current row that became NULL. `None` for records.
     problems: Option<RefCell<Vec<String>>>,
 }
 
 impl<'a> Reading<'a> {
     fn of_records(schema: &'a InputSchema) -> Reading<'a> {
-        Reading { columns: &schema.columns, flink: schema.flink.as_ref(), problems: None }
+        let InputSchema { columns, flink, is_exact, positions, .. } = schema;
+        Reading { columns, flink: flink.as_ref(), is_exact: *is_exact, positions, problems: None }
     }
 
     fn of_table(schema: &'a InputSchema) -> Reading<'a> {
@@ -120,7 +133,11 @@ impl<'a> Reading<'a> {
     }
 
     fn json_value(&self, text: &str, column: usize) -> Result<Scalar, String> {
-        let convert = if self.flink.is_some() { flink::from_json } else { json::scalar };
+        let convert = match self.flink {
+            Some(_) => flink::from_json,
+            None if self.is_exact => exact::from_json,
+            None => json::scalar,
+        };
         convert(text, &self.columns[column]).or_else(|error| self.or_null(error, text, column))
     }
 
@@ -132,8 +149,13 @@ impl<'a> Reading<'a> {
         if let Some(problems) = &self.problems {
             problems.borrow_mut().extend(table::problem_of_fields(fields, self.columns));
         }
-        let convert = if self.flink.is_some() { flink::from_text } else { from_text };
-        let value = |(at, column): (usize, &InputColumn)| match texts.get(at).copied().flatten() {
+        let convert = match self.flink {
+            Some(_) => flink::from_text,
+            None if self.is_exact => exact::from_text,
+            None => from_text,
+        };
+        let field = |column: usize| texts.get(self.positions[column]).copied().flatten();
+        let value = |(at, column): (usize, &InputColumn)| match field(at) {
             Some(text) if column.kind.is_text() || !text.trim().is_empty() => {
                 convert(text, column).or_else(|error| self.or_null(error, text, at))
             }
@@ -177,12 +199,41 @@ impl InputSchema {
         if columns.is_empty() {
             return Err(SchemaError("the schema has no columns".to_owned()));
         }
+        for column in columns.iter_mut().filter(|it| it.kind.is_discovered_decimal()) {
+            column.kind = Type::Decimal { precision: DECIMAL_PRECISION, scale: 18 };
+        }
+        InputSchema::with_any_columns(format, columns, row_path)
+    }
+
+    /// The schema of a query, which can have no columns. For CSV, the path of a column is its position.
+    pub(crate) fn exact(
+        format: Format,
+        columns: Vec<InputColumn>,
+    ) -> Result<InputSchema, SchemaError> {
+        let mut schema = InputSchema::with_any_columns(format, columns, "$")?;
+        if let Reader::Csv(syntax) = &mut schema.reader {
+            *syntax = syntax.clone().for_query();
+            for (position, InputColumn { name, path, .. }) in
+                schema.positions.iter_mut().zip(&schema.columns)
+            {
+                let parsed = path.as_deref().unwrap_or_default().parse::<u16>();
+                let refuse = |_| {
+                    SchemaError(format!("column {name}: the mapping must be a position, from 0"))
+                };
+                *position = parsed.map_err(refuse)?.into();
+            }
+        }
+        Ok(InputSchema { is_exact: true, ..schema })
+    }
+
+    fn with_any_columns(
+        format: Format,
+        mut columns: Vec<InputColumn>,
+        row_path: &str,
+    ) -> Result<InputSchema, SchemaError> {
         let is_repeated = |at: &usize| columns[..*at].iter().any(|it| it.name == columns[*at].name);
         if let Some(at) = (0..columns.len()).find(is_repeated) {
             return Err(SchemaError(format!("the column {} exists twice", columns[at].name)));
-        }
-        for column in columns.iter_mut().filter(|it| it.kind.is_discovered_decimal()) {
-            column.kind = Type::Decimal { precision: DECIMAL_PRECISION, scale: 18 };
         }
         let reader = match format {
             Format::Json => {
@@ -208,7 +259,8 @@ impl InputSchema {
         };
         let has_objects = matches!(reader, Reader::Json(_)) && row_path == "$";
         let objects = ObjectPaths::new(&columns).filter(|_| has_objects);
-        Ok(InputSchema { columns, reader, objects, flink: None })
+        let positions = (0..columns.len()).collect();
+        Ok(InputSchema { columns, reader, objects, flink: None, is_exact: false, positions })
     }
 
     /// The schema of a table in Flink SQL.
@@ -236,10 +288,7 @@ impl InputSchema {
     /// The stream of the source, with its hidden columns.
     #[must_use]
     pub fn stream(&self, name: &str) -> Relation {
-        let hidden = |(name, kind)| Column { is_hidden: true, ..Column::new(name, kind) };
-        let Relation { name, mut columns } = self.table(name);
-        columns.extend(HIDDEN.map(hidden));
-        Relation { name, columns }
+        self.table(name).with_hidden_columns()
     }
 
     /// The reference table.
@@ -298,15 +347,36 @@ impl InputSchema {
         match &self.reader {
             // Flink skips an empty record.
             Reader::Json(_) if text.is_empty() && self.flink.is_some() => {}
+            Reader::Json(paths) if self.is_exact => {
+                paths.read(&with_quoted_nan(text), reading, receive)
+            }
             Reader::Json(paths) => paths.read(text, reading, receive),
+            Reader::Csv(_) if self.is_exact && text.trim_matches(['\r', '\n']).is_empty() => {
+                receive(Err("the record is empty".to_owned()))
+            }
+            Reader::Csv(syntax)
+                if self.is_exact && !syntax.is_whole_lines() && text.starts_with("{\"") =>
+            {
+                receive(Err("the record is JSON, and the others are CSV".to_owned()))
+            }
             Reader::Csv(syntax) => {
+                let width = self.positions.iter().max().map_or(0, |last| last + 1);
                 // AWS ignores further fields. Flink allows one that is empty.
-                let fields_max = self.columns.len() + if self.flink.is_some() { 2 } else { 0 };
+                let fields_max = width + if self.flink.is_some() { 2 } else { 0 };
                 for fields in syntax.rows(text, fields_max) {
                     receive(fields.and_then(|fields| reading.csv_row(&fields)));
                 }
             }
         }
+    }
+}
+
+impl Relation {
+    /// Adds the columns that every input stream has.
+    pub(crate) fn with_hidden_columns(mut self) -> Relation {
+        let hidden = |(name, kind)| Column { is_hidden: true, ..Column::new(name, kind) };
+        self.columns.extend(HIDDEN.map(hidden));
+        self
     }
 }
 
@@ -331,7 +401,23 @@ fn hidden_columns(records: &[&Record<'_>]) -> [ArrayRef; 4] {
 /// The error for a value that does not fit its column.
 fn mismatch(column: &InputColumn, value: &str) -> String {
     let shown: String = value.chars().take(64).collect();
-    format!("{}: {shown} is not a value of {}", column.name, column.kind)
+    format!("{}: {shown}{MISMATCH}{}", column.name, column.kind)
+}
+
+/// The error of a record or a row without the values that it quotes, for people who may not read the records.
+#[must_use]
+pub fn without_values(error: &str) -> String {
+    if let Some((before, kind)) = error.rsplit_once(MISMATCH)
+        && let Some((column, _)) = before.split_once(": ").filter(|it| !it.0.contains('"'))
+    {
+        return format!("a value of the column {column} is not of type {kind}");
+    }
+    let unquoted = error.split_once('"').map_or(error.to_owned(), |(before, rest)| {
+        format!("{before}\"…\"{}", rest.rsplit_once('"').map_or("", |(_, after)| after))
+    });
+    let is_number = |word: &str| word.trim_start_matches(['(', '-']).starts_with(char::is_numeric);
+    Vec::from_iter(unquoted.split(' ').map(|word| if is_number(word) { "…" } else { word }))
+        .join(" ")
 }
 
 /// Converts a text for a column, by the rules of AWS's input mapping.
@@ -372,7 +458,7 @@ impl Rows {
         let values = relation.columns.iter().zip(&self.columns).map(|(column, values)| {
             match crate::rows::scalar(values, row) {
                 Scalar::Null => None,
-                value => Some(shown(&value, &column.kind)),
+                value => Some(column.text_of(&value)),
             }
         });
         values.collect()

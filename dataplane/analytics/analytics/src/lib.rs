@@ -32,6 +32,7 @@ mod input;
 mod operator;
 mod output;
 mod plan;
+mod query;
 mod relation;
 mod rows;
 mod sql;
@@ -43,14 +44,17 @@ pub use cases::{Case, CaseError, Outcome};
 pub use engine::{Engine, ErrorRow, Progress, READABLE_STATE_FORMATS, STATE_FORMAT};
 pub use error::SqlError;
 pub use input::{
-    Format, InputColumn, InputSchema, Record, ReferenceTable, SchemaError, discover,
-    discover_for_query,
+    Format, InputColumn, InputSchema, Record, ReferenceTable, SchemaError, discover, without_values,
 };
 pub use operator::SourceEvent;
+pub use operator::window::END_OF_INPUT;
 pub use output::{ERROR_STREAM, OutputFormat, RefusedRow, TableWriter, error_rows, error_stream};
 pub use plan::{
     Application, FlinkApplication, PLANNER_STACK_BYTES, ParseTypeError, PartitionKey, RESULT,
-    SinkConnector, TableSink, TableSource, plan, plan_flink, plan_query,
+    SinkConnector, TableSink, TableSource, plan, plan_flink,
+};
+pub use query::{
+    Discovery, Member, PlannedQuery, QueryMode, QueryStream, UniqueNames, streams_of_query,
 };
 pub use relation::{Column, Relation};
 pub use rows::{Rows, Scalar};

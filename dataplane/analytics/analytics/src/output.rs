@@ -6,7 +6,6 @@ use arrow_array::cast::AsArray;
 use arrow_array::{Array, Int64Array, LargeStringArray};
 use base64_simd::STANDARD;
 
-use crate::expression::convert::shown;
 use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar, array, scalar};
 use crate::time::write_timestamp;
@@ -96,7 +95,7 @@ enum ColumnWriter<'a> {
     Integers(&'a Int64Array),
     Timestamps(&'a Int64Array),
     Texts(&'a LargeStringArray),
-    Other(&'a dyn Array, &'a Type),
+    Other(&'a dyn Array, &'a Column),
 }
 
 impl Relation {
@@ -118,7 +117,7 @@ impl Relation {
                     }
                     OutputFormat::Csv => separator.to_owned(),
                 };
-                (before, ColumnWriter::new(values, &column.kind))
+                (before, ColumnWriter::new(values, column))
             });
         let columns: Vec<(String, ColumnWriter<'_>)> = columns.collect();
         let names: usize = columns.iter().map(|(before, _)| before.len() + 4).sum();
@@ -138,12 +137,12 @@ impl Relation {
 }
 
 impl<'a> ColumnWriter<'a> {
-    fn new(values: &'a dyn Array, kind: &'a Type) -> ColumnWriter<'a> {
-        match kind {
+    fn new(values: &'a dyn Array, column: &'a Column) -> ColumnWriter<'a> {
+        match &column.kind {
             Type::Timestamp => ColumnWriter::Timestamps(values.as_primitive()),
             kind if kind.integer_bits().is_some() => ColumnWriter::Integers(values.as_primitive()),
             kind if kind.is_text() => ColumnWriter::Texts(values.as_string()),
-            kind => ColumnWriter::Other(values, kind),
+            _ => ColumnWriter::Other(values, column),
         }
     }
 
@@ -161,17 +160,22 @@ impl<'a> ColumnWriter<'a> {
             ColumnWriter::Texts(values) if values.is_valid(row) => {
                 write_text(values.value(row), format, out)
             }
-            ColumnWriter::Other(values, kind) if values.is_valid(row) => match scalar(*values, row)
-            {
-                Scalar::Null if is_json => out.extend_from_slice(b"null"),
-                Scalar::Null => {}
-                Scalar::Boolean(value) => {
-                    out.extend_from_slice(if value { b"true" } else { b"false" })
+            ColumnWriter::Other(values, column) if values.is_valid(row) => {
+                match scalar(*values, row) {
+                    Scalar::Null if is_json => out.extend_from_slice(b"null"),
+                    Scalar::Null => {}
+                    Scalar::Boolean(value) => {
+                        out.extend_from_slice(if value { b"true" } else { b"false" })
+                    }
+                    Scalar::Bytes(bytes) => {
+                        write_text(&STANDARD.encode_to_string(bytes), format, out)
+                    }
+                    value if column.kind.is_number() => {
+                        out.extend_from_slice(column.text_of(&value).as_bytes())
+                    }
+                    value => write_text(&column.text_of(&value), format, out),
                 }
-                Scalar::Bytes(bytes) => write_text(&STANDARD.encode_to_string(bytes), format, out),
-                value if kind.is_number() => out.extend_from_slice(shown(&value, kind).as_bytes()),
-                value => write_text(&shown(&value, kind), format, out),
-            },
+            }
             _ if is_json => out.extend_from_slice(b"null"),
             _ => {}
         }
@@ -215,12 +219,7 @@ mod tests {
             times: vec![1].into(),
             columns: columns.iter().map(|(_, kind, value)| array(kind, [value.clone()])).collect(),
         };
-        let column = |(name, kind, _): (&str, Type, Scalar)| Column {
-            name: name.to_owned(),
-            kind,
-            is_required: false,
-            is_hidden: false,
-        };
+        let column = |(name, kind, _): (&str, Type, Scalar)| Column::new(name, kind);
         let stream = Relation { name: "S".to_owned(), columns: columns.map(column).into() };
         let text = |format| String::from_utf8(stream.record(&rows, 0, format)).unwrap();
         assert_eq!(

@@ -3,13 +3,16 @@
 mod bind;
 mod call;
 mod datatype;
+mod exact;
 mod explain;
 mod flink;
 mod literal;
 mod log_parse;
+mod member;
 mod monotonic;
 mod operation;
 mod operators;
+mod query;
 mod replay;
 mod scope;
 mod select;
@@ -41,8 +44,9 @@ pub use flink::{
     FlinkApplication, PartitionKey, SinkConnector, TableSink, TableSource, plan_flink,
 };
 pub(crate) use operators::Plan;
+pub use query::RESULT;
+pub(crate) use query::{NamedMembers, QueryPlan, plan_query};
 use scope::{Scope, ScopeSource};
-use select::Planned;
 
 /// An application that can run.
 #[derive(Debug)]
@@ -99,9 +103,6 @@ impl Application {
     }
 }
 
-/// The stream with the results of a single query.
-pub const RESULT: &str = "RESULT";
-
 /// Far more than the deepest code needs. Memory is only taken for the part that is used.
 pub const PLANNER_STACK_BYTES: usize = 256 << 20;
 
@@ -122,7 +123,7 @@ pub fn plan(
 }
 
 /// The parser nests a chain of operators once for each of them, which takes a large stack.
-fn on_large_stack<T: Send>(
+pub(crate) fn on_large_stack<T: Send>(
     plan: impl FnOnce() -> Result<T, SqlError> + Send,
 ) -> Result<T, SqlError> {
     thread::scope(|scope| {
@@ -132,44 +133,6 @@ fn on_large_stack<T: Send>(
             .map_err(|error| SqlError::new(format!("no thread could be started: {error}")))?;
         planning.join().unwrap_or_else(|panic| resume_unwind(panic))
     })
-}
-
-/// Plans a single query over these streams. Returns an application with the stream of its results, which is called
-/// [`RESULT`].
-///
-/// # Errors
-/// The query is not valid.
-pub fn plan_query(query: &str, inputs: Vec<Relation>, now: i64) -> Result<Application, SqlError> {
-    let plan = || {
-        let (count, written) = (inputs.len(), sql::parse_query(query)?);
-        let catalog = Catalog {
-            dialect: Dialect::Interactive,
-            relations: inputs,
-            tables: count..count,
-            functions: Vec::new(),
-            later_streams: Vec::new(),
-            scans: Vec::new(),
-            fits_texts: true,
-            has_event_time: Cell::new(false),
-            needs_event_time: Cell::new(false),
-            warnings: RefCell::default(),
-            now,
-        };
-        let Planned { plan, columns, .. } = catalog.query(&written)?;
-        let mut columns: Vec<Column> = columns.into_iter().map(|it| it.column).collect();
-        let upper: Vec<String> = columns.iter().map(|it| it.name.to_uppercase()).collect();
-        let are_distinct = upper.iter().collect::<BTreeSet<&String>>().len() == columns.len();
-        // The columns of `*` are called as in the records if the query has names in quotes.
-        if !query.contains('"') && are_distinct {
-            columns.iter_mut().zip(upper).for_each(|(column, name)| column.name = name);
-        }
-        let mut relations = catalog.relations;
-        relations.push(Relation { name: RESULT.to_owned(), columns });
-        let pump = PlannedPump { name: RESULT.to_owned(), target: count, plan };
-        let (dialect, warnings) = (catalog.dialect, catalog.warnings.take());
-        Ok(Application { dialect, relations, tables: count..count, pumps: vec![pump], warnings })
-    };
-    on_large_stack(plan)
 }
 
 fn plan_here(
@@ -188,17 +151,9 @@ fn plan_here(
     });
     let later_streams = streams.collect();
     let mut catalog = Catalog {
-        dialect: Dialect::Kinesis,
-        relations,
-        tables,
-        functions: Vec::new(),
         later_streams,
-        scans: Vec::new(),
-        fits_texts: true,
-        has_event_time: Cell::new(false),
-        needs_event_time: Cell::new(false),
         warnings: RefCell::new(warnings::warnings(code, &statements)),
-        now,
+        ..Catalog::new(Dialect::Kinesis, relations, tables, now)
     };
     // All streams and functions exist before the first pump runs. A later definition replaces an earlier one.
     let mut pumps: Vec<PlannedPump> = Vec::new();
@@ -273,6 +228,7 @@ pub(super) struct Catalog {
     /// The names of all streams of the code.
     later_streams: Vec<String>,
     warnings: RefCell<Vec<String>>,
+    single: query::QueryContext,
     now: i64,
 }
 
@@ -285,6 +241,23 @@ struct UserFunction {
 }
 
 impl Catalog {
+    fn new(dialect: Dialect, relations: Vec<Relation>, tables: Range<usize>, now: i64) -> Catalog {
+        Catalog {
+            dialect,
+            scans: Vec::new(),
+            fits_texts: true,
+            has_event_time: Cell::new(false),
+            needs_event_time: Cell::new(false),
+            relations,
+            tables,
+            functions: Vec::new(),
+            later_streams: Vec::new(),
+            warnings: RefCell::default(),
+            single: query::QueryContext::default(),
+            now,
+        }
+    }
+
     /// Adds a message about code that probably does not do what its author expects.
     fn warn(&self, message: String) {
         let mut warnings = self.warnings.borrow_mut();
@@ -294,7 +267,8 @@ impl Catalog {
     }
 
     fn find(&self, name: &Name) -> Result<usize, SqlError> {
-        if let Some(at) = self.relations.iter().position(|relation| relation.name == name.text) {
+        let exact = self.relations.iter().position(|relation| relation.name == name.text);
+        if let Some(at) = exact.or_else(|| self.single.find(&name.text)) {
             return Ok(at);
         }
         if name.text.eq_ignore_ascii_case("error_stream") {

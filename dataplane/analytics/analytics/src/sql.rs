@@ -89,6 +89,24 @@ pub(crate) enum Query {
     Union(Vec<Query>),
 }
 
+impl Query {
+    /// The names of the streams after FROM and JOIN, outside the clauses of Flink SQL.
+    pub(crate) fn streams(&self) -> Vec<String> {
+        match self {
+            Query::Select(select) => select.from.streams(),
+            Query::Union(queries) => queries.iter().flat_map(Query::streams).collect(),
+        }
+    }
+}
+
+/// A query that belongs to no pump.
+#[derive(Debug)]
+pub(crate) struct SingleQuery {
+    pub(crate) query: Query,
+    pub(crate) limit: Option<u64>,
+    pub(crate) has_quotes: bool,
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Select {
     pub(crate) span: Span,
@@ -165,6 +183,15 @@ pub(crate) enum Source {
 }
 
 impl Source {
+    fn streams(&self) -> Vec<String> {
+        match self {
+            Source::Relation { name, .. } => vec![name.text.clone()],
+            Source::Query { query, .. } | Source::Function { cursor: query, .. } => query.streams(),
+            Source::Join { left, right, .. } => [left.streams(), right.streams()].concat(),
+            Source::Windows(_) | Source::Matches(_) => Vec::new(),
+        }
+    }
+
     /// The number of sources of a join.
     pub(crate) fn count(&self) -> usize {
         match self {

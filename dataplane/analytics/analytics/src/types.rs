@@ -124,7 +124,8 @@ impl Type {
         *self == Type::Decimal { precision: 1, scale: 1 }
     }
 
-    pub(crate) fn is_text(&self) -> bool {
+    #[must_use]
+    pub fn is_text(&self) -> bool {
         matches!(self, Type::Char(_) | Type::Varchar(_))
     }
 

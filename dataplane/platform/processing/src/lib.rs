@@ -20,9 +20,10 @@ use bytes::Bytes;
 use model::DeliveryRecord;
 use resource_rules::delivery::{ProcessingSettings, TransformSettings};
 
+mod compression;
+mod decode;
 mod failure;
 mod filter;
-mod gzip;
 mod keys;
 mod kpl;
 pub mod lambda;
@@ -31,6 +32,7 @@ mod pieces;
 mod routing;
 mod run;
 
+pub use decode::{decode, user_records, with_readable_letters};
 pub use failure::{Failed, FailureCode, Failures};
 pub use filter::RecordFilter;
 pub use jq::{StartError, on_deep_stack};

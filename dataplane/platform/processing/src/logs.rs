@@ -1,9 +1,16 @@
 //! Messages of CloudWatch Logs subscriptions: log events in an envelope.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use crate::DECOMPRESSED_BYTES_MAX;
+
+type Object<'a> = BTreeMap<String, &'a RawValue>;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -50,4 +57,39 @@ fn join(events: &[LogEvent<'_>], out: &mut Vec<u8>) {
         out.extend_from_slice(event.message.as_bytes());
         out.push(b'\n');
     }
+}
+
+/// Returns each event as a JSON object that also has the members of the envelope. Returns `None` for other data.
+pub(super) fn events(data: &[u8]) -> Option<Result<Vec<Bytes>, String>> {
+    memchr::memmem::find(data, b"\"logEvents\"")?;
+    let (mut all, mut repeated_bytes) = (Vec::new(), 0);
+    for envelope in serde_json::Deserializer::from_slice(data).into_iter::<Object<'_>>() {
+        let mut envelope = envelope.ok()?;
+        let events: Vec<&RawValue> =
+            serde_json::from_str(envelope.remove("logEvents")?.get()).ok()?;
+        match envelope.get("messageType")?.get() {
+            "\"CONTROL_MESSAGE\"" => continue,
+            "\"DATA_MESSAGE\"" => {}
+            _ => return None,
+        }
+        let common = Vec::from_iter(envelope.into_iter().map(member)).join(",");
+        repeated_bytes += common.len() * events.len();
+        if DECOMPRESSED_BYTES_MAX < repeated_bytes {
+            return Some(Err(format!("The record has too many log events: {}", events.len())));
+        }
+        for event in events {
+            let own = serde_json::from_str::<Object<'_>>(event.get()).ok()?.into_iter().map(member);
+            let members = Vec::from_iter([common.clone()].into_iter().chain(own));
+            all.push(Bytes::from(format!("{{{}}}", members.join(","))));
+        }
+    }
+    Some(Ok(all))
+}
+
+/// A message that is a JSON object becomes one, so that queries can name its members.
+fn member((name, value): (String, &RawValue)) -> String {
+    let message = (name == "message").then(|| serde_json::from_str::<String>(value.get()).ok());
+    let object = message.flatten().filter(|it| serde_json::from_str::<Object<'_>>(it).is_ok());
+    let json = object.as_deref().unwrap_or(value.get()).trim().replace(['\r', '\n'], " ");
+    format!("{}:{json}", Value::from(name))
 }

@@ -7,7 +7,8 @@ use model::{DeliveryRecord, Origin};
 use super::pieces::Split;
 use super::{
     DECOMPRESSED_BYTES_MAX, FailureCode, Finished, Item, KeyedItem, Outcome, Processor, StartError,
-    TRANSFORMED_BYTES_MAX, TRANSFORMED_RECORDS_MAX, Transform, failure, gzip, keys, kpl, logs,
+    TRANSFORMED_BYTES_MAX, TRANSFORMED_RECORDS_MAX, Transform, compression, failure, keys, kpl,
+    logs,
 };
 
 /// The remaining size and the next number, for the parts of one source record.
@@ -51,7 +52,7 @@ impl Processor {
     fn unpack(&self, record: DeliveryRecord, source: &mut Source, out: &mut Outcome) {
         let mut item = Item::from(record);
         if self.decompression {
-            match gzip::decompress(&item.record.data, source.decompressed_bytes_left) {
+            match compression::gunzip(&item.record.data, source.decompressed_bytes_left) {
                 Ok(data) => {
                     source.decompressed_bytes_left -= data.len();
                     item.replace_data(data);

@@ -453,6 +453,15 @@ pub struct AppProgress {
     #[serde(default)]
     pub refused: u64,
 
+    /// Why the last of these records or rows was refused, without the texts of the record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_refusal: Option<String>,
+
+    /// When the last record or row was refused, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_refusal_time: Option<String>,
+
     /// The number of rows that came too late for their window since the pod started.
     #[serde(default)]
     pub late: u64,

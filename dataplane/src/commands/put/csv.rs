@@ -13,6 +13,8 @@ pub(super) struct CsvOptions {
     /// If `None`: the most frequent one in the first row.
     pub(super) delimiter: Option<u8>,
     pub(super) has_header: bool,
+    /// True if the records are made of the values, and are no rows of CSV.
+    pub(super) is_converted: bool,
     /// The name or the number of a column.
     pub(super) key: Option<String>,
 }
@@ -24,14 +26,16 @@ pub(super) struct Csv {
     text: Vec<u8>,
     /// The last value is the one that is being read.
     values: Vec<Vec<u8>>,
-    first_row: Option<Vec<Vec<u8>>>,
+    first_row: Option<Vec<String>>,
     key_column: Option<usize>,
     has_repeated_header: bool,
+    has_empty_row: bool,
 }
 
 pub(super) struct CsvRow {
     /// Has commas between its values.
     pub(super) data: Vec<u8>,
+    pub(super) values: Vec<String>,
     pub(super) key: Option<String>,
 }
 
@@ -45,12 +49,25 @@ impl Csv {
             first_row: None,
             key_column: None,
             has_repeated_header: false,
+            has_empty_row: false,
         }
     }
 
     /// True if the last line ended within a quoted value.
     pub(super) fn is_within_row(&self) -> bool {
         !self.values.is_empty()
+    }
+
+    pub(super) fn header(&self) -> &[String] {
+        self.first_row.as_deref().unwrap_or_default()
+    }
+
+    /// Replaces the LF at the end of an unfinished value by the line break that the file has there.
+    pub(super) fn restore_line_break(&mut self, ending: &str) {
+        if let Some(value) = self.values.last_mut().filter(|_| self.options.is_converted) {
+            value.pop();
+            value.extend(ending.bytes());
+        }
     }
 
     /// Returns the row that ends with this line, unless it is empty, a header, or skipped. Skipped rows can be invalid.
@@ -69,7 +86,12 @@ impl Csv {
             return Ok(None);
         }
         let (text, values) = (std::mem::take(&mut self.text), std::mem::take(&mut self.values));
-        if values.iter().all(Vec::is_empty) {
+        let values =
+            Vec::from_iter(values.iter().map(|it| String::from_utf8_lossy(it).into_owned()));
+        if values.iter().all(String::is_empty) {
+            if self.first_row.is_some() && !std::mem::replace(&mut self.has_empty_row, true) {
+                notes.push("skipping rows without values".to_owned());
+            }
             return Ok(None);
         }
         match &self.first_row {
@@ -94,9 +116,9 @@ impl Csv {
                 first.len()
             ),
         }
-        let key = self.key_column.map(|at| String::from_utf8_lossy(&values[at]).trim().to_owned());
+        let key = self.key_column.map(|at| values[at].trim().to_owned());
         let data = if self.options.delimiter == Some(b',') { text } else { with_commas(&values) };
-        Ok(Some(CsvRow { data, key }))
+        Ok(Some(CsvRow { data, values, key }))
     }
 
     /// Adds a line to the current row. Returns true if the row is complete.
@@ -128,13 +150,22 @@ impl Csv {
         Ok(false)
     }
 
-    fn begin(&mut self, first_row: &[Vec<u8>], notes: &mut Vec<String>) -> anyhow::Result<()> {
-        let names: Vec<_> = first_row.iter().map(|name| String::from_utf8_lossy(name)).collect();
+    fn begin(&mut self, first_row: &[String], notes: &mut Vec<String>) -> anyhow::Result<()> {
         if let Some(key) = &self.options.key {
-            self.key_column = Some(find_column(key, &names, self.options.has_header)?);
+            self.key_column = Some(find_column(key, first_row, self.options.has_header)?);
+        }
+        self.first_row = Some(first_row.to_vec());
+        if self.options.is_converted {
+            let start = first_row[0].replace(' ', "");
+            let is_json = start == "[" || start.starts_with('{') || start.starts_with("[{");
+            ensure!(!is_json, "the file is JSON already; remove --to-json");
+            return Ok(());
         }
         if self.options.has_header {
-            notes.push("skipping the header; --no-header makes it a record".to_owned());
+            notes.push(
+                "skipping the header; --to-json keeps its names, and --no-header makes it a record"
+                    .to_owned(),
+            );
         }
         if let Some(delimiter) = self.options.delimiter.filter(|it| *it != b',') {
             let delimiter = char::from(delimiter);
@@ -142,7 +173,6 @@ impl Csv {
                 "the file has {delimiter:?} between its columns; records get commas"
             ));
         }
-        self.first_row = Some(first_row.to_vec());
         Ok(())
     }
 }
@@ -168,10 +198,10 @@ fn find_column(key: &str, names: &[impl AsRef<str>], has_header: bool) -> anyhow
     }
 }
 
-fn with_commas(values: &[Vec<u8>]) -> Vec<u8> {
-    let quoted = |value: &Vec<u8>| match value.iter().any(|byte| b",\"\r\n".contains(byte)) {
-        true => format!("\"{}\"", String::from_utf8_lossy(value).replace('"', "\"\"")).into_bytes(),
+fn with_commas(values: &[String]) -> Vec<u8> {
+    let quoted = |value: &String| match value.contains([',', '"', '\r', '\n']) {
+        true => format!("\"{}\"", value.replace('"', "\"\"")),
         false => value.clone(),
     };
-    values.iter().map(quoted).collect::<Vec<_>>().join(&b',')
+    values.iter().map(quoted).collect::<Vec<_>>().join(",").into_bytes()
 }

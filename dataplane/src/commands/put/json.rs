@@ -12,8 +12,7 @@ pub(super) fn check(line: &str) -> anyhow::Result<()> {
     });
     checked.map_err(|SyntaxError { position, what }| {
         anyhow!(
-            "invalid JSON at byte {}: {what}; each line needs one whole value, as `jq -c .` writes it, or \
-             `jq -c '.[]'` for an array",
+            "invalid JSON at byte {}: {what}; each line needs one whole value, as `jq -c .` writes it",
             position + 1
         )
     })

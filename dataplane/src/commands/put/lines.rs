@@ -8,7 +8,7 @@ use model::limits::RECORD_KIB_MAX;
 /// The largest record that a stream can accept.
 pub(super) const LINE_BYTES_MAX: usize = (RECORD_KIB_MAX as usize) << 10;
 const BUFFER_BYTES: usize = 256 << 10;
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+pub(super) const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 pub(super) struct Lines<R> {
     source: BufReader<R>,
@@ -16,6 +16,8 @@ pub(super) struct Lines<R> {
     has_cr_endings: bool,
     /// The number of the last line that was read, from 1.
     pub(super) number: u64,
+    /// The end of the line before the last one, and of the last one.
+    endings: [&'static str; 2],
 }
 
 impl<R: Read> Lines<R> {
@@ -24,7 +26,17 @@ impl<R: Read> Lines<R> {
             source: BufReader::with_capacity(BUFFER_BYTES, source),
             has_cr_endings: false,
             number: 0,
+            endings: [""; 2],
         }
+    }
+
+    pub(super) fn source(&self) -> &R {
+        self.source.get_ref()
+    }
+
+    /// The line break before the last line.
+    pub(super) fn previous_ending(&self) -> &'static str {
+        self.endings[0]
     }
 
     /// True if the next line can be read without waiting.
@@ -53,8 +65,9 @@ impl<R: Read> Lines<R> {
         if line.is_empty() {
             return Ok(None);
         }
-        line.pop_if(|last| *last == b'\n');
-        line.pop_if(|last| *last == b'\r');
+        let ending = ["\r\n", "\n", "\r"].into_iter().find(|it| line.ends_with(it.as_bytes()));
+        self.endings = [self.endings[1], ending.unwrap_or_default()];
+        line.truncate(line.len() - self.endings[1].len());
         // Files that were joined have marks in the middle.
         if line.starts_with(BYTE_ORDER_MARK) {
             line.drain(..BYTE_ORDER_MARK.len());

@@ -91,7 +91,7 @@ fn a_json_key_keeps_its_digits_and_can_be_nested() {
 fn errors_name_the_line_and_the_cause() {
     check_error("- --key a", "{\"a\": 1}\n\n{\"a\": null}\n", 1, "line 3: a is missing or empty");
     check_error("- --key a", "{\"a\": {}}", 0, "line 1: a is an object");
-    check_error("a.json", "[\n  {\"a\": 1}\n]", 0, "line 1: invalid JSON at byte 2");
+    check_error("a.jsonl", "[\n  {\"a\": 1}\n]", 0, "line 1: invalid JSON at byte 2");
     check_error("a.json", "{} {}", 0, "line 1: invalid JSON at byte 4");
     check_error("- --key a", "Sales 2026\na,b\n", 0, "line 1: the header has no column \"a\"");
     check_error("a.csv", "a,b\n1,2\n3\n", 1, "line 3: the number of columns is 1, but 2");
@@ -112,4 +112,50 @@ fn errors_name_the_line_and_the_cause() {
         "line 2: the line has more than 10 MiB",
     );
     check_error("- --format lines --key a", "a", 0, "--key needs --format");
+}
+
+#[test]
+fn each_element_of_an_array_is_a_record() {
+    let indented = "[\n  {\"k\": \"a, ]\\\"\", \"v\": [1.50, {}]},\n  {\"k\": \"b\"}\n]\n";
+    for file in [
+        indented.to_owned(),
+        indented.replace('\n', ""),
+        format!("\u{feff}\n{}", indented.replace('\n', "\r\n")),
+    ] {
+        assert_eq!(read("a.json", &file), [r#"1={"k":"a, ]\\"","v":[1.50,{}]}"#, r#"2={"k":"b"}"#]);
+        assert_eq!(read("- --key k --from-line 2", &file), [r#"b={"k":"b"}"#]);
+    }
+    assert_eq!(read("a.json", "[1, 2]\n\n[3]\n"), ["1=[1, 2]", "3=[3]"]);
+    assert_eq!(read("a.jsonl", "[1, 2]"), ["1=[1, 2]"]);
+    assert!(read("a.json", "[ ]").is_empty());
+    check_error("a.json", "[1,\n23", 1, "line 2: the array is not closed");
+    check_error("a.json", "[1, 2 3]", 1, "line 2: invalid JSON");
+    check_error("a.json", "[1] 2", 1, "line 2: text follows");
+}
+
+#[test]
+fn rows_become_json_with_their_digits() {
+    let file =
+        "zip;n;n; ;ok\r\n02134;.50;12345678901234567890;\"a\r\nb\";TRUE\r\n10001; -2 ;;;false\r\n";
+    let want = [
+        r#"2={"zip":"02134","n":0.50,"n_2":12345678901234567890,"column3":"a\\r\\nb","ok":true}"#,
+        r#"4={"zip":"10001","n":-2,"n_2":null,"column3":null,"ok":false}"#,
+    ];
+    assert_eq!(read("- --to-json", file), want);
+    check_error("a.json --to-json", "[{}]", 0, "line 1: the file is JSON already");
+    check_error("- --to-json --format json", "{}", 0, "--delimiter, --no-header and --to-json are");
+}
+
+#[test]
+fn an_export_gives_back_its_records_and_keys() {
+    let line = |data| {
+        format!(r#"{{"shard":"s","sequenceNumber":"1","time":"t","partitionKey":" k",{data}}}"#)
+    };
+    let json = line(r#""data":"a\nb""#) + "\n" + &line(r#""dataBase64":"/w==""#);
+    assert_eq!(read("-", &json), [r" k=a\nb", r" k=\xff"]);
+    assert_eq!(read("a.jsonl --partition-key p --from-line 2", &json), [r"p=\xff"]);
+    assert!(read("- --format json", &json)[0].starts_with("1={"));
+    let csv = "\u{feff}time,shard,sequenceNumber,partitionKey,data,dataBase64\r\n\
+        t,s,1,'-1,\"''=a\r\nb\nc\",\r\nt,s,2,'k,,'+w==\r\n";
+    assert_eq!(read("a.csv", csv), [r"-1=\'=a\r\nb\nc", r"'k=\xfb"]);
 }

@@ -1,181 +1,225 @@
-//! `leat sql query`: runs a query over live streams, and prints its rows.
+//! `leat sql query`: runs a query over streams, and prints its rows.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::io::IsTerminal;
+use std::time::{Duration, Instant};
 
-use analytics::{OutputFormat, Record};
-use analytics_runner::query::{Query, QueryError, QueryInput};
-use anyhow::{anyhow, bail};
-use bytes::Bytes;
-use kinesis_client::{Client, Service, Start, StreamReader};
-use model::{Clock, SystemClock};
-use serde_json::{Value, json};
-use telemetry::LogFormat;
+use analytics::{PlannedQuery, QueryStream, Relation, Rows};
+use analytics_runner::query::{
+    ExportFormat, Query, QueryCounts, QueryError, QueryOutput, QuerySettings, ReadPosition,
+    SampledStream, streams_in,
+};
+use anyhow::{anyhow, ensure};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use indicatif::ProgressBar;
+use kinesis_client::{Client, ClientArgs, Service, Start};
+use model::{Clock, SystemClock, UnixMillis};
 
-use crate::args::QueryArgs;
-use crate::commands::output::print;
+use super::reader::{InputEnd, QueryReader, sample};
+use crate::budgets::available_bytes;
+use crate::commands::get::stream_names;
+use crate::commands::output::{counted, note, print, printable, write};
+use crate::commands::start::{end_option, start_option};
 
-/// The pause between two reads of a shard, within AWS's limit of five a second.
-const POLL_PAUSE: Duration = Duration::from_millis(250);
-/// A row is shown this long after its record arrived, so that the rows of all shards are in order.
-const DELAY_MS: i64 = 500;
-/// The limits for records that wait until other shards have reached their time.
-const WAITING_RECORDS_MAX: usize = 1_000_000;
-const WAITING_BYTES_MAX: usize = 512 << 20;
-/// The number of records that the columns are found from.
-const SAMPLES: usize = 100;
+/// The pause between two warnings about skipped records.
+const WARNING_PAUSE: Duration = Duration::from_secs(1);
 
-/// A stream that the query reads.
-struct Source {
-    stream: String,
-    reader: StreamReader,
-    /// Records that later ones of other shards can still precede, by their time.
-    waiting: Vec<(i64, String, Bytes)>,
+#[derive(Debug, clap::Args)]
+pub(crate) struct QueryArgs {
+    /// The query. It names streams and members of their records, as in "SELECT page, user.id FROM clicks".
+    #[arg(value_name = "SELECT")]
+    query: String,
+    /// Where to begin: now, oldest, an age such as 10m or 2h, or a time such as 2026-03-01T09:00:00Z.
+    /// Default: now; for a query that ends, oldest.
+    #[arg(long, value_name = "START", value_parser = start_option)]
+    from: Option<Start>,
+    /// The same as --from oldest.
+    #[arg(long, conflicts_with = "from")]
+    from_oldest: bool,
+    /// End after the newest record. Groups and sorts then need no window.
+    #[arg(long)]
+    no_follow: bool,
+    /// As --no-follow, but only with the records before this age or time of arrival.
+    #[arg(long, value_name = "END", value_parser = end_option)]
+    until: Option<UnixMillis>,
+    /// Set the type of a member, as in 'price=DECIMAL(12,2)' or user.id=VARCHAR. Repeatable.
+    #[arg(long = "type", value_name = "MEMBER=TYPE", value_parser = parse_type)]
+    types: Vec<(String, String)>,
+    /// Read the records as CSV with this character between the columns, or tab. With none, each line is one column.
+    #[arg(long, value_name = "CHARACTER", value_parser = parse_delimiter)]
+    delimiter: Option<char>,
+    /// Print a JSON object for each row, or CSV with a header.
+    #[arg(long, default_value = "json", ignore_case = true, value_parser = format_parser())]
+    format: ExportFormat,
+    /// Show the operators of the query and the types of its members, and do not run it.
+    #[arg(long)]
+    explain: bool,
+    #[command(flatten)]
+    client: ClientArgs,
 }
 
-/// Runs until Ctrl-C.
+struct Printer {
+    format: ExportFormat,
+    explains: bool,
+    is_started: bool,
+    progress: ProgressBar,
+    /// The number of skipped records in the last warning.
+    reported: u64,
+}
+
+/// Runs until the query ends, or until Ctrl-C.
 pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
-    telemetry::start_logging(LogFormat::Text);
     let client = Client::new(&args.client, Service::STREAMS)?;
-    let start = if args.from_oldest { Start::Oldest } else { Start::Now };
     let explained = args.query.trim_start().split_once(char::is_whitespace);
     let explained = explained.filter(|(word, _)| word.eq_ignore_ascii_case("EXPLAIN"));
-    let query = explained.map_or(&*args.query, |(_, query)| query);
-    let (mut sources, mut inputs) = (Vec::new(), Vec::new());
-    for stream in streams_of(&client, query).await? {
-        // Before the columns are found, so that the first records of an empty stream are shown too.
-        let reader = StreamReader::start(&client, &stream, start).await?;
-        let input = QueryInput::discover(&stream, &samples(&client, &stream).await?);
-        inputs.push(input.map_err(anyhow::Error::msg)?);
-        sources.push(Source { stream, reader, waiting: Vec::new() });
+    let text = explained.map_or(&*args.query, |(_, query)| query);
+    let (start, end) = args.range()?;
+    let names = streams_in(text, &stream_names(&client).await?).map_err(|it| describe(it, text))?;
+    ensure!(
+        !names.is_empty(),
+        "the query names no existing stream; `leat get streams` lists the streams"
+    );
+    // Before the samples, so that the first records of an empty stream are shown too.
+    let reader = QueryReader::start(&client, &names, start, end).await?;
+    let mut streams = Vec::new();
+    for name in names {
+        let sampled = sample(&client, name, end == InputEnd::Never).await?;
+        streams.push(SampledStream { delimiter: args.delimiter, ..sampled });
     }
-    if sources.is_empty() {
-        bail!("the query names no existing stream; `leat get streams` lists the streams");
-    }
-    let now = i64::try_from(SystemClock.now().0)?;
-    let planned = Query::new(query, &inputs, now).map_err(|error| match error {
-        QueryError::Sql(error) => anyhow!(error.explain(query)),
-        QueryError::Other(message) => anyhow!(message),
-    })?;
-    if args.explain || explained.is_some() {
-        print(planned.plan.to_string().trim_end());
-        return Ok(());
-    }
-    tokio::select! {
-        ended = read(planned, sources) => ended,
-        stopped = tokio::signal::ctrl_c() => Ok(stopped?),
-    }
+    let settings = QuerySettings {
+        text: text.to_owned(),
+        streams,
+        types: args.types.iter().cloned().collect(),
+        is_bounded: end != InputEnd::Never,
+        now: SystemClock.now().0.cast_signed(),
+        memory_bytes: available_bytes() / 2,
+    };
+    let mut query = Query::new(settings).map_err(|it| describe(it, text))?;
+    let mut printer = Printer {
+        format: args.format,
+        explains: args.explain || explained.is_some(),
+        is_started: false,
+        progress: if end == InputEnd::Never {
+            ProgressBar::hidden()
+        } else {
+            ProgressBar::new_spinner()
+        },
+        reported: 0,
+    };
+    let result = tokio::select! {
+        ended = feed(text, reader, &mut query, &mut printer) => ended,
+        _ = tokio::signal::ctrl_c() => if end == InputEnd::Never { Ok(()) } else { Err(anyhow!("interrupted")) },
+    };
+    printer.progress.finish_and_clear();
+    // Rows may have pushed an earlier warning off the screen.
+    printer.reported = 0;
+    printer.report_skipped(&query.counts);
+    result
 }
 
-/// The existing streams whose names occur in the query.
-async fn streams_of(client: &Client, query: &str) -> anyhow::Result<Vec<String>> {
-    let is_inner = |c: char| c.is_alphanumeric() || "_.-".contains(c);
-    let words: Vec<String> =
-        query.split(|c| !is_inner(c)).map(|word| word.to_lowercase()).collect();
-    let mut found = Vec::new();
-    let mut after = json!({});
+async fn feed(
+    text: &str,
+    mut reader: QueryReader,
+    query: &mut Query,
+    printer: &mut Printer,
+) -> anyhow::Result<()> {
+    let (mut count, mut next_warning) = (0, Instant::now());
     loop {
-        let page: Value = client.call("ListStreams", &after).await?;
-        let names = page["StreamNames"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let names: Vec<&str> = names.collect();
-        // `clicks.page` is a column of `clicks`.
-        let is_named = |name: &&&str| {
-            let name = name.to_lowercase();
-            words.iter().any(|word| *word == name || word.starts_with(&format!("{name}.")))
-        };
-        found.extend(names.iter().filter(is_named).map(|name| (*name).to_owned()));
-        match names.last().filter(|_| page["HasMoreStreams"] == true) {
-            Some(last) => after = json!({ "ExclusiveStartStreamName": last }),
-            None => return Ok(found),
+        let (records, bound, position) = reader.read().await?;
+        count += records.len() as u64;
+        printer.progress.set_message(format!("read {}", counted(count, "record")));
+        let is_complete =
+            query.push(records, bound, position, printer).map_err(|it| describe(it, text))?;
+        if is_complete || printer.explains && printer.is_started {
+            return Ok(());
+        }
+        if position == ReadPosition::CaughtUp && next_warning <= Instant::now() {
+            printer.report_skipped(&query.counts);
+            next_warning = Instant::now() + WARNING_PAUSE;
         }
     }
 }
 
-/// Waits until the stream has records, from which its columns can be found.
-async fn samples(client: &Client, stream: &str) -> anyhow::Result<Vec<String>> {
-    let mut is_waiting = false;
-    loop {
-        let samples = newest_records(client, stream).await?;
-        if !samples.is_empty() {
-            return Ok(samples);
-        }
-        if !is_waiting {
-            tracing::info!("waiting for the first records of {stream}");
-            is_waiting = true;
-        }
-        tokio::time::sleep(POLL_PAUSE).await;
+/// Errors can have the names of members, which come from records.
+fn describe(error: QueryError, text: &str) -> anyhow::Error {
+    let message = match error {
+        QueryError::Sql(error) => error.explain(text),
+        QueryError::Other(message) => message,
+    };
+    anyhow!(Vec::from_iter(message.lines().map(|line| printable(line.as_bytes()))).join("\n"))
+}
+
+impl QueryArgs {
+    fn range(&self) -> anyhow::Result<(Start, InputEnd)> {
+        let end = self.until.map_or(
+            if self.no_follow { InputEnd::Newest } else { InputEnd::Never },
+            InputEnd::Before,
+        );
+        let is_from_oldest = self.from_oldest || end != InputEnd::Never;
+        let start = self.from.unwrap_or(if is_from_oldest { Start::Oldest } else { Start::Now });
+        let is_reversed =
+            matches!((start, end), (Start::At(from), InputEnd::Before(until)) if until < from);
+        ensure!(!is_reversed, "--until is before --from");
+        Ok((start, end))
     }
 }
 
-/// Records of the last minute, or else of the last hour, the last day or any time.
-async fn newest_records(client: &Client, stream: &str) -> anyhow::Result<Vec<String>> {
-    let ago = |seconds| Start::At(SystemClock.now().saturating_sub(Duration::from_secs(seconds)));
-    for start in [ago(60), ago(3600), ago(86_400), Start::Oldest] {
-        let mut reader = StreamReader::start(client, stream, start).await?;
-        let mut samples = Vec::new();
-        for of_shard in
-            reader.read_each_shard().await?.chunk_by(|one, next| one.shard == next.shard)
-        {
-            let newest = of_shard.iter().rev().take(SAMPLES);
-            samples.extend(newest.filter_map(|it| String::from_utf8(it.data.to_vec()).ok()));
+impl QueryOutput for Printer {
+    fn start(&mut self, query: &PlannedQuery, _: &[QueryStream]) {
+        self.is_started = true;
+        query.application.warnings.iter().for_each(|warning| self.warn(warning));
+        if !self.explains {
+            return self.print(self.format.header(query.result()));
         }
-        if !samples.is_empty() {
-            return Ok(samples);
+        self.progress.finish_and_clear();
+        print(query.application.to_string().trim_end());
+        for QueryStream { name, members, .. } in &query.streams {
+            self.print(members.iter().map(|it| format!("{name}: {} {}", it.in_sql(), it.kind)));
         }
     }
-    Ok(Vec::new())
+
+    fn add_rows(&mut self, result: &Relation, rows: &Rows) {
+        if !self.explains {
+            self.print((0..rows.len()).map(|row| self.format.line(result, rows, row)));
+        }
+    }
 }
 
-/// Reads all streams, and prints the rows of the query.
-async fn read(mut query: Query, mut sources: Vec<Source>) -> anyhow::Result<()> {
-    let (mut reached, mut has_warned) = (i64::MIN, false);
-    loop {
-        let mut bound = i64::try_from(SystemClock.now().0)? - DELAY_MS;
-        for source in &mut sources {
-            let mut last_of_shard = BTreeMap::new();
-            for record in source.reader.read_each_shard().await? {
-                let time: i64 = record.arrival.0.try_into()?;
-                last_of_shard.insert(record.shard.clone(), time);
-                source.waiting.push((time, record.shard, record.data));
-            }
-            // The next page of a shard can have records from the time of its last one on.
-            if !source.reader.has_caught_up() {
-                bound = bound.min(last_of_shard.into_values().min().unwrap_or(reached));
-            }
-        }
-        let waiting = || sources.iter().flat_map(|source| &source.waiting);
-        if WAITING_RECORDS_MAX < waiting().count()
-            || WAITING_BYTES_MAX < waiting().map(|(.., data)| data.len()).sum()
-        {
-            bound = waiting().map(|(time, ..)| time + 1).fold(bound, i64::max);
-            if !std::mem::replace(&mut has_warned, true) {
-                tracing::warn!(
-                    "some shards are far behind others, so their older records get a later ROWTIME"
-                );
-            }
-        }
-        let bound = bound.max(reached);
-        for (at, source) in sources.iter_mut().enumerate() {
-            let mut ready: Vec<(i64, String, Bytes)> =
-                source.waiting.extract_if(.., |(time, ..)| *time < bound).collect();
-            ready.sort_by_key(|(time, ..)| *time);
-            let records = ready.iter().map(|(time, shard, data)| {
-                let time = reached.max(*time);
-                Record { time, arrived: time, shard, data, ..Record::default() }
-            });
-            for error in query.push(at, &records.collect::<Vec<_>>()) {
-                tracing::warn!("skipped a record of {}: {error}", source.stream);
-            }
-        }
-        let (results, errors) = query.advance(bound).map_err(anyhow::Error::msg)?;
-        for rows in &results {
-            for row in 0..rows.len() {
-                let text = query.result.record(rows, row, OutputFormat::Json);
-                print(&String::from_utf8_lossy(&text));
-            }
-        }
-        errors.iter().for_each(|error| tracing::warn!("a row failed: {error}"));
-        reached = bound;
-        tokio::time::sleep(POLL_PAUSE).await;
+impl Printer {
+    fn print(&self, lines: impl IntoIterator<Item = String>) {
+        let is_terminal = std::io::stdout().is_terminal();
+        let shown = |line: String| if is_terminal { printable(line.as_bytes()) } else { line };
+        let text: String = lines.into_iter().map(|line| shown(line) + "\n").collect();
+        self.progress.suspend(|| write(text.as_bytes()));
     }
+
+    fn warn(&self, text: &str) {
+        self.progress.suspend(|| note(&format!("warning: {}", printable(text.as_bytes()))));
+    }
+
+    fn report_skipped(&mut self, QueryCounts { skipped, last_error, .. }: &QueryCounts) {
+        if let Some(error) = last_error.as_ref().filter(|_| self.reported < *skipped) {
+            self.warn(&format!("skipped {}. The last error: {error}", counted(*skipped, "record")));
+            self.reported = *skipped;
+        }
+    }
+}
+
+fn parse_type(text: &str) -> Result<(String, String), &'static str> {
+    let (name, kind) =
+        text.rsplit_once('=').ok_or("expected a member and its type, as in price=DOUBLE")?;
+    Ok((name.trim().to_owned(), kind.to_owned()))
+}
+
+fn parse_delimiter(text: &str) -> Result<char, &'static str> {
+    match text {
+        "none" => Ok('\n'),
+        "tab" | "\\t" => Ok('\t'),
+        _ => text.parse().map_err(|_| "expected one character, tab or none"),
+    }
+}
+
+fn format_parser() -> impl TypedValueParser<Value = ExportFormat> {
+    PossibleValuesParser::new(["json", "csv"]).map(|name| {
+        if name.eq_ignore_ascii_case("csv") { ExportFormat::Csv } else { ExportFormat::Json }
+    })
 }

@@ -101,7 +101,8 @@ impl Namespaces {
             streams: streams.clone(),
             sources: sources.clone(),
             shards: shared.shards.clone(),
-            stores: None,
+            environment: None,
+            identity: shared.identity(account),
         };
         let pods = || {
             let (cache, own) = (Arc::clone(&caches.delivery_streams), namespace.to_owned());

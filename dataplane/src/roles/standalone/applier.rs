@@ -69,6 +69,7 @@ impl Applier {
         let applied = applied.await;
         changes.iter().for_each(|change| tracing::info!("{change}"));
         if let Err(error) = applied {
+            anyhow::ensure!(!changes.is_empty(), "{error:#}");
             changes.insert(0, format!("{error:#}\nthese resources were applied before the error:"));
             anyhow::bail!(changes.join("\n  "));
         }

@@ -17,6 +17,7 @@ use serde_json::json;
 use super::config_objects::ConfigObjects;
 use crate::kinds::{Manifests, new_entry};
 use crate::services::manifests::ManifestFile;
+use crate::usable_fields::POD_FIELDS;
 
 /// The timeout for applied streams to become ACTIVE.
 const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -149,20 +150,6 @@ impl DesiredResources {
         self.directories.iter().map(note).collect()
     }
 }
-
-/// Fields that have no effect in a single process, and are reported in the log. Most are for pods and their volumes.
-const POD_FIELDS: [&str; 10] = [
-    "/checkpointing/s3",
-    "/deliveryStreamName",
-    "/pods",
-    "/pool",
-    "/replicas",
-    "/shardsPerPod",
-    "/source/directPut/replicas",
-    "/storage/className",
-    "/storage/size",
-    "/storage/deletionPolicy",
-];
 
 /// A log line about the fields of a resource that have no effect; `None` if there are none.
 fn report_pod_fields(resource: &str, spec: &serde_json::Value) -> Option<String> {

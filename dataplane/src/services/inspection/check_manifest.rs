@@ -6,8 +6,9 @@ use aws_service::{Body, Permission, ResourceTarget, invalid_argument};
 use model::UnixMillis;
 use resource_rules::{Manifest, ManifestError, parse_manifests};
 use resources::analytics_app::Runtime;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use ts_rs::TS;
 
 use super::queue::WorkQueue;
 use super::{Call, InspectionService, kind_of};
@@ -26,6 +27,14 @@ struct Request {
     manifest: Value,
 }
 
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct Checked {
+    errors: Vec<String>,
+    /// False on Kubernetes, where the API server applies manifests.
+    can_apply: bool,
+}
+
 pub(super) const PERMISSION: Permission = Permission::new("list");
 
 pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, Value), ApiError> {
@@ -40,7 +49,7 @@ pub(super) async fn run(
     service: &InspectionService,
     (): (),
     manifest: Value,
-) -> Result<Body<Value>, ApiError> {
+) -> Result<Body<Checked>, ApiError> {
     let now = service.clock.now();
     // The request has no lines.
     let without_line = |error| match error {
@@ -53,7 +62,7 @@ pub(super) async fn run(
     };
     let mut errors = CHECKS.admit()?.run(check).await?;
     errors.truncate(ERRORS_MAX);
-    Ok(Body(json!({"Errors": errors, "CanApply": service.can_apply})))
+    Ok(Body(Checked { errors, can_apply: service.can_apply }))
 }
 
 fn errors_of(manifest: &Manifest, now: UnixMillis) -> Vec<String> {

@@ -5,12 +5,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use analytics_api::APPLICATIONS;
 use analytics_runner::{Endpoint, Outline, sql_process};
-use aws_protocol::ApiError;
+use aws_protocol::{ApiError, Timestamp};
 use aws_service::{Body, Permission, ResourceTarget};
 use model::StreamName;
 use resource_catalog::Application;
 use resources::analytics_app::{AppProgress, Runtime, SqlApp};
-use serde_json::{Value, json};
+use serde::Serialize;
+use ts_rs::TS;
 
 use super::queue::WorkQueue;
 use super::{Call, InspectionService, Link, named};
@@ -19,6 +20,38 @@ static PLANS: WorkQueue = WorkQueue::new(32, 1);
 
 /// The last outline of each application, with the settings that it belongs to.
 pub(super) type Outlines = Mutex<BTreeMap<StreamName, (SqlApp, Outline)>>;
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct ApplicationStatus {
+    #[ts(type = "string")]
+    status: resources::analytics_app::ApplicationStatus,
+    error_message: Option<String>,
+    inputs: BTreeSet<Link>,
+    outputs: BTreeSet<Link>,
+    #[ts(type = "\"SQL\" | \"Flink\"")]
+    runtime: Runtime,
+    code: Option<String>,
+    plan: Option<String>,
+    #[ts(type = "number")]
+    timestamp: Timestamp,
+    progress: Option<ApplicationProgress>,
+}
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct ApplicationProgress {
+    behind_seconds: u64,
+    records: u64,
+    rows: u64,
+    refused: u64,
+    last_refusal: Option<String>,
+    late: u64,
+    /// This and the next two are in RFC 3339.
+    last_refusal_time: Option<String>,
+    watermark: Option<String>,
+    last_checkpoint_time: Option<String>,
+}
 
 pub(super) const PERMISSION: Permission = Permission::new("get");
 
@@ -30,7 +63,7 @@ pub(super) async fn run(
     service: &InspectionService,
     application: Arc<Application>,
     (): (),
-) -> Result<Body<Value>, ApiError> {
+) -> Result<Body<ApplicationStatus>, ApiError> {
     let Outline { inputs, outputs, plan } = outline(service, &application).await?;
     let is_sql = application.spec.runtime == Runtime::Sql;
     let progress = (service.application_progress)(&application).filter(|_| is_sql);
@@ -41,17 +74,18 @@ pub(super) async fn run(
         }
         _ => progress.as_ref().and_then(|progress| progress.last_error.clone()),
     };
-    Ok(Body(json!({
-        "Status": (service.application_status)(&application),
-        "ErrorMessage": error.filter(|_| application.should_run()),
-        "Inputs": links(inputs),
-        "Outputs": links(outputs),
-        "Runtime": application.spec.runtime,
+    Ok(Body(ApplicationStatus {
+        timestamp: Timestamp(service.clock.now()),
+        status: (service.application_status)(&application),
+        error_message: error.filter(|_| application.should_run()),
+        inputs: links(inputs),
+        outputs: links(outputs),
+        runtime: application.spec.runtime,
         // The code for Apache Flink can have passwords of its connectors.
-        "Code": application.spec.sql.as_ref().filter(|_| is_sql).map(|sql| &sql.code),
-        "Plan": Some(plan).filter(|plan| is_sql && !plan.is_empty()),
-        "Progress": progress.filter(|progress| progress.is_running).as_ref().map(figures),
-    })))
+        code: application.spec.sql.as_ref().filter(|_| is_sql).map(|sql| sql.code.clone()),
+        plan: Some(plan).filter(|plan| is_sql && !plan.is_empty()),
+        progress: progress.filter(|progress| progress.is_running).map(figures),
+    }))
 }
 
 async fn outline(
@@ -82,14 +116,16 @@ fn links(endpoints: Vec<Endpoint>) -> BTreeSet<Link> {
     endpoints.into_iter().map(link).collect()
 }
 
-fn figures(progress: &AppProgress) -> Value {
-    json!({
-        "BehindSeconds": progress.behind_seconds,
-        "Records": progress.records,
-        "Rows": progress.rows,
-        "Refused": progress.refused,
-        "Late": progress.late,
-        "Watermark": progress.watermark,
-        "LastCheckpointTime": progress.last_checkpoint_time,
-    })
+fn figures(progress: AppProgress) -> ApplicationProgress {
+    ApplicationProgress {
+        behind_seconds: progress.behind_seconds,
+        records: progress.records,
+        rows: progress.rows,
+        refused: progress.refused,
+        last_refusal: progress.last_refusal,
+        last_refusal_time: progress.last_refusal_time,
+        late: progress.late,
+        watermark: progress.watermark,
+        last_checkpoint_time: progress.last_checkpoint_time,
+    }
 }

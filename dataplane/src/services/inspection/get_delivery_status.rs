@@ -12,8 +12,8 @@ use resource_catalog::{DeliveryPhase, DeliveryStream};
 use resource_rules::delivery::{BatchSettings, Bucket, DestinationSettings};
 use resources::delivery_stream::Refusals;
 use serde::Serialize;
-use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
+use ts_rs::TS;
 
 use super::{Call, InspectionService, Link, named};
 
@@ -24,11 +24,45 @@ const SHARDS_IN_FLIGHT_MAX: usize = 8;
 const SHARD_WAIT_MAX: Duration = Duration::from_secs(3);
 const WAIT_MAX: Duration = Duration::from_secs(15);
 
-/// Sums over the shards of the source.
-#[derive(Default, Serialize)]
+#[derive(Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
+pub(super) struct DeliveryStatus {
+    status: &'static str,
+    error_message: Option<String>,
+    inputs: Vec<Link>,
+    outputs: Vec<Link>,
+    backup: Option<BackupLocation>,
+    buffer_seconds: u64,
+    #[ts(type = "number")]
+    timestamp: Timestamp,
+    progress: Progress,
+    refusals: Vec<RefusedRecords>,
+}
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct BackupLocation {
+    location: Link,
+    prefix: String,
+}
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct RefusedRecords {
+    code: String,
+    records: u64,
+    #[ts(type = "number")]
+    last_timestamp: Timestamp,
+    last_sequence_number: Option<String>,
+}
+
+/// Sums over the shards of the source.
+#[derive(Default, Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+#[ts(rename = "DeliveryProgress")]
 struct Progress {
     backlog: u64,
+    #[ts(type = "number | null")]
     oldest_timestamp: Option<Timestamp>,
     records_per_second: f64,
     /// The sums lack these shards.
@@ -48,7 +82,7 @@ pub(super) async fn run(
     service: &InspectionService,
     delivery: Arc<DeliveryStream>,
     (): (),
-) -> Result<Body<Value>, ApiError> {
+) -> Result<Body<DeliveryStatus>, ApiError> {
     let settings = delivery.settings().ok();
     let destination = settings.as_ref().map(|settings| &settings.destination);
     // Object stores keep refused records themselves.
@@ -58,24 +92,26 @@ pub(super) async fn run(
     };
     let now = service.clock.now();
     let progress = progress(service, &delivery, now).await;
-    Ok(Body(json!({
-        "Status": match delivery.phase {
+    Ok(Body(DeliveryStatus {
+        status: match delivery.phase {
             DeliveryPhase::Creating => "CREATING",
             DeliveryPhase::Active => "ACTIVE",
             DeliveryPhase::Deleting => "DELETING",
         },
-        "ErrorMessage": (service.delivery_error)(&delivery),
-        "Inputs": Vec::from_iter(delivery.source().map(|name| Link::new("stream", name.as_str()))),
-        "Outputs": Vec::from_iter(destination.map(link)),
-        "Backup": backup.map(|(bucket, layout)| json!({
-            "Location": bucket_link(bucket),
-            "Prefix": layout.error_output_prefix.as_ref().unwrap_or(&layout.prefix),
-        })),
-        "BufferSeconds": BatchSettings::of(&delivery.spec).interval.as_secs(),
-        "Timestamp": Timestamp(now),
-        "Progress": progress,
-        "Refusals": Vec::from_iter(merged((service.delivery_refusals)(&delivery)).iter().map(refusals)),
-    })))
+        error_message: (service.delivery_error)(&delivery),
+        inputs: Vec::from_iter(delivery.source().map(|name| Link::new("stream", name.as_str()))),
+        outputs: Vec::from_iter(destination.map(link)),
+        backup: backup.map(|(bucket, layout)| BackupLocation {
+            location: bucket_link(bucket),
+            prefix: layout.error_output_prefix.as_ref().unwrap_or(&layout.prefix).clone(),
+        }),
+        buffer_seconds: BatchSettings::of(&delivery.spec).interval.as_secs(),
+        timestamp: Timestamp(now),
+        progress,
+        refusals: Vec::from_iter(
+            merged((service.delivery_refusals)(&delivery)).into_iter().map(refusals),
+        ),
+    }))
 }
 
 /// The shards have the positions, so the figures are current even if no process delivers.
@@ -135,13 +171,13 @@ fn merged(mut reports: Vec<Refusals>) -> Vec<Refusals> {
     all
 }
 
-fn refusals(it: &Refusals) -> Value {
-    json!({
-        "Code": it.code,
-        "Records": it.records,
-        "LastTimestamp": Timestamp(UnixMillis(it.last_ms)),
-        "LastSequenceNumber": it.last_sequence_number,
-    })
+fn refusals(it: Refusals) -> RefusedRecords {
+    RefusedRecords {
+        code: it.code,
+        records: it.records,
+        last_timestamp: Timestamp(UnixMillis(it.last_ms)),
+        last_sequence_number: it.last_sequence_number,
+    }
 }
 
 fn link(destination: &DestinationSettings) -> Link {

@@ -9,8 +9,8 @@ use aws_protocol::{ApiError, ErrorCode, Timestamp};
 use aws_service::{Body, Permission, ResourceTarget};
 use model::UnixMillis;
 use resource_catalog::VideoStream;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use ts_rs::TS;
 use video_api::VIDEO_STREAMS;
 
 use super::{Call, InspectionService, named};
@@ -26,6 +26,14 @@ struct Request {
     period_seconds: Option<u64>,
     periods: Option<u64>,
     end_timestamp: Option<Timestamp>,
+}
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct FragmentCounts {
+    #[ts(type = "number | null")]
+    end_timestamp: Option<Timestamp>,
+    fragments: Vec<u64>,
 }
 
 pub(super) const PERMISSION: Permission = Permission::new("list").on("media");
@@ -50,13 +58,16 @@ pub(super) async fn run(
     service: &InspectionService,
     stream: Arc<VideoStream>,
     bounds: Vec<UnixMillis>,
-) -> Result<Body<Value>, ApiError> {
+) -> Result<Body<FragmentCounts>, ApiError> {
     let counts = tokio::time::timeout(WAIT_MAX, count(service, &stream, &bounds)).await;
     let counts = counts.ok().flatten().ok_or_else(|| {
         let what = "The stream cannot be read at the moment; try again.";
         ApiError::new(ErrorCode::ServiceUnavailableException, what)
     })?;
-    Ok(Body(json!({"EndTimestamp": bounds.last().copied().map(Timestamp), "Fragments": counts})))
+    Ok(Body(FragmentCounts {
+        end_timestamp: bounds.last().copied().map(Timestamp),
+        fragments: counts,
+    }))
 }
 
 /// The index has one entry for each fragment, so a count is the difference of two offsets.

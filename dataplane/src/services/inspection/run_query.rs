@@ -1,7 +1,9 @@
-//! RunQuery: one SQL query over live streams. The response has lines of JSON until the query ends.
+//! RunQuery: one SQL query over streams. The response has lines of JSON until the query ends.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use analytics_runner::query::{ExportFormat, QuerySettings};
 use analytics_runner::sql_process::Session;
 use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, ErrorCode, Timestamp};
@@ -13,7 +15,7 @@ use model::{StreamName, UnixMillis};
 use serde::Deserialize;
 use tokio::sync::{mpsc, oneshot};
 
-use super::get_stream_columns::discover;
+use super::get_stream_columns::sample;
 use super::{Call, InspectionService};
 use crate::budgets::available_bytes;
 
@@ -34,6 +36,11 @@ struct Request {
     #[serde(default)]
     streams: Vec<String>,
     start_timestamp: Option<Timestamp>,
+    end_timestamp: Option<Timestamp>,
+    #[serde(default)]
+    types: BTreeMap<String, String>,
+    delimiter: Option<char>,
+    export_format: Option<ExportFormat>,
 }
 
 /// A valid request.
@@ -41,16 +48,29 @@ pub(super) struct RunQuery {
     query: String,
     streams: Vec<StreamName>,
     from: UnixMillis,
+    until: Option<UnixMillis>,
+    types: BTreeMap<String, String>,
+    delimiter: Option<char>,
+    export: Option<ExportFormat>,
     user: String,
 }
 
 pub(super) const PERMISSION: Permission = Permission::new("get").on("records");
 
 pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, RunQuery), ApiError> {
-    let Request { query, streams, start_timestamp } = call.decode()?;
+    let Request {
+        query,
+        streams,
+        start_timestamp,
+        end_timestamp,
+        types,
+        delimiter,
+        export_format: export,
+    } = call.decode()?;
     let mut checks = Violations::new();
     let query = checks.required("query", query);
     checks.length("query", query.as_deref(), 1..=100 << 10);
+    checks.range("types", Some(types.len() as u64), 0..=1_000);
     checks.finish()?;
     let parse = |name: &String| {
         name.parse::<StreamName>().map_err(|why| invalid_argument(format!("Streams: {why}")))
@@ -65,14 +85,30 @@ pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, RunQuery), A
     let target = ResourceType::STREAM.existing(first.clone(), Some(())).requiring(reads);
     let now = call.service.clock.now();
     let from = start_timestamp.map_or(now, |start| start.0.min(now));
+    let until = end_timestamp.map(|end| end.0.min(UnixMillis(now.0 + 1)));
+    if until.is_some_and(|until| until < from) {
+        return Err(invalid_argument("The end of the query is before its start."));
+    }
     let user = call.caller().arn();
-    Ok((target, RunQuery { query: query.unwrap_or_default(), streams, from, user }))
+    Ok((
+        target,
+        RunQuery {
+            query: query.unwrap_or_default(),
+            streams,
+            from,
+            until,
+            types,
+            delimiter,
+            export,
+            user,
+        },
+    ))
 }
 
 pub(super) async fn run(
     service: &InspectionService,
     (): (),
-    RunQuery { query, streams, from, user }: RunQuery,
+    RunQuery { query, streams, from, until, types, delimiter, export, user }: RunQuery,
 ) -> Result<MediaReply, ApiError> {
     let mut kib = 0;
     for name in &streams {
@@ -87,15 +123,24 @@ pub(super) async fn run(
         )));
     }
     let slot = Slot::take(user)?;
-    let mut inputs = Vec::new();
-    for name in streams {
-        inputs.push((name.clone(), discover(service, name).await?));
+    let mut sampled = Vec::new();
+    for name in &streams {
+        sampled.push(sample(service, name.clone(), delimiter).await?);
     }
+    let settings = QuerySettings {
+        text: query,
+        streams: sampled,
+        types,
+        is_bounded: until.is_some(),
+        now: service.clock.now().0.cast_signed(),
+        memory_bytes: (available_bytes() / 8).clamp(128 << 20, 1 << 30),
+    };
     let session = Session {
-        query,
-        inputs,
+        settings,
+        export,
+        streams,
         from,
-        memory_bytes: (available_bytes() as u64 / 8).clamp(128 << 20, 1 << 30),
+        until,
         catalog: Arc::clone(&service.streams),
         shards: service.shards.clone(),
         clock: Arc::clone(&service.clock),

@@ -15,10 +15,10 @@ use model::{
     DeliveryRecord, Offset, Origin, SequenceNumber, Shard, ShardId, ShardPosition, UnixMillis,
 };
 use resource_catalog::DeliveryStream;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 use shard::ReadRequest;
 use tokio::time::timeout;
+use ts_rs::TS;
 
 use super::queue::WorkQueue;
 use super::{Call, InspectionService, named};
@@ -39,6 +39,33 @@ pub(super) enum Input {
     Data(Bytes),
     Stored(SequenceNumber),
     Newest,
+}
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct DryRunReply {
+    #[ts(type = "string")]
+    data: ByteString,
+    results: Vec<DryRunPart>,
+    dropped: usize,
+    is_incomplete: bool,
+}
+
+#[derive(Serialize, TS)]
+#[serde(tag = "Type", rename_all = "UPPERCASE", rename_all_fields = "PascalCase")]
+enum DryRunPart {
+    Passed(DryRunData),
+    Sent(DryRunData),
+    Refused { code: &'static str, message: String },
+}
+
+#[derive(Serialize, TS)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct DryRunData {
+    #[ts(type = "string")]
+    data: ByteString,
+    bytes: usize,
+    object_key: Option<String>,
 }
 
 pub(super) const PERMISSION: Permission = Permission::new("get");
@@ -70,7 +97,7 @@ pub(super) async fn run(
     service: &InspectionService,
     delivery: Arc<DeliveryStream>,
     input: Input,
-) -> Result<Body<Value>, ApiError> {
+) -> Result<Body<DryRunReply>, ApiError> {
     let admitted = DRY_RUNS.admit()?;
     let late = |what: &str| ApiError::new(ErrorCode::ServiceUnavailableException, what);
     let record = timeout(WAIT_MAX, find_record(service, &delivery, input)).await;
@@ -86,25 +113,22 @@ pub(super) async fn run(
     let data = ByteString(record.data.to_vec());
     let found = admitted.run(move || delivery::dry_run(&delivery, record)).await?;
     let DryRun { results, dropped, is_incomplete } = found.map_err(invalid_argument)?;
-    Ok(Body(json!({
-        "Data": data,
-        "Results": Vec::from_iter(results.into_iter().map(result)),
-        "Dropped": dropped,
-        "IsIncomplete": is_incomplete,
-    })))
+    let results = results.into_iter().map(part).collect();
+    Ok(Body(DryRunReply { data, results, dropped, is_incomplete }))
 }
 
-fn result(result: DryRunResult) -> Value {
-    let with_data = |r#type: &str, DataStart { start, bytes }, object_key: Option<String>| {
-        let data = ByteString(start.into());
-        json!({"Type": r#type, "Data": data, "Bytes": bytes, "ObjectKey": object_key})
+fn part(result: DryRunResult) -> DryRunPart {
+    let with_data = |DataStart { start, bytes }, object_key| DryRunData {
+        data: ByteString(start.into()),
+        bytes,
+        object_key,
     };
     match result {
-        DryRunResult::Passed { data, object_key } => with_data("PASSED", data, object_key),
-        DryRunResult::Sent { data } => with_data("SENT", data, None),
-        DryRunResult::Refused { code, message } => {
-            json!({"Type": "REFUSED", "Code": code, "Message": message})
+        DryRunResult::Passed { data, object_key } => {
+            DryRunPart::Passed(with_data(data, object_key))
         }
+        DryRunResult::Sent { data } => DryRunPart::Sent(with_data(data, None)),
+        DryRunResult::Refused { code, message } => DryRunPart::Refused { code, message },
     }
 }
 

@@ -106,7 +106,8 @@ impl Client {
     }
 
     /// True once a response has shown that the server is Leat.
-    pub(crate) fn is_leat(&self) -> bool {
+    #[must_use]
+    pub fn is_leat(&self) -> bool {
         self.is_leat.get() == Some(&true)
     }
 

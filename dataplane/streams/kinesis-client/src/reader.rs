@@ -56,6 +56,7 @@ pub struct StreamReader {
     listing_retries: Retries,
     retry_time: Duration,
     first_read: Option<UnixMillis>,
+    end: Option<UnixMillis>,
 }
 
 /// The position in one shard.
@@ -127,6 +128,7 @@ impl StreamReader {
             listing_retries: Retries::default(),
             retry_time: RETRY_MAX,
             first_read: None,
+            end: None,
         };
         reader.list_shards(start == Start::Now).await?;
         if start == Start::Now {
@@ -142,6 +144,12 @@ impl StreamReader {
     #[must_use]
     pub fn retrying_forever(self) -> StreamReader {
         StreamReader { retry_time: Duration::MAX, ..self }
+    }
+
+    /// Leaves out the records from this time on. The reader has caught up when it has returned the earlier ones that are stored.
+    #[must_use]
+    pub fn ending_before(self, end: UnixMillis) -> StreamReader {
+        StreamReader { end: Some(end), ..self }
     }
 
     /// True once the reader has returned all records that were written before its first read.
@@ -186,8 +194,12 @@ impl StreamReader {
         for (reply, shard) in join_all(reads).await {
             let Some(reply) = reply? else { continue };
             let named = |record| Record { shard: shard.clone(), ..record };
-            records.extend(reply.records.into_iter().map(named));
-            if reply.next_shard_iterator.is_none() {
+            let is_wanted = |record: &Record| self.end.is_none_or(|end| record.arrival < end);
+            let has_reached_end = !reply.records.last().is_none_or(is_wanted);
+            records.extend(reply.records.into_iter().filter(is_wanted).map(named));
+            if has_reached_end {
+                self.cursors.retain(|cursor| cursor.id != shard);
+            } else if reply.next_shard_iterator.is_none() {
                 self.cursors.retain(|cursor| cursor.id != shard);
                 let children = reply.child_shards.into_iter().flatten().map(|it| it.shard_id);
                 self.pending_listing.get_or_insert_default().extend(children);
@@ -197,7 +209,8 @@ impl StreamReader {
             let listed = self.list_shards(false).await;
             // The listing can lag behind the end of a shard.
             children.retain(|child| !self.known.contains(child));
-            if listed.is_err() || !children.is_empty() || self.cursors.is_empty() {
+            let lacks_shards = self.cursors.is_empty() && self.end.is_none();
+            if listed.is_err() || !children.is_empty() || lacks_shards {
                 self.pending_listing = Some(children);
             }
             // A permanent error waits until the caller has the records.

@@ -51,6 +51,7 @@ impl Service {
         Service { id: "kinesis_video", signing_name: "kinesisvideo", target: None };
     /// The operations that only Leat has.
     pub const LEAT: Service = Service::json("leat", "leat", "Leat_v1");
+    pub const LEAT_RESOURCES: Service = Service::json("leat", "leat", "LeatResources_v1");
 
     const fn json(id: &'static str, signing_name: &'static str, target: &'static str) -> Service {
         Service { id, signing_name, target: Some(target) }

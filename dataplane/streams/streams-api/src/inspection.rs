@@ -14,6 +14,12 @@ mod get_recent_shard_iterator;
 mod get_record_counts;
 mod search_records;
 
+/// Visits the types of the replies, from which those of the console are generated.
+pub fn visit_replies(visitor: &mut impl ts_rs::TypeVisitor) {
+    visitor.visit::<get_record_counts::Output>();
+    visitor.visit::<search_records::Output<'static>>();
+}
+
 /// The protocol of [`InspectionService`].
 pub static INSPECTION: Declaration = Declaration {
     unavailable: ErrorCode::ServiceUnavailable,

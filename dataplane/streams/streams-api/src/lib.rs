@@ -34,7 +34,7 @@ mod target;
 mod token;
 
 pub use data_keys::set_master_key;
-pub use inspection::{INSPECTION, InspectionService};
+pub use inspection::{INSPECTION, InspectionService, visit_replies};
 pub use load_counters::LoadCounters;
 pub use metrics::Metrics;
 pub use ops::{OPERATIONS, UNSUPPORTED};

@@ -20,8 +20,9 @@ pub struct Conditions {
 }
 
 /// The result of a [`Search`].
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, ts_rs::TS)]
 #[serde(rename_all = "PascalCase")]
+#[ts(optional_fields)]
 pub struct Found {
     /// With the positions of the matching parts, if only some parts of an aggregated record match.
     #[serde(skip)]

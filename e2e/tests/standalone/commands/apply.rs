@@ -1,4 +1,4 @@
-//! `leat apply` and `leat get`.
+//! `leat apply`, `leat get` and `leat delete`.
 
 use std::os::unix::fs::PermissionsExt;
 
@@ -122,4 +122,25 @@ gate     ACTIVE   2h          none for 60s
         rows.collect::<String>()
     );
     assert_eq!(run(&leat, "get", "").unwrap(), want);
+}
+
+#[test]
+fn delete_removes_each_kind_after_a_confirmation() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    let stopped = pricing("directory: {path: a, prefix: b}")
+        .replace("runtime:", "state: Stopped\n  runtime:");
+    let delivery = resource("DeliveryStream", "d", "{destination: {directory: {path: lake}}}");
+    run(&leat, "apply -f -", &[stopped, delivery, resource("VideoStream", "gate", "{}")].concat())
+        .unwrap();
+    assert!(run(&leat, "delete stream typo --yes", "").unwrap_err().contains("ResourceNotFound"));
+    for target in
+        ["application pricing", "delivery d", "camera gate", "stream orders", "stream priced"]
+    {
+        assert!(run(&leat, &format!("delete {target}"), "y\n").unwrap_err().contains("add --yes"));
+        let deleted = run(&leat, &format!("delete {target} --yes"), "").unwrap();
+        assert_eq!(deleted, target.replace(' ', "/") + " deleted\n");
+    }
+    let left = run(&leat, "get", "").unwrap();
+    assert!(!left.contains("ACTIVE") && !left.contains("READY"), "{left}");
 }

@@ -1,17 +1,17 @@
 //! DiscoverInputSchema. It finds a schema that fits the records of a stream, or an object.
 
-use aws_protocol::shapes::{Anything, Nested, shapes};
+use aws_protocol::shapes::{Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{AdditionalPermission, Body, Permission, ResourceTarget, invalid_argument};
 use model::StreamName;
 use resources::analytics_app::S3Location;
+use resources::delivery_stream::Transform;
 use serde::Serialize;
-use serde_json::Value;
 
 use super::check_request;
 use crate::configuration::Resource;
 use crate::discovery::SampleSource;
-use crate::input::StartingPosition;
+use crate::input::{InputProcessing, StartingPosition};
 use crate::parts::PartDetails;
 use crate::schema::SourceSchema;
 use crate::service::AnalyticsService;
@@ -24,7 +24,7 @@ shapes! {
         ServiceExecutionRole: String, Never, ARN;
         InputStartingPositionConfiguration: StartingPosition, Never, Nested;
         S3Configuration: S3Configuration, Never, Nested;
-        InputProcessingConfiguration: Value, Never, Anything;
+        InputProcessingConfiguration: InputProcessing, Never, Nested;
         /// Of version 1.
         RoleARN: String, Never, ARN;
     }
@@ -44,14 +44,20 @@ pub(crate) struct Output {
     raw_input_records: Vec<String>,
 }
 
+/// A valid request.
+pub(crate) struct DiscoverInputSchema {
+    source: SampleSource,
+    source_arn: String,
+    transform: Option<Transform>,
+}
+
 pub(crate) const PERMISSION: Permission = Permission::new("create");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, SampleSource), ApiError> {
+pub(crate) fn check(
+    call: &Call<'_>,
+) -> Result<(ResourceTarget<()>, DiscoverInputSchema), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
-    if request.InputProcessingConfiguration.is_some() {
-        return Err(invalid_argument("InputProcessingConfiguration is not supported here."));
-    }
     let source = request.source()?;
     let uses = match &source {
         SampleSource::Stream { name, .. } => {
@@ -62,19 +68,27 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, SampleSource
         }
         SampleSource::Object(_) => Vec::new(),
     };
-    Ok((APPLICATIONS.all().requiring(uses), source))
+    let transform = request.InputProcessingConfiguration.and_then(|it| it.transform());
+    let source_arn = request.ResourceARN.unwrap_or_default();
+    Ok((APPLICATIONS.all().requiring(uses), DiscoverInputSchema { source, source_arn, transform }))
 }
 
 pub(crate) async fn run(
     service: &AnalyticsService,
     (): (),
-    source: SampleSource,
+    DiscoverInputSchema { source, source_arn, transform }: DiscoverInputSchema,
 ) -> Result<Body<Output>, ApiError> {
     let samples = &service.options.samples;
-    let records = samples.read(source).await;
-    let records = records.map_err(|why| ApiError::new(ErrorCode::InvalidArgumentException, why))?;
+    let raw = samples.read(source).await.map_err(invalid_argument)?;
+    let processed = match transform {
+        Some(transform) => {
+            samples.process(raw.clone(), transform, source_arn).await.map_err(invalid_argument)?
+        }
+        None => raw.clone(),
+    };
+    let records = Vec::from_iter(processed.into_iter().flat_map(String::from_utf8));
     let not_found = || {
-        let message = match records.is_empty() {
+        let message = match raw.is_empty() {
             true => "There are no records to find a schema for.",
             false => "No schema fits the records: they are neither JSON nor CSV.",
         };
@@ -87,8 +101,8 @@ pub(crate) async fn run(
             ..SourceSchema::describe(&found.schema, &PartDetails::default())
         },
         parsed_input_records: found.rows,
-        processed_input_records: records.clone(),
-        raw_input_records: records,
+        processed_input_records: records,
+        raw_input_records: raw.iter().map(|it| String::from_utf8_lossy(it).into_owned()).collect(),
     }))
 }
 

@@ -61,7 +61,7 @@ pub fn warnings(sql: &SqlApp) -> Vec<String> {
         Err(_) => Vec::new(),
     };
     let code = sql.code.to_uppercase();
-    for input in &sql.inputs {
+    for input in sql.inputs.iter().filter(|_| sql.dialect != Some(SqlDialect::Query)) {
         let prefix = &input.name_prefix;
         let streams = (1..=input.parallelism.unwrap_or(1)).map(|at| format!("{prefix}_{at:03}"));
         let unread = streams.filter(|stream| !code.contains(&stream.to_uppercase()));

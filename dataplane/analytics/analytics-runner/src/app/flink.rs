@@ -36,7 +36,7 @@ pub(super) fn app(
             name_prefix: name,
             source,
             schema,
-            avro: None,
+            decoder: None,
             targets: at..at + 1,
             from_oldest,
         })

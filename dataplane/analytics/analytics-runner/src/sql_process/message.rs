@@ -1,4 +1,4 @@
-//! The start of a child process, and the messages that it receives. It answers each with one reply.
+//! The start of a child process, and the messages that it receives.
 
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use child_process::{Process, own_command};
 use serde::{Deserialize, Serialize};
 
-use crate::query::QueryInput;
+use crate::query::{ExportFormat, QuerySettings, ReadPosition, SampledStream};
 
 /// The command of this program that calls [`serve`](super::serve).
 pub const COMMAND: &str = "sql-process";
@@ -22,18 +22,10 @@ pub(super) fn start() -> Result<(Process, UnixStream), String> {
 /// The first message. Specs are in JSON, because the format of messages cannot leave out fields.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Task {
-    Query(QueryJob),
-    Discover { stream: String, samples: Vec<String> },
+    Query(QuerySettings, Option<ExportFormat>),
+    Discover(SampledStream),
     Check { spec_json: String, now: u64 },
     Outline { sql_json: String },
-}
-
-#[derive(Serialize, Deserialize)]
-pub(super) struct QueryJob {
-    pub(super) query: String,
-    pub(super) inputs: Vec<QueryInput>,
-    pub(super) now: i64,
-    pub(super) memory_bytes: u64,
 }
 
 /// The partition key and the data of each record follow it.
@@ -43,6 +35,7 @@ pub(super) struct Batch {
     pub(super) records: Vec<RecordHeader>,
     /// No record before this time follows.
     pub(super) bound: i64,
+    pub(super) position: ReadPosition,
     /// True to ask for the results since the last report.
     pub(super) wants_report: bool,
 }
@@ -58,8 +51,10 @@ pub(super) struct RecordHeader {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct Reply {
-    /// JSON for the client, or empty.
-    pub(super) line: String,
-    pub(super) is_last: bool,
+pub(super) enum Reply {
+    /// JSON for the client.
+    Line(String),
+    /// The query waits for the next batch.
+    Ready,
+    Ended,
 }

@@ -3,149 +3,188 @@
 use std::collections::VecDeque;
 use std::io::{self, Read};
 
-use analytics::{PLANNER_STACK_BYTES, Record, Rows};
+use analytics::{PLANNER_STACK_BYTES, PlannedQuery, QueryMode, QueryStream, Relation, Rows};
 use bytes::Bytes;
 use child_process::{limit_resources, message};
-use processing::{UserRecord, deaggregate};
-use serde_json::{Value, json};
 
-use super::message::{Batch, QUERY_TIME_MAX, QueryJob, RecordHeader, Reply};
-use crate::query::{Query, QueryError};
+use super::message::{Batch, QUERY_TIME_MAX, RecordHeader, Reply};
+use super::reply;
+use crate::query::reply::{
+    QueryEnd, QueryInput, QueryMessage, QueryProgress, QueryRow, QueryStart, ResultColumn,
+};
+use crate::query::{
+    ExportFormat, Query, QueryCounts, QueryError, QueryOutput, QueryRecord, QuerySettings,
+};
 
-/// A report has the newest rows within these limits.
+/// A report has the newest rows within these limits. A query that ends reports only its first rows.
 const ROWS_MAX: usize = 5_000;
 const ROWS_BYTES_MAX: usize = 2 << 20;
 const TEXT_CHARS_MAX: usize = 1_000;
+/// An export is sent in parts of about this size.
+const EXPORT_BYTES: usize = 64 << 10;
 /// The lowest priority, so that producers and consumers come first.
 const NICENESS: i32 = 19;
 
-/// Runs until the server closes standard input.
-pub(super) fn serve(job: &QueryJob) -> io::Result<()> {
+/// Runs until the query ends, or the server closes standard input.
+pub(super) fn serve(settings: QuerySettings, export: Option<ExportFormat>) -> io::Result<()> {
     rustix::process::setpriority_process(None, NICENESS)?;
-    let mut input = io::stdin().lock();
-    let send = |reply: Reply| super::reply(&reply);
     // The limit on processor time ends a process whose server was killed.
-    limit_resources(job.memory_bytes + PLANNER_STACK_BYTES as u64, QUERY_TIME_MAX)?;
-    let planned = Query::new(&job.query, &job.inputs, job.now);
-    limit_resources(job.memory_bytes, QUERY_TIME_MAX)?;
-    let mut query = match planned {
-        Ok(query) => query,
-        Err(error) => return send(failure(&error)),
+    limit_resources((settings.memory_bytes + PLANNER_STACK_BYTES) as u64, QUERY_TIME_MAX)?;
+    let mut report = Report::new(&settings, export);
+    let result = match Query::new(settings) {
+        Ok(query) => run(query, &mut report)?,
+        Err(error) => Err(error),
     };
-    let columns = query.result.columns.iter();
-    let columns = columns.map(|it| json!({"Name": it.name, "Type": it.kind.to_string()}));
-    let start = json!({"Start": {
-        "Inputs": job.inputs,
-        "Columns": Vec::from_iter(columns),
-        "Plan": query.plan.to_string(),
-        "Warnings": query.plan.warnings,
-    }});
-    send(Reply { line: start.to_string(), is_last: false })?;
-    let mut report = Report::default();
+    let (line, column) = match &result {
+        Err(QueryError::Sql(error)) => error.place().unzip(),
+        _ => (None, None),
+    };
+    let is_complete = result.is_ok();
+    let message = result.map_or_else(|it| it.to_string(), |()| "The query is complete.".to_owned());
+    report.send(&QueryMessage::End { end: QueryEnd { message, is_complete, line, column } });
+    reply(&Reply::Ended)
+}
+
+fn run(mut query: Query, report: &mut Report) -> io::Result<Result<(), QueryError>> {
+    let mut input = io::stdin().lock();
     loop {
-        let batch: Batch = message::read(&mut input, usize::MAX)?;
-        push(&mut query, &batch.records, &mut input, &mut report)?;
-        let (results, errors) = match query.advance(batch.bound) {
-            Ok(advanced) => advanced,
-            Err(message) => return send(failure(&QueryError::Other(message))),
-        };
-        results.iter().for_each(|rows| report.add_rows(&query, rows));
-        report.add_errors(errors);
-        let line = batch.wants_report.then(|| std::mem::take(&mut report).into_line(batch.bound));
-        send(Reply { line: line.unwrap_or_default(), is_last: false })?;
+        report.failure.take().map_or_else(|| reply(&Reply::Ready), Err)?;
+        let Batch { records, bound, position, wants_report } =
+            message::read(&mut input, usize::MAX)?;
+        let pushed = query.push(read_records(records, &mut input)?, bound, position, report);
+        let has_ended = !matches!(pushed, Ok(false));
+        if report.is_started && (wants_report || has_ended) {
+            report.send_progress(std::mem::take(&mut query.counts), bound);
+        }
+        if has_ended {
+            return Ok(pushed.map(drop));
+        }
     }
 }
 
-fn failure(error: &QueryError) -> Reply {
-    let (line, column) = match error {
-        QueryError::Sql(error) => error.place().unzip(),
-        QueryError::Other(_) => (None, None),
-    };
-    let end = json!({"End": {"Message": error.to_string(), "Line": line, "Column": column}});
-    Reply { line: end.to_string(), is_last: true }
-}
-
-/// Reads the bytes of the records, and passes them to the query.
-fn push(
-    query: &mut Query,
-    headers: &[RecordHeader],
-    input: &mut impl Read,
-    report: &mut Report,
-) -> io::Result<()> {
+fn read_records(headers: Vec<RecordHeader>, input: &mut impl Read) -> io::Result<Vec<QueryRecord>> {
     let length = headers.iter().map(|header| header.key_bytes + header.data_bytes).sum();
     let mut bytes = Bytes::from(message::read_bytes(input, length)?);
-    let mut parts = Vec::with_capacity(headers.len());
-    for header in headers {
-        let (partition_key, data) =
-            (bytes.split_to(header.key_bytes), bytes.split_to(header.data_bytes));
-        let found = deaggregate(&data).unwrap_or_else(|| vec![UserRecord { partition_key, data }]);
-        parts.extend(found.into_iter().map(|part| (header, part)));
-    }
-    report.records += parts.len();
-    // The sort is stable, so each input stays in the order of time.
-    parts.sort_by_key(|(header, _)| header.input);
-    for of_input in parts.chunk_by(|(one, _), (next, _)| one.input == next.input) {
-        let records = of_input.iter().map(|(header, part)| Record {
-            time: header.time,
-            arrived: header.time,
-            shard: &header.shard,
-            partition_key: str::from_utf8(&part.partition_key).unwrap_or_default(),
-            sequence_number: &header.sequence_number,
-            data: &part.data,
-        });
-        report.add_errors(query.push(of_input[0].0.input, &Vec::from_iter(records)));
-    }
-    Ok(())
+    let record = |RecordHeader { input, time, shard, sequence_number, key_bytes, data_bytes }| {
+        let (partition_key, data) = (bytes.split_to(key_bytes), bytes.split_to(data_bytes));
+        QueryRecord { input, time, shard, sequence_number, partition_key, data }
+    };
+    Ok(headers.into_iter().map(record).collect())
 }
 
-/// What has happened since the last report.
-#[derive(Default)]
+/// The rows that the client has not received yet.
 struct Report {
-    records: usize,
-    /// As JSON.
-    rows: VecDeque<String>,
-    rows_bytes: usize,
-    /// Includes the rows that were left out.
-    row_count: usize,
-    errors: usize,
-    last_error: Option<String>,
+    settings: QuerySettings,
+    export: Option<ExportFormat>,
+    is_started: bool,
+    rows: VecDeque<QueryRow>,
+    /// The number and the size of `rows`. For a query that ends, they include the rows that were sent.
+    kept_rows: usize,
+    kept_bytes: usize,
+    failure: Option<io::Error>,
+}
+
+impl QueryOutput for Report {
+    fn start(&mut self, query: &PlannedQuery, found: &[QueryStream]) {
+        let QuerySettings { text, now, memory_bytes, .. } = &self.settings;
+        let endless = found.iter().map(|it| QueryStream { is_complete: false, ..it.clone() });
+        let application = PlannedQuery::new(text, endless.collect(), QueryMode::Application, *now);
+        // The stack of the planner is no longer needed.
+        self.failure = limit_resources(*memory_bytes as u64, QUERY_TIME_MAX).err();
+        let columns = query.result().columns.iter();
+        let start = QueryStart {
+            inputs: found.iter().map(QueryInput::from).collect(),
+            columns: columns
+                .map(|it| ResultColumn { name: it.name.clone(), r#type: it.kind.to_string() })
+                .collect(),
+            plan: query.application.to_string(),
+            warnings: query.application.warnings.clone(),
+            has_row_times: query.has_row_times,
+            application_inputs: application
+                .iter()
+                .flat_map(|it| &it.streams)
+                .map(QueryInput::from)
+                .collect(),
+            application_error: application.err().map(|error| error.to_string()),
+        };
+        self.send(&QueryMessage::Start { start });
+        self.is_started = true;
+        if let Some(header) = self.export.and_then(|format| format.header(query.result())) {
+            self.send(&QueryMessage::Export { text: header + "\n" });
+        }
+    }
+
+    fn add_rows(&mut self, result: &Relation, rows: &Rows) {
+        if let Some(format) = self.export {
+            return self.export_rows(format, result, rows);
+        }
+        let keeps_first = self.settings.is_bounded;
+        let first = if keeps_first { 0 } else { rows.len().saturating_sub(ROWS_MAX) };
+        for row in first..rows.len() {
+            while ROWS_MAX <= self.kept_rows || ROWS_BYTES_MAX <= self.kept_bytes {
+                let Some(oldest) = self.rows.pop_front_if(|_| !keeps_first) else { return };
+                self.kept_rows -= 1;
+                self.kept_bytes -= size_of_row(&oldest);
+            }
+            let values = rows.texts(result, row).into_iter().map(|text| text.map(shortened));
+            let row = QueryRow { millis: rows.times.value(row), values: values.collect() };
+            self.kept_rows += 1;
+            self.kept_bytes += size_of_row(&row);
+            self.rows.push_back(row);
+        }
+    }
 }
 
 impl Report {
-    fn add_rows(&mut self, query: &Query, rows: &Rows) {
-        self.row_count += rows.len();
-        for row in rows.len().saturating_sub(ROWS_MAX)..rows.len() {
-            let texts = rows.texts(&query.result, row).into_iter();
-            let values: Value = texts.map(|text| text.map(shortened)).collect();
-            let json = json!({"Millis": rows.times.value(row), "Values": values}).to_string();
-            self.rows_bytes += json.len();
-            self.rows.push_back(json);
-            while ROWS_MAX < self.rows.len() || ROWS_BYTES_MAX < self.rows_bytes {
-                self.rows_bytes -= self.rows.pop_front().map_or(0, |oldest| oldest.len());
+    fn new(settings: &QuerySettings, export: Option<ExportFormat>) -> Report {
+        Report {
+            settings: QuerySettings { streams: Vec::new(), ..settings.clone() },
+            export,
+            is_started: false,
+            rows: VecDeque::new(),
+            kept_rows: 0,
+            kept_bytes: 0,
+            failure: None,
+        }
+    }
+
+    fn send(&mut self, message: &QueryMessage) {
+        if self.failure.is_none() {
+            self.failure = reply(&Reply::Line(message.to_line())).err();
+        }
+    }
+
+    fn export_rows(&mut self, format: ExportFormat, result: &Relation, rows: &Rows) {
+        let mut text = String::new();
+        for row in 0..rows.len() {
+            text += &format.line(result, rows, row);
+            text.push('\n');
+            if EXPORT_BYTES <= text.len() || row + 1 == rows.len() {
+                self.send(&QueryMessage::Export { text: std::mem::take(&mut text) });
             }
         }
     }
 
-    fn add_errors(&mut self, mut errors: Vec<String>) {
-        self.errors += errors.len();
-        self.last_error = errors.pop().map(shortened).or(self.last_error.take());
-    }
-
-    fn into_line(self, bound: i64) -> String {
-        let progress = json!({
-            "ReachedMillis": bound,
-            "Records": self.records,
-            "Rows": self.row_count,
-            "Errors": self.errors,
-            "LastError": self.last_error,
-        });
-        format!(r#"{{"Progress":{progress},"Rows":[{}]}}"#, Vec::from(self.rows).join(","))
+    fn send_progress(&mut self, counts: QueryCounts, reached_millis: i64) {
+        let QueryCounts { records, rows, skipped: errors, last_error } = counts;
+        let last_error = last_error.map(shortened);
+        let progress = QueryProgress { reached_millis, records, rows, errors, last_error };
+        let rows = std::mem::take(&mut self.rows).into();
+        self.send(&QueryMessage::Progress { progress, rows });
+        if !self.settings.is_bounded {
+            (self.kept_rows, self.kept_bytes) = (0, 0);
+        }
     }
 }
 
-fn shortened(mut text: String) -> String {
-    if let Some((end, _)) = text.char_indices().nth(TEXT_CHARS_MAX) {
-        text.replace_range(end.., "…");
+/// About the size as JSON.
+fn size_of_row(row: &QueryRow) -> usize {
+    row.values.iter().map(|value| value.as_ref().map_or(0, String::len) + 4).sum()
+}
+
+fn shortened(text: String) -> String {
+    match text.char_indices().nth(TEXT_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
     }
-    text
 }

@@ -9,16 +9,16 @@ use catalog::Catalog;
 use child_process::message;
 use model::{Clock, StreamName, UnixMillis};
 use serde::Serialize;
-use serde_json::json;
 use shard::Shards;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::message::{Batch, QUERY_TIME_MAX, QueryJob, RecordHeader, Reply, Task, start};
+use super::message::{Batch, QUERY_TIME_MAX, RecordHeader, Reply, Task, start};
 use crate::progress::to_signed;
-use crate::query::QueryInput;
+use crate::query::reply::{QueryEnd, QueryMessage};
+use crate::query::{ExportFormat, QuerySettings, ReadPosition};
 use crate::source::{InputReader, RecordRun, SourceError};
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
@@ -29,11 +29,15 @@ const BATCH_BYTES: usize = 1 << 20;
 
 /// A query and what it reads.
 pub struct Session {
-    pub query: String,
-    pub inputs: Vec<(StreamName, QueryInput)>,
+    pub settings: QuerySettings,
+    /// Set to send all rows as the text of a file.
+    pub export: Option<ExportFormat>,
+    /// The streams of the settings.
+    pub streams: Vec<StreamName>,
     /// Earlier records are not read.
     pub from: UnixMillis,
-    pub memory_bytes: u64,
+    /// Records from this time on are not read.
+    pub until: Option<UnixMillis>,
     pub catalog: Arc<dyn Catalog>,
     pub shards: Shards,
     pub clock: Arc<dyn Clock>,
@@ -64,7 +68,8 @@ impl Session {
             () = lines.closed() => None,
         };
         if let Some(message) = message {
-            let line = format!("{}\n", json!({"End": {"Message": message}}));
+            let line =
+                QueryMessage::End { end: QueryEnd { message, ..QueryEnd::default() } }.to_line();
             // The client may have left, or have stopped reading.
             let _ = lines.send_timeout(line.into(), REPORT_INTERVAL * 10).await;
         }
@@ -87,29 +92,23 @@ impl Session {
             End::Source(error) => Some(format!("A stream cannot be read: {error}")),
             End::Process => Some(format!(
                 "The query has needed more than {} MiB of memory, or has crashed ({}).",
-                self.memory_bytes >> 20,
+                self.settings.memory_bytes >> 20,
                 process.end()
             )),
         }
     }
 
     async fn feed(&self, child: &mut Child<'_>) -> Result<(), End> {
-        let job = QueryJob {
-            query: self.query.clone(),
-            inputs: self.inputs.iter().map(|(_, input)| input.clone()).collect(),
-            now: to_signed(self.clock.now()),
-            memory_bytes: self.memory_bytes,
-        };
-        child.exchange(&Task::Query(job), &[]).await?;
-        let reader = |(name, _): &(StreamName, QueryInput)| {
+        child.exchange(&Task::Query(self.settings.clone(), self.export), &[]).await?;
+        let reader = |name: &StreamName| {
             let (catalog, shards) = (Arc::clone(&self.catalog), self.shards.clone());
             InputReader::new(catalog, shards, name.clone(), self.from, None)
         };
-        let mut readers: Vec<InputReader> = self.inputs.iter().map(reader).collect();
+        let mut readers: Vec<InputReader> = self.streams.iter().map(reader).collect();
         let mut reached = UnixMillis(0);
         loop {
             let now = self.clock.now();
-            let mut bound = now;
+            let mut bound = self.until.map_or(now, |until| until.min(now));
             for reader in &mut readers {
                 bound = bound.min(reader.read(now).await.map_err(End::Source)?);
             }
@@ -121,7 +120,12 @@ impl Session {
             // The engine cannot go back with a clock.
             runs.iter_mut().for_each(|(_, run)| run.time = run.time.max(reached));
             reached = reached.max(bound);
-            child.push(runs, reached).await?;
+            let position = match to_signed(bound) < self.settings.now {
+                _ if Some(bound) == self.until => ReadPosition::End,
+                true => ReadPosition::Behind,
+                false => ReadPosition::CaughtUp,
+            };
+            child.push(runs, reached, position).await?;
             if bound == now {
                 tokio::time::sleep(READ_PAUSE).await;
             }
@@ -138,11 +142,22 @@ struct Child<'a> {
 
 impl Child<'_> {
     /// Sends the records of each input before `bound`, in batches.
-    async fn push(&mut self, runs: Vec<(usize, RecordRun)>, bound: UnixMillis) -> Result<(), End> {
+    async fn push(
+        &mut self,
+        runs: Vec<(usize, RecordRun)>,
+        bound: UnixMillis,
+        position: ReadPosition,
+    ) -> Result<(), End> {
         let (mut records, mut bytes) = (Vec::new(), Vec::new());
         for (input, run) in runs {
             if BATCH_BYTES <= bytes.len() + records.len() * size_of::<RecordHeader>() {
-                self.send_batch(std::mem::take(&mut records), &bytes, run.time).await?;
+                self.send_batch(
+                    std::mem::take(&mut records),
+                    &bytes,
+                    run.time,
+                    ReadPosition::Behind,
+                )
+                .await?;
                 bytes.clear();
             }
             for record in &run.records {
@@ -158,7 +173,7 @@ impl Child<'_> {
                 bytes.extend_from_slice(&record.data);
             }
         }
-        self.send_batch(records, &bytes, bound).await
+        self.send_batch(records, &bytes, bound, position).await
     }
 
     async fn send_batch(
@@ -166,12 +181,14 @@ impl Child<'_> {
         records: Vec<RecordHeader>,
         bytes: &[u8],
         bound: UnixMillis,
+        position: ReadPosition,
     ) -> Result<(), End> {
         let wants_report = self.next_report <= Instant::now();
         if wants_report {
             self.next_report = Instant::now() + REPORT_INTERVAL;
         }
-        self.exchange(&Batch { records, bound: to_signed(bound), wants_report }, bytes).await
+        self.exchange(&Batch { records, bound: to_signed(bound), position, wants_report }, bytes)
+            .await
     }
 
     async fn exchange(&mut self, request: &impl Serialize, bytes: &[u8]) -> Result<(), End> {
@@ -179,11 +196,17 @@ impl Child<'_> {
         message::write(&mut framed, request)?;
         self.socket.write_all(&framed).await?;
         self.socket.write_all(bytes).await?;
-        let length = self.socket.read_u32_le().await?;
-        let mut framed = length.to_le_bytes().to_vec();
-        (&mut self.socket).take(length.into()).read_to_end(&mut framed).await?;
-        let Reply { line, is_last } = message::read(&mut &*framed, usize::MAX)?;
-        let has_left = !line.is_empty() && self.lines.send((line + "\n").into()).await.is_err();
-        if is_last || has_left { Err(End::Reported) } else { Ok(()) }
+        loop {
+            let length = self.socket.read_u32_le().await?;
+            let mut framed = length.to_le_bytes().to_vec();
+            (&mut self.socket).take(length.into()).read_to_end(&mut framed).await?;
+            match message::read(&mut &*framed, usize::MAX)? {
+                Reply::Line(line) => {
+                    self.lines.send(line.into()).await.map_err(|_| End::Reported)?
+                }
+                Reply::Ready => return Ok(()),
+                Reply::Ended => return Err(End::Reported),
+            }
+        }
     }
 }

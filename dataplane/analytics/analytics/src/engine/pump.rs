@@ -3,7 +3,7 @@
 use super::memory::{MeasuredOperator, MemoryBudget};
 use crate::operator::distinct::Distinct;
 use crate::operator::forest::Forest;
-use crate::operator::group::GroupBy;
+use crate::operator::group::{GroupAll, GroupBy};
 use crate::operator::hotspots::Hotspots;
 use crate::operator::in_order::InOrder;
 use crate::operator::items::Items;
@@ -101,6 +101,7 @@ impl Pump {
             Plan::Group { keys, time_column, calls, .. } => {
                 Box::new(GroupBy::new(keys, *time_column, calls, storage))
             }
+            Plan::GroupAll { keys, calls, .. } => Box::new(GroupAll::new(keys, calls, storage)),
             Plan::Stagger { keys, length, calls, .. } => {
                 Box::new(Stagger::new(keys, *length, calls, storage))
             }

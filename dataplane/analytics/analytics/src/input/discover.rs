@@ -1,4 +1,4 @@
-//! Finds a schema that fits some records.
+//! Finds a schema that fits some records, by the rules of `DiscoverInputSchema`.
 
 use std::fmt;
 
@@ -40,37 +40,20 @@ struct Finder {
     columns: Vec<FoundColumn>,
     /// The array whose elements become rows. There can be only one.
     array: Option<Vec<String>>,
-    /// True if reserved words can be names of columns.
-    has_reserved_names: bool,
 }
 
 /// Finds the format and the columns of records. Returns `None` if they are neither JSON objects nor CSV.
 #[must_use]
 pub fn discover(records: &[&str]) -> Option<(Format, Vec<InputColumn>)> {
-    discover_with(records, Finder::default())
-}
-
-/// As [`discover`], for a query in which reserved words can be names of columns.
-#[must_use]
-pub fn discover_for_query(records: &[&str]) -> Option<(Format, Vec<InputColumn>)> {
-    let (format, mut columns) =
-        discover_with(records, Finder { has_reserved_names: true, ..Finder::default() })?;
-    // Longer texts than those of the samples would be cut.
-    for column in columns.iter_mut().filter(|column| matches!(column.kind, Type::Varchar(_))) {
-        column.kind = text(usize::from(u16::MAX));
-    }
-    Some((format, columns))
-}
-
-fn discover_with(records: &[&str], finder: Finder) -> Option<(Format, Vec<InputColumn>)> {
     let records: Vec<&str> = records.iter().map(|it| it.trim_start_matches('\u{feff}')).collect();
     if records.iter().all(|record| record.trim().is_empty()) {
         return None;
     }
-    json(&records, finder).or_else(|| csv(&records))
+    json(&records).or_else(|| csv(&records))
 }
 
-fn json(records: &[&str], mut finder: Finder) -> Option<(Format, Vec<InputColumn>)> {
+fn json(records: &[&str]) -> Option<(Format, Vec<InputColumn>)> {
+    let mut finder = Finder::default();
     for record in records {
         for document in serde_json::Deserializer::from_str(record).into_iter::<Value>() {
             let rows = match document.ok()? {
@@ -132,7 +115,6 @@ impl Finder {
         let mut columns: Vec<InputColumn> = Vec::with_capacity(self.columns.len());
         for FoundColumn { path, is_in_array, kind } in self.columns {
             let last = path.last().map(String::as_str).unwrap_or_default();
-            let column_name = |name: &str| column_name(name, self.has_reserved_names);
             let mut name = column_name(last);
             if columns.iter().any(|column| column.name == name) {
                 name = column_name(&path.join("_"));
@@ -154,12 +136,20 @@ impl Finder {
 }
 
 /// A name that SQL code can use without quotes.
-fn column_name(name: &str, can_be_reserved: bool) -> String {
+fn column_name(name: &str) -> String {
+    let plain = plain_name(name);
+    if is_reserved(&plain) { format!("COL_{plain}") } else { plain }
+}
+
+/// A name of ASCII letters, digits and `_`, which begins with a letter.
+pub(crate) fn plain_name(name: &str) -> String {
     let plain: String =
         name.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
-    let is_valid = plain.starts_with(|c: char| c.is_ascii_alphabetic())
-        && (can_be_reserved || !is_reserved(&plain));
-    if is_valid { plain } else { format!("COL_{plain}") }
+    if plain.starts_with(|c: char| c.is_ascii_alphabetic()) {
+        plain
+    } else {
+        format!("COL_{plain}")
+    }
 }
 
 fn kind_of(value: &Value) -> Type {
@@ -303,13 +293,6 @@ mod tests {
             .map(|record| Record { data: record.as_bytes(), ..Record::default() })
             .collect();
         assert_eq!(schema.read(&records).1, []);
-    }
-
-    #[test]
-    fn columns_of_a_query_are_called_as_in_the_records() {
-        let (_, columns) = discover_for_query(&[r#"{"user": "a", "Value": 1, "2x": 2}"#]).unwrap();
-        let names: Vec<&str> = columns.iter().map(|column| &*column.name).collect();
-        assert_eq!(names, ["user", "Value", "COL_2x"]);
     }
 
     #[test]

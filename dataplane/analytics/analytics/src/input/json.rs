@@ -14,6 +14,8 @@ const ROWS_BYTES_MAX: usize = 64 << 20;
 /// The size of a value in memory, without the characters of a text.
 const VALUE_BYTES: usize = size_of::<Scalar>();
 
+const QUOTES: [(&str, &str); 2] = [("[\"", "\"]"), ("['", "']")];
+
 /// The paths of all columns, as a tree, so that each object is read once.
 #[derive(Debug, Default)]
 pub(super) struct Paths {
@@ -34,7 +36,7 @@ struct Tree {
 }
 
 #[derive(Debug)]
-pub(super) enum Segment {
+pub(crate) enum Segment {
     Member(String),
     Item(usize),
     /// `[0:]`
@@ -103,7 +105,9 @@ impl Paths {
             let document = match document {
                 Ok(document) => document,
                 Err(error) => {
-                    emit(Err(format!("the record is not JSON: {error}")));
+                    let has_rest = reading.is_exact && error.line() < text.lines().count();
+                    let rest = if has_rest { ". Its later lines are skipped too" } else { "" };
+                    emit(Err(format!("the record is not JSON: {error}{rest}")));
                     break;
                 }
             };
@@ -144,7 +148,8 @@ impl Paths {
         });
         let items =
             array.and_then(|array| serde_json::from_str::<Vec<&RawValue>>(array.get()).ok());
-        let items = items.unwrap_or_default();
+        // Converters from XML write a single element without its array.
+        let items = items.unwrap_or_else(|| Vec::from_iter(array.filter(|_| reading.is_exact)));
         if items.is_empty() {
             emit(Ok(values));
             return;
@@ -161,7 +166,7 @@ impl Paths {
         };
         let mut read: Vec<RowResult> = items.iter().map(read).collect();
         // If no element has a value, there is one row, as for an empty array.
-        if read.iter().all(|row| row.as_ref() == Ok(&values)) {
+        if !reading.is_exact && read.iter().all(|row| row.as_ref() == Ok(&values)) {
             read.truncate(1);
         }
         read.into_iter().for_each(emit);
@@ -232,6 +237,18 @@ impl Tree {
                 }
             }
             Some(None)
+                if reading.is_exact
+                    && value
+                        .get()
+                        .strip_prefix('[')
+                        .is_some_and(|it| it.trim_start().starts_with('{')) =>
+            {
+                return Err(format!(
+                    "{} is an array, and earlier records had an object there",
+                    quoted(value.get())
+                ));
+            }
+            Some(None)
                 if reading.flink.is_some()
                     && value.get() != "null"
                     && !reading.ignores_errors() =>
@@ -252,7 +269,7 @@ impl Tree {
 }
 
 /// Parses a path: members as `.name` or `['name']`, items as `[1]`, and `[0:]` for all items.
-pub(super) fn parse(path: &str) -> Option<Vec<Segment>> {
+pub(crate) fn parse(path: &str) -> Option<Vec<Segment>> {
     let mut rest = path.strip_prefix('$')?;
     let mut steps = Vec::new();
     while !rest.is_empty() {
@@ -263,18 +280,26 @@ pub(super) fn parse(path: &str) -> Option<Vec<Segment>> {
             rest = &after[end..];
             continue;
         }
-        let (inner, after) = rest.strip_prefix('[')?.split_once(']')?;
+        let quoted =
+            QUOTES.iter().find_map(|(open, close)| rest.strip_prefix(open)?.split_once(close));
+        let (inner, after) = quoted.or_else(|| rest.strip_prefix('[')?.split_once(']'))?;
         rest = after;
-        let quoted = ['\'', '"']
-            .into_iter()
-            .find_map(|quote| inner.strip_prefix(quote)?.strip_suffix(quote));
-        steps.push(match quoted {
-            Some(name) => Segment::Member(name.to_owned()),
-            None if inner == "0:" => Segment::All,
-            None => Segment::Item(inner.parse().ok()?),
+        steps.push(match inner {
+            name if quoted.is_some() => Segment::Member(name.to_owned()),
+            "0:" => Segment::All,
+            number => Segment::Item(number.parse().ok()?),
         });
     }
     Some(steps)
+}
+
+/// The part of a path that leads to a member. `None` if the name contains the ends of both kinds of quotes.
+pub(crate) fn path_step(name: &str) -> Option<String> {
+    if !name.is_empty() && !name.contains(['.', '[', '\'']) {
+        return Some(format!(".{name}"));
+    }
+    let (open, close) = QUOTES.iter().find(|(_, close)| !name.contains(close))?;
+    Some(format!("{open}{name}{close}"))
 }
 
 /// Converts a JSON value for a column, by the rules of AWS's input mapping.

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::window::is_end_of_input;
+
 /// Without rows, event time stands still for this long.
 const SILENCE_MILLIS: i64 = 60_000;
 
@@ -40,6 +42,9 @@ impl EventTime {
 
     /// The time before which no further row is expected when the input is at `now`.
     pub(super) fn bound(&mut self, now: i64) -> i64 {
+        if is_end_of_input(now) {
+            return now;
+        }
         let start = *self.start.get_or_insert(now);
         let is_silent = start.saturating_add(self.silence) <= now;
         self.at(now).unwrap_or(if is_silent { now } else { i64::MIN })

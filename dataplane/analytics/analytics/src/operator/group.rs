@@ -1,7 +1,7 @@
-//! `GROUP BY`: groups of rows within a window of time.
+//! `GROUP BY`: groups of rows within a window of time, or within an input that ends.
 
 use super::groups::{Group, Grouping};
-use super::window::{Window, equal_ranges};
+use super::window::{Window, equal_ranges, is_end_of_input};
 use super::{Operator, Output, ValidParts};
 use crate::aggregate::AggregateCall;
 use crate::expression::Expression;
@@ -59,13 +59,65 @@ impl Operator for GroupBy {
     }
 
     fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
-        if self.window.as_ref().is_some_and(|window| window.has_ended(bound)) {
-            self.close(bound, out)?;
+        if let Some(now) = self.window.as_mut().and_then(|window| window.advance(bound)) {
+            self.close(now, out)?;
         }
         Ok(self.window.as_ref().and_then(|window| window.time).unwrap_or(bound))
     }
 
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.window, &mut self.groups]
+    }
+}
+
+pub(crate) struct GroupAll {
+    grouping: Grouping,
+    groups: KeyedState<Group>,
+    /// True until a query without keys has returned its row, which it also does for an empty input.
+    owes_row: bool,
+    /// The last bound before the end of the input.
+    reached: i64,
+}
+
+impl GroupAll {
+    pub(crate) fn new(
+        keys: &[Expression],
+        calls: &[AggregateCall],
+        storage: &StateStorage,
+    ) -> GroupAll {
+        let grouping = Grouping::new(keys, calls);
+        GroupAll {
+            groups: grouping.state(storage),
+            grouping,
+            owes_row: keys.is_empty(),
+            reached: 0,
+        }
+    }
+}
+
+impl Operator for GroupAll {
+    fn push(&mut self, _: usize, rows: Rows, out: &mut dyn Output) -> StateResult {
+        let mut parts = ValidParts::new(rows);
+        while let Some((rows, read)) = parts.next(out, |rows| self.grouping.read(rows)) {
+            self.grouping.add_all(&mut self.groups, &read, 0..rows.len())?;
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
+        if !is_end_of_input(bound) {
+            self.reached = self.reached.max(bound);
+            return Ok(bound);
+        }
+        if std::mem::take(&mut self.owes_row) {
+            self.groups.update(&[], |group| {
+                group.get_or_insert_with(|| self.grouping.group());
+            })?;
+        }
+        self.grouping.emit_all(self.groups.take(), self.reached, out).map(|()| bound)
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.groups]
     }
 }

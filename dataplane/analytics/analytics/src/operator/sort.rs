@@ -74,8 +74,8 @@ impl Operator for Sort {
     }
 
     fn advance(&mut self, _: usize, bound: i64, out: &mut dyn Output) -> StateResult<i64> {
-        if self.window.as_ref().is_some_and(|window| window.has_ended(bound)) {
-            self.close(bound, out)?;
+        if let Some(now) = self.window.as_mut().and_then(|window| window.advance(bound)) {
+            self.close(now, out)?;
         }
         Ok(self.window.as_ref().and_then(|window| window.time).unwrap_or(bound))
     }

@@ -12,6 +12,14 @@ use crate::rows::{Rows, Scalar, scalar};
 /// The longest window, about 139 years. A window that does not end until then has no end.
 const LENGTH_LOG_MAX: u32 = 42;
 
+/// The bound after the last row. It ends all windows.
+pub const END_OF_INPUT: i64 = i64::MAX / 2;
+
+/// Operators that wait for late rows pass on a somewhat earlier bound.
+pub(super) fn is_end_of_input(bound: i64) -> bool {
+    END_OF_INPUT / 2 < bound
+}
+
 /// The current window of an operator.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Window {
@@ -21,18 +29,26 @@ pub(crate) struct Window {
     pub(crate) end: Option<i64>,
     /// The time of the results.
     pub(crate) time: Option<i64>,
+    /// The last bound before the end of the input. An input that ends has no checkpoints.
+    #[serde(skip)]
+    reached: i64,
 }
 
 impl Window {
     pub(crate) fn new(expression: &Expression, value: Scalar, time: i64) -> Window {
-        let end = end(expression, time);
+        let (end, reached) = (end(expression, time), time);
         // `CEIL` returns the last millisecond of its window, and `ROWTIME` the only one. That is also the time of the results.
         let time = end.map(|end| if value == Scalar::Long(end - 1) { end - 1 } else { end });
-        Window { value, end, time }
+        Window { value, end, time, reached }
     }
 
-    pub(super) fn has_ended(&self, bound: i64) -> bool {
-        self.end.is_some_and(|end| end <= bound)
+    /// Advances the time to a bound. Returns the current time if the window has ended.
+    pub(super) fn advance(&mut self, bound: i64) -> Option<i64> {
+        if is_end_of_input(bound) {
+            return Some(self.reached);
+        }
+        self.reached = self.reached.max(bound);
+        self.end.filter(|end| *end <= bound).map(|_| bound)
     }
 }
 

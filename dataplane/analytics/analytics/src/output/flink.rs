@@ -13,7 +13,7 @@ use crate::expression::convert::shown;
 use crate::expression::decimal_digits::DecimalDigits;
 use crate::expression::flink::cast::{float_text, time_text};
 use crate::flink_format::FormatOptions;
-use crate::relation::Relation;
+use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar, scalar};
 use crate::time::write_timestamp;
 use crate::types::Type;
@@ -121,7 +121,7 @@ impl TableWriter {
         format: OutputFormat,
     ) -> (Vec<u8>, Vec<usize>) {
         let columns = relation.columns.iter().zip(&rows.columns);
-        let columns = columns.map(|(column, values)| ColumnWriter::new(values, &column.kind));
+        let columns = columns.map(|(column, values)| ColumnWriter::new(values, column));
         let nulls = rows.columns.iter().map(|values| values.nulls()).collect();
         let columns: Vec<_> = columns.collect();
         let is_plain = columns.iter().map(|it| format == OutputFormat::Json && has_plain_texts(it));
@@ -192,8 +192,8 @@ impl BatchWriter<'_> {
                 self.write_time(values.value(row), form, out);
                 out.push(b'"');
             }
-            column @ ColumnWriter::Other(_, kind) => {
-                let quote = (!kind.is_number() && **kind != Type::Boolean).then_some(b'"');
+            column @ ColumnWriter::Other(_, Column { kind, .. }) => {
+                let quote = (!kind.is_number() && *kind != Type::Boolean).then_some(b'"');
                 out.extend(quote);
                 self.write_value(column, form, row, out);
                 out.extend(quote);
@@ -214,7 +214,10 @@ impl BatchWriter<'_> {
                     ColumnWriter::{Integers, Other},
                     Type::{Boolean, Double, Real},
                 };
-                matches!(self.columns[at], Integers(_) | Other(_, Boolean | Double | Real))
+                matches!(
+                    self.columns[at],
+                    Integers(_) | Other(_, Column { kind: Boolean | Double | Real, .. })
+                )
             };
             match member.content {
                 _ if self.is_null(member, row) => out.append(&mut field),
@@ -269,10 +272,10 @@ impl BatchWriter<'_> {
             ColumnWriter::Integers(values) => write_integer(values.value(row), out),
             ColumnWriter::Texts(values) => out.extend_from_slice(values.value(row).as_bytes()),
             ColumnWriter::Timestamps(values) => self.write_time(values.value(row), form, out),
-            ColumnWriter::Other(values, Type::Decimal { scale, .. }) => {
+            ColumnWriter::Other(values, Column { kind: Type::Decimal { scale, .. }, .. }) => {
                 self.write_decimal(values.as_primitive::<Decimal128Type>().value(row), *scale, out);
             }
-            ColumnWriter::Other(values, kind) => {
+            ColumnWriter::Other(values, Column { kind, .. }) => {
                 out.extend_from_slice(Self::text_of(scalar(*values, row), kind).as_bytes());
             }
         }

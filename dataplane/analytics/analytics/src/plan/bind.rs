@@ -86,7 +86,14 @@ impl<'a> Binder<'a> {
     }
 
     pub(super) fn bind(&mut self, code: &Expr) -> Result<Expression, SqlError> {
-        self.deeper(1, |binder| binder.bind_here(code)).map_err(|error| error.at(start(code)))
+        let bound = self.deeper(1, |binder| binder.bind_here(code));
+        let bound = bound.map_err(|error| error.at(start(code)))?;
+        let mut exact = self.catalog.single.exact.borrow_mut();
+        exact.add(&bound);
+        if 0 < self.depth {
+            exact.add_operand(&bound.kind);
+        }
+        Ok(bound)
     }
 
     /// Runs `bind` this number of levels deeper.
@@ -123,8 +130,8 @@ impl<'a> Binder<'a> {
             {
                 Ok(Expression::literal(Type::Boolean, Scalar::Null))
             }
-            Expr::Identifier(name) => self.scope.resolve(std::slice::from_ref(name)),
-            Expr::CompoundIdentifier(path) => self.scope.resolve(path),
+            Expr::Identifier(name) => self.resolve(std::slice::from_ref(name)),
+            Expr::CompoundIdentifier(path) => self.resolve(path),
             Expr::Nested(inner) => self.bind(inner),
             Expr::Value(value) => literal(&value.value),
             Expr::TypedString(typed) => typed_literal(typed),
@@ -155,14 +162,17 @@ impl<'a> Binder<'a> {
             }
             Expr::Between { expr, negated, low, high } => {
                 let value = self.bind(expr)?;
-                let (low, high) = (self.bind(low)?, self.bind(high)?);
+                let [low, high] =
+                    [self.bind(low)?, self.bind(high)?].map(|it| self.compared_with(&value, it));
                 let above = comparison(&compare::GREATER_OR_EQUAL, value.clone(), low)?;
                 let below = comparison(&compare::LESS_OR_EQUAL, value, high)?;
                 checked_size(negate_if(*negated, both(above, below)))
             }
             Expr::In { expr, target: InTarget::List(items), negated, .. } => {
                 let value = self.bind(expr)?;
-                let items = items.iter().map(|item| self.bind(item));
+                let items = items
+                    .iter()
+                    .map(|item| self.bind(item).map(|it| self.compared_with(&value, it)));
                 let items = items.collect::<Result<Vec<Expression>, SqlError>>()?;
                 checked_size(negate_if(*negated, in_list(value, items)?))
             }
@@ -304,9 +314,12 @@ impl<'a> Binder<'a> {
                 let (operator, right) = run[0];
                 if !is_free(operator) {
                     let other = binder.bind(right)?;
+                    value = binder.compared_with(&other, value);
+                    let other = binder.compared_with(&value, other);
                     let result = match binder.catalog.dialect {
                         Dialect::Flink => binder.flink_operator(operator, value, other),
-                        Dialect::Kinesis | Dialect::Interactive => binary(operator, value, other),
+                        Dialect::Kinesis | Dialect::Interactive => binary(operator, value, other)
+                            .inspect(|value| binder.catalog.single.exact.borrow_mut().add(value)),
                     };
                     value = result.map_err(|error| error.at(start(right)))?;
                     continue;

@@ -181,6 +181,16 @@ impl Binder<'_> {
             let call = self.aggregate(&name, function, &values, ignores_nulls)?;
             return self.over(WindowFunction::Distinct(call.clone()), call.kind, window);
         }
+        let is_single_query = self.catalog.dialect == Dialect::Interactive;
+        if let (
+            true,
+            Some(function @ (Aggregate::Count | Aggregate::Sum | Aggregate::Average)),
+            None,
+        ) = (is_distinct && is_single_query, aggregate, &function.over)
+        {
+            let call = self.aggregate(&name, function, &values, ignores_nulls)?;
+            return Ok(self.aggregated(AggregateCall { is_distinct, ..call }));
+        }
         if is_distinct {
             return Err(SqlError::new(format!("{name}(DISTINCT …) is not supported"))
                 .hint("Select the distinct values in a subquery, and count them"));
@@ -193,6 +203,9 @@ impl Binder<'_> {
                 }
                 None => Ok(self.aggregated(call)),
             };
+        }
+        if is_single_query && name == "ROUND" && function.over.is_none() {
+            return self.flink_function(&name, &values);
         }
         if let ("TSDIFF", [first, second]) = (name.as_str(), values.as_slice()) {
             order_of_times(first, second).into_iter().for_each(|it| self.catalog.warn(it));
@@ -255,6 +268,11 @@ impl Binder<'_> {
             [value] => self.only(value, name)?,
             _ => return Err(SqlError::new(format!("{name} takes one argument"))),
         };
+        // The mean must not depend on whether the records so far had fractions.
+        let keeps_fraction = self.catalog.dialect == Dialect::Interactive
+            && function == Aggregate::Average
+            && argument.kind.integer_bits().is_some();
+        let argument = if keeps_fraction { convert(argument, &Type::Double) } else { argument };
         if matches!(argument.kind, Type::Record(_)) && function != Aggregate::Count {
             return Err(SqlError::new(format!("{name} needs a value, not a record"))
                 .hint("Name a field of the record, such as r.COLUMN1"));

@@ -4,6 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use super::{Application, Plan};
 use crate::error::count;
+use crate::expression::Node;
 
 impl Display for Application {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -39,6 +40,14 @@ impl Application {
                 count(keys.len(), "key"),
                 count(calls.len(), "aggregate")
             ),
+            Plan::GroupAll { keys, calls, .. } => format!(
+                "group by {} until the input ends, {}",
+                count(keys.len(), "key"),
+                count(calls.len(), "aggregate")
+            ),
+            Plan::Sort { time_key, keys, .. } if matches!(time_key.node, Node::Literal(_)) => {
+                format!("sort all rows by {}", count(keys.len(), "key"))
+            }
             Plan::Stagger { keys, length, .. } => {
                 format!(
                     "group by {} for {} from the first row",
@@ -84,17 +93,23 @@ impl Application {
 
 #[cfg(test)]
 mod tests {
-    use crate::plan::plan_query;
-    use crate::relation::{Column, Relation};
-    use crate::types::Type;
+    use crate::query::{Discovery, PlannedQuery, QueryMode};
 
-    /// The columns of a query over records with the members `user`, `value`, `Id` and `id`.
+    fn plan(query: &str, streams: &[&str], record: &str) -> Result<PlannedQuery, String> {
+        let stream = |name: &&str| {
+            let mut discovery = Discovery::new(query, None);
+            discovery.add(record);
+            discovery.finish(name, false)
+        };
+        PlannedQuery::new(query, streams.iter().map(stream).collect(), QueryMode::Continuous, 0)
+            .map_err(|error| error.to_string())
+    }
+
     fn columns(query: &str) -> Result<String, String> {
-        let kinds = ["user", "value", "order", "interval", "Id", "id"];
-        let columns = kinds.map(|name| Column::new(name, Type::Varchar(9))).into();
-        let planned = plan_query(query, vec![Relation { name: "CLICKS".to_owned(), columns }], 0);
-        let planned = planned.map_err(|error| error.to_string())?;
-        let result = planned.streams().find(|stream| stream.name == "RESULT").unwrap();
+        let record =
+            r#"{"user": "", "value": "", "order": "", "interval": "", "Id": "", "id": ""}"#;
+        let planned = plan(query, &["clicks"], record)?;
+        let result = planned.result();
         let names: Vec<&str> = result.columns.iter().map(|column| &*column.name).collect();
         Ok(names.join(" "))
     }
@@ -120,8 +135,8 @@ mod tests {
         }
         for (query, want) in [
             (
-                "SELECT id FROM clicks",
-                "ID is ambiguous: it matches Id or id. Write the exact name in quotes: \"Id\"",
+                "SELECT ID FROM clicks",
+                "ID is ambiguous: it matches Id or id. Write the name as the records do",
             ),
             ("SELECT user order FROM clicks", "write AS order before FROM"),
             ("SELECT missing FROM clicks", "there is no column MISSING"),
@@ -133,11 +148,9 @@ mod tests {
 
     #[test]
     fn a_plan_is_drawn_as_a_tree() {
-        let column = Column::new("PAGE", Type::Varchar(9));
-        let input = |name: &str| Relation { name: name.to_owned(), columns: vec![column.clone()] };
         let query = "SELECT a.page, b.page FROM one OVER (RANGE INTERVAL '1' MINUTE PRECEDING) AS a \
              JOIN two AS b ON a.page = b.page WHERE a.page <> 'x'";
-        let planned = plan_query(query, vec![input("ONE"), input("TWO")], 0).unwrap();
+        let planned = plan(query, &["ONE", "TWO"], r#"{"page": "/"}"#).unwrap().application;
         let want = "\
 RESULT
 └─ calculate 2 columns

@@ -19,7 +19,7 @@ mod time;
 mod top;
 mod window;
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use crate::error::SqlError;
@@ -126,18 +126,11 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     let relations: Vec<Relation> = read.iter().map(|(_, relation, _)| relation.clone()).collect();
     let first_own = relations.len() + tables.len();
     let table_places = relations.len()..first_own;
+    let relations = [relations, tables, written].concat();
     let mut catalog = Catalog {
-        dialect: Dialect::Flink,
-        relations: [relations, tables, written].concat(),
-        tables: table_places.clone(),
-        functions: Vec::new(),
-        later_streams: Vec::new(),
-        scans: Vec::new(),
         fits_texts: settings.fits_texts,
-        has_event_time: Cell::new(false),
-        needs_event_time: Cell::new(false),
         warnings: RefCell::new(notes),
-        now,
+        ..Catalog::new(Dialect::Flink, relations, table_places.clone(), now)
     };
     for (table, relation, idle_millis) in &read {
         let settings =

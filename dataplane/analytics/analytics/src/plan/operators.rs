@@ -37,6 +37,12 @@ pub(crate) enum Plan {
         time_column: usize,
         calls: Vec<AggregateCall>,
     },
+    /// Returns its groups at the end of the input.
+    GroupAll {
+        input: Box<Plan>,
+        keys: Vec<Expression>,
+        calls: Vec<AggregateCall>,
+    },
     Stagger {
         input: Box<Plan>,
         keys: Vec<Expression>,
@@ -154,6 +160,7 @@ impl Plan {
             Plan::Filter { input, .. }
             | Plan::Project { input, .. }
             | Plan::Group { input, .. }
+            | Plan::GroupAll { input, .. }
             | Plan::Stagger { input, .. }
             | Plan::Over { input, .. }
             | Plan::Sort { input, .. }

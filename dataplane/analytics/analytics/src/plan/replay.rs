@@ -88,6 +88,7 @@ impl Plan {
             | Plan::Matches { .. }
             | Plan::Number { .. }
             | Plan::Project { .. }
+            | Plan::GroupAll { .. }
             | Plan::Stagger { .. }
             | Plan::Reorder { .. }
             | Plan::Hotspots { .. }

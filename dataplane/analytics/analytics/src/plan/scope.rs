@@ -1,5 +1,8 @@
 //! The columns that an expression can name.
 
+use std::cell::Cell;
+use std::rc::Rc;
+
 use sqlparser::ast::Ident;
 
 /// The number of columns that an error message lists.
@@ -8,6 +11,7 @@ const COLUMNS_NAMED_MAX: usize = 20;
 use super::operation::convert;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
+use crate::query::member::Member;
 use crate::relation::Column;
 use crate::sql::{Dialect, is_hidden_column, is_reserved};
 use crate::types::{TEXT_LENGTH_MAX, Type};
@@ -41,6 +45,22 @@ pub(super) struct ScopeColumn {
     /// The value of the column that a join made of this one and an equal one, if it can differ from this one.
     pub(super) merged: Option<Expression>,
     pub(super) role: ColumnRole,
+    /// In a single query: the member of the records that the column has.
+    pub(super) member: Option<Rc<ScopeMember>>,
+}
+
+#[derive(Debug)]
+pub(super) struct ScopeMember {
+    pub(super) member: Member,
+    pub(super) short_names: [String; 5],
+    pub(super) is_used: Cell<bool>,
+}
+
+impl ScopeMember {
+    pub(super) fn shared(member: &Member) -> Rc<ScopeMember> {
+        let short_names = member.short_names();
+        Rc::new(ScopeMember { member: member.clone(), short_names, is_used: Cell::new(false) })
+    }
 }
 
 /// The meaning of a column for the time of its rows, in Flink SQL.
@@ -68,6 +88,7 @@ impl From<Column> for ScopeColumn {
             is_merged: false,
             merged: None,
             role: ColumnRole::Value,
+            member: None,
         }
     }
 }
@@ -82,8 +103,10 @@ impl ScopeSource {
         ScopeSource { alias, relation: None, columns, first, rowtime: Some(Expression::rowtime()) }
     }
 
+    /// The value of a column. Its member counts as used from now on.
     pub(super) fn column(&self, at: usize) -> Expression {
-        let ScopeColumn { column, origin, .. } = &self.columns[at];
+        let ScopeColumn { column, origin, member, .. } = &self.columns[at];
+        member.iter().for_each(|member| member.is_used.set(true));
         let place = || Expression::column(self.first + at, column.kind.clone());
         origin.clone().unwrap_or_else(place)
     }
@@ -93,7 +116,7 @@ impl ScopeSource {
         self.columns[at].merged.clone().unwrap_or_else(|| self.column(at))
     }
 
-    fn find(&self, name: &str) -> Option<Expression> {
+    pub(super) fn find(&self, name: &str) -> Option<Expression> {
         if name == "ROWTIME" && self.rowtime.is_some() {
             return self.rowtime.clone();
         }

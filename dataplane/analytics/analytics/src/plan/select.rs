@@ -1,12 +1,14 @@
 //! Plans `SELECT`.
 
+use std::rc::Rc;
+
 use arrow_schema::SortOptions;
-use sqlparser::ast::{Expr, OrderByExpr, OrderBySort, Value, ValueWithSpan};
+use sqlparser::ast::{Expr, Ident, OrderByExpr, OrderBySort, Value, ValueWithSpan};
 
 use super::bind::{Binder, start};
 use super::monotonic::is_monotonic;
 use super::operation::convert;
-use super::scope::{ColumnRole, Scope, ScopeColumn};
+use super::scope::{ColumnRole, Scope, ScopeColumn, ScopeMember};
 use super::{Catalog, Plan};
 use crate::error::{SqlError, count};
 use crate::expression::{Expression, Node};
@@ -33,12 +35,14 @@ pub(super) struct Selected {
     pub(super) value: Expression,
     pub(super) name: String,
     pub(super) place: Span,
+    /// For a column of `*` in a single query.
+    pub(super) member: Option<Rc<ScopeMember>>,
 }
 
 impl Catalog {
     pub(super) fn query(&self, query: &Query) -> Result<Planned, SqlError> {
         let queries = match query {
-            Query::Select(select) => return self.select(select),
+            Query::Select(select) => return self.select(select, false),
             Query::Union(queries) => queries,
         };
         let inputs = queries.iter().map(|query| self.query(query));
@@ -83,11 +87,19 @@ impl Catalog {
         Ok(Planned { plan, columns, places: Vec::new() })
     }
 
-    fn select(&self, select: &Select) -> Result<Planned, SqlError> {
+    /// Plans a query in FROM.
+    pub(super) fn subquery(&self, query: &Query) -> Result<Planned, SqlError> {
+        match query {
+            Query::Select(select) => self.select(select, true),
+            Query::Union(_) => self.query(query),
+        }
+    }
+
+    fn select(&self, select: &Select, is_subquery: bool) -> Result<Planned, SqlError> {
         if self.dialect == Dialect::Flink {
             return self.flink_select(select);
         }
-        let (mut plan, scope, width) = self.from(select)?;
+        let (mut plan, scope, mut width) = self.from(select)?;
         let mut binder = Binder::new(self, &scope, &select.windows);
         if let Some(condition) = &select.condition {
             let names = select.items.iter().filter_map(Item::alias);
@@ -107,9 +119,24 @@ impl Catalog {
         let mut order = order(&select.order_by, &items, &mut binder)?;
         let is_grouped =
             !matches!(select.grouping, Grouping::None) || !binder.aggregates.is_empty();
+        if is_subquery
+            && !is_grouped
+            && !select.is_distinct
+            && select.items.iter().any(|it| matches!(it, Item::All))
+        {
+            items.extend(scope.sources.iter().flat_map(hidden_members));
+        }
         // Sorting by other keys mixes the rows of a window, in which only its own key stays the same.
         let sort_key = order.first().map(|(key, _)| key.clone()).filter(|_| !is_grouped);
+        // The windows of an outer query need the times of the rows.
+        let keeps_windows =
+            is_subquery && sort_key.as_ref().is_none_or(|key| is_monotonic(key, &scope));
+        let sorts_all = self.single.is_bounded
+            && !keeps_windows
+            && !order.is_empty()
+            && select.within.is_none();
         let keeps_order = |value: &Expression| match &sort_key {
+            _ if sorts_all => false,
             Some(key) => key == value || of_rowtime(key),
             None => true,
         };
@@ -133,6 +160,7 @@ impl Catalog {
                     .hint("Group the rows in a subquery"));
             }
             let (keys, grouped) = group(plan, select, &mut binder)?;
+            width = keys.len() + binder.aggregates.len();
             plan = grouped;
             let change = |value: &Expression| grouped_value(value, &keys, &scope);
             if let Some(having) = having {
@@ -147,7 +175,11 @@ impl Catalog {
             time = time.as_ref().map(change).transpose()?;
             for (key, _) in &mut order {
                 // All groups of a window are returned at the same time, which stands for the key of the window.
-                *key = if is_monotonic(key, &scope) { Expression::rowtime() } else { change(key)? };
+                *key = match change(key) {
+                    Ok(key) if sorts_all => key,
+                    _ if is_monotonic(key, &scope) => Expression::rowtime(),
+                    changed => changed?,
+                };
             }
             if let (true, Some(time)) = (order.is_empty(), &time) {
                 // The groups of a window are in the order of their keys, but a new time must not decrease.
@@ -174,11 +206,14 @@ impl Catalog {
         if let Some(within) = &select.within {
             let mut binder = Binder::new(self, &scope, &[]);
             plan = by_event_time(plan, within, &order, time.as_ref(), &mut binder)?;
+        } else if sorts_all {
+            self.single.waits_for_end.set(true);
+            plan = Plan::Sort { input: Box::new(plan), time_key: whole_input(), keys: order };
         } else if is_sorted {
-            plan =
-                sorted(plan, order, is_grouped, &scope).map_err(|error| error.at(select.span))?;
+            plan = sorted(self, plan, order, is_grouped, &scope)
+                .map_err(|error| error.at(select.span))?;
         }
-        if is_sorted && !is_grouped {
+        if sorts_all || is_sorted && !is_grouped {
             // The column after those of the input has the time that the row had before.
             let change = |part: &Expression| {
                 let is_before = match part.node {
@@ -196,36 +231,48 @@ impl Catalog {
         let places = items.iter().map(|item| item.place).collect();
         // Sorted rows have the time at which they are returned.
         let keeps_time = !is_grouped && time.is_none() && select.order_by.is_empty();
-        let names: Vec<String> = items.iter().map(|item| item.name.clone()).collect();
+        let names: Vec<_> = items.iter().map(|it| (it.name.clone(), it.member.clone())).collect();
         let columns = items.into_iter().map(|item| item.value).collect();
         plan = Plan::Project { input: Box::new(plan), columns, time };
         if select.is_distinct {
             // ROWTIME itself differs between rows that count as equal.
-            let others = (0..kinds.len()).filter(|at| !are_times[*at]);
+            let others = (0..kinds.len()).filter(|at| sorts_all || !are_times[*at]);
             let time_column = others.clone().find(|at| are_monotonic[*at]);
             let time_column = time_column.or_else(|| are_times.iter().position(|it| *it));
-            let time_column = time_column.ok_or_else(|| {
-                SqlError::new("SELECT DISTINCT needs a column that is monotonic in time")
-                    .at(select.span)
-                    .hint("For example: SELECT STREAM DISTINCT FLOOR(s.ROWTIME TO MINUTE), …")
-            })?;
             let column = |at: usize| Expression::column(at, kinds[at].clone());
-            let (columns, time) = (others.map(column).collect(), column(time_column));
+            let time = time_column.filter(|_| !sorts_all).map(column);
+            let time =
+                time.or_else(|| self.single.is_bounded.then(whole_input)).ok_or_else(|| {
+                    let hint = "For example: SELECT STREAM DISTINCT FLOOR(s.ROWTIME TO MINUTE), …";
+                    SqlError::new("SELECT DISTINCT needs a column that is monotonic in time")
+                        .at(select.span)
+                        .hint(self.hint_of_window(hint))
+                })?;
+            let columns = others.map(column).collect();
             plan = Plan::Distinct { input: Box::new(plan), columns, time };
         }
         let known = are_monotonic.into_iter().zip(origins);
         let columns = names.into_iter().zip(kinds).zip(known).map(
-            |((name, kind), (is_monotonic, origin))| ScopeColumn {
-                column: Column::new(name, kind),
+            |(((name, member), kind), (is_monotonic, origin))| ScopeColumn {
+                column: Column {
+                    is_hidden: member.as_ref().is_some_and(|it| it.member.is_hidden),
+                    ..Column::new(name, kind)
+                },
                 origin: origin.filter(|_| keeps_time),
                 is_monotonic,
                 is_merged: false,
                 merged: None,
                 role: ColumnRole::Value,
+                member,
             },
         );
         Ok(Planned { plan, columns: columns.collect(), places })
     }
+}
+
+/// The key of a window that lasts until the end of the input.
+fn whole_input() -> Expression {
+    Expression::literal(Type::Boolean, Scalar::Boolean(true))
 }
 
 /// True for the time of the row itself.
@@ -247,7 +294,13 @@ pub(super) fn items(
 ) -> Result<(Vec<Selected>, Option<Expression>), SqlError> {
     let (mut items, mut time) = (Vec::new(), None);
     let dialect = binder.catalog.dialect;
+    // In upper case, größe would become GRÖSSE.
+    let name_of = |name: &Ident| match dialect == Dialect::Interactive && !name.value.is_ascii() {
+        true => name.value.clone(),
+        false => dialect.name(name).text,
+    };
     for item in written {
+        binder.catalog.single.has_star.update(|it| it || !matches!(item, Item::Expression(..)));
         match item {
             Item::All => {
                 // The columns that a join made of two come first.
@@ -282,17 +335,28 @@ pub(super) fn items(
                         continue;
                     }
                     (Some(alias), _) => alias.text.clone(),
-                    (None, Expr::Identifier(name)) => dialect.name(name).text,
+                    (None, Expr::Identifier(name)) => name_of(name),
                     (None, Expr::CompoundIdentifier(path)) => {
-                        path.last().map(|name| dialect.name(name).text).unwrap_or_default()
+                        path.last().map(name_of).unwrap_or_default()
                     }
                     (None, _) => format!("EXPR${}", items.len()),
                 };
-                items.push(Selected { value, name, place: start(code) });
+                items.push(Selected { value, name, place: start(code), member: None });
             }
         }
     }
     Ok((items, time))
+}
+
+/// The members that `*` does not show. They count as used only when an outer query names them.
+fn hidden_members(source: &super::ScopeSource) -> impl Iterator<Item = Selected> {
+    let columns = source.columns.iter().zip(source.first..);
+    columns.filter(|(it, _)| it.column.is_hidden && it.member.is_some()).map(|(it, at)| Selected {
+        value: Expression::column(at, it.column.kind.clone()),
+        name: it.column.name.clone(),
+        place: Span::empty(),
+        member: it.member.clone(),
+    })
 }
 
 fn push_all(
@@ -308,6 +372,7 @@ fn push_all(
                 value: source.unqualified(at),
                 name: column.name.clone(),
                 place,
+                member: it.member.clone(),
             });
         }
     }
@@ -336,8 +401,10 @@ fn order(
             _ => None,
         };
         let value = item.map_or_else(|| binder.bind(expr), |item| Ok(item.value.clone()))?;
+        binder.catalog.single.exact.borrow_mut().add_operand(&value.kind);
         let descending = matches!(options.sort, Some(OrderBySort::Desc));
-        let nulls_first = options.nulls_first.unwrap_or(descending);
+        let nulls_first =
+            options.nulls_first.unwrap_or(descending && !binder.catalog.single.is_bounded);
         Ok((value, SortOptions { descending, nulls_first }))
     };
     written.iter().map(key).collect()
@@ -352,7 +419,7 @@ fn group(
     let input = Box::new(input);
     let mut bind_all = |keys: &[Expr]| {
         keys.iter()
-            .map(|key| Ok(binder.only(key, "a key")?.with_input_time()))
+            .map(|key| Ok(binder.group_key(key, &select.items)?.with_input_time()))
             .collect::<Result<Vec<Expression>, SqlError>>()
     };
     match &select.grouping {
@@ -377,15 +444,20 @@ fn group(
                 |at: &usize| window::length(&keys[*at], binder.catalog.now).unwrap_or(i64::MAX);
             let time_columns = (0..keys.len()).filter(|at| is_monotonic(&keys[*at], binder.scope));
             let time_column = time_columns.min_by_key(length);
+            let calls = binder.aggregates.clone();
+            if time_column.is_none() && binder.catalog.single.is_bounded {
+                binder.catalog.single.waits_for_end.set(true);
+                return Ok((keys.clone(), Plan::GroupAll { input, keys, calls }));
+            }
             let time_column = time_column.ok_or_else(|| {
                 let span = written.first().map_or(select.span, start);
                 SqlError::new("the groups would never end, because no key is monotonic in time")
                     .at(span)
-                    .hint(match binder.scope.sources.len() {
+                    .hint(binder.catalog.hint_of_window(match binder.scope.sources.len() {
                         1 => "Add a time key to GROUP BY: STEP(stream.ROWTIME BY INTERVAL '60' SECOND)",
                         // The rows of each source have their own times.
                         _ => "After a join, group by the time of the pair, without the name of a source: STEP(ROWTIME BY INTERVAL '60' SECOND)",
-                    })
+                    }))
             })?;
             let is_other_time = |(at, key): &(usize, &Expression)| {
                 let names_rowtime = written[*at].to_string().to_uppercase().contains("ROWTIME");
@@ -400,7 +472,6 @@ fn group(
                         "Other times, such as APPROXIMATE_ARRIVAL_TIME, can be additional keys",
                     ));
             }
-            let calls = binder.aggregates.clone();
             Ok((keys.clone(), Plan::Group { input, keys, time_column, calls }))
         }
     }
@@ -486,6 +557,7 @@ fn by_event_time(
 }
 
 fn sorted(
+    catalog: &Catalog,
     input: Plan,
     mut keys: Vec<(Expression, SortOptions)>,
     is_grouped: bool,
@@ -498,7 +570,7 @@ fn sorted(
     let (time_key, _) = keys.remove(0);
     if !is_monotonic(&time_key, scope) {
         return Err(SqlError::new("the first key of ORDER BY must be monotonic in time")
-            .hint("For example: ORDER BY FLOOR(s.ROWTIME TO SECOND), …"));
+            .hint(catalog.hint_of_window("For example: ORDER BY FLOOR(s.ROWTIME TO SECOND), …")));
     }
     Ok(Plan::Sort { input, time_key, keys })
 }

@@ -92,6 +92,13 @@ impl Catalog {
                 let is_table = self.tables.contains(&at);
                 let mut part = single((!is_table).then_some(Plan::Relation(at)), columns.collect());
                 part.table = at;
+                let are_renamed = alias.as_ref().is_some_and(|alias| alias.columns.is_some());
+                let members = self.single.add_read(at);
+                for (column, member) in part.sources[0].columns.iter_mut().zip(members) {
+                    // New names are assigned by position, so no column may be left out.
+                    member.is_used.update(|it| it || are_renamed && !column.column.is_hidden);
+                    column.member = Some(member);
+                }
                 part.sources[0].alias = Some(name.text.clone());
                 part.sources[0].relation = Some(name.text.clone());
                 rename(&mut part, alias.as_ref())?;
@@ -102,7 +109,7 @@ impl Catalog {
                 Ok(part)
             }
             Source::Query { query, alias } => {
-                let Planned { plan, columns, .. } = self.query(query)?;
+                let Planned { plan, columns, .. } = self.subquery(query)?;
                 let mut part = single(Some(plan), columns);
                 rename(&mut part, alias.as_ref())?;
                 Ok(part)
@@ -267,6 +274,11 @@ impl Catalog {
         // Without a window, a row meets others only at its own time.
         let [is_current_left, is_current_right] =
             [left.window, right.window].map(|window| window == Extent::Millis(0));
+        if self.single.is_bounded && is_current_left && is_current_right {
+            self.warn(
+                "A join without OVER matches only records of the same millisecond. Write JOIN b OVER (RANGE INTERVAL '1' DAY PRECEDING).".to_owned(),
+            );
+        }
         let is_current_left = is_current_left && matches!(kind, JoinKind::Inner | JoinKind::Left);
         let is_current_right =
             is_current_right && matches!(kind, JoinKind::Inner | JoinKind::Right);

@@ -6,7 +6,7 @@ use sqlparser::tokenizer::Token;
 use super::dialect::is_word;
 use super::parser::Code;
 use super::query::ends_with_word;
-use super::{ColumnDefinition, Dialect, Query, Statement};
+use super::{ColumnDefinition, Dialect, SingleQuery, Statement};
 use crate::error::SqlError;
 
 /// The words between the type of a function's result and its body. They change nothing.
@@ -40,12 +40,17 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Statement>, SqlError> {
 }
 
 /// Parses a single query, which somebody types to look at records.
-pub(crate) fn parse_query(text: &str) -> Result<Query, SqlError> {
+pub(crate) fn parse_query(text: &str) -> Result<SingleQuery, SqlError> {
     let mut code = Code::new(text, Dialect::Interactive)?;
     let query = code.query()?;
+    let limit = code.take_word("LIMIT").then(|| {
+        let error = code.expected("the number of rows");
+        code.parser.parse_literal_uint().map_err(|_| error)
+    });
+    let limit = limit.transpose()?;
     code.take(&Token::SemiColon);
     match code.parser.peek_token_ref().token {
-        Token::EOF => Ok(query),
+        Token::EOF => Ok(SingleQuery { query, limit, has_quotes: text.contains('"') }),
         _ => Err(code.expected("the end of the query")),
     }
 }

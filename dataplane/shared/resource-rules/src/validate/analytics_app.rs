@@ -83,8 +83,14 @@ fn check_runtime_flink(spec: &AnalyticsAppSpec, refusals: &mut Refusals) {
 
 /// Refuses the parts of an SQL application that only Leat's own engine understands.
 fn check_sql_on_flink(sql: &SqlApp, refusals: &mut Refusals) {
-    let what =
-        "Apache Flink does not support the dialect Kinesis; rewrite the code in the dialect Flink";
+    let what = match sql.dialect {
+        Some(SqlDialect::Query) => {
+            "Apache Flink does not support the dialect Query; use runtime SQL"
+        }
+        _ => {
+            "Apache Flink does not support the dialect Kinesis; rewrite the code in the dialect Flink"
+        }
+    };
     refusals.refuse_if(sql.dialect != Some(SqlDialect::Flink), "spec.sql.dialect", what);
     let parts = [
         ("inputs", sql.inputs.len()),

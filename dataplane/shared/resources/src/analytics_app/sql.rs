@@ -37,13 +37,16 @@ pub struct SqlApp {
 }
 
 /// The SQL dialect of code. Kinesis: that of runtime SQL-1_0, with streams, pumps and ROWTIME.
-/// Flink: that of Flink SQL, with its windowing table functions. Kinesis when not set.
+/// Flink: that of Flink SQL, with its windowing table functions. Query: one SELECT as for
+/// `leat sql query`, whose rows are in the stream RESULT. Kinesis when not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum SqlDialect {
     /// The dialect of runtime SQL-1_0, with streams, pumps and ROWTIME.
     Kinesis,
     /// The dialect of Flink SQL, with its windowing table functions.
     Flink,
+    /// One SELECT as for `leat sql query`, whose rows are in the stream RESULT.
+    Query,
 }
 
 /// A source that the application reads.

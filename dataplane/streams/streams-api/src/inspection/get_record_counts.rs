@@ -15,6 +15,7 @@ use model::{Shard, ShardId, UnixMillis};
 use serde::{Deserialize, Serialize};
 use shard::ShardHandle;
 use tokio::time::{Instant, timeout_at};
+use ts_rs::TS;
 
 pub(super) use crate::ops::list_shards::PERMISSION;
 use crate::position::{Position, parse_shard_id, resolve_offset};
@@ -46,15 +47,17 @@ struct Request {
     exclusive_start_shard_id: Option<String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
+#[ts(rename = "RecordCountsPage")]
 pub(super) struct Output {
+    #[ts(type = "number")]
     end_timestamp: Timestamp,
     shards: Vec<ShardCounts>,
     has_more_shards: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
 struct ShardCounts {
     shard_id: String,
@@ -62,7 +65,7 @@ struct ShardCounts {
     counts: Counts,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, TS)]
 #[serde(untagged, rename_all_fields = "PascalCase")]
 enum Counts {
     Known { records: Vec<u64>, stored_records: u64 },

@@ -13,6 +13,7 @@ use model::limits;
 use serde::Serialize;
 use shard::{OwnedRecord, ReadRequest};
 use tokio::sync::Semaphore;
+use ts_rs::TS;
 
 pub(super) use crate::ops::get_records::PERMISSION;
 use crate::ops::get_records::{self, GetRecords, ReadRecords};
@@ -75,9 +76,12 @@ pub(super) async fn run(
     ))
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
-struct Output<'a> {
+#[ts(rename = "SearchProgress", optional_fields)]
+pub(super) struct Output<'a> {
+    /// They have the members of AWS's records.
+    #[ts(skip)]
     records: Vec<Match<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     next_shard_iterator: Option<String>,
@@ -97,10 +101,11 @@ struct Match<'a> {
     sub_sequence_numbers: Option<Vec<usize>>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
 struct LastSearched {
     sequence_number: String,
+    #[ts(type = "number")]
     approximate_arrival_timestamp: Timestamp,
 }
 

@@ -132,7 +132,7 @@ impl Binder<'_> {
     }
 
     /// Calls a function for single rows.
-    pub(super) fn flink_function(
+    pub(in crate::plan) fn flink_function(
         &mut self,
         name: &str,
         written: &[&Expr],
