@@ -1,29 +1,11 @@
 // The operations on analytics applications.
 
-import type { Client, Service } from "./client";
+import { type Client, type Service, targetOf } from "./client";
 import { allPages } from "./pages";
-import { RESOURCES, type ResourceStatus } from "./resources";
+import type { ApplicationStatus } from "./replies";
+import { RESOURCES } from "./resources";
 
 const ANALYTICS: Service = { signingName: "kinesisanalytics", targetPrefix: "KinesisAnalytics_20180523" };
-
-export interface ApplicationStatus extends ResourceStatus {
-  Status: string;
-  Runtime: "SQL" | "Flink";
-  Code: string | null;
-  Plan: string | null;
-  Progress: ApplicationProgress | null;
-}
-
-export interface ApplicationProgress {
-  BehindSeconds: number;
-  Records: number;
-  Rows: number;
-  Refused: number;
-  Late: number;
-  /** These two are in RFC 3339. */
-  Watermark: string | null;
-  LastCheckpointTime: string | null;
-}
 
 export interface Snapshot {
   SnapshotName: string;
@@ -58,4 +40,11 @@ export async function getDashboardUrl(client: Client, ApplicationName: string): 
   const input = { ApplicationName, UrlType: "FLINK_DASHBOARD_URL" };
   const output = await client.call<{ AuthorizedUrl: string }>(ANALYTICS, "CreateApplicationPresignedUrl", input);
   return output.AuthorizedUrl;
+}
+
+export async function deleteApplication(client: Client, ApplicationName: string): Promise<void> {
+  type Output = { ApplicationDetail: { CreateTimestamp: number } };
+  const { ApplicationDetail } = await client.call<Output>(ANALYTICS, "DescribeApplication", { ApplicationName });
+  const { CreateTimestamp } = ApplicationDetail;
+  await client.post(targetOf(ANALYTICS, "DeleteApplication"), { ApplicationName, CreateTimestamp });
 }

@@ -1,4 +1,4 @@
-// Signs and sends calls of the AWS API. The secret key exists only in the memory of this page.
+// Signs and sends calls of the AWS API. The secret key never leaves the browser.
 
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
@@ -76,12 +76,12 @@ export function targetOf({ signingName, targetPrefix }: Service, operation: stri
 
 export class Client {
   readonly #key: AccessKey;
-  /** Called when the server does not accept the key. */
-  onKeyRejected?: (error: ApiError) => void;
 
   constructor(
     readonly server: Server,
     key: AccessKey,
+    /** Called when the server does not accept the key. */
+    readonly onKeyRejected?: (error: ApiError) => void,
   ) {
     this.#key = key;
   }

@@ -2,6 +2,7 @@
 
 import { toBase64 } from "../records/bytes";
 import { type Client, readFile, type Service } from "./client";
+import type { Applied, Checked } from "./replies";
 import { RESOURCES } from "./resources";
 
 const MANIFESTS: Service = { signingName: "leat", targetPrefix: "Leat_v1" };
@@ -32,17 +33,7 @@ export interface Schema {
   minimum?: number;
   maximum?: number;
   "x-kubernetes-int-or-string"?: boolean;
-}
-
-export interface Checked {
-  Errors: string[];
-  /** False on Kubernetes, where the API server applies manifests. */
-  CanApply: boolean;
-}
-
-export interface Applied {
-  Changes: string[];
-  Warnings: string[];
+  "x-kubernetes-validations"?: { rule: string }[];
 }
 
 export function newManifest(kind: string, name: string, spec: Json): Manifest {

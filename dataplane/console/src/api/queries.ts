@@ -1,58 +1,28 @@
-// SQL queries over live streams. Values are texts, so numbers stay exact.
+// SQL queries over streams.
 
 import { ApiError, type Client, targetOf } from "./client";
+import type { QueryInput, QueryMessage } from "./replies";
 import { RESOURCES } from "./resources";
-
-export interface Column {
-  Name: string;
-  Type: string;
-}
-
-export interface QueryInput {
-  Stream: string;
-  /** The delimiter of CSV, or `null` for JSON. */
-  Delimiter: string | null;
-  Columns: (Column & { Mapping: string | null })[];
-}
-
-export interface QueryStart {
-  Inputs: QueryInput[];
-  Columns: Column[];
-  Plan: string;
-  Warnings: string[];
-}
-
-export interface Row {
-  /** `ROWTIME`. */
-  Millis: number;
-  Values: (string | null)[];
-}
-
-/** The counts are those since the last message. */
-export interface QueryProgress {
-  ReachedMillis: number;
-  Records: number;
-  Rows: number;
-  Errors: number;
-  LastError: string | null;
-}
-
-export interface QueryEnd {
-  Message: string;
-  Line?: number | null;
-  Column?: number | null;
-}
-
-export type QueryMessage = { Start: QueryStart } | { Progress: QueryProgress; Rows: Row[] } | { End: QueryEnd };
 
 export interface QueryRequest {
   Query: string;
   Streams: string[];
   StartTimestamp?: number;
+  /** A time in the future means the newest record. */
+  EndTimestamp?: number;
+  /** By the paths of members. */
+  Types: Record<string, string>;
+  Delimiter?: string;
+  ExportFormat?: "CSV" | "JSON";
 }
 
-export function getStreamColumns(client: Client, Name: string, signal: AbortSignal): Promise<QueryInput> {
-  return client.call(RESOURCES, "GetStreamColumns", { Name }, signal);
+export function getStreamColumns(
+  client: Client,
+  Name: string,
+  Delimiter: string | undefined,
+  signal: AbortSignal,
+): Promise<QueryInput> {
+  return client.call(RESOURCES, "GetStreamColumns", { Name, Delimiter }, signal);
 }
 
 /** Returns after the message `End`. */

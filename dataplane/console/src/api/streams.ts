@@ -1,7 +1,8 @@
 // The operations on streams. Sequence numbers and hash keys are too large for `number`, and stay strings.
 
-import { type Client, hasCode, type Service } from "./client";
+import { type Client, hasCode, type Service, targetOf } from "./client";
 import { allPages } from "./pages";
+import type { RecordCountsPage, SearchProgress } from "./replies";
 
 const KINESIS: Service = { signingName: "kinesis", targetPrefix: "Kinesis_20131202" };
 const INSPECTION: Service = { signingName: "kinesis", targetPrefix: "LeatStreams_v1" };
@@ -37,12 +38,10 @@ export interface Consumer {
   ConsumerCreationTimestamp: number;
 }
 
-export interface ShardCounts {
-  ShardId: string;
-  Records?: number[];
-  StoredRecords?: number;
-  ErrorMessage?: string;
-}
+type CountsWith<Member extends string> = Extract<RecordCountsPage["Shards"][number], Record<Member, unknown>>;
+
+/** A shard has either counts or an error. */
+export type ShardCounts = { ShardId: string } & Partial<CountsWith<"Records"> & CountsWith<"ErrorMessage">>;
 
 export interface RecordCounts {
   EndTimestamp: number;
@@ -64,15 +63,7 @@ export interface Conditions {
   Jq?: string;
 }
 
-export interface RecordPage {
-  Records: ApiRecord[];
-  NextShardIterator?: string;
-  MillisBehindLatest: number;
-  LastSearched?: Pick<ApiRecord, "SequenceNumber" | "ApproximateArrivalTimestamp">;
-  SearchedRecords: number;
-  FailedRecords: number;
-  LastError?: string;
-}
+export type RecordPage = SearchProgress & { Records: ApiRecord[] };
 
 export interface StoredPosition {
   ShardId: string;
@@ -92,6 +83,10 @@ export function listStreams(client: Client, signal?: AbortSignal): Promise<Liste
     const page = await client.call<Output>(KINESIS, "ListStreams", { Limit: 10_000, NextToken }, signal);
     return { items: page.StreamSummaries, next: page.NextToken };
   });
+}
+
+export async function deleteStream(client: Client, StreamName: string): Promise<void> {
+  await client.post(targetOf(KINESIS, "DeleteStream"), { StreamName, EnforceConsumerDeletion: true });
 }
 
 /** Fails unless the server knows the key. The key needs no permission. */
@@ -148,7 +143,7 @@ export class StreamApi {
     const shards: ShardCounts[] = [];
     let end: number | undefined;
     for (;;) {
-      const page = await this.#call<RecordCounts & { HasMoreShards: boolean }>(INSPECTION, "GetRecordCounts", {
+      const page = await this.#call<RecordCountsPage>(INSPECTION, "GetRecordCounts", {
         PeriodSeconds: periodSeconds,
         Periods: periods,
         EndTimestamp: end,

@@ -2,34 +2,14 @@
 
 import { type Client, readJson } from "./client";
 import { allPages } from "./pages";
-import { RESOURCES, type ResourceStatus } from "./resources";
+import type { FragmentCounts, VideoStatus } from "./replies";
+import { RESOURCES } from "./resources";
 
 /** The URL of a session works for this time, also after the user has signed out. */
 const SESSION_SECONDS = 1800;
 
 /** In percent of the width and the height of the picture. */
 export type Point = [x: number, y: number];
-
-export interface Shape {
-  Name: string;
-  Points: Point[];
-  IsMask?: boolean;
-}
-
-export interface Detector {
-  Name: string;
-  Zones: Shape[];
-  Lines: Shape[];
-}
-
-export interface VideoStatus extends ResourceStatus {
-  RetentionHours: number;
-  Timestamp: number;
-  LastFragment: { ServerTimestamp: number; Milliseconds: number; Bytes: number } | null;
-  BehindSeconds: number;
-  LeftOut: string[];
-  Detectors: Detector[];
-}
 
 /** In Unix milliseconds. */
 export interface TimeRange {
@@ -62,6 +42,12 @@ export function getVideoStatus(client: Client, Name: string, signal: AbortSignal
   return client.call(RESOURCES, "GetVideoStatus", { Name }, signal);
 }
 
+export async function deleteCamera(client: Client, StreamName: string): Promise<void> {
+  type Output = { StreamInfo: { StreamARN: string } };
+  const { StreamInfo } = await readJson<Output>(await post(client, "/describeStream", { StreamName }));
+  await post(client, "/deleteStream", { StreamARN: StreamInfo.StreamARN });
+}
+
 /** The operations on the media of one video stream, until `signal` aborts them. */
 export class MediaApi {
   constructor(
@@ -73,7 +59,7 @@ export class MediaApi {
   /** The number of fragments in each period before `endMillis`, oldest first. */
   async countFragments(endMillis: number, PeriodSeconds: number, Periods: number): Promise<number[]> {
     const input = { Name: this.name, EndTimestamp: endMillis / 1000, PeriodSeconds, Periods };
-    const counts = this.client.call<{ Fragments: number[] }>(RESOURCES, "GetFragmentCounts", input, this.signal);
+    const counts = this.client.call<FragmentCounts>(RESOURCES, "GetFragmentCounts", input, this.signal);
     return (await counts).Fragments;
   }
 

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
-import { type ApplicationStatus, getApplicationStatus, listApplications } from "../api/applications";
+import { getApplicationStatus, listApplications } from "../api/applications";
+import type { ApplicationStatus } from "../api/replies";
 import { link } from "../frame/route";
 import { formatDuration } from "../ui/format";
 import { LinkList } from "../ui/links";

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { type ApplicationStatus, getApplicationStatus, getDashboardUrl, listSnapshots } from "../api/applications";
+import { getApplicationStatus, getDashboardUrl, listSnapshots } from "../api/applications";
+import type { ApplicationStatus } from "../api/replies";
 import { useSession } from "../frame/session";
 import { Figure } from "../ui/figure";
 import { formatConstant, formatCount, formatDuration, formatSecond } from "../ui/format";
@@ -28,7 +29,6 @@ function Application({ name, status }: { name: string; status: ApplicationStatus
   // An event time comes from records, and can be outside the range of a Date.
   const time = (text: string | null): string =>
     text && Date.parse(text) >= 0 ? formatSecond(Date.parse(text), isUtc) : (text ?? "None yet");
-  const leftOut = Progress ? Progress.Refused + Progress.Late : 0;
   return (
     <>
       {Progress && (
@@ -36,11 +36,7 @@ function Application({ name, status }: { name: string; status: ApplicationStatus
           <Figure label="Lag" value={formatDuration(Progress.BehindSeconds)} />
           <Figure label="Records read" value={formatCount(Progress.Records)} />
           <Figure label="Rows delivered" value={formatCount(Progress.Rows)} />
-          <Figure
-            label="Errors and late rows"
-            value={leftOut > 0 ? `${formatCount(Progress.Refused)} + ${formatCount(Progress.Late)}` : "0"}
-            isHot={leftOut > 0}
-          />
+          <Figure label="Refused" value={formatCount(Progress.Refused)} isHot={Progress.Refused > 0} />
         </dl>
       )}
       <div class="columns">
@@ -61,6 +57,10 @@ function Application({ name, status }: { name: string; status: ApplicationStatus
                 <dd>{time(Progress.Watermark)}</dd>
                 <dt>Last checkpoint</dt>
                 <dd>{time(Progress.LastCheckpointTime)}</dd>
+                <dt>Late rows</dt>
+                <dd>{formatCount(Progress.Late)}</dd>
+                <dt>Last refusal</dt>
+                <dd>{Progress.LastRefusal ? `${time(Progress.LastRefusalTime)}: ${Progress.LastRefusal}` : "None"}</dd>
               </>
             )}
           </dl>

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
-import { type DeliveryStatus, getDeliveryStatus, listDeliveries } from "../api/deliveries";
+import { getDeliveryStatus, listDeliveries } from "../api/deliveries";
+import type { DeliveryStatus } from "../api/replies";
 import { formatCount, formatDuration } from "../ui/format";
 import { LinkList } from "../ui/links";
 import { type ListedKind, ResourceList } from "../ui/resource-list";

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { type DeliveryStatus, type DryRunInput, getDeliveryStatus } from "../api/deliveries";
+import { type DryRunInput, getDeliveryStatus } from "../api/deliveries";
+import type { DeliveryStatus } from "../api/replies";
 import { sum } from "../streams/load";
 import { Figure } from "../ui/figure";
 import { formatCount, formatDuration, formatRate } from "../ui/format";

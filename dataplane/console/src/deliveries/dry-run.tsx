@@ -2,7 +2,8 @@
 
 import type { VNode } from "preact";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { type DryRun, type DryRunInput, type DryRunResult, testDelivery } from "../api/deliveries";
+import { type DryRunInput, testDelivery } from "../api/deliveries";
+import type { DryRunPart, DryRunReply } from "../api/replies";
 import { fromBase64, toBase64, toHexDump, toText } from "../records/bytes";
 import { formatBytes, formatCountOf } from "../ui/format";
 import { onSubmit } from "../ui/forms";
@@ -19,7 +20,7 @@ interface Props {
 }
 
 export function DryRunCard({ name, input, onInput }: Props): VNode {
-  const load = useCallback<LoadResource<DryRun | undefined>>(
+  const load = useCallback<LoadResource<DryRunReply | undefined>>(
     async (client, name, signal) => input && testDelivery(client, name, input, signal),
     [input],
   );
@@ -81,7 +82,7 @@ export function DryRunCard({ name, input, onInput }: Props): VNode {
   );
 }
 
-function Results({ run }: { run: DryRun }): VNode {
+function Results({ run }: { run: DryRunReply }): VNode {
   return (
     <>
       {run.Results.map((result, at) => (
@@ -95,7 +96,7 @@ function Results({ run }: { run: DryRun }): VNode {
   );
 }
 
-function Result({ result }: { result: DryRunResult }): VNode {
+function Result({ result }: { result: DryRunPart }): VNode {
   if (result.Type === "REFUSED") {
     return (
       <div class="notice bad">

@@ -1,12 +1,10 @@
-import type { DeliveryStatus } from "../api/deliveries";
+import type { DeliveryStatus } from "../api/replies";
 import { formatCountOf, formatDuration } from "../ui/format";
-import { type Health, inTransition } from "../ui/health";
+import { type Health, inTransition, REFUSAL_SECONDS } from "../ui/health";
 import { explainFailure, explainRefusal } from "./explain";
 
 /** A delivery is behind if a record waits this much longer than the interval of its batches. */
 const DELAY_SECONDS_MAX = 60;
-/** Refused records count as a problem for this time. */
-const REFUSAL_SECONDS = 600;
 
 /** The age of the oldest record that is not delivered, in seconds. */
 export function lagOfDelivery({ Timestamp, Progress }: DeliveryStatus): number {

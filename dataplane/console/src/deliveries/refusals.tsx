@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
-import type { Refusals } from "../api/deliveries";
+import type { RefusedRecords } from "../api/replies";
 import { useSession } from "../frame/session";
 import { formatCountOf, formatSecond } from "../ui/format";
 import { explainRefusal } from "./explain";
 
 interface Props {
-  refusals: Refusals[];
+  refusals: RefusedRecords[];
   onTest: (sequenceNumber: string) => void;
 }
 

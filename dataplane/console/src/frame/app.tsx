@@ -1,8 +1,8 @@
 // Chooses between the sign-in and the views.
 
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
-import { Client, describeServer, type Server } from "../api/client";
+import { useCallback, useMemo, useState } from "preact/hooks";
+import { type AccessKey, Client, describeServer, type Server } from "../api/client";
 import { ApplicationList } from "../applications/application-list";
 import { ApplicationPage } from "../applications/application-page";
 import { DeliveryList } from "../deliveries/delivery-list";
@@ -21,6 +21,7 @@ import { Header } from "./header";
 import { link, useRoute } from "./route";
 import { SessionContext } from "./session";
 import { SignIn } from "./sign-in";
+import { readStored, restoreKey, store, storeKey } from "./storage";
 
 const ANY_KEY = { accessKeyId: "console", secretAccessKey: "console" };
 
@@ -36,22 +37,27 @@ export function App(): VNode {
 }
 
 function Console({ server }: { server: Server }): VNode {
-  const [client, setClient] = useState(() => (server.needsKey ? undefined : new Client(server, ANY_KEY)));
-  const [rejection, setRejection] = useState<Error>();
-  const [isUtc, setUtc] = useState(false);
+  const [{ key, rejection }, setSignIn] = useState<{ key?: AccessKey; rejection?: Error }>(() => ({
+    key: server.needsKey ? restoreKey() : ANY_KEY,
+  }));
+  const changeKey = useCallback((key?: AccessKey, rejection?: Error): void => {
+    storeKey(key);
+    setSignIn({ key, rejection });
+  }, []);
+  const client = useMemo(
+    () => key && new Client(server, key, (error) => changeKey(undefined, error)),
+    [server, key, changeKey],
+  );
+  const [isUtc, setUtc] = useState(() => readStored("localStorage", "utc") === "true");
+  const changeUtc = (isUtc: boolean): void => {
+    store("localStorage", "utc", String(isUtc));
+    setUtc(isUtc);
+  };
   const session = useMemo(() => client && { client, isUtc }, [client, isUtc]);
-  const signOut = (reason?: Error): void => {
-    setRejection(reason);
-    setClient(undefined);
-  };
-  const signIn = (accepted: Client): void => {
-    accepted.onKeyRejected = signOut;
-    setClient(accepted);
-  };
-  if (!session) return <SignIn server={server} rejection={rejection} onSignIn={signIn} />;
+  if (!session) return <SignIn server={server} rejection={rejection} onSignIn={changeKey} />;
   return (
     <SessionContext.Provider value={session}>
-      <Header onUtcChange={setUtc} onSignOut={() => signOut()} />
+      <Header onUtcChange={changeUtc} onSignOut={() => changeKey()} />
       <main>
         <View />
       </main>

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { Client, isKeyRejected, type Server } from "../api/client";
+import { type AccessKey, Client, isKeyRejected, type Server } from "../api/client";
 import { checkKey } from "../api/streams";
 import { onSubmit } from "../ui/forms";
 import { ErrorNotice } from "../ui/notices";
@@ -16,19 +16,19 @@ interface Props {
   server: Server;
   /** The error that ended the previous session. */
   rejection?: Error;
-  onSignIn: (client: Client) => void;
+  onSignIn: (key: AccessKey) => void;
 }
 
 export function SignIn({ server, rejection, onSignIn }: Props): VNode {
   useTitle("Sign in");
   const [error, setError] = useState<unknown>(rejection);
   const signIn = async (field: (name: string) => string): Promise<void> => {
-    const client = new Client(server, {
+    const key = {
       accessKeyId: field("id").trim(),
       secretAccessKey: field("secret").trim(),
       sessionToken: field("token").trim() || undefined,
-    });
-    await checkKey(client).then(() => onSignIn(client), setError);
+    };
+    await checkKey(new Client(server, key)).then(() => onSignIn(key), setError);
   };
   return (
     <main class="sign-in">
@@ -60,7 +60,7 @@ export function SignIn({ server, rejection, onSignIn }: Props): VNode {
         <button type="submit" class="primary">
           Sign in
         </button>
-        <p class="muted small">The secret is neither sent nor stored. After a reload, you sign in again.</p>
+        <p class="muted small">The secret is never sent. This tab keeps it until you sign out.</p>
       </form>
     </main>
   );

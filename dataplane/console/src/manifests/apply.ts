@@ -1,7 +1,8 @@
 // Applies manifests without overwriting what the user has not seen.
 
 import { type Client, hasCode } from "../api/client";
-import { type Applied, applyManifest, getManifest, type JsonObject, type Manifest } from "../api/manifests";
+import { applyManifest, getManifest, type JsonObject, type Manifest } from "../api/manifests";
+import type { Applied } from "../api/replies";
 import { toYaml } from "./yaml";
 
 /** A resource as it was when the user began to edit it. */

@@ -2,13 +2,19 @@
 
 import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
-import type { Json, JsonObject, Schema } from "../api/manifests";
+import type { Json, Schema } from "../api/manifests";
+import { StreamInput } from "./stream-input";
+import { alternativesOf, initialValue, isObject } from "./values";
 
 /** Fields with several lines. */
 const LONG_TEXTS = ["code", "sql", "program", "query", "schema", "resourcePolicy"];
 
 interface Props {
   name: string;
+  /** The name of the field that contains this one. */
+  parent?: string;
+  /** Replaces the name on the page. */
+  label?: string;
   schema: Schema;
   value: Json;
   onChange: (value: Json) => void;
@@ -16,22 +22,8 @@ interface Props {
   onRemove?: () => void;
 }
 
-function initialValue(schema: Schema): Json {
-  const { type, properties = {}, required = [], items = {} } = schema;
-  if (schema.enum) return schema.enum[0] ?? "";
-  if (type === "object")
-    return Object.fromEntries(required.map((name) => [name, initialValue(properties[name] ?? {})]));
-  if (type === "array") return Array.from({ length: schema.minItems || 1 }, () => initialValue(items));
-  if (type === "boolean") return true;
-  return type === "integer" || type === "number" ? (schema.minimum ?? 0) : "";
-}
-
-function isObject(value: Json): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-function Field(props: Props): VNode {
-  const { name, schema, value, onChange, onRemove } = props;
+export function Field(props: Props): VNode {
+  const { name, parent, label = name, schema, value, onChange, onRemove } = props;
   const id = useId();
   const remove = onRemove && (
     <button type="button" class="link" aria-label={`Remove ${name}`} onClick={onRemove}>
@@ -47,22 +39,26 @@ function Field(props: Props): VNode {
   if (hasMembers || Array.isArray(value)) {
     return (
       <fieldset>
-        <legend>{name}</legend>
+        <legend>{label}</legend>
         {remove}
         {help}
         {Array.isArray(value) ? (
           <Items {...props} items={value} />
         ) : (
-          <Members schema={schema} value={value} onChange={onChange} />
+          <Members name={name} schema={schema} value={value} onChange={onChange} />
         )}
       </fieldset>
     );
   }
   return (
     <div class="field">
-      <label for={id}>{name}</label>
+      <label for={id}>{label}</label>
       {remove}
-      <Input {...props} id={id} />
+      {parent === "stream" && name === "name" ? (
+        <StreamInput id={id} value={String(value)} onChange={onChange} />
+      ) : (
+        <Input {...props} id={id} />
+      )}
       {help}
     </div>
   );
@@ -137,17 +133,19 @@ function Items({ name, schema, items, onChange }: Props & { items: Json[] }): VN
   );
 }
 
-export function Members({ schema, value, onChange }: Omit<Props, "name">): VNode {
+export function Members({ name: parent, schema, value, onChange }: Props): VNode {
   const { properties = {}, additionalProperties, required = [] } = schema;
   const members = isObject(value) ? value : {};
   const [newName, setNewName] = useState("");
   const schemaOf = (name: string): Schema => additionalProperties ?? properties[name] ?? {};
+  const alternatives = alternativesOf(schema);
+  const without = (names: string[]): typeof members =>
+    Object.fromEntries(Object.entries(members).filter(([it]) => !names.includes(it)));
   const add = (name: string): void => {
-    if (name && !Object.hasOwn(members, name)) onChange({ ...members, [name]: initialValue(schemaOf(name)) });
+    if (name && !Object.hasOwn(members, name))
+      onChange({ ...without(alternatives.includes(name) ? alternatives : []), [name]: initialValue(schemaOf(name)) });
     setNewName("");
   };
-  const remove = (name: string): void =>
-    onChange(Object.fromEntries(Object.entries(members).filter(([it]) => it !== name)));
   const unset = Object.keys(properties).filter((name) => !Object.hasOwn(members, name));
   return (
     <>
@@ -155,10 +153,11 @@ export function Members({ schema, value, onChange }: Omit<Props, "name">): VNode
         <Field
           key={name}
           name={name}
+          parent={parent}
           schema={schemaOf(name)}
           value={member}
           onChange={(changed) => onChange({ ...members, [name]: changed })}
-          onRemove={required.includes(name) ? undefined : () => remove(name)}
+          onRemove={required.includes(name) ? undefined : () => onChange(without([name]))}
         />
       ))}
       {(unset.length > 0 || additionalProperties) && (
@@ -171,11 +170,11 @@ export function Members({ schema, value, onChange }: Omit<Props, "name">): VNode
             />
           ) : (
             <select
-              aria-label="More settings"
+              aria-label={`More settings of ${parent}`}
               value={newName}
               onChange={(event) => setNewName(event.currentTarget.value)}
             >
-              <option value="">More settings…</option>
+              <option value="">More settings of {parent}…</option>
               {unset.map((name) => (
                 <option key={name} title={properties[name]?.description}>
                   {name}

@@ -2,7 +2,8 @@
 
 import type { VNode } from "preact";
 import { useCallback, useState } from "preact/hooks";
-import { type Applied, type Checked, checkManifest, HIDDEN_PASSWORD, type Manifest } from "../api/manifests";
+import { checkManifest, HIDDEN_PASSWORD, type Manifest } from "../api/manifests";
+import type { Applied, Checked } from "../api/replies";
 import { link } from "../frame/route";
 import { useSession } from "../frame/session";
 import { download } from "../records/export";

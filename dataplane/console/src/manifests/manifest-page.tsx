@@ -2,14 +2,17 @@
 
 import type { VNode } from "preact";
 import { useCallback, useState } from "preact/hooks";
-import { getManifest, getSchema, type Manifest, newManifest, type Schema } from "../api/manifests";
+import { getManifest, getSchema, type Json, type Manifest, newManifest, type Schema } from "../api/manifests";
 import { useSession } from "../frame/session";
 import { ErrorNotice, Loading } from "../ui/notices";
+import { Switch } from "../ui/switch";
 import { useQuery } from "../ui/use-query";
 import { useTitle } from "../ui/use-title";
 import { Members } from "./fields";
 import { KINDS, type Section } from "./kinds";
+import { MainFields } from "./main-fields";
 import { ManifestCard } from "./manifest-card";
+import { valueAt } from "./values";
 
 interface Props {
   section: Section;
@@ -42,10 +45,16 @@ export function ManifestPage({ section, name }: Props): VNode {
 
 function Editor({ section, name, schema, original }: Props & { schema: Schema; original: Manifest }): VNode {
   const [manifest, setManifest] = useState(original);
+  const [shown, show] = useState("Main settings");
+  const lacksDestination = JSON.stringify(valueAt(manifest.spec, "destination")) === "{}";
+  const setSpec = (spec: Json): void => setManifest({ ...manifest, spec });
   return (
     <div class="columns manifest-page">
       <section class="card fields">
-        <h2>Settings</h2>
+        <div class="title-row">
+          <h2>Settings</h2>
+          <Switch choices={["Main settings", "All settings"]} chosen={shown} onChoose={show} />
+        </div>
         {name === undefined && (
           <label class="field">
             Name
@@ -56,13 +65,21 @@ function Editor({ section, name, schema, original }: Props & { schema: Schema; o
             />
           </label>
         )}
-        <Members schema={schema} value={manifest.spec} onChange={(spec) => setManifest({ ...manifest, spec })} />
+        {shown === "Main settings" ? (
+          <MainFields section={section} schema={schema} spec={manifest.spec} onChange={setSpec} />
+        ) : (
+          <Members name="spec" schema={schema} value={manifest.spec} onChange={setSpec} />
+        )}
       </section>
-      <ManifestCard
-        section={section}
-        manifest={manifest}
-        original={name === undefined ? undefined : { name, manifest: original }}
-      />
+      {lacksDestination ? (
+        <p class="card muted">The manifest appears when you have chosen a destination.</p>
+      ) : (
+        <ManifestCard
+          section={section}
+          manifest={manifest}
+          original={name === undefined ? undefined : { name, manifest: original }}
+        />
+      )}
     </div>
   );
 }

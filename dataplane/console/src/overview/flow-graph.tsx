@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import type { Link } from "../api/resources";
+import type { Link } from "../api/replies";
 import { addressOf, labelOf } from "../ui/links";
 import { type Graph, type GraphNode, PRODUCERS } from "./graph";
 import type { Resource } from "./inventory";

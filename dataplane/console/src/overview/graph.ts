@@ -1,6 +1,6 @@
 // Arranges resources as graphs in which records flow from left to right.
 
-import type { Link } from "../api/resources";
+import type { Link } from "../api/replies";
 import type { Resource } from "./inventory";
 
 export const PRODUCERS = "producers";

@@ -3,7 +3,7 @@
 import { getApplicationStatus, listApplications } from "../api/applications";
 import { type Client, hasCode, serverTime } from "../api/client";
 import { getDeliveryStatus, listDeliveries } from "../api/deliveries";
-import type { Link } from "../api/resources";
+import type { Link } from "../api/replies";
 import { listStreams, StreamApi } from "../api/streams";
 import { getVideoStatus, listCameras } from "../api/video";
 import { healthOfApplication } from "../applications/health";

@@ -7,7 +7,7 @@ import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { setDiagnostics } from "@codemirror/lint";
 import { EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
-import type { QueryEnd } from "../api/queries";
+import type { QueryEnd } from "../api/replies";
 
 export interface EditorOptions {
   text: string;

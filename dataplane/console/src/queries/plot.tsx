@@ -1,22 +1,32 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import type { Column, Row } from "../api/queries";
+import type { QueryRow, ResultColumn } from "../api/replies";
 import { formatCount } from "../ui/format";
 import { TimeChart } from "../ui/time-chart";
 import { LINES_MAX, toSeries } from "./series";
 import { isNumber, isText } from "./sql";
 
 const NONE = -1;
+const CHOICES_MAX = 40;
 
-export function Plot({ columns, rows }: { columns: Column[]; rows: Row[] }): VNode {
+export function Plot({ columns, rows }: { columns: ResultColumn[]; rows: QueryRow[] }): VNode {
   const [value, setValue] = useState(columns.findLastIndex(isNumber));
   const [group, setGroup] = useState(columns.findIndex(isText));
+  const [chosen, setChosen] = useState<string[]>();
   const name = columns[value]?.Name ?? "";
   const series = useMemo(
-    () => toSeries(rows, value, group === NONE ? undefined : group, name),
-    [rows, value, group, name],
+    () => toSeries(rows, value, group === NONE ? undefined : group, name, chosen),
+    [rows, value, group, name, chosen],
   );
-  const options = (isOffered: (column: Column) => boolean): (VNode | false)[] =>
+  const shown = chosen ?? series.labels;
+  // A further line replaces the one that was chosen first.
+  const toggle = (line: string): void =>
+    setChosen(shown.includes(line) ? shown.filter((it) => it !== line) : [...shown, line].slice(-LINES_MAX));
+  const changeGroup = (column: number): void => {
+    setGroup(column);
+    setChosen(undefined);
+  };
+  const options = (isOffered: (column: ResultColumn) => boolean): (VNode | false)[] =>
     columns.map(
       (column, at) =>
         isOffered(column) && (
@@ -37,7 +47,7 @@ export function Plot({ columns, rows }: { columns: Column[]; rows: Row[] }): VNo
         </label>
         <label class="check">
           Lines by
-          <select value={group} onChange={(event) => setGroup(Number(event.currentTarget.value))}>
+          <select value={group} onChange={(event) => changeGroup(Number(event.currentTarget.value))}>
             <option value={NONE}>Nothing</option>
             {options((column) => column !== columns[value])}
           </select>
@@ -49,10 +59,18 @@ export function Plot({ columns, rows }: { columns: Column[]; rows: Row[] }): VNo
         points={series.points}
         format={formatCount}
       />
-      {series.groupCount > LINES_MAX && (
-        <p class="muted small">
-          These are the largest {LINES_MAX} of {formatCount(series.groupCount)} lines.
-        </p>
+      {(chosen || series.names.length > LINES_MAX) && (
+        <fieldset class="line-choice">
+          <legend class="muted small">
+            Choose up to {LINES_MAX} of {formatCount(series.names.length)} lines
+          </legend>
+          {[...new Set([...shown, ...series.names.slice(0, CHOICES_MAX)])].sort().map((line) => (
+            <label key={line} class="check">
+              <input type="checkbox" checked={shown.includes(line)} onChange={() => toggle(line)} />
+              {line.slice(0, 30) || "(empty)"}
+            </label>
+          ))}
+        </fieldset>
       )}
     </section>
   );

@@ -1,12 +1,14 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import type { QueryStart } from "../api/queries";
+import type { QueryStart } from "../api/replies";
 import { useSession } from "../frame/session";
 import { ManifestCard } from "../manifests/manifest-card";
 import { formatCount, formatCountOf, formatSecond, formatTime } from "../ui/format";
+import { ErrorNotice } from "../ui/notices";
 import { usePage } from "../ui/pages";
 import { ScrollingText } from "../ui/scrolling-text";
 import { Switch } from "../ui/switch";
+import { ExportButtons } from "./export-buttons";
 import { Plot } from "./plot";
 import { isNumber, toApplication } from "./sql";
 import type { Run } from "./use-run";
@@ -23,11 +25,12 @@ export function Results({ run, start }: { run: Run; start: QueryStart }): VNode 
         <Switch choices={VIEWS} chosen={view} onChoose={setView} />
         <span class="muted counts">
           <span class={run.isRunning ? "badge good" : "badge"} role="status">
-            {run.isRunning ? "Running" : "Stopped"}
+            {run.isRunning ? "Running" : run.end?.IsComplete ? "Complete" : "Stopped"}
           </span>{" "}
           {formatCountOf(rowCount, "row")} from {formatCountOf(records, "record")}
           {reachedMillis ? `, up to ${formatSecond(reachedMillis, isUtc)}` : ""}.
-          {rows.length < rowCount && ` The newest ${formatCount(rows.length)} are kept.`}
+          {rows.length < rowCount &&
+            ` The ${run.request.EndTimestamp === undefined ? "newest" : "first"} ${formatCount(rows.length)} are kept.`}
         </span>
       </div>
       {start.Warnings.map((warning) => (
@@ -41,7 +44,7 @@ export function Results({ run, start }: { run: Run; start: QueryStart }): VNode 
           <code>{run.lastError}</code>
         </p>
       )}
-      {view === "Rows" && rows.length > 0 && start.Columns.some(isNumber) && (
+      {view === "Rows" && rows.length > 0 && start.HasRowTimes && start.Columns.some(isNumber) && (
         <Plot columns={start.Columns} rows={rows} />
       )}
       {view === "Rows" && <RowTable run={run} start={start} />}
@@ -51,24 +54,26 @@ export function Results({ run, start }: { run: Run; start: QueryStart }): VNode 
   );
 }
 
-function RowTable({ run, start: { Columns } }: { run: Run; start: QueryStart }): VNode {
+function RowTable({ run, start: { Columns, HasRowTimes } }: { run: Run; start: QueryStart }): VNode {
   const { isUtc } = useSession();
+  const isEndless = run.request.EndTimestamp === undefined;
   const page = usePage(
-    useMemo(() => run.rows.toReversed(), [run.rows]),
+    useMemo(() => (isEndless ? run.rows.toReversed() : run.rows), [run.rows, isEndless]),
     20,
   );
   const classes = Columns.map((column) => (isNumber(column) ? "number" : undefined));
   return (
     <section class="card flush">
+      {run.rowCount > 0 && <ExportButtons run={run} />}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it */}
       <div class="card flush rows" tabIndex={0}>
-        <table aria-label="Rows, newest first">
+        <table aria-label={isEndless ? "Rows, newest first" : "Rows"}>
           <thead>
             <tr>
-              <th>Time</th>
+              {HasRowTimes && <th>Time ({isUtc ? "UTC" : "local"})</th>}
               {Columns.map(({ Name, Type }, at) => (
                 <th key={at} class={classes[at]} title={Type}>
-                  {Name}
+                  {Type.startsWith("TIME") ? `${Name} (UTC)` : Name}
                 </th>
               ))}
             </tr>
@@ -76,7 +81,7 @@ function RowTable({ run, start: { Columns } }: { run: Run; start: QueryStart }):
           <tbody>
             {page.items.map(({ Millis, Values }, row) => (
               <tr key={row}>
-                <td class="muted">{Math.abs(Millis) < 8e15 ? formatTime(Millis, isUtc) : Millis}</td>
+                {HasRowTimes && <td class="muted">{Math.abs(Millis) < 8e15 ? formatTime(Millis, isUtc) : Millis}</td>}
                 {Values.map((value, at) => (
                   <td key={at} class={classes[at]}>
                     {value ?? <span class="muted">NULL</span>}
@@ -87,7 +92,9 @@ function RowTable({ run, start: { Columns } }: { run: Run; start: QueryStart }):
           </tbody>
         </table>
       </div>
-      {run.rowCount === 0 && <p class="muted">No rows yet. The rows of a window appear when it ends.</p>}
+      {run.rowCount === 0 && (
+        <p class="muted">{run.isRunning ? "No rows yet. The rows of a window appear when it ends." : "No rows."}</p>
+      )}
       {page.pager}
     </section>
   );
@@ -95,19 +102,22 @@ function RowTable({ run, start: { Columns } }: { run: Run; start: QueryStart }):
 
 function NewApplication({ sql, start }: { sql: string; start: QueryStart }): VNode {
   const [name, setName] = useState(`${start.Inputs[0]?.Stream.toLowerCase().replace(/[^a-z\d]+/g, "-")}-query`);
-  const [results, application] = toApplication(name, sql, start);
+  if (start.ApplicationError)
+    return <ErrorNotice error={start.ApplicationError} title="This query cannot run without end" />;
+  const [application, ...streams] = toApplication(name, sql, start.ApplicationInputs);
   return (
     <>
       <section class="card">
         <p>
           An application runs the query on new records without end, survives restarts, and writes its rows to a stream.
+          Records with errors go to a second stream.
         </p>
         <label>
           Name of the application
           <input autocapitalize="off" value={name} onInput={(event) => setName(event.currentTarget.value)} />
         </label>
       </section>
-      <ManifestCard section="applications" manifest={application} others={[results]} />
+      <ManifestCard section="applications" manifest={application} others={streams} />
     </>
   );
 }

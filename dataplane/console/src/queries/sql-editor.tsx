@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { QueryEnd } from "../api/queries";
+import type { QueryEnd } from "../api/replies";
 import { ErrorNotice } from "../ui/notices";
 import { useQuery } from "../ui/use-query";
 import type { Editor, EditorOptions } from "./editor";

@@ -1,20 +1,13 @@
 // Reads and writes the text of queries.
 
 import { type Json, type Manifest, newManifest } from "../api/manifests";
-import type { Column, QueryInput, QueryStart } from "../api/queries";
+import type { QueryInput, ResultColumn } from "../api/replies";
 
-const HIDDEN_COLUMNS: Column[] = [
-  { Name: "APPROXIMATE_ARRIVAL_TIME", Type: "TIMESTAMP" },
-  { Name: "SHARD_ID", Type: "VARCHAR(64)" },
-  { Name: "PARTITION_KEY", Type: "VARCHAR(256)" },
-  { Name: "SEQUENCE_NUMBER", Type: "VARCHAR(64)" },
-];
-
-export function isNumber({ Type }: Column): boolean {
+export function isNumber({ Type }: ResultColumn): boolean {
   return /^(?:\w*INT(?:EGER)?$|DECIMAL|REAL|DOUBLE)/.test(Type);
 }
 
-export function isText({ Type }: Column): boolean {
+export function isText({ Type }: ResultColumn): boolean {
   return /CHAR/.test(Type);
 }
 
@@ -41,14 +34,16 @@ export function examplesOf({ Stream, Columns }: QueryInput): [title: string, sql
   const per = (interval: string, values: string, key = ""): string =>
     `SELECT ${key}${values}\nFROM ${stream}\nGROUP BY ${key}STEP(${stream}.ROWTIME BY INTERVAL ${interval})`;
   const count = "COUNT(*) AS records";
-  const sums = Columns.filter(isNumber).map(({ Name }): [string, string] => [
-    `Sum of ${Name} per minute`,
-    per("'1' MINUTE", `SUM(${Name}) AS total`),
-  ]);
-  const groups = Columns.filter(isText).map(({ Name }): [string, string] => [
-    `Records by ${Name}`,
-    per("'10' SECOND", count, `${Name}, `),
-  ]);
+  // A path that begins with the name of the stream would be read as a column of the stream.
+  const qualified = (sql: string): string =>
+    sql.replaceAll('"', "").toLowerCase().startsWith(`${Stream.toLowerCase()}.`) ? `${stream}.${sql}` : sql;
+  const visible = Columns.filter((it) => !it.IsHidden).map((it) => ({ ...it, Sql: qualified(it.Sql) }));
+  const sums = visible
+    .filter(isNumber)
+    .map(({ Name, Sql }): [string, string] => [`Sum of ${Name} per minute`, per("'1' MINUTE", `SUM(${Sql}) AS total`)]);
+  const groups = visible
+    .filter(isText)
+    .map(({ Name, Sql }): [string, string] => [`Records by ${Name}`, per("'10' SECOND", count, `${Sql}, `)]);
   return [
     ["All records", `SELECT *\nFROM ${stream}`],
     ["Records per second", per("'1' SECOND", count)],
@@ -58,37 +53,26 @@ export function examplesOf({ Stream, Columns }: QueryInput): [title: string, sql
   ];
 }
 
-/** The stream for the results of a query, and an application that runs the query. */
-export function toApplication(name: string, sql: string, { Inputs, Columns }: QueryStart): [Manifest, Manifest] {
-  // A query finds names in any case. In an application, a name without quotes is in upper case.
-  const asUsed = (written: string): string => (sql.includes(quoted(written)) ? written : written.toUpperCase());
-  const stream = (target: string, columns: Column[], query: string): string =>
-    `CREATE STREAM ${quoted(target)} (${columns.map((it) => `${quoted(it.Name)} ${it.Type}`).join(", ")});\n` +
-    `CREATE PUMP ${quoted(`TO_${target}`)} AS INSERT INTO ${quoted(target)}\n${query};\n`;
-  const hidden = HIDDEN_COLUMNS.filter((column) => sql.toUpperCase().includes(column.Name));
-  const sources = Inputs.map((input, at) => {
-    const own = input.Columns.map((column) => ({ ...column, Name: asUsed(column.Name) }));
-    const [prefix, all] = [`INPUT${at + 1}`, [...own, ...hidden]];
-    const columns = own.map(({ Name, Type, Mapping }) => ({
+/** An application that runs a query, and the streams for its results and its errors. */
+export function toApplication(name: string, code: string, used: QueryInput[]): [Manifest, ...Manifest[]] {
+  const inputs = used.map(({ Stream, Delimiter, Columns }, at): Json => {
+    // The name of a column of CSV has its position.
+    const columns = Columns.map(({ Name, Type, Mapping }) => ({
       name: Name,
       sqlType: Type,
-      ...(Mapping && { mapping: Mapping }),
+      mapping: Mapping ?? Name.replace("COL_", ""),
     }));
-    const format: Json = input.Delimiter ? { csv: { recordColumnDelimiter: input.Delimiter } } : { json: {} };
-    const select = `SELECT STREAM ${all.map((it) => quoted(it.Name)).join(", ")} FROM "${prefix}_001"`;
-    return {
-      code: stream(asUsed(input.Stream), all, select),
-      input: { namePrefix: prefix, stream: { name: input.Stream }, schema: { format, columns } },
-    };
+    const format: Json = Delimiter ? { csv: { recordColumnDelimiter: Delimiter } } : { json: {} };
+    // A schema needs a column, also for COUNT(*).
+    const schema = { format, columns: columns.length > 0 ? columns : [{ name: "unused", sqlType: "VARCHAR" }] };
+    return { namePrefix: `INPUT${at + 1}`, stream: { name: Stream }, schema };
   });
-  const results = Columns.map((column) => ({ ...column, Name: column.Name === "ROWTIME" ? "ROW_TIME" : column.Name }));
-  // A comment at the end would hide the semicolon.
-  const query = sql.replace(/[\s;]+$/, "").replace(/--.*$/, "$&\n");
-  const code = [...sources.map((source) => source.code), stream("RESULTS", results, query)].join("\n");
-  const output = `${name}-results`;
-  const [inputs, outputs] = [sources.map((source) => source.input), [{ name: "RESULTS", stream: { name: output } }]];
+  const outputs = [
+    { name: "RESULT", stream: { name: `${name}-results` } },
+    { name: "error_stream", stream: { name: `${name}-errors` } },
+  ];
   return [
-    newManifest("Stream", output, { shardCount: 1 }),
-    newManifest("AnalyticsApp", name, { runtime: "SQL", sql: { inputs, code, outputs } }),
+    newManifest("AnalyticsApp", name, { runtime: "SQL", sql: { dialect: "Query", code, inputs, outputs } }),
+    ...outputs.map(({ stream }) => newManifest("Stream", stream.name, { shardCount: 1 })),
   ];
 }

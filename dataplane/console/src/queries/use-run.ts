@@ -1,14 +1,8 @@
-// Runs a query, and keeps its newest rows.
+// Runs a query, and keeps its newest rows, or the first ones of a query that ends.
 
 import { useEffect, useState } from "preact/hooks";
-import {
-  type QueryEnd,
-  type QueryMessage,
-  type QueryRequest,
-  type QueryStart,
-  type Row,
-  runQuery,
-} from "../api/queries";
+import { type QueryRequest, runQuery } from "../api/queries";
+import type { QueryEnd, QueryMessage, QueryRow, QueryStart } from "../api/replies";
 import { useSession } from "../frame/session";
 
 const ROWS_MAX = 5000;
@@ -19,7 +13,7 @@ export interface Run {
   isRunning: boolean;
   start?: QueryStart;
   /** Oldest first. */
-  rows: Row[];
+  rows: QueryRow[];
   /** Includes the rows that are no longer kept. */
   rowCount: number;
   records: number;
@@ -30,7 +24,7 @@ export interface Run {
   error?: unknown;
 }
 
-function newest(rows: Row[]): Row[] {
+function newest(rows: QueryRow[]): QueryRow[] {
   let characters = 0;
   const dropped = rows.findLastIndex(({ Values }, at) => {
     for (const value of Values) characters += value?.length ?? 0;
@@ -42,9 +36,10 @@ function newest(rows: Row[]): Row[] {
 function withMessage(run: Run, message: QueryMessage): Run {
   if ("Start" in message) return { ...run, start: message.Start };
   if ("End" in message) return { ...run, end: message.End, isRunning: false };
+  if ("Text" in message) return run;
   const { Rows, Records, Errors, LastError, ReachedMillis } = message.Progress;
   // The rows that are kept have no gaps.
-  const before = Rows > message.Rows.length ? [] : run.rows;
+  const before = Rows > message.Rows.length && run.request.EndTimestamp === undefined ? [] : run.rows;
   return {
     ...run,
     rows: Rows > 0 ? newest([...before, ...message.Rows]) : run.rows,

@@ -29,9 +29,9 @@ export function toCsvLines(records: UserRecord[]): string[] {
   return ["\ufeff", ...[CSV_COLUMNS, ...rows].map((cells) => `${cells.join(",")}\r\n`)];
 }
 
-/** The apostrophe keeps a spreadsheet from running a formula, and from rounding a long number. */
+/** The apostrophe keeps a spreadsheet from running a formula, and from rounding a long number. `leat put` removes it. */
 function toCell(text: string): string {
-  const isInterpreted = /^(?:[\t\r\n]|\s*[=+\-@＝＋－＠]|[\d.]{16,}$)/.test(text);
+  const isInterpreted = /^'*(?:[\t\r\n]|\s*[=+\-@＝＋－＠]|[\d.]{16,}$)/.test(text);
   return `"${isInterpreted ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
 

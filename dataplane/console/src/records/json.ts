@@ -2,6 +2,7 @@
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:"]+/g;
 const INDENT_MAX = 32;
+const ESCAPE = /\\(?:u[dD][89abAB][\da-fA-F]{2}\\u[\da-fA-F]{4}|u[\da-fA-F]{4}|["\\/bfnrt])/g;
 
 export interface JsonToken {
   type: "name" | "string" | "literal" | "punctuation";
@@ -17,9 +18,21 @@ export function isJson(text: string): boolean {
   }
 }
 
+export function unescapeJson(text: string): string {
+  return text.replace(ESCAPE, (escaped) => JSON.parse(`"${escaped}"`));
+}
+
+/** Replaces the escapes of visible characters in JSON, which keeps its meaning. */
+export function withReadableLetters(text: string): string {
+  if (!/^\s*[{["]/.test(text)) return text;
+  return text.replace(ESCAPE, (escaped) =>
+    /["\\\p{C}]/u.test(unescapeJson(escaped)) ? escaped : unescapeJson(escaped),
+  );
+}
+
 /** Splits valid JSON into tokens. The punctuation includes line breaks and indentation. */
 export function indentJson(json: string): JsonToken[] {
-  const texts = json.match(TOKEN) ?? [];
+  const texts = withReadableLetters(json).match(TOKEN) ?? [];
   let depth = 0;
   const newLine = (change: number): string => {
     depth += change;

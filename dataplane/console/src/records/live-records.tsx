@@ -62,6 +62,7 @@ export function LiveRecords({ name, query, onSearchAll }: Props): VNode {
   const isFiltered = Boolean(query.key || query.text);
   const notes = [
     tail.hasSkippedRecords && "This is a sample: records arrive faster than this view reads them.",
+    tail.hasLargeRecords && "The records are large, so only the newest few were read.",
     tail.hasSkippedShards && `Only the ${TAIL_SHARDS_MAX} busiest shards are shown.`,
     isFiltered && "Only recent records are searched.",
   ].filter(Boolean);

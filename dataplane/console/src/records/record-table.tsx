@@ -66,7 +66,7 @@ function RecordRow({ name, record, onOpen }: { name: string; record: FoundRecord
         <span class="key">{record.key}</span>
         <span class="preview">
           {record.subSequenceNumber !== undefined && <span class="badge">KPL</span>}
-          {record.isCompressed && <span class="badge">gzip</span>}
+          {record.compression && <span class="badge">{record.compression}</span>}
           {record.preview}
         </span>
         <span class="muted number size">{formatBytes(record.data.length)}</span>

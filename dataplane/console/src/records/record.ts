@@ -1,12 +1,11 @@
 // Records as users wrote them, and their content.
 
 import type { ApiRecord } from "../api/streams";
-import { type Bytes, fromBase64, startsWith, toHex, toText } from "./bytes";
+import { type Bytes, fromBase64, toHex, toText } from "./bytes";
+import { type Compression, decompress } from "./decompress";
+import { unescapeJson, withReadableLetters } from "./json";
 import { deaggregate } from "./kpl";
 
-const GZIP_MAGIC = [0x1f, 0x8b];
-/** Larger content stays compressed. */
-const DECOMPRESSED_BYTES_MAX = 16 << 20;
 const PREVIEW_BYTES_MAX = 240;
 
 export type ShardRecord = ApiRecord & { shardId: string };
@@ -25,7 +24,7 @@ export interface UserRecord {
 export interface Content {
   /** The data after decompression. */
   bytes: Bytes;
-  isCompressed: boolean;
+  compression?: Compression;
   /** Absent if the bytes are not UTF-8. */
   text?: string;
 }
@@ -38,7 +37,7 @@ export interface RecordFilter {
 
 export interface FoundRecord extends UserRecord {
   preview: string;
-  isCompressed: boolean;
+  compression?: Compression;
 }
 
 export function toUserRecords(record: ShardRecord): UserRecord[] {
@@ -60,46 +59,27 @@ export function recordId(record: UserRecord): string {
 }
 
 export async function readContent(data: Bytes): Promise<Content> {
-  const decompressed = startsWith(data, GZIP_MAGIC) ? await decompress(data) : undefined;
-  const bytes = decompressed ?? data;
-  return { bytes, isCompressed: decompressed !== undefined, text: toText(bytes) };
+  const content = (await decompress(data)) ?? { bytes: data };
+  return { ...content, text: toText(content.bytes) };
 }
 
 /** Returns the record if it has exactly the key of the filter, and contains its text, ignoring case. */
 export async function matchRecord(record: UserRecord, filter: RecordFilter): Promise<FoundRecord | undefined> {
   if (filter.key && record.key !== filter.key) return undefined;
-  const { bytes, text, isCompressed } = await readContent(record.data);
+  const { bytes, text, compression } = await readContent(record.data);
   // Binary formats, such as protobuf, contain text too.
-  const searched = (): string => (text ?? new TextDecoder().decode(bytes)).toLowerCase();
-  if (filter.text && !searched().includes(filter.text.toLowerCase())) return undefined;
+  if (filter.text && !contains(text ?? new TextDecoder().decode(bytes), filter.text)) return undefined;
   // A slice of `text` would keep all of it in memory.
   const start = bytes.subarray(0, PREVIEW_BYTES_MAX);
   const preview = text === undefined ? toHex(start.subarray(0, 64)) : new TextDecoder().decode(start, { stream: true });
-  return { ...record, preview, isCompressed };
+  return { ...record, preview: withReadableLetters(preview), compression };
 }
 
-async function decompress(data: Bytes): Promise<Bytes | undefined> {
-  let total = 0;
-  const limit = new TransformStream<Bytes, Bytes>({
-    transform(chunk, output): void {
-      total += chunk.length;
-      if (total > DECOMPRESSED_BYTES_MAX) output.error(new RangeError());
-      else output.enqueue(chunk);
-    },
-  });
-  // A browser decompresses a whole chunk at once, and a chunk can grow a thousandfold.
-  let at = 0;
-  const chunks = new ReadableStream<BufferSource>({
-    pull(output): void {
-      if (at < data.length) output.enqueue(data.subarray(at, at + 8192));
-      else output.close();
-      at += 8192;
-    },
-  });
-  try {
-    const content = chunks.pipeThrough(new DecompressionStream("gzip")).pipeThrough(limit);
-    return new Uint8Array(await new Response(content).arrayBuffer());
-  } catch {
-    return undefined;
-  }
+/** Ignores case, the escapes of JSON, and the doubled quotes of CSV, as a search on the server does. */
+function contains(content: string, text: string): boolean {
+  const fold = (it: string): string => it.toLowerCase().replaceAll("ς", "σ");
+  const once = unescapeJson(content);
+  const twice = unescapeJson(once);
+  const forms = new Set([content, content.replaceAll('""', '"'), once, twice, unescapeJson(twice)]);
+  return [...forms].some((form) => fold(form).includes(fold(text)));
 }

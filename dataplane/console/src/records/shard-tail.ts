@@ -7,6 +7,8 @@ const PAGE_BYTES = 1 << 20;
 /** Reads the newest records of a shard. When it falls behind by more than a page, it skips to the end. */
 export class ShardTail {
   hasSkipped = false;
+  /** True if older records were left out because of the size of the newest ones. */
+  hasLargeRecords = false;
   readonly #cursor: ShardCursor;
   /** Unknown until the newest record has shown how large records are. */
   #pageRecords?: number;
@@ -25,12 +27,9 @@ export class ShardTail {
     return this.#cursor.isExhausted;
   }
 
-  /** Adds at most two pages to `records`: the newest stored ones at first, later those since the last call. */
+  /** Adds the newest stored records at first, and later at most two pages of those since the last call. */
   async readInto(records: ShardRecord[]): Promise<void> {
-    if (this.#pageRecords === undefined) {
-      this.#pageRecords = this.#countFitting(await this.#cursor.read(1));
-      this.#cursor.moveTo({ type: "RECENT", records: this.#pageRecords });
-    }
+    if (this.#pageRecords === undefined) return this.#readStored(records);
     const page = await this.#cursor.read(this.#pageRecords);
     records.push(...this.#keepNew(page));
     this.#pageRecords = this.#countFitting(page);
@@ -43,6 +42,23 @@ export class ShardTail {
     const added = this.#keepNew(newest);
     records.push(...added);
     if (added.length > 0 && added.length === newest.length) this.hasSkipped = true;
+  }
+
+  /** Goes back from the newest record in growing steps, because one large record says little about the others. */
+  async #readStored(records: ShardRecord[]): Promise<void> {
+    let newest: ShardRecord[] = [];
+    for (let count = 1; ; count = Math.min(this.pageRecordsMax, Math.max(4 * count, this.#countFitting(newest)))) {
+      this.#cursor.moveTo({ type: "RECENT", records: count });
+      const page = await this.#cursor.read(count);
+      // A response can end before the newest record, if the older ones are large.
+      const isCut = page.length < count && !this.#cursor.isAtEnd;
+      if (!isCut) newest = page;
+      const isWhole = !isCut && (page.length < count || count === this.pageRecordsMax);
+      this.hasLargeRecords = !isWhole && (isCut || countFitting(page, 2 * PAGE_BYTES) < page.length);
+      if (isWhole || this.hasLargeRecords) break;
+    }
+    records.push(...this.#keepNew(newest));
+    this.#pageRecords = this.#countFitting(newest);
   }
 
   #countFitting(page: ShardRecord[]): number {

@@ -30,6 +30,10 @@ export class StreamTail {
     return [...this.#shards.values()].some((shard) => shard.hasSkipped);
   }
 
+  get hasLargeRecords(): boolean {
+    return [...this.#shards.values()].some((shard) => shard.hasLargeRecords);
+  }
+
   /** Reads new records for `take`; at first, the newest stored ones. A shard that fails does not stop the others. */
   async poll(): Promise<void> {
     if (this.#nextChoice <= performance.now()) await this.#chooseShards();

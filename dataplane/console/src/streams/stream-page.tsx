@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { StreamApi, StreamSummary, Tag } from "../api/streams";
 import { link } from "../frame/route";
+import { DeleteButton } from "../manifests/delete-button";
 import { PutDialog } from "../records/put-dialog";
 import { RecordsTab } from "../records/records-tab";
 import { formatConstant, formatHours } from "../ui/format";
@@ -62,6 +63,7 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
               <a class="button" href={link(["edit", "streams", name])}>
                 Edit
               </a>
+              <DeleteButton section="streams" name={name} />
             </>
           )}
           <button type="button" onClick={() => setPutting(true)}>

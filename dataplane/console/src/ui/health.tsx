@@ -1,6 +1,9 @@
 import type { VNode } from "preact";
 import { formatConstant } from "./format";
 
+/** Refused records count as a problem for this time. */
+export const REFUSAL_SECONDS = 600;
+
 export interface Health {
   tone: "good" | "neutral" | "warning" | "bad";
   label: string;

@@ -1,7 +1,7 @@
 // The sources and destinations of records, for people.
 
 import type { VNode } from "preact";
-import type { Link } from "../api/resources";
+import type { Link } from "../api/replies";
 import { link } from "../frame/route";
 
 /** The name of each type, and the section of the console that shows it. */

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { link } from "../frame/route";
+import { DeleteButton } from "../manifests/delete-button";
 import type { Section } from "../manifests/kinds";
 import { type Health, HealthBadge, HealthNotice } from "./health";
 import { ErrorNotice, Loading } from "./notices";
@@ -26,9 +27,12 @@ export function ResourcePage<Status>({ section, name, load, healthOf, children }
         <h1>
           {name} {health && <HealthBadge health={health} />}
         </h1>
-        <a class="button" href={link(["edit", section, name])}>
-          Edit
-        </a>
+        <div class="actions">
+          <a class="button" href={link(["edit", section, name])}>
+            Edit
+          </a>
+          <DeleteButton section={section} name={name} />
+        </div>
       </div>
       <ErrorNotice error={error} />
       {health && <HealthNotice health={health} />}

@@ -1,8 +1,8 @@
 import { useCallback, useMemo } from "preact/hooks";
-import { StreamApi } from "../api/streams";
+import { listStreams, StreamApi } from "../api/streams";
 import { useSession } from "../frame/session";
 import { useLifetime } from "./use-lifetime";
-import type { Query } from "./use-query";
+import { type Query, useQuery } from "./use-query";
 import { type LoadResource, useResourceQuery } from "./use-resource";
 
 /** Like `useQuery`, for the operations on a stream. */
@@ -20,4 +20,14 @@ export function useStreamApi(name: string): StreamApi {
   const { client } = useSession();
   const signal = useLifetime();
   return useMemo(() => new StreamApi(client, name, signal), [client, name, signal]);
+}
+
+/** `undefined` while the list loads, and for a key that may not list streams. */
+export function useStreamNames(): string[] | undefined {
+  const { client } = useSession();
+  const list = useCallback(
+    async (signal: AbortSignal) => (await listStreams(client, signal)).map((it) => it.StreamName),
+    [client],
+  );
+  return useQuery(list).data;
 }

@@ -1,7 +1,8 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { serverTime } from "../api/client";
-import { getVideoStatus, type VideoStatus } from "../api/video";
+import type { VideoStatus } from "../api/replies";
+import { getVideoStatus } from "../api/video";
 import { link } from "../frame/route";
 import { useSession } from "../frame/session";
 import { onSubmit } from "../ui/forms";
@@ -10,13 +11,15 @@ import { ResourcePage } from "../ui/resource-page";
 import { ClipForm } from "./clip-form";
 import { type Draft, DrawingPanel, DrawingSurface } from "./drawing";
 import { EventList } from "./event-list";
-import { boxesAt } from "./events";
+import { boxesAt, type VideoEvent } from "./events";
 import { healthOfCamera } from "./health";
 import { BoxMark, ShapeMark } from "./overlay";
 import { Player } from "./player";
 import { TimeLine } from "./time-line";
 import { rangeOf, type TimeWindow, useEvents, useRecordings } from "./use-history";
 
+/** The video of an event starts this much before it. */
+const LEAD_MILLIS = 2000;
 const SPANS: [string, number][] = [
   ["10 minutes", 600_000],
   ["1 hour", 3_600_000],
@@ -61,12 +64,14 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
   const onTime = useMemo(() => (millis: number) => setPlayed({ position, millis }), [position]);
   const millis = played?.position === position ? played.millis : (position.millis ?? serverTime());
   const [draft, setDraft] = useState<Draft>();
+  const [chosen, setChosen] = useState<VideoEvent>();
 
   const streams = status.Outputs.filter((output) => output.Type === "stream").map((output) => output.Name);
   const recordings = useRecordings(name, timeWindow);
   const history = useEvents(name, streams, timeWindow);
   const events = history.data?.events ?? [];
-  const seek = (time?: number): void => {
+  const seek = (time?: number, event?: VideoEvent): void => {
+    setChosen(event);
     const wanted = time !== undefined && time > 0 && time < serverTime() ? new Date(time).toISOString() : "";
     if (wanted === at) setSeeks(seeks + 1);
     else location.replace(link(["video", name], { at: wanted }));
@@ -127,7 +132,7 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
                 </button>
               ))}
           </div>
-          <ClipForm name={name} millis={millis} />
+          <ClipForm name={name} millis={millis} eventMillis={chosen?.millis} />
         </div>
         {status.LeftOut.map((omission) => (
           <p key={omission} class="notice warning">
@@ -138,7 +143,13 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
       {draft ? (
         <DrawingPanel key={draft.id} camera={name} detectors={status.Detectors} draft={draft} onChange={setDraft} />
       ) : (
-        <EventList name={name} query={history} hasStreams={streams.length > 0} onSeek={seek} />
+        <EventList
+          name={name}
+          query={history}
+          hasStreams={streams.length > 0}
+          current={chosen}
+          onChoose={(event) => seek(event.millis - LEAD_MILLIS, event)}
+        />
       )}
     </div>
   );

@@ -11,8 +11,16 @@ import { useLifetime } from "../ui/use-lifetime";
 
 const SECONDS = [10, 30, 60, 120];
 
-/** The clip has the time `millis` in its middle, as far as there is video after it. */
-export function ClipForm({ name, millis }: { name: string; millis: number }): VNode {
+interface Props {
+  name: string;
+  /** The time of the picture that is shown. */
+  millis: number;
+  /** The time of the event that the user has chosen. */
+  eventMillis?: number;
+}
+
+/** The clip has one of the two times in its middle, as far as there is video after it. */
+export function ClipForm({ name, millis, eventMillis }: Props): VNode {
   const { client, isUtc } = useSession();
   const signal = useLifetime();
   const [{ isLoading, error }, setState] = useState<{ isLoading?: boolean; error?: unknown }>({});
@@ -20,7 +28,8 @@ export function ClipForm({ name, millis }: { name: string; millis: number }): VN
     if (isLoading) return;
     setState({ isLoading: true });
     const length = Number(field("seconds")) * 1000;
-    const end = Math.min(millis + length / 2, serverTime());
+    const middle = eventMillis !== undefined && field("around") === "event" ? eventMillis : millis;
+    const end = Math.min(middle + length / 2, serverTime());
     try {
       const clip = await new MediaApi(client, name, signal).getClip({ start: end - length, end });
       download(`${name}-${formatSecond(end - length, isUtc).replace(/\D/g, "-")}.mp4`, [clip]);
@@ -39,6 +48,12 @@ export function ClipForm({ name, millis }: { name: string; millis: number }): VN
             </option>
           ))}
         </select>
+        {eventMillis !== undefined && (
+          <select key={eventMillis} name="around" aria-label="Middle of the clip">
+            <option value="event">around the event</option>
+            <option value="picture">around this picture</option>
+          </select>
+        )}
         <button type="submit" aria-disabled={isLoading}>
           Download a clip
         </button>

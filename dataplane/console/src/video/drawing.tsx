@@ -4,7 +4,8 @@ import type { TargetedKeyboardEvent, TargetedMouseEvent, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Client } from "../api/client";
 import { getManifest, type JsonObject, type Manifest } from "../api/manifests";
-import type { Detector, Point } from "../api/video";
+import type { DetectorShapes } from "../api/replies";
+import type { Point } from "../api/video";
 import { KINDS } from "../manifests/kinds";
 import { ManifestCard } from "../manifests/manifest-card";
 import { ErrorNotice } from "../ui/notices";
@@ -87,7 +88,7 @@ export function DrawingPanel({
   detectors,
   draft,
   onChange,
-}: Props & { camera: string; detectors: Detector[] }): VNode {
+}: Props & { camera: string; detectors: DetectorShapes[] }): VNode {
   const { data: manifest, error } = useResourceQuery(camera, loadManifest);
   const [name, setName] = useState(`new-${draft.type}`);
   const [detector = "", setDetector] = useState(detectors[0]?.Name);

@@ -6,11 +6,10 @@ import { ErrorNotice, Loading } from "../ui/notices";
 import { usePage } from "../ui/pages";
 import { Switch } from "../ui/switch";
 import type { Query } from "../ui/use-query";
+import type { VideoEvent } from "./events";
 import { Picture } from "./picture";
 import type { Events } from "./use-history";
 
-/** The video of an event starts this much before it. */
-const LEAD_MILLIS = 2000;
 /** The other events end something, and their pictures show nobody. */
 const DETECTIONS = ["Appeared", "Entered", "Crossed"];
 
@@ -18,10 +17,12 @@ interface Props {
   name: string;
   query: Query<Events>;
   hasStreams: boolean;
-  onSeek: (millis: number) => void;
+  /** The event whose video is playing. */
+  current?: VideoEvent;
+  onChoose: (event: VideoEvent) => void;
 }
 
-export function EventList({ name, query: { data, error }, hasStreams, onSeek }: Props): VNode {
+export function EventList({ name, query: { data, error }, hasStreams, current, onChoose }: Props): VNode {
   const { isUtc } = useSession();
   const [chosen, choose] = useState<string>();
   const newestFirst = data?.events.toReversed() ?? [];
@@ -45,15 +46,20 @@ export function EventList({ name, query: { data, error }, hasStreams, onSeek }: 
         </p>
       )}
       <ul class="events">
-        {page.items.map(({ id, millis, title, objects }) => (
-          <li key={id}>
-            <button type="button" onClick={() => onSeek(millis - LEAD_MILLIS)}>
+        {page.items.map((event) => (
+          <li key={event.id}>
+            <button type="button" aria-current={event.id === current?.id} onClick={() => onChoose(event)}>
               <span class="frame">
-                <Picture name={name} millis={millis} heightPixels={144} boxes={objects.map((object) => object.box)} />
+                <Picture
+                  name={name}
+                  millis={event.millis}
+                  heightPixels={144}
+                  boxes={event.objects.map((object) => object.box)}
+                />
               </span>
               <span>
-                <strong>{title}</strong>
-                <span class="muted small">{formatSecond(millis, isUtc)}</span>
+                <strong>{event.title}</strong>
+                <span class="muted small">{formatSecond(event.millis, isUtc)}</span>
               </span>
             </button>
           </li>

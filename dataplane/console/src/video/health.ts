@@ -1,4 +1,4 @@
-import type { VideoStatus } from "../api/video";
+import type { VideoStatus } from "../api/replies";
 import { formatDuration, formatRate } from "../ui/format";
 import type { Health } from "../ui/health";
 

@@ -1,7 +1,8 @@
 // Marks over the picture. Their places are in percent, so they fit any size.
 
 import type { VNode } from "preact";
-import type { Point, Shape } from "../api/video";
+import type { Shape } from "../api/replies";
+import type { Point } from "../api/video";
 import type { Box } from "./events";
 
 export function BoxMark({ box, hasLabel }: { box: Box; hasLabel?: boolean }): VNode {

@@ -15,19 +15,23 @@ test("without access keys, the root leads to the console, which says how to begi
   await expect(page.getByRole("heading", { name: "Nothing flows yet" })).toBeVisible();
   expect(page.url()).toBe(leat.console);
   expect(leat.output).toContain(`the console is at ${leat.console}`);
-  // Each empty list leads to a form that works as it is.
+  // Each empty list leads to a form.
   for (const section of ["Streams", "Deliveries", "Analytics", "Video"]) {
     await page.getByRole("link", { name: section, exact: true }).click();
     await expect(page.getByRole("link", { name: section, exact: true })).toHaveAttribute("aria-current", "true");
     await page.getByRole("link", { name: "Create one with a form" }).click();
     const name = await page.getByLabel("Name", { exact: true }).inputValue();
+    if (section === "Deliveries") {
+      await page.getByRole("combobox", { name: "Destination" }).selectOption("directory");
+      await page.getByLabel("Path").fill("lake");
+    }
     await click(page, "Create");
     await page.getByRole("link", { name: `Show ${name}` }).click();
     await expect(page.locator("h1")).toHaveText(new RegExp(`^${name} (Active|Running|No media)`));
   }
 });
 
-test("the secret key is neither sent nor stored", async ({ page, leat }) => {
+test("the secret key is not sent, and only the console of this tab has it after a reload", async ({ page, leat }) => {
   await leat.start({ keys: [OWNER, PARTNER] });
   await leat.create("clicks");
   const sent: string[] = [];
@@ -40,8 +44,16 @@ test("the secret key is neither sent nor stored", async ({ page, leat }) => {
   expect(sent.join()).toContain(OWNER.accessKeyId);
   expect(sent.join()).not.toContain(OWNER.secretAccessKey);
   expect(await page.context().storageState({ indexedDB: true })).toEqual({ cookies: [], origins: [] });
-  expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
+  await page.getByRole("link", { name: "Records", exact: true }).click();
+  await page.reload();
+  await expect(page.getByText("no records yet")).toBeVisible();
+  await page.goto(`${leat.console}licenses.txt`);
+  const [state, stored] = await page.evaluate(() => [history.state, atob(sessionStorage["leat.key"])]);
+  expect([state, stored.includes(OWNER.secretAccessKey)]).toEqual([null, false]);
+  await page.goBack();
   await click(page, "Sign out");
+  await page.goBack();
+  await page.reload();
   await expect(page.getByLabel("Secret access key")).toHaveValue("");
 });
 

@@ -99,9 +99,18 @@ for (const colorScheme of ["light", "dark"] as const) {
       for (const key of ["Enter", "ArrowLeft", "Enter"]) await page.keyboard.press(key);
       await check(page, "new-line");
       await visit(page, "edit/deliveries/sales-to-lake");
+      await check(page, "Stream to read");
+      await click(page, "All settings");
       await check(page, "formatConversion");
+      await visit(page, "new/deliveries");
+      await page.getByLabel("Stream to read").fill("sails");
+      await page.getByRole("combobox", { name: "Destination" }).selectOption("s3");
+      await check(page, "There is no stream");
+      await visit(page, "streams/clicks");
+      await click(page, "Delete");
+      await check(page, "Type its name");
       await visit(page, "query?stream=sales");
-      await click(page, "Records per second");
+      await click(page, "Records by item");
       await check(page, "Lines by");
     });
   }

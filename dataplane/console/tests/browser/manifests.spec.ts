@@ -16,6 +16,7 @@ test("a form shows the errors of its manifest, and creates only what does not ex
   await click(page, "Create");
   await expect(page.getByRole("alert")).toContainText("The Stream clicks exists already");
   await page.getByLabel("Name", { exact: true }).fill("orders");
+  await click(page, "All settings");
   await addSetting(page, "streamName");
   await page.getByLabel("streamName", { exact: true }).fill("clicks");
   await click(page, "Create");
@@ -43,11 +44,12 @@ spec:
   await expect(page.getByRole("list", { name: "Tags" })).toHaveText("on: 007");
 
   await page.getByRole("link", { name: "Edit" }).click();
-  await page.getByLabel("retentionPeriodHours", { exact: true }).fill("48");
+  await page.getByLabel("Hours to keep records").fill("48");
   await click(page, "Apply");
   await expect(page.getByRole("status")).toContainText("stream/orders configured");
   const { StreamDescriptionSummary: summary } = await leat.kinesis.describeStreamSummary({ StreamName: "orders" });
   expect(summary).toMatchObject({ RetentionPeriodHours: 48, OpenShardCount: 3 });
+  await click(page, "All settings");
   await click(page, "Remove tags");
   await click(page, "Apply");
   await expect(page.getByRole("status")).toContainText("spec.tags has kept its value");
@@ -109,4 +111,53 @@ test("a password in a URL is neither shown nor replaced by its mask", async ({ p
   await page.getByLabel("The hidden part of").fill("sesame");
   await click(page, "Apply");
   await expect(page.getByRole("status")).toContainText("videostream/gate unchanged");
+});
+
+test("a delivery has one destination that works, and a mistake can be deleted", async ({ page, leat }) => {
+  await leat.start({ command: "demo" });
+  await page.goto(`${leat.console}#/new/deliveries`);
+  await expect(page.locator("datalist option[value=sales]")).toBeAttached();
+  await page.getByLabel("Stream to read").fill("sails");
+  await expect(page.getByText("There is no stream sails.")).toBeVisible();
+  const destination = page.getByRole("combobox", { name: "Destination" });
+  await expect(destination).not.toContainText("Kafka");
+  await destination.selectOption("s3");
+  await expect(page.getByRole("status")).toContainText("bucket");
+  await expect(page.locator("pre")).toContainText('appendDelimiter: "\\n"');
+  await destination.selectOption("directory");
+  await click(page, "All settings");
+  await page.getByLabel("More settings of destination").selectOption("gcs");
+  await click(page, "Add");
+  await expect(page.locator("pre")).not.toContainText("directory");
+  await click(page, "Main settings");
+  await destination.selectOption("httpEndpoint");
+  await page.getByLabel("URL").fill("http://127.0.0.1:1/secret");
+  await page.getByLabel("Directory for refused records").fill("refused");
+  await expect(page.locator("pre")).not.toContainText(/gcs|appendDelimiter/);
+  await click(page, "Create");
+  await page.getByRole("link", { name: "Show archive" }).click();
+  await expect(page.locator(".links", { hasText: "HTTP endpoint" })).toContainText("127.0.0.1:1");
+  await page.getByRole("link", { name: "Edit" }).click();
+  await page.getByLabel("Stream to read").fill("sales");
+  await click(page, "Apply");
+  await expect(page.getByRole("alert")).not.toContainText("applied before");
+
+  await leat.create("spare");
+  leat.apply(manifestOf("VideoStream", "gate", {}));
+  for (const [section, name] of [
+    ["deliveries", "archive"],
+    ["applications", "shop"],
+    ["video", "gate"],
+    ["streams", "spare"],
+  ] as const) {
+    await visit(page, `${section}/${name}`);
+    await click(page, "Delete");
+    await expect(page.getByRole("button", { name: "Delete the" })).toBeDisabled();
+    await page.getByLabel("Type its name").fill(name);
+    await page.keyboard.press("Enter");
+    await expect(page).toHaveURL(new RegExp(`#/${section}$`));
+    await visit(page, `${section}/${name}`);
+    await expect(page.getByRole("alert").first()).toContainText("Not found");
+    await visit(page, section);
+  }
 });

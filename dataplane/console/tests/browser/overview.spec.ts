@@ -25,6 +25,8 @@ test("the demo prints the address of a console with moving numbers and a playing
     /popular-items.*sales-per-minute.*spikes/,
     /^2\d{3}-/,
     /./,
+    /^\d+$/,
+    "None",
   ]);
   await expect(page.locator("pre")).toHaveText([/CREATE TABLE sales/, /sales_per_minute/]);
   await leat.call("kinesisanalytics", "KinesisAnalytics_20180523.CreateApplicationSnapshot", {

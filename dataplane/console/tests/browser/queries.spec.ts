@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, type Locator, type Page } from "@playwright/test";
 import { type Leat, numbered } from "../support/leat";
 import { AGGREGATED, MARKUP } from "../support/samples";
-import { click, figure, test } from "../support/test";
+import { click, downloaded, figure, test, visit } from "../support/test";
 
 async function run(page: Page, sql: string): Promise<void> {
   await page.getByRole("textbox", { name: "SQL query" }).press("Control+A");
@@ -28,21 +28,24 @@ test("clicks lead to a plot of sales, and from there to an application", async (
   await page.getByRole("link", { name: "Query with SQL" }).click();
   await expect(page.locator(".stream-columns")).toContainText("price DOUBLE");
   await click(page, "Sum of price per minute");
-  await expect(page.locator(".rows th")).toHaveText(["Time", "TOTAL"]);
+  await expect(page.locator(".rows th")).toHaveText(["Time (local)", "TOTAL"]);
   await click(page, "Records by item");
   await expect(page.locator(".u-legend .u-series")).toHaveCount(7);
+  const hidden = await page.locator(".line-choice label:not(:has(:checked))").first().innerText();
+  await page.getByRole("checkbox", { name: hidden, exact: true }).check();
+  await expect(page.locator(".u-legend")).toContainText(hidden);
   await click(page, "Records per second");
   await expect(page.getByRole("img", { name: /RECORDS over time/ })).toBeVisible();
   const newest = page.locator(".rows td").first();
   await expect(newest).not.toHaveText(await newest.innerText());
   await click(page, "Plan");
-  await expect(page.locator("pre")).toContainText("read SALES");
+  await expect(page.locator("pre")).toContainText("read sales");
 
   await click(page, "As an application");
   await click(page, "Create");
   await page.getByRole("link", { name: "Show sales-query" }).click();
   await expect(figure(page, "Rows delivered")).toHaveText(/[1-9]/);
-  expect(String((await leat.read("sales-query-results"))[0]?.[1])).toMatch(/^{"RECORDS":\d+}$/);
+  expect(String((await leat.read("sales-query-results"))[0]?.[1])).toMatch(/^{"RECORDS":\d+,"ROW_TIME":"[^"]+"}$/);
 });
 
 test("rows have exact values as text, and errors have their place", async ({ page, leat }) => {
@@ -115,7 +118,7 @@ test("SQL and records that expand to gigabytes are refused", async ({ leat }) =>
   const members = Object.fromEntries(Array.from({ length: 900 }, (_, at) => [`k${at}`, 1]));
   await leat.put("wide", [["k", JSON.stringify({ ["x".repeat(900_000)]: members })]]);
   const columns = await leat.call("leat", "LeatResources_v1.GetStreamColumns", { Name: "wide" });
-  expect(JSON.stringify(columns)).toContain("too complex");
+  expect(columns.Columns).toEqual([]);
 
   const table = (name: string): string =>
     `CREATE TABLE ${name} (c STRING) WITH ('connector' = 'kinesis', 'stream' = '${name}');`;
@@ -124,4 +127,91 @@ test("SQL and records that expand to gigabytes are refused", async ({ leat }) =>
   const Manifest = { apiVersion: "leat.dev/v1alpha1", kind: "AnalyticsApp", metadata: { name: "large" }, spec };
   const checked = await leat.call("leat", "LeatResources_v1.CheckManifest", { Manifest });
   expect(checked.Errors).toEqual([expect.stringContaining("too complex")]);
+});
+
+test("every example becomes an application that ignores unused members and reports refusals", async ({
+  page,
+  leat,
+}) => {
+  await leat.start();
+  const record = (value: unknown, kilos: unknown): string =>
+    JSON.stringify({ value, from: { größe: "a" }, items: [{ kilos }, { kilos }] });
+  const streams = [
+    ["my-events", record(1, 2), record(2.5, "heavy")],
+    ["order", '"a, b",1', '"a, b",2.5'],
+  ] as const;
+  const names: string[] = [];
+  for (const [stream, first] of streams) {
+    await leat.create(stream);
+    await leat.put(stream, [["k", first]]);
+    await page.goto(`${leat.console}#/query?stream=${stream}`);
+    await expect(page.locator(".examples button")).toHaveCount(stream === "order" ? 5 : 6);
+    for (const title of await page.locator(".examples button").allInnerTexts()) {
+      await click(page, title);
+      await click(page, "As an application");
+      const name = `app${names.length}`;
+      await page.getByLabel("Name of the application").fill(name);
+      await click(page, "Create");
+      await expect(page.getByText(`analyticsapp/${name} created`)).toBeVisible();
+      names.push(name);
+    }
+  }
+  for (const [stream, , second] of streams) await leat.put(stream, [["k", second]]);
+  const results = (): Promise<unknown[]> =>
+    Promise.all(
+      names.map(async (name) => {
+        const { RECORDS, TOTAL, VALUE, value, COL_1 } = JSON.parse(
+          String((await leat.read(`${name}-results`))[0]?.[1] ?? "{}"),
+        );
+        return RECORDS ?? TOTAL ?? VALUE ?? value ?? COL_1;
+      }),
+    );
+  // Some windows last a minute.
+  await expect.poll(results, { timeout: 80_000 }).toEqual([2.5, 1, 1, 2.5, 1, 1, 2.5, 1, 1, 2.5, 1]);
+
+  await leat.put("my-events", [["k", record("much", 2)]]);
+  await visit(page, "");
+  await expect(page.locator(".problems li")).toHaveText([/app0.*1 refused record.*column value/, /app3/]);
+  await expect.poll(async () => String(await leat.read("app3-errors"))).toContain("much is not a value of DOUBLE");
+});
+
+test("a query that ends sorts all rows, takes types, and exports more than the page has", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("numbers", 2);
+  await leat.put(
+    "numbers",
+    numbered(6000, (n) => [`key-${n}`, JSON.stringify({ n, text: n ? "=1" : "x".repeat(2000) })]),
+  );
+  await page.goto(`${leat.console}#/query?stream=numbers`);
+  await page.getByLabel("Until").selectOption("newest");
+  await run(page, "SELECT n, text FROM numbers ORDER BY n DESC");
+  await expect(page.locator(".counts")).toContainText(/Complete 6,000 rows.*The first 5,000/);
+  await expect(column(page, 0).first()).toHaveText("5999");
+  const lines = String(await downloaded(page, "Export CSV")).split("\n");
+  expect([lines.length, ...lines.slice(0, 2), lines.at(-2)]).toEqual([
+    6002,
+    "\ufeffN,TEXT",
+    "5999,'=1",
+    `0,${"x".repeat(2000)}`,
+  ]);
+  await click(page, "As an application");
+  await expect(page.getByRole("alert")).toContainText("cannot run without end");
+  await page.getByLabel("Type of n", { exact: true }).selectOption("VARCHAR");
+  await run(page, "SELECT MAX(n) FROM numbers");
+  await expect(column(page, 0)).toHaveText(["999"]);
+
+  await page.getByLabel("Read the records as").selectOption({ label: "Lines of text" });
+  await expect(page.locator(".stream-columns code")).toHaveText(["COL_0"]);
+  await run(page, `SELECT COUNT(*) FROM numbers WHERE COL_0 LIKE '{"n":599_,%'`);
+  await expect(column(page, 0)).toHaveText(["10"]);
+  await run(page, "SELECT ROWTIME AS t FROM numbers LIMIT 1");
+  await expect(page.locator(".rows th")).toHaveText(["Time (local)", "T (UTC)"]);
+  await page.getByRole("textbox", { name: "SQL query" }).pressSequentially(" draft ");
+  await page.getByRole("link", { name: "Streams", exact: true }).click();
+  await expect(page.locator("h1")).toHaveText("Streams 1");
+  await page.goBack();
+  await expect(page.getByRole("textbox", { name: "SQL query" })).toContainText("draft");
+  await page.getByLabel("UTC").check();
+  await page.reload();
+  await expect(page.getByLabel("UTC")).toBeChecked();
 });

@@ -1,4 +1,4 @@
-import { gzipSync } from "node:zlib";
+import { deflateSync, gzipSync } from "node:zlib";
 import { expect, type Page } from "@playwright/test";
 import { manifestOf, numbered } from "../support/leat";
 import { AGGREGATED, MARKUP } from "../support/samples";
@@ -167,7 +167,7 @@ test("the live view pauses, says when it samples, and keeps up with large record
   await expect(page.getByText("These are the first 128 KiB of 977 KiB")).toBeVisible();
   await leat.put("clicks", [["newest", "x".repeat(1_000_000)]]);
   await page.getByRole("link", { name: "Shards" }).click();
-  await expect(page.locator(".hot-keys li")).toHaveText(["newest100%"]);
+  await expect(page.locator(".hot-keys li")).toHaveText(["k75%", "newest25%"]);
 });
 
 test("a search continues after an outage, an expired iterator and throttling", async ({ page, leat }) => {
@@ -295,4 +295,53 @@ test("a search goes on past an unavailable shard, and says so", async ({ page, l
   await expect(previews(page)).toHaveText(["second"]);
   await expect(page.getByRole("alert")).toContainText("1 shard could not be searched");
   await expect(page.getByRole("status")).toHaveText("Incomplete");
+});
+
+test("compression and escapes hide no text, and exports can be put again", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("cities");
+  const json = '{"city":"\\u6771\\u4eac"}';
+  const zstd = Buffer.concat([
+    Buffer.from("28b52ffd0058", "hex"),
+    Buffer.from([json.length * 8 + 1, 0, 0]),
+    Buffer.from(json),
+  ]);
+  const contents = [json, deflateSync(json), zstd, "=1", "'=1", "'a", "a\r\nb\n", "12345678901234567", ""];
+  await leat.put(
+    "cities",
+    contents.map((data, at) => [`-${at}`, data]),
+  );
+  await page.goto(`${leat.console}#/streams/cities/records?from=oldest`);
+  await expect(page.getByRole("status")).toHaveText("Complete");
+  for (const format of ["JSON", "CSV"]) {
+    leat.run(["put", format, "--create"], await downloaded(page, `Export ${format}`));
+    expect(await leat.read(format)).toEqual(await leat.read("cities"));
+  }
+  await search(page, "Oldest record", { "Data contains": "東京" });
+  await expect(previews(page)).toHaveText(["", "zlib", "zstd"].map((badge) => `${badge}{"city":"東京"}`));
+  await previews(page).first().click();
+  await expect(page.locator("pre")).toContainText("東京");
+  await click(page, "Text");
+  await expect(page.locator("pre")).toHaveText(json);
+  await page.getByRole("combobox", { name: "From" }).selectOption({ index: 0 });
+  await click(page, "Search");
+  await expect(page.getByText("Newest first")).toBeVisible();
+  await expect(previews(page)).toHaveCount(3);
+});
+
+test("a large record hides no others without a notice", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("sizes");
+  await leat.put(
+    "sizes",
+    numbered(21, (number) => ["k", "x".repeat(number === 20 ? 900_000 : 1)]),
+  );
+  await page.goto(`${leat.console}#/streams/sizes/records`);
+  await expect(previews(page)).toHaveCount(21);
+  await leat.put(
+    "sizes",
+    numbered(4, () => ["k", "x".repeat(900_000)]),
+  );
+  await page.reload();
+  await expect(page.getByRole("status")).toContainText("only the newest few");
 });

@@ -28,6 +28,14 @@ test("clicks lead to who was at the door: a picture, the recording with a box, a
   const clip = await downloaded(page, "Download a clip");
   expect(clip.subarray(4, 8).toString()).toBe("ftyp");
   expect(clip.includes("avc1")).toBe(true);
+  await expect(page.locator(".events [aria-current=true]")).toHaveCount(1);
+  // The clip has the event, also when the player is beyond it.
+  const secondsOf = (time: string | null): number => Date.parse(String(time).replace(" ", "T")) / 1000;
+  await expect
+    .poll(async () => secondsOf(await page.locator(".time-line strong").textContent()))
+    .toBeGreaterThan(secondsOf(seen) + 2);
+  const [request] = await Promise.all([page.waitForRequest(/getClip/), downloaded(page, "Download a clip")]);
+  expect(request.postDataJSON().ClipFragmentSelector.TimestampRange.StartTimestamp).toBeLessThan(secondsOf(seen) - 3);
 
   // From a time without a recording, the player goes on to the next one.
   const address = page.url();

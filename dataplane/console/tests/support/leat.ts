@@ -112,13 +112,14 @@ export class Leat {
     await this.kinesis.createStream({ StreamName, ShardCount });
   }
 
-  apply(manifest: string): void {
+  /** Runs a command of `leat`. */
+  run(args: string[], input: string | Buffer): void {
     const env = { AWS_ACCESS_KEY_ID: OWNER.accessKeyId, AWS_SECRET_ACCESS_KEY: OWNER.secretAccessKey };
-    execFileSync(PROGRAM, ["apply", "--filename=-", `--endpoint=${this.endpoint}`], {
-      input: manifest,
-      env,
-      stdio: "pipe",
-    });
+    execFileSync(PROGRAM, [...args, `--endpoint=${this.endpoint}`], { input, env, stdio: "pipe" });
+  }
+
+  apply(manifest: string): void {
+    this.run(["apply", "--filename=-"], manifest);
   }
 
   /** Calls any operation, of a server that accepts any key. */

@@ -30,7 +30,7 @@ export async function signIn(page: Page, key: AccessKey): Promise<void> {
   await page.keyboard.press("Enter");
 }
 
-/** Opens a view without a reload, which would end the session. */
+/** Opens a view as a link does. */
 export async function visit(page: Page, route: string): Promise<void> {
   await page.evaluate((hash) => location.assign(hash), `#/${route}`);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "@playwright/test";
-import type { Link } from "../../src/api/resources";
+import type { Link } from "../../src/api/replies";
 import { arrange } from "../../src/overview/graph";
 import type { Resource } from "../../src/overview/inventory";
 

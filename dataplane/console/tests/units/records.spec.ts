@@ -57,9 +57,23 @@ test("aggregated records are split, and damaged ones are not", () => {
 
 test("gzip is decompressed unless it is damaged or too large", async () => {
   const small = new Uint8Array(gzipSync("\ufeffhello"));
-  expect(await readContent(small)).toMatchObject({ text: "\ufeffhello", isCompressed: true });
+  expect(await readContent(small)).toMatchObject({ text: "\ufeffhello", compression: "gzip" });
   for (const bytes of [small.slice(0, -3), new Uint8Array(gzipSync(Buffer.alloc(17 << 20)))]) {
-    expect(await readContent(bytes)).toEqual({ bytes, isCompressed: false });
+    expect(await readContent(bytes)).toEqual({ bytes });
+  }
+});
+
+test("Zstandard is decompressed unless its window or its content is too large", async () => {
+  const read = async (hex: string): Promise<string | undefined> =>
+    (await readContent(new Uint8Array(Buffer.from(`28b52ffd${hex}`, "hex")))).text;
+  expect(await read("00581100006869")).toBe("hi");
+  for (const hex of [
+    "00a01100006869",
+    "a0000000401100006869",
+    `0058${"02001078".repeat(200)}1100006869`,
+    "0058110000",
+  ]) {
+    expect(await read(hex), hex).toBeUndefined();
   }
 });
 
