@@ -19,7 +19,7 @@ function query(parameters: Record<string, string>): RecordQuery {
   return parseQuery((name) => parameters[name] ?? "");
 }
 
-test("indented JSON keeps numbers, escapes and repeated members as they were stored", () => {
+test("indented JSON shows escaped letters, and keeps numbers and repeated members as they were stored", () => {
   const json = String.raw` {"a":9007199254740993,"a" :[1.10,-0,1E400,{ },[]],"b\"":"\u00e9\\ ,:{"} `;
   expect(indented(json)).toBe(String.raw`{
   "a": 9007199254740993,
@@ -30,7 +30,7 @@ test("indented JSON keeps numbers, escapes and repeated members as they were sto
     {},
     []
   ],
-  "b\"": "\u00e9\\ ,:{"
+  "b\"": "é\\ ,:{"
 }`);
 });
 
