@@ -46,6 +46,28 @@ spec:
                   for destinations other than s3, gcs, azureBlob, directory, stream and kafka.
                 nullable: true
                 properties:
+                  buffering:
+                    description: |-
+                      The size and the age at which an object with copies is written, for mode AllRecords. Those of
+                      the destination when not set.
+                    nullable: true
+                    properties:
+                      intervalSeconds:
+                        description: How long an object waits for more records, in seconds.
+                        format: uint32
+                        maximum: 900.0
+                        minimum: 0.0
+                        type: integer
+                      sizeMiB:
+                        description: The size of an object before compression, in MiB.
+                        format: uint32
+                        maximum: 128.0
+                        minimum: 1.0
+                        type: integer
+                    required:
+                    - intervalSeconds
+                    - sizeMiB
+                    type: object
                   directory:
                     description: A directory instead of the bucket. Only for leat standalone.
                     nullable: true
@@ -676,9 +698,9 @@ spec:
                         nullable: true
                         type: string
                       endpoint:
-                        description: The URL of the cluster, as in https://search:9200.
+                        description: The URL of the cluster, as in https://search:9200, or the ARN of a domain that has a binding.
                         maxLength: 512
-                        pattern: ^https?://
+                        pattern: ^(https?://|arn:)
                         type: string
                       indexName:
                         description: The name of the index, or the start of it with index rotation.
@@ -1161,19 +1183,19 @@ spec:
                         properties:
                           database:
                             description: Returns the namespace, as in .database. The namespace of the listed tables when not set.
-                            maxLength: 1024
+                            maxLength: 8192
                             minLength: 1
                             nullable: true
                             type: string
                           operation:
                             description: Returns insert, update or delete. insert when not set.
-                            maxLength: 1024
+                            maxLength: 8192
                             minLength: 1
                             nullable: true
                             type: string
                           table:
                             description: Returns the table, as in .table. The single table when not set.
-                            maxLength: 1024
+                            maxLength: 8192
                             minLength: 1
                             nullable: true
                             type: string
@@ -1296,6 +1318,14 @@ spec:
                               maxItems: 100
                               nullable: true
                               type: array
+                            s3ErrorOutputPrefix:
+                              description: |-
+                                The prefix for records that this table refused, with expressions. It replaces the errorOutputPrefix
+                                of the backup and of the table.
+                              maxLength: 1024
+                              minLength: 1
+                              nullable: true
+                              type: string
                             table:
                               description: The table.
                               maxLength: 255
@@ -1303,7 +1333,7 @@ spec:
                               type: string
                             uniqueKeys:
                               description: |-
-                                The columns that identify a row, for updates and deletes. Required with routing.operation.
+                                The columns that identify a row, for updates and deletes.
                                 The table's identifier fields when not set.
                               items:
                                 maxLength: 255
@@ -1323,9 +1353,6 @@ spec:
                     required:
                     - catalog
                     type: object
-                    x-kubernetes-validations:
-                    - message: set tables, or routing to find them in the records
-                      rule: has(self.tables) || has(self.routing)
                   kafka:
                     description: |-
                       Not implemented: a delivery stream to Apache Kafka does not run. Read the stream with Kafka
@@ -1616,9 +1643,9 @@ spec:
                         nullable: true
                         type: string
                       endpoint:
-                        description: The URL of the cluster, as in https://search:9200.
+                        description: The URL of the cluster, as in https://search:9200, or the ARN of a domain that has a binding.
                         maxLength: 512
-                        pattern: ^https?://
+                        pattern: ^(https?://|arn:)
                         type: string
                       indexName:
                         description: The name of the index, or the start of it with index rotation.
@@ -2358,15 +2385,34 @@ spec:
                         maxLength: 255
                         minLength: 1
                         type: string
+                      userRef:
+                        description: The Secret entry with the user, instead of user.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
                     required:
                     - accountUrl
                     - database
                     - privateKeyRef
                     - schema
                     - table
-                    - user
                     type: object
                     x-kubernetes-validations:
+                    - message: set exactly one of user and userRef
+                      rule: has(self.user) != has(self.userRef)
                     - message: 'VARIANT_* options put records into a column: set contentColumnName'
                       rule: '!has(self.dataLoadingOption) || self.dataLoadingOption == ''JSON_MAPPING'' || has(self.contentColumnName)'
                     - message: 'this option puts metadata into a column: set metadataColumnName'
@@ -3686,6 +3732,8 @@ spec:
               rule: '!has(self.dynamicPartitioning) || !has(self.dynamicPartitioning.enabled) || !self.dynamicPartitioning.enabled || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory)'
             - message: 'formatConversion needs destination s3, gcs or azureBlob: remove it'
               rule: '!has(self.formatConversion) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory)'
+            - message: 'destination.iceberg: set tables, or routing to find them in the records'
+              rule: '!has(self.destination.iceberg) || has(self.destination.iceberg.tables) || has(self.destination.iceberg.routing) || (has(self.processing) && has(self.processing.transform))'
             - message: 'compaction needs destination s3, gcs, azureBlob or iceberg: remove it'
               rule: '!has(self.compaction) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory) || has(self.destination.iceberg)'
             - message: 'this destination can reject records permanently: set backup.s3 to keep them'

@@ -30,6 +30,28 @@ pods:
   nodeSelector: {}
   tolerations: []
 
+# The servers and credentials for the buckets, functions, domains, catalogs and secrets that requests name,
+# and the cloud identity of pods, by namespace (docs/bindings.md). The Secrets are in the namespace of the release.
+# With the first binding of a bucket, function or catalog, ALL namespaces need bindings for that kind.
+bindings: []
+# - namespaces: [shop]
+#   buckets:
+#   - names: [shop-*]
+#     endpoint: http://minio.storage.svc:9000
+#     credentials: {accessKeyIdRef: {name: minio, key: id}, secretAccessKeyRef: {name: minio, key: secret}}
+#   functions:
+#   - url: http://functions.shop.svc/{name}
+#   serviceAccountAnnotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/shop"}
+
+# The connections of delivery streams, SQL applications and video streams to HTTP servers and buckets.
+egress:
+  # The URL of an HTTP proxy. None when empty.
+  proxy: ""
+  # The domains and networks that are reached without the proxy.
+  noProxy: [localhost, .svc, .cluster.local, .internal, 127.0.0.0/8, 169.254.0.0/16]
+  # Certificate authorities to trust beside those of the system, in PEM.
+  caCertificates: ""
+
 # True for OpenShift: no pod names a user or a group, so that the cluster can assign them.
 clusterAssignsUserIds: false
 

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
+use resource_rules::bindings::{self, Bindings, ClusterBindings};
 use storage::Backend;
 use telemetry::LogFormat;
 
@@ -180,6 +181,10 @@ pub(crate) struct StandaloneArgs {
     /// Default: the folder "files" in --data-dir.
     #[arg(long, value_name = "DIR")]
     pub(crate) files_dir: Option<PathBuf>,
+    /// A YAML file whose `bindings` give the buckets, functions, domains, catalogs and secrets in requests their servers
+    /// and credentials.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) bindings: Option<PathBuf>,
     /// Listen on this address. Addresses other than loopback require --credentials-file.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:4567")]
     pub(crate) listen: SocketAddr,
@@ -306,6 +311,9 @@ pub(crate) struct StreamArgs {
 pub(crate) struct DeliveryArgs {
     #[command(flatten)]
     pub(crate) pod: PodArgs,
+    /// The bindings of the namespace.
+    #[arg(long, env = bindings::VARIABLE, value_name = "JSON", default_value = "[]", value_parser = bindings::parse_json)]
+    pub(crate) bindings: Bindings,
     /// The region in ARNs.
     #[arg(long, default_value = "us-east-1")]
     pub(crate) region: String,
@@ -359,6 +367,9 @@ pub(crate) struct GatewayArgs {
     /// Refuse applications on Apache Flink without a bucket of their own, because the operator has none for them.
     #[arg(long, env = "LEAT_NO_FLINK_BUCKET")]
     pub(crate) no_flink_bucket: bool,
+    /// The bindings of all namespaces.
+    #[arg(long, env = bindings::VARIABLE, value_name = "JSON", default_value = "[]")]
+    pub(crate) bindings: ClusterBindings,
     /// Do not serve the web console at /console/.
     #[arg(long)]
     pub(crate) no_console: bool,

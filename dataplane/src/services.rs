@@ -9,6 +9,7 @@ use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
 use resource_catalog::{Application, DeliveryStream, SessionKey, VideoStream};
+use resource_rules::bindings::Bindings;
 use resources::analytics_app::AppProgress;
 use resources::delivery_stream::Refusals;
 use resources::video_stream::VideoAnalysisProgress;
@@ -123,6 +124,7 @@ pub(crate) struct Account {
     pub(crate) sources: StreamsService,
     pub(crate) catalogs: Catalogs,
     pub(crate) manifest: FindManifest,
+    pub(crate) bindings: Arc<Bindings>,
     /// Delivery streams with errors, which accept no records.
     pub(crate) delivery_errors: DeliveryErrors,
     /// The current error of each delivery stream.
@@ -197,6 +199,7 @@ impl AccountApplications {
 /// The parts of deliveries that differ between roles.
 pub(crate) struct DeliveryParts {
     pub(crate) secrets: Arc<dyn connectors::Secrets>,
+    pub(crate) bindings: Arc<Bindings>,
     /// Where the relative paths of directories begin. `None` in pods, which have no such directories.
     pub(crate) files_dir: Option<PathBuf>,
     pub(crate) memory_mib: usize,
@@ -257,11 +260,12 @@ impl Shared {
         catalog: Arc<dyn Catalog>,
         parts: DeliveryParts,
     ) -> Arc<delivery::Context> {
-        let DeliveryParts { secrets, files_dir, memory_mib, metrics } = parts;
+        let DeliveryParts { secrets, bindings, files_dir, memory_mib, metrics } = parts;
         let stores = connectors::ObjectStores::new(Arc::clone(&secrets), &self.region);
         Arc::new(delivery::Context {
             clock: Arc::clone(&self.clock),
-            stores: Arc::new(stores.with_files_dir(files_dir)),
+            stores: Arc::new(stores.with_files_dir(files_dir).with_bindings(Arc::clone(&bindings))),
+            bindings,
             secrets,
             streams: Arc::new(OwnStreams { streams, catalog }),
             random: rand::random,
@@ -275,7 +279,7 @@ impl Shared {
 }
 
 fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
-    let keys = Arc::clone(&shared.keys);
+    let (keys, bindings) = (Arc::clone(&shared.keys), Arc::clone(&account.bindings));
     let (streams, delivery_errors) = (account.sources.clone(), account.delivery_errors.clone());
     FirehoseService::new(FirehoseOptions {
         catalog: Arc::clone(&account.catalogs.delivery_streams),
@@ -283,7 +287,7 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         clock: Arc::clone(&shared.clock),
         identity: shared.identity(&account.id),
         random: rand::random,
-        check: Arc::new(intake::check_deliverable),
+        check: Arc::new(move |stream| intake::check_deliverable(stream, &bindings)),
         delivery_error: account.delivery_error_with_source(),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: Some(account.streams.authorizer_with_policies()),

@@ -48,6 +48,10 @@ SERVERS = [
     JAVA,
     GO_AND_NODE,
     Setup("servers", "e2e/packages.sh postgresql unzip && e2e/destinations/install.sh"),
+    Setup(
+        "functions",
+        "cd e2e/clients/functions && go build -o target/transform . && mvn -q -B compile dependency:copy-dependencies",
+    ),
 ]
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]

@@ -228,12 +228,28 @@ service:
     ///
     /// # Errors
     /// The server does not start.
-    pub fn moto(directory: &Path) -> anyhow::Result<Server> {
+    pub fn moto(directory: &Path, ip: &str) -> anyhow::Result<Server> {
         std::fs::create_dir_all(directory)?;
         let port = free_port()?;
         let mut command = Command::new(python_bin("moto_server"));
-        command.args(["-H", "127.0.0.1", "-p", &port.to_string()]);
-        Server::start(command, port, directory)
+        command.args(["-H", ip, "-p", &port.to_string()]);
+        Server::start_at(command, (ip, port), directory)
+    }
+
+    /// Starts the server of `e2e/clients/functions`.
+    ///
+    /// # Errors
+    /// The server does not start.
+    pub fn functions(directory: &Path, ip: &str) -> anyhow::Result<Server> {
+        std::fs::create_dir_all(directory)?;
+        let port = free_port()?;
+        let mut command = Command::new(python_bin("python"));
+        command.args([
+            concat!(env!("CARGO_MANIFEST_DIR"), "/clients/functions/server.py"),
+            ip,
+            &port.to_string(),
+        ]);
+        Server::start_at(command, (ip, port), directory)
     }
 
     /// Starts a simulator of Snowpipe Streaming, written from Snowflake's documentation. It accepts

@@ -88,6 +88,11 @@ impl Leat {
             // Without credentials, a test must not request some from the metadata service of a
             // cloud.
             .env("AWS_METADATA_ENDPOINT", "http://127.0.0.1:1")
+            // Leat checks each destination, and tests name hosts that are not theirs.
+            .envs([
+                ("LEAT_PROXY", "http://127.0.0.1:1"),
+                ("LEAT_NO_PROXY", "localhost,127.0.0.0/8,::1"),
+            ])
             .envs(start.environment.iter().cloned())
             .stderr(Stdio::piped())
             .spawn()

@@ -1,6 +1,7 @@
 //! Tools for end-to-end tests: a real `leat` process, a disk whose power can fail, real
 //! destinations with a proxy that injects faults, and a real Kubernetes.
 
+pub mod bindings;
 mod clients;
 pub mod cluster;
 pub mod destinations;

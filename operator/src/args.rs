@@ -6,11 +6,15 @@ use std::time::Duration;
 
 use clap::{Parser, Subcommand};
 use operator_core::manifests::{FlinkStorage, Settings, scheduling_error};
+use resource_rules::bindings::{self, ClusterBindings};
 use resources::analytics_app::S3Location;
 use resources::pods::PodSettings;
 use telemetry::LogFormat;
 
 use crate::controllers::stream::Pace;
+
+/// The environment variables that the operator passes on to the pods that connect to destinations.
+const EGRESS_VARIABLES: [&str; 3] = ["LEAT_PROXY", "LEAT_NO_PROXY", "LEAT_CA_CERTIFICATES"];
 
 /// The Kubernetes operator of Leat.
 #[derive(Parser)]
@@ -71,6 +75,10 @@ pub(crate) struct RunArgs {
     /// imagePullSecrets, priorityClassName, affinity, topologySpreadConstraints, nodeSelector and tolerations.
     #[arg(long, default_value = "{}", value_name = "JSON", value_parser = parse_pod_defaults)]
     pod_defaults: PodSettings,
+
+    /// The servers and credentials for the names of AWS, in the form of the chart's value `bindings`.
+    #[arg(long, env = bindings::VARIABLE, default_value = "[]", value_name = "JSON")]
+    bindings: ClusterBindings,
 
     /// The default seccomp profile of pods that store shards, as in Localhost/leat.json.
     #[arg(long, value_name = "PROFILE")]
@@ -194,6 +202,11 @@ impl RunArgs {
             image: self.image.clone(),
             image_pull_policy: self.image_pull_policy.clone(),
             pod_defaults: self.pod_defaults.clone(),
+            bindings: self.bindings.clone(),
+            egress: EGRESS_VARIABLES
+                .into_iter()
+                .filter_map(|name| Some((name.to_owned(), std::env::var(name).ok()?)))
+                .collect(),
             log_seccomp_profile: self.log_seccomp_profile.clone(),
             cluster_assigns_user_ids: self.cluster_assigns_user_ids,
             namespace: self.namespace.clone(),

@@ -43,6 +43,8 @@ pub(crate) enum ExecuteError {
     Remove(#[source] kube::Error),
     #[error("list streams")]
     List(#[source] kube::Error),
+    #[error("read the Secrets of the bindings")]
+    BoundSecrets(#[source] kube::Error),
     #[error("issue the certificate of the pods")]
     Certificate(#[from] PkiError),
     #[error("no response from the API server within the time limit of a reconcile")]
@@ -61,7 +63,9 @@ impl ExecuteError {
                 kube::Error::Api(status) => Some(status),
                 _ => None,
             },
-            ExecuteError::Certificate(_) | ExecuteError::TooLong => None,
+            ExecuteError::BoundSecrets(_)
+            | ExecuteError::Certificate(_)
+            | ExecuteError::TooLong => None,
         }
     }
 

@@ -120,10 +120,10 @@ impl Material {
     }
 
     /// The Secret of a StatefulSet's pods, if it has to be written. Stream pods get a server certificate and the
-    /// master keys, the others a client certificate.
+    /// master keys, the others a client certificate and the credentials of their bindings.
     pub(crate) fn node_secret(
         &self,
-        role: PodRole,
+        (role, bound_secrets): (PodRole, Option<ByteString>),
         stateful_set: &str,
         namespace: &str,
         owners: Vec<OwnerReference>,
@@ -137,6 +137,7 @@ impl Material {
             }
         };
         let mut data = self.certificate(subject, live, now)?;
+        data.extend(bound_secrets.map(|json| (node_config::BOUND_SECRETS_FILE.to_owned(), json)));
         if role == PodRole::Stream {
             let keys = ByteString(self.encryption_keys.clone().into_bytes());
             data.insert(KEYS_ENTRY.to_owned(), keys);
@@ -354,7 +355,14 @@ mod tests {
         let material = material(now);
         let change = |material: &Material, live: Option<&Value>, now| {
             material
-                .node_secret(PodRole::Stream, "clicks-stream", "shop", Vec::new(), live, now)
+                .node_secret(
+                    (PodRole::Stream, None),
+                    "clicks-stream",
+                    "shop",
+                    Vec::new(),
+                    live,
+                    now,
+                )
                 .unwrap()
         };
         let made = change(&material, None, now).unwrap();
@@ -376,8 +384,14 @@ mod tests {
     /// The TLS settings of a pod of `stateful_set`, which requires client certificates.
     fn server_tls(material: &Material, stateful_set: &str) -> rustls::ServerConfig {
         let now = SystemClock.now();
-        let change =
-            material.node_secret(PodRole::Stream, stateful_set, "shop", Vec::new(), None, now);
+        let change = material.node_secret(
+            (PodRole::Stream, None),
+            stateful_set,
+            "shop",
+            Vec::new(),
+            None,
+            now,
+        );
         let secret: Secret = serde_json::from_value(change.unwrap().unwrap().object).unwrap();
         let certificate = text(&secret, CERTIFICATE_ENTRY).unwrap();
         let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).unwrap();
@@ -434,10 +448,18 @@ mod tests {
     fn certificates_of_another_authority_are_replaced() {
         let now = UnixMillis(1_700_000_000_000);
         let (one, other) = (material(now), material(now));
-        let made =
-            one.node_secret(PodRole::Stream, "a", "b", Vec::new(), None, now).unwrap().unwrap();
-        let replaced =
-            other.node_secret(PodRole::Stream, "a", "b", Vec::new(), Some(&made.object), now);
+        let made = one
+            .node_secret((PodRole::Stream, None), "a", "b", Vec::new(), None, now)
+            .unwrap()
+            .unwrap();
+        let replaced = other.node_secret(
+            (PodRole::Stream, None),
+            "a",
+            "b",
+            Vec::new(),
+            Some(&made.object),
+            now,
+        );
         let replaced = replaced.unwrap().unwrap().object;
         assert_ne!(replaced["data"]["tls.crt"], made.object["data"]["tls.crt"]);
     }

@@ -87,3 +87,25 @@ leat-tls
 {{- end }}
 {{- concat $names .Values.tls.extraNames | toYaml }}
 {{- end }}
+
+{{/* The environment variables for connections to destinations. The operator passes them on to its pods. */}}
+{{- define "leat.destinations" -}}
+{{- with .Values.bindings }}
+- name: LEAT_BINDINGS
+  value: {{ toJson . | quote }}
+{{- end }}
+{{- with .Values.egress }}
+{{- if .proxy }}
+- name: LEAT_PROXY
+  value: {{ .proxy | quote }}
+{{- with .noProxy }}
+- name: LEAT_NO_PROXY
+  value: {{ join "," . | quote }}
+{{- end }}
+{{- end }}
+{{- with .caCertificates }}
+- name: LEAT_CA_CERTIFICATES
+  value: {{ . | quote }}
+{{- end }}
+{{- end }}
+{{- end }}

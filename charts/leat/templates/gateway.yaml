@@ -94,6 +94,9 @@ spec:
               fieldPath: metadata.namespace
         - name: RUST_LOG
           value: {{ .Values.log | quote }}
+        {{- with include "leat.destinations" . | trim }}
+        {{- . | nindent 8 }}
+        {{- end }}
         # The milliseconds for which the allocator keeps free memory. Its default causes many page faults under load.
         - name: MIMALLOC_PURGE_DELAY
           value: "10000"

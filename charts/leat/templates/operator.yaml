@@ -100,6 +100,9 @@ spec:
               fieldPath: metadata.namespace
         - name: RUST_LOG
           value: {{ .Values.log | quote }}
+        {{- with include "leat.destinations" . | trim }}
+        {{- . | nindent 8 }}
+        {{- end }}
         {{- with .Values.flink.storage.secretName }}
         - name: FLINK_ACCESS_KEY_ID
           valueFrom:

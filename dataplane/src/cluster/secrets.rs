@@ -1,6 +1,7 @@
 //! The Kubernetes Secrets that the resources of a namespace use. They are read again periodically.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
@@ -8,6 +9,8 @@ use connectors::{MissingSecret, ObjectStores, Secrets, Stores};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client, ResourceExt};
+use resource_rules::bindings::Bindings;
+use resource_rules::delivery::S3Bucket;
 use resource_rules::names::FIELD_MANAGER;
 use resource_rules::secret_names;
 use resources::pods::SecretRef;
@@ -29,12 +32,37 @@ pub(crate) struct NamespaceSecrets {
     cache: RwLock<HashMap<String, Result<Entries, String>>>,
     /// The time of the last successful read of each Secret.
     read_at: Mutex<HashMap<String, Instant>>,
+    /// The Secrets of the bindings, which the operator has copied from its own namespace.
+    bound: RwLock<HashMap<String, Entries>>,
 }
 
 impl NamespaceSecrets {
     pub(crate) fn new(client: Client, namespace: &str) -> NamespaceSecrets {
         let api = Api::namespaced(client, namespace);
-        NamespaceSecrets { api, cache: RwLock::default(), read_at: Mutex::default() }
+        NamespaceSecrets {
+            api,
+            cache: RwLock::default(),
+            read_at: Mutex::default(),
+            bound: RwLock::default(),
+        }
+    }
+
+    async fn read(client: Client, namespace: &str, names: &BTreeSet<String>) -> NamespaceSecrets {
+        let secrets = NamespaceSecrets::new(client, namespace);
+        secrets.refresh(names).await;
+        secrets
+    }
+
+    /// Reads Secrets of bindings in a gateway, which runs in their namespace.
+    async fn read_bound(client: Client, names: &BTreeSet<String>) -> NamespaceSecrets {
+        let secrets =
+            NamespaceSecrets::read(client.clone(), client.default_namespace(), names).await;
+        let bound = secrets
+            .write()
+            .drain()
+            .filter_map(|(name, entries)| Some((name, entries.ok()?)))
+            .collect();
+        NamespaceSecrets { bound: RwLock::new(bound), ..secrets }
     }
 
     /// Reads these Secrets, if their refresh interval has passed, and drops all others.
@@ -66,6 +94,15 @@ impl NamespaceSecrets {
             };
             read_at.insert(name.clone(), Instant::now());
             self.write().insert(name.clone(), Ok(entries));
+        }
+    }
+
+    /// Reads the Secrets of the bindings. While the file is unreadable, the last known values stay in use.
+    pub(crate) fn refresh_bound(&self, file: &Path) {
+        if let Some(all) =
+            std::fs::read(file).ok().and_then(|json| serde_json::from_slice(&json).ok())
+        {
+            *self.bound.write().unwrap_or_else(PoisonError::into_inner) = all;
         }
     }
 
@@ -102,17 +139,29 @@ impl NamespaceSecrets {
 }
 
 /// Reads the buckets of a namespace in a process that serves all namespaces. It keeps no Secrets, only clients.
-pub(crate) fn buckets(client: Client, namespace: &str, region: &str) -> Arc<BucketReader> {
+pub(crate) fn buckets(
+    client: Client,
+    namespace: &str,
+    region: &str,
+    bindings: Arc<Bindings>,
+) -> Arc<BucketReader> {
     let (namespace, region) = (namespace.to_owned(), region.to_owned());
     Arc::new(BucketReader::new(Box::new(move |location| {
-        let (secrets, region) = (NamespaceSecrets::new(client.clone(), &namespace), region.clone());
+        let (client, namespace, region) = (client.clone(), namespace.clone(), region.clone());
+        let bindings = Arc::clone(&bindings);
         Box::pin(async move {
+            let bucket =
+                bindings.bucket(&S3Bucket::from(&location)).map_err(|error| error.to_string())?;
             // The identity of this process is not for the buckets of users.
-            if location.credentials.is_none() {
-                return Err("the bucket has no credentials".to_owned());
-            }
-            secrets.refresh(&secret_names(&location)).await;
-            Ok(Arc::new(ObjectStores::new(Arc::new(secrets), &region)) as Arc<dyn Stores>)
+            let credentials = bucket.credentials.ok_or("the bucket has no credentials")?;
+            let mut names = secret_names(&credentials);
+            names.extend(bucket.tls.authorities.map(|of| of.name));
+            let secrets = match credentials.access_key_id_ref.is_bound {
+                true => NamespaceSecrets::read_bound(client, &names).await,
+                false => NamespaceSecrets::read(client, &namespace, &names).await,
+            };
+            let stores = ObjectStores::new(Arc::new(secrets), &region).with_bindings(bindings);
+            Ok(Arc::new(stores) as Arc<dyn Stores>)
         })
     })))
 }
@@ -128,9 +177,13 @@ fn is_reserved(secret: &Secret) -> bool {
 impl Secrets for NamespaceSecrets {
     fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
         let cache = self.cache.read().unwrap_or_else(PoisonError::into_inner);
-        let entries = cache.get(&of.name).and_then(|entries| entries.as_ref().ok());
+        let bound = self.bound.read().unwrap_or_else(PoisonError::into_inner);
+        let entries = match of.is_bound {
+            true => bound.get(&of.name),
+            false => cache.get(&of.name).and_then(|entries| entries.as_ref().ok()),
+        };
         let entry = entries.and_then(|entries| entries.get(&of.key));
-        let missing = || MissingSecret { name: of.name.clone(), key: of.key.clone() };
+        let missing = || MissingSecret::Entry(of.clone());
         entry.map(|bytes| bytes.0.clone()).ok_or_else(missing)
     }
 }
@@ -139,6 +192,11 @@ impl Secrets for NamespaceSecrets {
 mod tests {
     use std::io::{Read, Write};
     use std::net::TcpListener;
+
+    use connectors::testing::{Server, reply};
+    use resource_rules::bindings::parse_json;
+    use serde_json::json;
+    use video_store::Buckets;
 
     use super::*;
 
@@ -187,9 +245,36 @@ mod tests {
         let why = secrets.read_error(&names);
         assert_eq!(why.is_some(), read_error.is_some(), "{why:?}");
         assert!(why.unwrap_or_default().contains(read_error.unwrap_or_default()));
-        let got = secrets.get(&SecretRef { name: name.to_owned(), key: "key".to_owned() });
+        let got = secrets.get(&SecretRef::new(name, "key"));
         let got = got.map_err(|missing| missing.to_string());
         assert_eq!(got.as_deref().map_err(String::as_str), key);
+    }
+
+    #[tokio::test]
+    async fn a_gateway_reads_a_bucket_with_the_key_of_its_binding_and_never_with_its_own() {
+        let headers = [
+            "ETag: \"1\"",
+            "Content-Range: bytes 0-1/2",
+            "Last-Modified: Fri, 27 Nov 2026 12:00:00 GMT",
+        ];
+        let s3 = Server::scripted(vec![reply(206, &headers, "ok")]).await;
+        let key = SecretRef::new("there", "key");
+        let bound = json!([{"buckets": [
+            {"names": ["warm"], "endpoint": s3.url, "credentials": {"accessKeyIdRef": key, "secretAccessKeyRef": key}},
+            {"endpoint": s3.url},
+        ]}]);
+        let reader = buckets(
+            api_server(),
+            "web",
+            "us-east-1",
+            Arc::new(parse_json(&bound.to_string()).unwrap()),
+        );
+        let read = async |name: &str| {
+            reader.read(&serde_json::from_value(json!({"bucket": name})).unwrap(), "a", 2).await
+        };
+        assert_eq!(read("warm").await, Ok(Some("ok".into())));
+        assert!(s3.received()[0].header("authorization").unwrap().contains("Credential=open/"));
+        assert_eq!(read("other").await, Err("the bucket has no credentials".into()));
     }
 
     #[tokio::test]

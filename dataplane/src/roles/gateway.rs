@@ -46,6 +46,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let started = Instant::now();
     telemetry::start_logging(args.log_format);
     host::raise_open_files_limit();
+    connectors::egress::configure()?;
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     let node_tls = Arc::new(NodeTls::open(&args.node_tls_dir)?);
     let keys = read_keys(&args.encryption_key_file)?;
@@ -70,7 +71,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
         caches,
         replicas: args.default_replicas,
-        installation: resource_rules::Installation { lacks_flink_bucket: args.no_flink_bucket },
+        lacks_flink_bucket: args.no_flink_bucket,
+        bindings: args.bindings,
         connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),

@@ -16,7 +16,7 @@ use catalog::Catalog;
 use catalog_kube::{Cached, Namespace, ResourceCache, Streams, WatchError};
 use kube::core::object::HasSpec;
 use kube::{Client, ResourceExt};
-use node_config::{ADMIN_PORT, NodeConfig};
+use node_config::{ADMIN_PORT, BOUND_SECRETS_FILE, NodeConfig};
 use prometheus_client::registry::Registry;
 use resource_catalog::CatalogResource;
 use resource_rules::{names, secret_names};
@@ -76,6 +76,7 @@ struct Pod {
     args: DeliveryArgs,
     stateful_set: String,
     data_dir: PathBuf,
+    bound_secrets_file: PathBuf,
     started: Instant,
     client: Client,
     registry: Registry,
@@ -92,6 +93,7 @@ impl Pod {
         let started = Instant::now();
         telemetry::start_logging(args.log_format);
         host::raise_open_files_limit();
+        connectors::egress::configure()?;
         let tls = Arc::new(NodeTls::open(Path::new(&config.tls_dir))?);
         let client = Client::try_default().await.context("find the API server")?;
         let (namespace, data_dir) = (&args.pod.namespace, PathBuf::from(config.data_dir));
@@ -104,6 +106,7 @@ impl Pod {
         let secrets = Arc::new(NamespaceSecrets::new(client.clone(), namespace));
         let parts = DeliveryParts {
             files_dir: None,
+            bindings: Arc::new(args.bindings.clone()),
             secrets: Arc::clone(&secrets) as _,
             memory_mib: args.memory_delivery.unwrap_or(Budgets::of_pod().delivery),
             metrics: ::delivery::Metrics::register(&mut registry),
@@ -116,6 +119,7 @@ impl Pod {
             args,
             stateful_set,
             data_dir,
+            bound_secrets_file: Path::new(&config.tls_dir).join(BOUND_SECRETS_FILE),
             started,
             client,
             registry,
@@ -161,6 +165,7 @@ impl Pod {
                 () = self.secrets.refresh(&secrets) => {}
                 () = &mut stopped => break,
             }
+            self.secrets.refresh_bound(&self.bound_secrets_file);
             worker.reconcile(&assigned).await;
             running = assigned;
             let next_change = async {

@@ -33,6 +33,7 @@ use catalog::{Catalog, Entries, LocalCatalog};
 use encryption::MasterKeys;
 use model::Clock;
 use prometheus_client::registry::Registry;
+use resource_rules::bindings::{self, Bindings};
 use shard::Shards;
 use shard_manager::{
     EngineSettings, Reconciler, RetentionClock, ScalingIntervals, ShardManager, start_engine,
@@ -102,6 +103,12 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     serve(args, &files, async |_| std::future::pending().await).await
 }
 
+fn read_bindings(args: &StandaloneArgs) -> anyhow::Result<Bindings> {
+    let Some(file) = &args.bindings else { return Ok(Bindings::default()) };
+    let read = || bindings::parse_file(&std::fs::read(file)?).map_err(anyhow::Error::msg);
+    read().with_context(|| format!("read --bindings {}", file.display()))
+}
+
 /// Applies the files, and serves until the process receives a stop signal or `work` completes. `work` gets the address
 /// of the server.
 pub(crate) async fn serve(
@@ -112,6 +119,8 @@ pub(crate) async fn serve(
     let started = Instant::now();
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
+    connectors::egress::configure()?;
+    let bindings = Arc::new(read_bindings(&args)?);
     let wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
     wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
@@ -159,10 +168,15 @@ pub(crate) async fn serve(
     let account = &args.account_id;
     let streams = shared.streams(account, Arc::clone(&catalog) as Arc<dyn Catalog>, None);
     let source_streams = shared.streams(account, Arc::clone(&sources) as Arc<dyn Catalog>, None);
-    let config =
-        Arc::new(ConfigStore::open(&args.data_dir, &wanted.config, Arc::clone(&deliveries))?);
+    let config = Arc::new(ConfigStore::open(
+        &args.data_dir,
+        &wanted.config,
+        Arc::clone(&deliveries),
+        &bindings,
+    )?);
     let parts = DeliveryParts {
         secrets: Arc::clone(&config) as Arc<dyn connectors::Secrets>,
+        bindings: Arc::clone(&bindings),
         files_dir: Some(files_dir.clone()),
         memory_mib: args.memory_delivery.unwrap_or(Budgets::of_standalone().delivery),
         metrics: delivery::Metrics::register(&mut registry),
@@ -202,11 +216,13 @@ pub(crate) async fn serve(
         keys: Arc::clone(&keys),
         applications: running_applications.clone(),
         videos: video_store.clone(),
+        bindings: Arc::clone(&bindings),
         files_dir: files_dir.clone(),
     };
     let account = Account {
         apply_files: Some(applier.into_function()),
         id: account.clone(),
+        bindings,
         streams,
         sources: source_streams,
         manifest: {
@@ -271,7 +287,7 @@ pub(crate) async fn serve(
     };
     let services = Services::new(&shared, &account);
     manifests::check_master_keys(&wanted.streams, &keys)?;
-    manifests::check_deliveries(&wanted.others.delivery_streams)?;
+    manifests::check_deliveries(&wanted.others.delivery_streams, &account.bindings)?;
     // Clients that connect before the server is ready wait in the backlog of the socket.
     let listener = peer::listen(args.listen)?;
     let address = listener.local_addr()?;

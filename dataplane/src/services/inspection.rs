@@ -11,6 +11,7 @@ use aws_service::{
 use catalog::{Catalog, Entries, Stream};
 use model::{Clock, StreamName};
 use resource_catalog::{Application, DeliveryStream, VideoStream};
+use resource_rules::bindings::Bindings;
 use resources::analytics_app::AppProgress;
 use resources::delivery_stream::Refusals;
 use resources::video_stream::VideoAnalysisProgress;
@@ -66,6 +67,7 @@ pub(super) struct InspectionService {
     samples: Arc<dyn analytics_api::Samples>,
     manifest: FindManifest,
     can_apply: bool,
+    bindings: Arc<Bindings>,
     delivery_error: firehose_api::DeliveryError,
     delivery_refusals: Lookup<DeliveryStream, Vec<Refusals>>,
     application_status: analytics_api::FindStatus,
@@ -89,6 +91,7 @@ impl InspectionService {
             sources: Arc::clone(account.sources.catalog()),
             samples: Arc::clone(&account.applications.samples),
             manifest: Arc::clone(&account.manifest),
+            bindings: Arc::clone(&account.bindings),
             can_apply: account.apply_files.is_some(),
             outlines: Default::default(),
             stopping: watch::Sender::new(false),

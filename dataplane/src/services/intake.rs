@@ -8,6 +8,7 @@ use bytes::Bytes;
 use firehose_api::{Intake, PutError, PutResults, RecordId};
 use model::{HashKey, StreamUid};
 use resource_catalog::DeliveryStream;
+use resource_rules::bindings::Bindings;
 use streams_api::{NewRecord, StreamsService};
 
 /// Writes records to the stream with the name of the delivery stream.
@@ -65,8 +66,12 @@ impl Intake for SourceIntake {
 }
 
 /// Checks that Leat can deliver with the settings of a delivery stream.
-pub(crate) fn check_deliverable(stream: &DeliveryStream) -> Result<(), String> {
-    delivery::validate(stream).map_err(|error| format!("{:#}", anyhow::Error::from(error)))
+pub(crate) fn check_deliverable(
+    stream: &DeliveryStream,
+    bindings: &Arc<Bindings>,
+) -> Result<(), String> {
+    delivery::validate(stream, bindings)
+        .map_err(|error| format!("{:#}", anyhow::Error::from(error)))
 }
 
 fn put_error(error: ApiError) -> PutError {

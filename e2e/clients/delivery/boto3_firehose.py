@@ -92,7 +92,7 @@ ORC = columns(
 
 def redshift():
     return {
-        "RoleARN": ROLE, "ClusterJDBCURL": "jdbc:redshift://c.x.us-east-1.redshift.amazonaws.com:5439/db",
+        "RoleARN": ROLE, "ClusterJDBCURL": "jdbc:redshift://127.0.0.1:1/db",
         "CopyCommand": {"DataTableName": "t", "DataTableColumns": "a,b", "CopyOptions": "JSON 'auto'"},
         "Username": "loader", "Password": "hunter2!", "RetryOptions": {"DurationInSeconds": 10},
         "S3Configuration": BACKUP, "ProcessingConfiguration": LAMBDA, "S3BackupMode": "Enabled",

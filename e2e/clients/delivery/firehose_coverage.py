@@ -20,10 +20,10 @@ UNSUPPORTED_INPUT = {
     "MSKSourceConfiguration": "a source is a Stream or direct puts",
     "DatabaseSourceConfiguration": "a source is a Stream or direct puts",
 }
-# Members that the server parses and always refuses. The error has an alternative.
+# The errors for DomainARN, because this server has no bindings.
 REFUSED_INPUT = {
-    "ElasticsearchDestinationConfiguration": "DomainARN",
-    "AmazonopensearchserviceDestinationConfiguration": "DomainARN",
+    "ElasticsearchDestinationConfiguration": "domain logs has no binding",
+    "AmazonopensearchserviceDestinationConfiguration": "domain logs has no binding",
 }
 
 FIREHOSE_API = "dataplane/delivery/firehose-api/tests/it"
@@ -62,7 +62,7 @@ NEVER_RETURNED = {
     ("PutRecordBatch", "ServiceUnavailableException"): "the ErrorCode of each record has it",
     ("CreateDeliveryStream", "LimitExceededException"): "the number of delivery streams is not limited",
 } | {
-    ("DescribeDeliveryStream", f"{DESTINATION}.{kind}DestinationDescription.DomainARN"): "DomainARN is refused"
+    ("DescribeDeliveryStream", f"{DESTINATION}.{kind}DestinationDescription.DomainARN"): "it needs a binding"
     for kind in ("Elasticsearch", "Amazonopensearchservice")
 } | {
     ("DescribeDeliveryStream", f"{DESTINATION}.{kind}DestinationDescription.VpcConfigurationDescription.VpcId"):

@@ -100,7 +100,12 @@ pub fn install(
     arguments.extend(["--namespace", namespace, "--create-namespace"]);
     arguments.extend(["--wait", "--timeout", INSTALL_MAX]);
     let ours = [repository.as_str(), tag.as_str(), "image.pullPolicy=Never"];
-    arguments.extend(ours.iter().chain(values).flat_map(|value| ["--set", *value]));
+    // Leat checks each destination, and tests name hosts outside of the cluster and its machine.
+    let egress = [
+        "egress.proxy=http://127.0.0.1:1",
+        "egress.noProxy={.svc,minio.storage,127.0.0.0/8,10.0.0.0/8,172.16.0.0/12}",
+    ];
+    arguments.extend(ours.iter().chain(&egress).chain(values).flat_map(|value| ["--set", *value]));
     cluster.helm(&arguments)?;
     Ok(())
 }

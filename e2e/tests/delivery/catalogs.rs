@@ -39,7 +39,7 @@ fn wait_until_logged(leat: &Leat, text: &str) {
 #[test]
 fn flights_wait_until_their_table_exists_in_glue_and_is_readable() {
     let site = Site::new();
-    let glue = Server::moto(&site.directory.path().join("glue")).unwrap();
+    let glue = Server::moto(&site.directory.path().join("glue"), "127.0.0.1").unwrap();
     let endpoint = glue.endpoint();
     let schema = format!(
         "{{glue: {{database: air, table: flights, region: us-east-1, endpoint: '{endpoint}',
@@ -83,7 +83,7 @@ fn flights_wait_until_their_table_exists_in_glue_and_is_readable() {
 #[test]
 fn flights_are_converted_with_the_table_version_that_a_call_names() {
     let site = Site::new();
-    let glue = Server::moto(&site.directory.path().join("glue")).unwrap();
+    let glue = Server::moto(&site.directory.path().join("glue"), "127.0.0.1").unwrap();
     let endpoint = glue.endpoint();
     let version = describe(&site, &["glue", &endpoint, "air.flights"]);
     // The latest version has columns that do not match the flights.

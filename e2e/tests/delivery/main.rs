@@ -10,6 +10,7 @@ use e2e::destinations::{ACCESS_KEY, AZURE_KEY, SECRET_KEY, Server};
 use e2e::{Leat, Start, flights};
 
 mod analytics;
+mod bindings;
 mod buckets;
 mod catalogs;
 mod collector;

@@ -1,5 +1,6 @@
 //! Tests with faults that affect the whole cluster. `e2e/test.sh` runs them one at a time.
 
+mod bindings;
 mod deliveries;
 mod flink;
 mod helm;

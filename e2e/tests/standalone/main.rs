@@ -13,6 +13,7 @@ mod commands;
 mod crash;
 mod directory;
 mod docs;
+mod egress;
 mod flink_sql;
 mod lost_files;
 mod process;

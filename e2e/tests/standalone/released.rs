@@ -87,7 +87,7 @@ fn start_on_data(directory: &Path, version: &str, time: &str) -> (Leat, Server, 
     std::io::copy(&mut unpacked("expected.json.zst"), &mut file).unwrap();
 
     // Moto accepts signatures with any date.
-    let s3 = Server::moto(&directory.join("moto")).unwrap();
+    let s3 = Server::moto(&directory.join("moto"), "127.0.0.1").unwrap();
     s3.create_bucket("compat");
     let leat = Leat::start(&Start::on(&data).with_environment(&[
         ("LD_PRELOAD", faketime().to_str().unwrap()),

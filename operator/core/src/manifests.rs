@@ -19,6 +19,7 @@ use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use node_config::{ADMIN_PORT, WIRE_PORT};
 use resource_rules::Installation;
+use resource_rules::bindings::{Bindings, ClusterBindings};
 use resources::analytics_app::S3Location;
 use resources::pods::PodSettings;
 use serde::Serialize;
@@ -59,11 +60,25 @@ pub struct Settings {
     pub flink_image: String,
     /// Where applications on Flink store their state if their spec names no bucket.
     pub flink_storage: Option<FlinkStorage>,
+    pub bindings: ClusterBindings,
+    /// The environment variables with the proxy and the certificate authorities for connections to destinations.
+    pub egress: Vec<(String, String)>,
 }
 
 impl Settings {
-    pub(crate) fn installation(&self) -> Installation {
-        Installation { lacks_flink_bucket: self.flink_storage.is_none() }
+    pub(crate) fn installation(&self, namespace: &str) -> Installation {
+        let bindings = self.bindings.of_namespace(namespace).into();
+        Installation { lacks_flink_bucket: self.flink_storage.is_none(), bindings }
+    }
+
+    /// Stream pods connect to no destination, so they get no bindings.
+    fn bindings_of(&self, set: &NodeSet) -> Bindings {
+        match set.role {
+            PodRole::Stream => Bindings::default(),
+            PodRole::Delivery | PodRole::Analytics | PodRole::Video => {
+                self.bindings.of_namespace(&set.namespace)
+            }
+        }
     }
 }
 
@@ -130,8 +145,8 @@ pub struct Manifests {
 #[must_use]
 pub fn manifests(set: &NodeSet, settings: &Settings) -> Manifests {
     Manifests {
-        service_account: access::service_account(set),
-        role: access::role(set),
+        service_account: access::service_account(set, settings),
+        role: access::role(set, settings),
         role_binding: access::role_binding(set),
         config_map: access::config_map(set),
         service: network::service(set),

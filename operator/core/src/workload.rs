@@ -191,7 +191,7 @@ impl<K: Workload> WorkloadObserved<K> {
 
 /// The errors of a spec: those of its validation, or else that of its settings for pods.
 pub(crate) fn spec_errors(resource: &impl Workload, settings: &Settings) -> Option<String> {
-    match resource.admit(settings.installation()) {
+    match resource.admit(&settings.installation(&resource.namespace().unwrap_or_default())) {
         Ok(()) => scheduling::spec_error(resource.pod_settings()),
         Err(errors) => Some(errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")),
     }

@@ -284,7 +284,14 @@ fn secret_change(
     let live = ctx.parts.caches.child("Secret", &namespace, &secret_name(&set));
     let owners = owners(stream, observed);
     let material = ctx.parts.trust.material();
-    Ok(material.node_secret(PodRole::Stream, &set, &namespace, owners, live.as_ref(), now)?)
+    Ok(material.node_secret(
+        (PodRole::Stream, None),
+        &set,
+        &namespace,
+        owners,
+        live.as_ref(),
+        now,
+    )?)
 }
 
 /// Sends requests to the pods in the background. Their replies trigger the next reconcile.

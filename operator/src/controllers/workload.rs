@@ -1,7 +1,11 @@
 //! Reconciles a [`Workload`]: observes it, decides on changes, applies them, and reports the status.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use futures_util::future::try_join_all;
+use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Secret;
 use kube::core::DeserializeGuard;
 use kube::runtime::controller::{Action, Controller};
 use kube::runtime::reflector::Store;
@@ -10,6 +14,8 @@ use kube::{Api, ResourceExt};
 use model::{Clock, SystemClock};
 use operator_core::{Workload, WorkloadDecision, WorkloadObserved};
 use resources::Stream;
+use resources::pods::SecretRef;
+use serde_json::json;
 
 use super::shared::{ControllerParts, Kind, Reconciled};
 use crate::events;
@@ -60,8 +66,12 @@ pub(super) async fn reconcile<K: Kind + Workload>(
         resource.decide(&parts.settings, &observed, now);
     if !owners.is_empty() {
         let (material, live) = (parts.trust.material(), observed.children.get("Secret"));
+        let bound = bound_secrets(parts, namespace).await.map_err(ExecuteError::BoundSecrets)?;
         // The Secret is applied first, so that the pods find it when they start.
-        changes.splice(..0, material.node_secret(K::ROLE, &set, namespace, owners, live, now)?);
+        changes.splice(
+            ..0,
+            material.node_secret((K::ROLE, Some(bound)), &set, namespace, owners, live, now)?,
+        );
     }
     let before = resource.conditions();
     parts.apply(K::LABEL, &mut changes, (before, K::conditions_of(&mut status)), now).await?;
@@ -78,4 +88,18 @@ pub(super) async fn reconcile<K: Kind + Workload>(
     events::publish(&parts.recorder, resource, notes).await;
     let is_changed = patch.is_some() || !changes.is_empty();
     Ok((Action::requeue(next), if is_changed { Outcome::Changed } else { Outcome::Unchanged }))
+}
+
+/// The entries of the administrator's Secrets that a namespace was given. Its pods report those that are missing.
+async fn bound_secrets(parts: &ControllerParts, namespace: &str) -> kube::Result<ByteString> {
+    let api: Api<Secret> = Api::namespaced(parts.client.clone(), &parts.settings.namespace);
+    let wanted = parts.settings.bindings.of_namespace(namespace).secret_entries();
+    let mut found = BTreeMap::new();
+    for name in BTreeSet::from_iter(wanted.iter().map(|entry| &entry.name)) {
+        let mut entries =
+            api.get_opt(name).await?.and_then(|secret| secret.data).unwrap_or_default();
+        entries.retain(|key, _| wanted.contains(&SecretRef::new(name, key)));
+        found.insert(name, entries);
+    }
+    Ok(ByteString(json!(found).to_string().into_bytes()))
 }

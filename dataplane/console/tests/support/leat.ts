@@ -10,6 +10,8 @@ import { Kinesis } from "@aws-sdk/client-kinesis";
 
 export const PROGRAM =
   process.env.LEAT_PROGRAM ?? fileURLToPath(new URL("../../../../target/debug/leat", import.meta.url));
+/** Leat checks each destination, and tests name hosts that are not theirs. */
+const LOOPBACK_ONLY = { LEAT_PROXY: "http://127.0.0.1:1", LEAT_NO_PROXY: "localhost,127.0.0.0/8,::1" };
 
 export interface AccessKey {
   accessKeyId: string;
@@ -81,7 +83,7 @@ export class Leat {
         ...(manifest ? [`--filename=${file("manifest.yaml", manifest)}`] : []),
         ...args,
       ],
-      { env: { ...process.env, RUST_BACKTRACE: "0", ...(hoursAgo && clockSetBack(hoursAgo)) } },
+      { env: { ...process.env, ...LOOPBACK_ONLY, RUST_BACKTRACE: "0", ...(hoursAgo && clockSetBack(hoursAgo)) } },
     );
     this.#process = child;
     this.output = "";

@@ -178,7 +178,8 @@ struct Rows {
 impl Rows {
     fn new(plan: &Arc<Plan>) -> Rows {
         let (columns, arrow) = (&plan.schema.columns, plan.schema.arrow.fields());
-        let fields = Fields::new(columns, arrow, &plan.dialect);
+        let mut fields = Fields::new(columns, arrow, &plan.dialect);
+        fields.needs_member = plan.is_table;
         let width = fields.columns.iter().map(|column| column.width).sum();
         Rows { plan: Arc::clone(plan), fields, scratch: String::new(), count: 0, width }
     }
@@ -384,6 +385,11 @@ fn refused(index: u64, fault: Fault) -> Refused {
             index,
             code: RefusedCode::ParseError,
             message: format!("not JSON objects: {} at byte {}", error.what, error.position),
+        },
+        Fault::NoColumn => Refused {
+            index,
+            code: RefusedCode::NoColumn,
+            message: "no member of the record is a column of the table".to_owned(),
         },
         Fault::Value(fault) => Refused {
             index,

@@ -21,6 +21,7 @@ use conversion_settings::{JsonDialect, OpenXJson};
 use crate::error::ConversionError;
 use crate::joda::JodaPattern;
 use crate::number::{parse_decimal, parse_integer, parse_integer_or_hex};
+use crate::table_values;
 use crate::timestamp::{self, MICROS_PER_DAY};
 use json_scanner::Scalar;
 
@@ -36,8 +37,7 @@ pub(crate) struct Dialect {
     pub(crate) is_open_x: bool,
     pub(crate) lowers_keys: bool,
     replaces_dots: bool,
-    /// True for Iceberg tables. Their binary columns contain Base64. Other binary columns contain the bytes of the
-    /// string.
+    /// True for Iceberg tables, which accept [further forms](crate::table_values) of values.
     pub(crate) is_table: bool,
     /// The JSON keys of columns whose key differs from their name.
     keys: BTreeMap<String, String>,
@@ -129,6 +129,11 @@ impl Dialect {
             Scalar::Bool(value) => Some(value),
             Scalar::String(text) if text.eq_ignore_ascii_case("true") => Some(true),
             Scalar::String(text) if text.eq_ignore_ascii_case("false") => Some(false),
+            Scalar::Number(text @ ("0" | "1")) | Scalar::String(text @ ("0" | "1"))
+                if self.is_table =>
+            {
+                Some(text == "1")
+            }
             _ => None,
         }
     }
@@ -181,13 +186,11 @@ impl Dialect {
         self.is_open_x && !self.is_table
     }
 
-    /// The bytes of a string, or the bytes that it contains as Base64. Neither SerDe defines an encoding for
+    /// The bytes of a string, or the bytes that it encodes in a table. Neither SerDe defines an encoding for
     /// binary columns.
     pub(crate) fn binary<'s>(&self, scalar: Scalar<'s>) -> Option<Cow<'s, [u8]>> {
         match scalar {
-            Scalar::String(text) if self.is_table => {
-                base64_simd::STANDARD.decode_to_vec(text).ok().map(Cow::Owned)
-            }
+            Scalar::String(text) if self.is_table => table_values::binary(text).map(Cow::Owned),
             Scalar::String(text) => Some(Cow::Borrowed(text.as_bytes())),
             _ => None,
         }
@@ -206,7 +209,7 @@ impl Dialect {
     /// Microseconds since midnight.
     pub(crate) fn time(&self, scalar: Scalar<'_>) -> Option<i64> {
         match scalar {
-            Scalar::String(text) => timestamp::parse_time(text),
+            Scalar::String(text) | Scalar::Number(text) => table_values::time(text),
             _ => None,
         }
     }
@@ -216,6 +219,9 @@ impl Dialect {
         let (Scalar::String(text) | Scalar::Number(text)) = scalar else {
             return None;
         };
+        if self.is_table {
+            return table_values::date(text);
+        }
         timestamp::parse_date(text).or_else(|| {
             let micros = self.formatted_timestamp(text)?;
             i32::try_from(micros.div_euclid(MICROS_PER_DAY)).ok()
@@ -227,6 +233,9 @@ impl Dialect {
         let (Scalar::String(text) | Scalar::Number(text)) = scalar else {
             return None;
         };
+        if self.is_table {
+            return table_values::timestamp(text);
+        }
         if self.is_open_x {
             return timestamp::parse_open_x(text);
         }

@@ -39,6 +39,8 @@ pub enum RefusedCode {
     ParseError,
     /// The record consists of JSON objects, but a value does not fit its column, or there are too many values.
     MalformedData,
+    /// No member of the record is a column of its table.
+    NoColumn,
 }
 
 impl RefusedCode {
@@ -47,7 +49,9 @@ impl RefusedCode {
     pub fn as_str(self) -> &'static str {
         match self {
             RefusedCode::ParseError => "DataFormatConversion.ParseError",
-            RefusedCode::MalformedData => "DataFormatConversion.MalformedData",
+            RefusedCode::MalformedData | RefusedCode::NoColumn => {
+                "DataFormatConversion.MalformedData"
+            }
         }
     }
 }

@@ -24,6 +24,7 @@ mod parquet_int96;
 mod parquet_merge;
 mod parquet_order;
 mod schema;
+mod table_values;
 #[cfg(test)]
 mod testing;
 mod text;

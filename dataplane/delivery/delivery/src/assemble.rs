@@ -1,6 +1,7 @@
 //! Builds a delivery from the settings of a delivery stream. No other module reads all of them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use connectors::text::one_line;
 use connectors::{Environment, Store, Transformer};
@@ -11,11 +12,12 @@ use model::{DeliveryRecord, Origin};
 use processing::Processor;
 use processing::lambda::{Envelope, Sender};
 use resource_catalog::DeliveryStream;
+use resource_rules::bindings::Bindings;
 use resource_rules::delivery::{
-    DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings, SourceSettings,
-    StartingPoint, TransformSettings,
+    BatchSettings, DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings,
+    ProcessingSettings, SourceSettings, StartingPoint, TransformSettings,
 };
-use resources::delivery_stream::ObjectCompression;
+use resources::delivery_stream::{BackupMode, ObjectCompression};
 use shard::ShardHandle;
 
 use crate::columns::Columns;
@@ -24,7 +26,7 @@ use crate::destination::{Destination, StreamIdentity};
 use crate::engine::compaction::{Compaction, MergeMethod};
 use crate::engine::group::{Group, Source};
 use crate::engine::objects::{ObjectOutput, WindowId};
-use crate::engine::pipeline::{Output, Pipeline};
+use crate::engine::pipeline::{COPIES, Output, Pipeline, ServerSettings};
 use crate::engine::window::dry_run::{self, DryRun};
 use crate::setup_error::SetupError;
 use crate::sinks;
@@ -33,8 +35,11 @@ use crate::sinks;
 ///
 /// # Errors
 /// See [`SetupError`].
-pub fn validate(stream: &DeliveryStream) -> Result<(), SetupError> {
-    Assembly::disconnected(stream, &settings(stream)?).parts().map(drop)
+pub fn validate(stream: &DeliveryStream, bindings: &Arc<Bindings>) -> Result<(), SetupError> {
+    let settings = bindings.delivery(settings(stream)?)?;
+    let mut assembly = Assembly::disconnected(stream, &settings);
+    assembly.environment.bindings = Arc::clone(bindings);
+    assembly.parts().map(drop)
 }
 
 /// Shows what a delivery stream makes of a record, without connecting to anything. It blocks the thread.
@@ -62,13 +67,19 @@ pub fn dry_run(stream: &DeliveryStream, record: DeliveryRecord) -> Result<DryRun
     steps.map_err(|error| one_line(&error))?.run(record).map_err(|error| one_line(&error))
 }
 
-/// The records in a shard of the source that are neither delivered nor in the backup.
+/// The records in a shard of the source that the destination or the backup still has to receive.
 ///
 /// # Errors
 /// The shard does not respond.
 pub async fn backlog(stream: &DeliveryStream, shard: &ShardHandle) -> Result<Backlog, ReaderError> {
     let start = start_of(stream, &SourceSettings::of(&stream.spec));
-    consumer_names(stream).backlog(shard, start).await
+    let names = consumer_names(stream);
+    let undelivered = names.backlog(shard, start).await?;
+    if stream.spec.backup.as_ref().and_then(|it| it.mode) != Some(BackupMode::AllRecords) {
+        return Ok(undelivered);
+    }
+    let uncopied = names.fork(COPIES).backlog(shard, start).await?;
+    Ok(std::cmp::max_by_key(undelivered, uncopied, |it| it.records))
 }
 
 /// Starts a delivery stream.
@@ -80,7 +91,7 @@ pub fn start(
     stream: &DeliveryStream,
     source: Source,
 ) -> Result<Group, SetupError> {
-    let settings = settings(stream)?;
+    let settings = context.bindings.delivery(settings(stream)?)?;
     let options = ReaderOptions {
         names: consumer_names(stream),
         holder: source.sharing.holder,
@@ -133,10 +144,12 @@ fn assemble(
     let PipelineParts { processor, transformer, output, backup, compaction } = assembly.parts()?;
     let errors = match &output {
         Output::Objects(bucket, _) => Some(bucket.clone()),
-        Output::Records(_) | Output::Tables(..) => backup.clone(),
+        Output::Records(_) | Output::Tables(..) | Output::Copies(_) => backup.clone(),
     };
     let DeliverySettings { destination, batch, retry_duration, .. } = settings;
-    let copies_all = settings.backup.as_ref().is_some_and(|backup| backup.copies_all);
+    let copies = backup.zip(settings.backup.as_ref().and_then(|backup| backup.copies));
+    let copies =
+        copies.map(|(to, batch)| copies_pipeline(&context, stream, destination, to, batch));
     Ok(Pipeline {
         name: stream.name.clone(),
         uid: stream.uid.0,
@@ -144,8 +157,13 @@ fn assemble(
         processor,
         transformer,
         output,
+        server: destination.clone().server().map(|it| ServerSettings {
+            url: it.url.to_owned(),
+            tls: it.tls.cloned().unwrap_or_default(),
+            secrets: it.secrets.into_iter().map(|secret| secret.clone()).collect(),
+        }),
         errors,
-        copies: backup.filter(|_| copies_all),
+        copies: copies.transpose()?.map(Arc::new),
         buffer_bytes: (batch.size_mib as usize) << 20,
         interval: batch.interval,
         retry_for: *retry_duration,
@@ -154,6 +172,34 @@ fn assemble(
         status: context.statuses.of(&stream.name),
         compaction,
         context,
+    })
+}
+
+fn copies_pipeline(
+    context: &Arc<Context>,
+    stream: &DeliveryStream,
+    destination: &DestinationSettings,
+    to: ObjectOutput,
+    batch: BatchSettings,
+) -> Result<Pipeline, SetupError> {
+    Ok(Pipeline {
+        context: Arc::clone(context),
+        name: stream.name.clone(),
+        uid: stream.uid.0,
+        settings_hash: stream.settings_hashes().copy_names,
+        processor: Processor::new(&ProcessingSettings::default(), false)?,
+        transformer: None,
+        output: Output::Copies(to),
+        server: None,
+        errors: None,
+        copies: None,
+        buffer_bytes: (batch.size_mib as usize) << 20,
+        interval: batch.interval,
+        retry_for: Duration::MAX,
+        partitions_max: None,
+        metrics: context.metrics.of_copies(&stream.name, destination),
+        status: context.statuses.of(&stream.name).of_copies(),
+        compaction: None,
     })
 }
 

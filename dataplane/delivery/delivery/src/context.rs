@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use connectors::{Environment, Secrets, Stores, Streams};
 use model::Clock;
+use resource_rules::bindings::Bindings;
 
 use crate::engine::memory::Memory;
 use crate::engine::metrics::Metrics;
@@ -12,6 +13,7 @@ use crate::engine::status::Statuses;
 pub struct Context {
     pub clock: Arc<dyn Clock>,
     pub secrets: Arc<dyn Secrets>,
+    pub bindings: Arc<Bindings>,
     pub stores: Arc<dyn Stores>,
     pub streams: Arc<dyn Streams>,
     /// Returns a number between 0 and 1, which spreads retries over time.
@@ -33,6 +35,7 @@ impl Context {
         Environment {
             clock: Arc::clone(&self.clock),
             secrets: Arc::clone(&self.secrets),
+            bindings: Arc::clone(&self.bindings),
             stores: Arc::clone(&self.stores),
             streams: Arc::clone(&self.streams),
             random: self.random,

@@ -18,8 +18,10 @@ use std::time::Duration;
 
 use connectors::Store;
 use delivery_core::objects::{ErrorOutputType, RefusedRecord};
+use futures_util::future::BoxFuture;
 use model::{DeliveryRecord, Offset, Origin};
 use processing::TableMetadata;
+use resource_rules::delivery::TableErrorPrefix;
 
 use connectors::text::shorten;
 
@@ -46,6 +48,11 @@ pub(crate) trait Sink: Send + Sync {
         batch: &'a Batch,
     ) -> Pin<Box<dyn Future<Output = BatchOutcome> + Send + 'a>>;
 
+    /// Checks the servers of a destination that has several, without delivering anything. The error is for people.
+    fn check(&self) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// The value of `!{firehose:error-output-type}` for records that this destination refuses.
     fn error_output_type(&self) -> ErrorOutputType;
 
@@ -58,9 +65,9 @@ pub(crate) trait Sink: Send + Sync {
         about: RefusedRecord<'_>,
     ) -> Vec<u8>;
 
-    /// A folder for the documents about this failure, below the backup's own prefix.
-    fn error_prefix(&self, _: &Failure) -> &str {
-        ""
+    /// The prefix for the documents about this failure, if it differs from the backup's.
+    fn error_prefix(&self, _: &Failure) -> Option<&TableErrorPrefix> {
+        None
     }
 
     /// True when the documents about earlier refused records must be in the backup before a batch is delivered.
@@ -81,6 +88,9 @@ pub(crate) trait Sink: Send + Sync {
 pub(crate) trait TableLoader: Send + Sync {
     /// The bucket that the loader reads.
     fn bucket(&self) -> &str;
+
+    /// Checks that the database accepts connections.
+    fn check(&self) -> Loading<'_>;
 
     /// Tries once to load the objects that a manifest lists: all of them, or none. `failures` counts the
     /// attempts for this manifest that are known to have failed. The caller starts it at 0 and passes it to each

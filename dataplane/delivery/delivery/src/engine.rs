@@ -9,6 +9,7 @@
 //!
 //! The engine uses only the traits of [`destination`](crate::destination), and no particular destination.
 
+mod checks;
 pub(crate) mod compaction;
 pub(crate) mod group;
 pub(crate) mod memory;

@@ -108,6 +108,11 @@ impl Groups {
         self.0.get(&stream).is_some_and(|running| matches!(running.state, State::Invalid))
     }
 
+    /// True while the previous configuration of a delivery stream is being stopped.
+    pub fn is_stopping(&self, stream: StreamUid) -> bool {
+        self.0.get(&stream).is_some_and(|running| matches!(running.state, State::Stopping(_)))
+    }
+
     /// The uids of all delivery streams here.
     pub fn uids(&self) -> Vec<StreamUid> {
         self.0.keys().copied().collect()

@@ -1,8 +1,8 @@
 //! The reasons why a delivery stream cannot run with its configuration.
 
 use columnar::ConversionError;
-use delivery_core::objects::NamingError;
 use delivery_core::objects::redshift::CopyError;
+use delivery_core::objects::{NamingError, TemplateError};
 use resource_rules::SpecError;
 
 /// An invalid configuration. The owner of the delivery stream has to change it.
@@ -11,6 +11,8 @@ pub enum SetupError {
     /// A choice in the spec is missing, or several exclusive choices are made.
     #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     Settings(Vec<SpecError>),
+    #[error(transparent)]
+    Binding(#[from] resource_rules::bindings::BindingError),
     /// In `spec.processing`.
     #[error(transparent)]
     Processing(#[from] processing::SetupError),
@@ -20,6 +22,9 @@ pub enum SetupError {
     /// In the prefix of a bucket.
     #[error("spec.destination")]
     Naming(#[from] NamingError),
+    /// In the prefix of the table with this index.
+    #[error("spec.destination.iceberg.tables[{0}].s3ErrorOutputPrefix")]
+    TablePrefix(usize, #[source] TemplateError),
     /// In the conversion to columns.
     #[error("spec.formatConversion")]
     Conversion(#[from] ConversionError),

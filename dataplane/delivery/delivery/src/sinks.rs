@@ -14,6 +14,7 @@ pub(crate) mod stream;
 use std::sync::Arc;
 
 use connectors::Environment;
+use delivery_core::objects::redshift::grants_access;
 use resource_rules::delivery::{Bucket, DestinationSettings};
 
 use crate::destination::{Destination, Sink, StreamIdentity};
@@ -36,13 +37,20 @@ pub(crate) fn open(
     identity: &StreamIdentity,
     environment: &Environment,
 ) -> Result<Destination, SetupError> {
-    let Environment { clock, secrets, stores, streams, .. } = environment;
+    let Environment { clock, secrets, bindings, stores, streams, .. } = environment;
     let (clock, secrets) = (Arc::clone(clock), Arc::clone(secrets));
     let sink: Arc<dyn Sink> = match settings {
         DestinationSettings::ObjectStore(it) => {
             return Ok(Destination::Objects(stores.open(&it.bucket)));
         }
         DestinationSettings::Redshift(it) => {
+            // Without a role, COPY carries the credentials to a database that the caller has chosen.
+            if bindings.provides_access(&it.bucket) && !grants_access(&it.copy.options) {
+                return Err(SetupError::Wrong {
+                    field: "spec.destination.redshift.copyCommand.copyOptions",
+                    what: "needs IAM_ROLE, because the database does not get the credentials of bindings",
+                });
+            }
             let bucket = stores.open(&Bucket::S3(it.bucket.clone()));
             let loader = Redshift::new((**it).clone(), secrets, clock)?;
             return Ok(Destination::Tables(bucket, Arc::new(loader)));

@@ -54,6 +54,7 @@ pub(crate) fn context(
     Context {
         clock: Arc::new(StoppedClock),
         secrets,
+        bindings: Arc::default(),
         stores: Arc::new(bucket.clone()),
         streams: Arc::new(TestStreams::scripted(Vec::new())),
         random: || 0.0,

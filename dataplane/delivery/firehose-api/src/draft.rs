@@ -76,7 +76,7 @@ impl Draft<'_> {
     /// Stores a secret from the request in the delivery stream's own Secret.
     pub(crate) fn set_secret(&mut self, key: &str, secret: &str) -> SecretRef {
         self.stream.secrets.insert(key.to_owned(), secret.to_owned());
-        SecretRef { name: DeliveryStream::secret_name(&self.stream.name), key: key.to_owned() }
+        SecretRef::new(DeliveryStream::secret_name(&self.stream.name), key)
     }
 }
 

@@ -25,6 +25,10 @@ const MEMBER: &str = "ProcessingConfiguration";
 const DISABLED: &str = "ProcessingConfiguration.Disabled";
 const ROLE_MEMBER: &str = "ProcessingConfiguration.RoleArn";
 const ROUTED: [&str; 3] = ["destinationDatabaseName", "destinationTableName", "operation"];
+/// AWS accepts these processors twice, and ignores their unknown parameters.
+const LENIENT: [&str; 3] = ["AppendDelimiterToRecord", "Decompression", "CloudWatchLogProcessing"];
+/// AWS appends a line feed whatever the delimiter is, so definitions that mean one have many spellings.
+const LINE_FEEDS: [&str; 4] = ["Cg==", "XG4=", r"\\n", r#""\n""#];
 
 shapes! {
     ProcessingConfiguration {
@@ -64,7 +68,7 @@ impl<'a> Parameters<'a> {
         for parameter in processor.Parameters.iter().flatten() {
             let name = parameter.ParameterName.as_deref().unwrap_or_default();
             let Some(value) = &parameter.ParameterValue else { continue };
-            if values.insert(name, value).is_some() {
+            if values.insert(name, value).is_some() && !LENIENT.contains(&kind) {
                 let what = format!("ProcessorParameter {name} is given twice for {kind}.");
                 return Err(invalid_argument(what));
             }
@@ -76,6 +80,10 @@ impl<'a> Parameters<'a> {
         self.values.remove(name)
     }
 
+    fn take_in_capitals(&mut self, name: &str) -> Option<String> {
+        self.take(name).map(|value| value.to_ascii_uppercase())
+    }
+
     fn required(&mut self, name: &str) -> Result<String, ApiError> {
         let what = || format!("ProcessorParameter {name} is required for {}.", self.processor);
         self.values.remove(name).cloned().ok_or_else(|| invalid_argument(what()))
@@ -84,12 +92,16 @@ impl<'a> Parameters<'a> {
     fn parsed<T: std::str::FromStr>(&mut self, name: &str) -> Result<Option<T>, ApiError> {
         let Some(text) = self.values.remove(name) else { return Ok(None) };
         let what = || format!("ProcessorParameter {name} of {} is {text}.", self.processor);
-        text.parse().map(Some).map_err(|_| invalid_argument(what()))
+        text.trim().to_ascii_lowercase().parse().map(Some).map_err(|_| invalid_argument(what()))
     }
 
     fn finish(self) -> Result<(), ApiError> {
         match self.values.first_key_value() {
             None => Ok(()),
+            Some((name, _)) if LENIENT.contains(&self.processor) => {
+                tracing::warn!("ProcessorParameter {name} has no effect for {}", self.processor);
+                Ok(())
+            }
             Some((name, _)) => Err(invalid_argument(format!(
                 "ProcessorParameter {name} is not supported for {}.",
                 self.processor
@@ -127,7 +139,7 @@ impl ProcessingConfiguration {
         let mut seen = Vec::new();
         for processor in configuration.Processors.iter().flatten() {
             let parameters = Parameters::of(processor)?;
-            if seen.contains(&parameters.processor) {
+            if seen.contains(&parameters.processor) && !LENIENT.contains(&parameters.processor) {
                 let what = format!("Processor {} is given twice.", parameters.processor);
                 return Err(invalid_argument(what));
             }
@@ -167,7 +179,10 @@ fn apply_processor(
     match parameters.processor {
         "Decompression" => {
             let mut decompression = Decompression::default();
-            set_enum(&mut decompression.format, parameters.take("CompressionFormat"))?;
+            set_enum(
+                &mut decompression.format,
+                parameters.take_in_capitals("CompressionFormat").as_ref(),
+            )?;
             processing.decompression = Some(decompression);
         }
         "CloudWatchLogProcessing" => {
@@ -178,7 +193,8 @@ fn apply_processor(
             let mut deaggregation = Deaggregation::default();
             let kind = parameters.required("SubRecordType")?.to_ascii_uppercase();
             set_enum(&mut deaggregation.sub_record_type, Some(&kind))?;
-            deaggregation.delimiter = parameters.take("Delimiter").cloned();
+            deaggregation.delimiter =
+                parameters.take("Delimiter").filter(|_| kind != "JSON").cloned();
             processing.deaggregation = Some(deaggregation);
         }
         "Lambda" => {
@@ -197,15 +213,17 @@ fn apply_processor(
         "MetadataExtraction" => {
             let query = parameters.required("MetadataExtractionQuery")?;
             let mut engine = None;
-            set_enum(&mut engine, parameters.take("JsonParsingEngine"))?;
+            set_enum(&mut engine, parameters.take_in_capitals("JsonParsingEngine").as_ref())?;
             match &mut draft.spec().destination.iceberg {
                 Some(iceberg) => iceberg.routing = Some(routing_of(&query)?),
                 None => processing.metadata_extraction = Some(MetadataExtraction { query, engine }),
             }
         }
         _ => {
-            let delimiter = parameters.take("Delimiter").map(|text| unescaped(text));
-            processing.append_delimiter = Some(delimiter.unwrap_or_else(|| "\n".to_owned()));
+            let delimiter =
+                parameters.take("Delimiter").filter(|text| !LINE_FEEDS.contains(&text.as_str()));
+            processing.append_delimiter =
+                Some(delimiter.map_or_else(|| "\n".to_owned(), |text| unescaped(text)));
         }
     }
     parameters.finish()

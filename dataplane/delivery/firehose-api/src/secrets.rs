@@ -1,11 +1,12 @@
 //! Secrets of destinations. They are in the request, or in an existing Kubernetes Secret.
 //!
-//! Leat takes the ARN of an AWS Secrets Manager secret as the name of a Kubernetes Secret in the namespace of the
-//! delivery stream. Its keys are those that AWS requires in the JSON of a secret.
+//! Leat derives the name of a Kubernetes Secret from the ARN of an AWS Secrets Manager secret.
+//! Its keys are those that AWS requires in the JSON of a secret.
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, shapes};
 use resource_catalog::DeliveryStream;
+use resource_rules::names::{is_secret_name, secret_of_aws};
 use resources::pods::SecretRef;
 
 use crate::draft::{DescribedStream, Draft};
@@ -13,8 +14,6 @@ use crate::errors::invalid_argument;
 use crate::texts::{ROLE_ARN, SECRET_ARN};
 
 const MEMBER: &str = "SecretsManagerConfiguration";
-/// The limit of Kubernetes for the name of a Secret.
-const NAME_BYTES_MAX: usize = 253;
 
 shapes! {
     SecretsManagerConfiguration {
@@ -35,18 +34,17 @@ impl SecretsManagerConfiguration {
         if manager.Enabled != Some(true) {
             return Ok(None);
         }
-        let arn = manager.SecretARN.as_deref();
-        let Some((_, name)) = arn.and_then(|arn| arn.split_once(":secret:")) else {
+        let Some(name) = manager.SecretARN.as_deref().map(secret_of_aws) else {
             return Err(invalid_argument(
                 "SecretARN is required when SecretsManagerConfiguration is enabled.",
             ));
         };
-        if !is_secret_name(name) {
+        if !is_secret_name(&name) {
             return Err(invalid_argument(format!(
                 "SecretARN ends with {name}, which is no name of a Kubernetes Secret: give the ARN that ends with the name of one."
             )));
         }
-        Ok(Some(name.to_owned()))
+        Ok(Some(name))
     }
 
     /// Describes the Secret, unless it is the delivery stream's own one with the secrets from requests.
@@ -59,7 +57,7 @@ impl SecretsManagerConfiguration {
         let Some(secret) = secret.filter(|secret| secret.name != own) else {
             return stored.filter(|stored| stored.Enabled == Some(false));
         };
-        let has_name = |arn: &String| arn.ends_with(&format!(":secret:{}", secret.name));
+        let has_name = |arn: &String| secret_of_aws(arn) == secret.name;
         let (region, account) = (&described.identity.region, &described.identity.account);
         let arn = stored.as_ref().and_then(|stored| stored.SecretARN.clone()).filter(has_name);
         Some(SecretsManagerConfiguration {
@@ -84,28 +82,23 @@ pub(crate) fn resolve_secret(
     match (secret, given) {
         (Some(name), _) => {
             draft.stream.secrets.remove(key);
-            Some(SecretRef { name: name.clone(), key: entry.to_owned() })
+            Some(SecretRef::new(name.clone(), entry))
         }
         (None, Some(given)) => Some(draft.set_secret(key, given)),
         (None, None) => None,
     }
 }
 
-/// Names of Secrets are DNS subdomains.
-fn is_secret_name(name: &str) -> bool {
-    let is_inner = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
-    let is_label = |label: &str| {
-        let bytes = label.as_bytes();
-        bytes.first().is_some_and(|first| is_inner(*first))
-            && bytes.last().is_some_and(|last| is_inner(*last))
-            && bytes.iter().all(|byte| is_inner(*byte) || *byte == b'-')
-    };
-    name.len() <= NAME_BYTES_MAX && name.split('.').all(is_label)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_arn_loses_its_suffix_unless_it_ends_with_a_valid_name() {
+        let name = |end| secret_of_aws(&format!("arn:aws:secretsmanager:r:0:secret:{end}"));
+        let ends = ["collector-Qx7LmB", "/Prod/hec_token-abc123", "splunk-tokens", "ApiKey"];
+        assert_eq!(ends.map(name), ["collector", "prod-hec-token", "splunk-tokens", "apikey"]);
+    }
 
     #[test]
     fn secret_names_are_dns_subdomains() {

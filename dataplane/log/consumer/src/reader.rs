@@ -8,6 +8,9 @@ use tokio::sync::watch;
 
 use crate::lease::{HeldLease, LeaseState};
 
+/// The position of a fork that is switched off. A checkpoint cannot be deleted while its parent holds the lease.
+const STOPPED: Offset = Offset(u64::MAX);
+
 /// The start in a shard that has no checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
@@ -40,6 +43,8 @@ pub struct ConsumerNames {
     position: String,
     window_end: String,
     version: String,
+    /// For a fork, the position of the consumer that starts it.
+    parent: Option<String>,
 }
 
 impl ConsumerNames {
@@ -51,7 +56,30 @@ impl ConsumerNames {
             position: consumer.to_owned(),
             window_end: format!("{consumer}/intent"),
             version: format!("{consumer}/version"),
+            parent: None,
         }
+    }
+
+    /// Returns the names for a second consumer with its own pace. In each shard, it begins at the position that this
+    /// consumer has when it calls [`ShardReader::set_fork`]. Its checkpoints are deleted with those of this consumer.
+    #[must_use]
+    pub fn fork(&self, name: &str) -> ConsumerNames {
+        let own = ConsumerNames::of(&format!("{}/{name}", self.position));
+        ConsumerNames { parent: Some(self.position.clone()), ..own }
+    }
+
+    async fn own_position(&self, shard: &ShardHandle) -> Result<Option<Offset>, AppendError> {
+        Ok(shard.checkpoint(&self.position).await?.filter(|position| *position != STOPPED))
+    }
+
+    /// A fork that has not been started has the position of its parent.
+    async fn position(&self, shard: &ShardHandle) -> Result<Option<Offset>, AppendError> {
+        // The parent is read first, because it starts the fork before it advances.
+        let of_parent = match &self.parent {
+            Some(parent) => shard.checkpoint(parent).await?,
+            None => None,
+        };
+        Ok(self.own_position(shard).await?.or(of_parent))
     }
 
     #[must_use]
@@ -68,7 +96,7 @@ impl ConsumerNames {
         shard: &ShardHandle,
         end: Offset,
     ) -> Result<bool, AppendError> {
-        Ok(shard.checkpoint(&self.position).await?.is_some_and(|position| end <= position))
+        Ok(self.position(shard).await?.is_some_and(|position| end <= position))
     }
 
     /// True when the consumer has finished the record at `offset` and will not read it again.
@@ -80,7 +108,7 @@ impl ConsumerNames {
         shard: &ShardHandle,
         offset: Offset,
     ) -> Result<bool, AppendError> {
-        Ok(shard.checkpoint(&self.position).await?.is_some_and(|position| offset < position))
+        Ok(self.position(shard).await?.is_some_and(|position| offset < position))
     }
 
     /// Finds the backlog from the stored position, so the consumer does not have to run.
@@ -88,7 +116,7 @@ impl ConsumerNames {
     /// # Errors
     /// The shard does not respond.
     pub async fn backlog(&self, shard: &ShardHandle, start: Start) -> Result<Backlog, ReaderError> {
-        let from = match shard.checkpoint(&self.position).await? {
+        let from = match self.position(shard).await? {
             Some(position) => position,
             None => start.offset(shard).await?,
         };
@@ -112,7 +140,7 @@ impl ConsumerNames {
     async fn checkpoints(&self, shard: &ShardHandle) -> Result<Checkpoints, AppendError> {
         let version = shard.checkpoint(&self.version).await?;
         Ok(Checkpoints {
-            position: shard.checkpoint(&self.position).await?,
+            position: self.own_position(shard).await?,
             window_end: shard.checkpoint(&self.window_end).await?,
             version: version.map(|version| version.0),
         })
@@ -142,7 +170,7 @@ pub struct ReaderOptions {
 /// Why a shard cannot be read, or can no longer be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReaderError {
-    /// Another process holds the lease.
+    /// Another process holds the lease, or the consumer is a fork that has not been started.
     #[error("another process reads the shard")]
     Held,
     /// The read failed and returned no records.
@@ -188,9 +216,30 @@ impl ShardReader {
         let stored = names.checkpoints(&handle).await?;
         let next = match stored.position {
             Some(next) => next,
+            None if names.parent.is_some() => return Err(ReaderError::Held),
             None => start.offset(&handle).await?,
         };
         Ok(ShardReader { handle, names, version, lease, next, stored, expired: 0 })
+    }
+
+    /// Starts or stops a [fork](ConsumerNames::fork) of this consumer. A fork that runs keeps its position. Call this
+    /// before the first read.
+    ///
+    /// # Errors
+    /// See [`ReaderError`]. The call can be repeated.
+    pub async fn set_fork(&self, fork: &ConsumerNames, runs: bool) -> Result<(), ReaderError> {
+        if fork.own_position(&self.handle).await?.is_some() == runs {
+            return Ok(());
+        }
+        if !runs {
+            return self.store(&fork.position, STOPPED).await;
+        }
+        // An unfinished window may have done the work of the fork too, so the fork repeats the same window.
+        if let Some(end) = self.window_end() {
+            self.store(&fork.version, Offset(self.window_version())).await?;
+            self.store(&fork.window_end, end).await?;
+        }
+        self.store(&fork.position, self.next).await
     }
 
     #[must_use]

@@ -52,7 +52,7 @@ impl<K: CatalogResource> Namespace<K> {
     }
 
     fn admit(&self, resource: &K) -> Result<(), ChangeError> {
-        resource.admit(self.installation).map_err(|errors| {
+        resource.admit(&self.installation).map_err(|errors| {
             let errors: Vec<_> = errors.iter().map(ToString::to_string).collect();
             ChangeError::Refused(format!(
                 "the {} would be invalid: {}",

@@ -14,6 +14,7 @@ use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use resources::pods::AwsCredentials;
 use tokio::sync::OnceCell;
 
+use crate::egress;
 use crate::http::{Connector, TransferError, secret_header};
 
 const IDENTITY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -162,8 +163,8 @@ pub fn own_settings(region: &str) -> AmazonS3Builder {
         let is_set = name.starts_with("AWS_") && !value.is_empty();
         Some((name.to_ascii_lowercase().parse().ok()?, value)).filter(|_| is_set)
     });
-    let builder = variables
-        .fold(AmazonS3Builder::new(), |builder, (key, value)| builder.with_config(key, value));
+    let builder = AmazonS3Builder::new().with_client_options(egress::store_options());
+    let builder = variables.fold(builder, |builder, (key, value)| builder.with_config(key, value));
     let builder = builder.with_region(region);
     if environment(STS_ENDPOINT_VARIABLE).is_some() {
         return builder;

@@ -7,22 +7,36 @@ mod s3;
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use object_store::{Attribute, ClientOptions, ObjectStore, RetryConfig};
+use futures_util::future::BoxFuture;
+use object_store::{Attribute, ClientOptions, ObjectStore, ObjectStoreExt, RetryConfig};
+use resource_rules::bindings::Bindings;
 use resource_rules::delivery::{Bucket, S3Bucket};
 use resources::pods::SecretRef;
 use tokio::sync::{Mutex, OnceCell};
 
-use crate::aws;
+use self::s3::Acl;
 use crate::secrets::Secrets;
 use crate::store::{ObjectMetadata, Opening, Putting, Store, StoreError, path, put_options};
 use crate::text::one_line;
+use crate::{aws, egress};
 
 const CONNECT_MAX: Duration = Duration::from_secs(10);
 /// Long enough for the largest object, 128 MiB, at 1 MiB/s.
 const PUT_MAX: Duration = Duration::from_secs(180);
+/// An object that does not exist. The reply to a read of it shows whether the bucket and the credentials do.
+const CHECKED_KEY: &str = "leat-connection-check";
+/// The error codes of S3, Google Cloud Storage and Azure that an upload would get too.
+const FATAL_CODES: [&str; 5] = [
+    "NoSuchBucket",
+    "InvalidAccessKeyId",
+    "SignatureDoesNotMatch",
+    "ContainerNotFound",
+    "AuthenticationFailed",
+];
 
 /// Opens buckets.
 pub trait Stores: Send + Sync {
@@ -31,11 +45,13 @@ pub trait Stores: Send + Sync {
 }
 
 /// Buckets that are accessed over the network, and directories.
+#[derive(Clone)]
 pub struct ObjectStores {
     secrets: Arc<dyn Secrets>,
     /// For buckets in S3 whose own region is unknown.
     region: String,
     files_dir: Option<PathBuf>,
+    bindings: Arc<Bindings>,
 }
 
 impl ObjectStores {
@@ -44,7 +60,12 @@ impl ObjectStores {
     #[must_use]
     pub fn new(secrets: Arc<dyn Secrets>, region: &str) -> ObjectStores {
         let region = aws::environment_region().unwrap_or_else(|| region.to_owned());
-        ObjectStores { secrets, region, files_dir: None }
+        ObjectStores { secrets, region, files_dir: None, bindings: Arc::default() }
+    }
+
+    #[must_use]
+    pub fn with_bindings(self, bindings: Arc<Bindings>) -> ObjectStores {
+        ObjectStores { bindings, ..self }
     }
 
     /// Sets where the relative paths of directories begin. Without it, no directory can be opened.
@@ -56,21 +77,24 @@ impl ObjectStores {
 
 impl Stores for ObjectStores {
     fn open(&self, bucket: &Bucket) -> Arc<dyn Store> {
-        let (bucket, region) = (bucket.clone(), self.region.clone());
-        let (secrets, files_dir) = (Arc::clone(&self.secrets), self.files_dir.clone());
-        let (found_region, client) = (OnceCell::new(), Mutex::default());
-        Arc::new(LazyBucket { bucket, region, found_region, secrets, files_dir, client })
+        let (found_region, has_uploaded, client) = Default::default();
+        Arc::new(LazyBucket {
+            bucket: bucket.clone(),
+            stores: self.clone(),
+            found_region,
+            has_uploaded,
+            client,
+        })
     }
 }
 
 /// A bucket that the first upload opens.
 struct LazyBucket {
     bucket: Bucket,
-    region: String,
+    stores: ObjectStores,
     /// The region that S3 reported.
     found_region: OnceCell<String>,
-    secrets: Arc<dyn Secrets>,
-    files_dir: Option<PathBuf>,
+    has_uploaded: AtomicBool,
     /// The client, with the secrets that were current when it was created. `None` before the first upload, and
     /// after the store refused the secrets.
     client: Mutex<Option<Client>>,
@@ -92,23 +116,57 @@ impl Store for LazyBucket {
             if let (Bucket::S3(_), Some(encoding)) = (&self.bucket, metadata.encoding) {
                 options.attributes.insert(Attribute::ContentEncoding, encoding.into());
             }
-            let Client { store, is_preliminary } = self.client().await?;
-            let put = store.put_opts(&path(key), bytes.into(), options).await;
+            let upload = async |client: &Client| {
+                client
+                    .store
+                    .put_opts(&path(key), bytes.clone().into(), options.clone())
+                    .await
+                    .map(drop)
+            };
+            let client = self.client().await?;
+            let mut put = upload(&client).await;
+            if let (Bucket::S3(_), Err(object_store::Error::PermissionDenied { .. })) =
+                (&self.bucket, &put)
+            {
+                let with_acl = self.open(one_attempt(), Acl::BucketOwner).await?;
+                if upload(&with_acl).await.is_ok() {
+                    (*self.client.lock().await, put) = (Some(with_acl), Ok(()));
+                }
+            }
+            self.has_uploaded.fetch_or(put.is_ok(), Ordering::Relaxed);
             let is_refused = matches!(
                 put,
                 Err(object_store::Error::PermissionDenied { .. }
                     | object_store::Error::Unauthenticated { .. })
             );
-            if is_refused || (is_preliminary && put.is_err()) {
+            if is_refused || (client.is_preliminary && put.is_err()) {
                 // Create a new client for the next upload, because the Secrets may have been replaced.
                 *self.client.lock().await = None;
             }
-            put.map(drop).map_err(|source| failed(self.bucket.name(), source))
+            put.map_err(|source| failed(self.bucket.name(), source))
         })
     }
 
     fn objects(&self) -> Opening<'_> {
-        Box::pin(async move { Ok(self.open(RetryConfig::default()).await?.store) })
+        Box::pin(async move { Ok(self.open(RetryConfig::default(), Acl::None).await?.store) })
+    }
+
+    fn check(&self) -> BoxFuture<'_, Result<(), StoreError>> {
+        use object_store::Error::{NotFound, PermissionDenied};
+        Box::pin(async move {
+            if self.has_uploaded.load(Ordering::Relaxed) {
+                return Ok(());
+            }
+            let store = self.open(one_attempt(), Acl::None).await?.store;
+            let Err(error) = store.get(&path(CHECKED_KEY)).await else { return Ok(()) };
+            let (bucket, text) = (self.bucket.name(), error.to_string());
+            match (FATAL_CODES.into_iter().find(|code| text.contains(code)), error) {
+                (Some(code), _) => Err(StoreError::Refused { bucket: bucket.to_owned(), code }),
+                // Many keys may only write, so a refusal alone proves nothing.
+                (None, NotFound { .. } | PermissionDenied { .. }) => Ok(()),
+                (None, error) => Err(failed(bucket, error)),
+            }
+        })
     }
 }
 
@@ -118,30 +176,29 @@ impl LazyBucket {
         if let Some(client) = &*client {
             return Ok(client.clone());
         }
-        // The caller repeats failed uploads, so this client makes one attempt.
-        let once = RetryConfig { max_retries: 0, ..RetryConfig::default() };
-        Ok(client.insert(self.open(once).await?).clone())
+        Ok(client.insert(self.open(one_attempt(), Acl::None).await?).clone())
     }
 
-    async fn open(&self, retry: RetryConfig) -> Result<Client, StoreError> {
-        let secrets = &*self.secrets;
+    async fn open(&self, retry: RetryConfig, acl: Acl) -> Result<Client, StoreError> {
+        let secrets = &*self.stores.secrets;
         let mut is_preliminary = false;
         let store = match &self.bucket {
             Bucket::S3(s3) => {
-                let region = match s3::region(s3, &self.region) {
+                let s3 = &self.stores.bindings.bucket(s3)?;
+                let region = match s3::region(s3, &self.stores.region) {
                     Some(region) => region,
                     None => {
                         let found = self.find_region(s3).await;
                         is_preliminary = found.is_none();
-                        found.unwrap_or_else(|| self.region.clone())
+                        found.unwrap_or_else(|| self.stores.region.clone())
                     }
                 };
-                s3::open(s3, &region, secrets, retry)?
+                s3::open(s3, &region, secrets, retry, acl)?
             }
             Bucket::Gcs(gcs) => gcs::open(gcs, secrets, retry)?,
             Bucket::AzureBlob(azure) => azure::open(azure, secrets, retry)?,
             Bucket::Directory(path) => {
-                let files_dir = self.files_dir.as_ref().ok_or(StoreError::NoDirectories)?;
+                let files_dir = self.stores.files_dir.as_ref().ok_or(StoreError::NoDirectories)?;
                 Arc::new(directory::Directory::new(files_dir.join(path)))
             }
         };
@@ -149,16 +206,21 @@ impl LazyBucket {
     }
 
     async fn find_region(&self, s3: &S3Bucket) -> Option<String> {
-        let find = || s3::find_region(s3, &*self.secrets);
+        let find = || s3::find_region(s3, &*self.stores.secrets);
         match self.found_region.get_or_try_init(find).await {
             Ok(region) => Some(region.clone()),
             Err(error) => {
-                let (bucket, region, error) = (&s3.name, &self.region, one_line(&error));
+                let (bucket, region, error) = (&s3.name, &self.stores.region, one_line(&error));
                 tracing::debug!(%bucket, "bucket region unknown, trying {region}: {error}");
                 None
             }
         }
     }
+}
+
+/// For calls that the caller repeats.
+fn one_attempt() -> RetryConfig {
+    RetryConfig { max_retries: 0, ..RetryConfig::default() }
 }
 
 fn failed(bucket: &str, source: object_store::Error) -> StoreError {
@@ -168,7 +230,7 @@ fn failed(bucket: &str, source: object_store::Error) -> StoreError {
 /// Allows unencrypted connections only if the endpoint begins with `http://`.
 fn client_options(endpoint: Option<&str>) -> ClientOptions {
     let is_plain = endpoint.is_some_and(|endpoint| endpoint.starts_with("http://"));
-    ClientOptions::new()
+    egress::store_options()
         .with_allow_http(is_plain)
         .with_connect_timeout(CONNECT_MAX)
         .with_timeout(PUT_MAX)

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use model::{Clock, UnixMillis};
+use resource_rules::bindings::Bindings;
 use resources::pods::SecretRef;
 
 use crate::aws;
@@ -14,6 +15,7 @@ use crate::streams::{StreamError, StreamPuts, StreamRecord, Streams};
 pub struct Environment {
     pub clock: Arc<dyn Clock>,
     pub secrets: Arc<dyn Secrets>,
+    pub bindings: Arc<Bindings>,
     pub stores: Arc<dyn Stores>,
     pub streams: Arc<dyn Streams>,
     /// Returns a number between 0 and 1, which spreads retries over time.
@@ -32,6 +34,7 @@ impl Environment {
                 Arc::clone(&disconnected) as Arc<dyn Secrets>,
                 aws::DEFAULT_REGION,
             )),
+            bindings: Arc::default(),
             streams: disconnected,
             random: || 0.0,
         }
@@ -48,7 +51,7 @@ impl Clock for Disconnected {
 
 impl Secrets for Disconnected {
     fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
-        Err(MissingSecret { name: of.name.clone(), key: of.key.clone() })
+        Err(MissingSecret::Entry(of.clone()))
     }
 }
 

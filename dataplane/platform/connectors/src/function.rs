@@ -20,6 +20,8 @@ pub(crate) struct Function {
     clock: Arc<dyn Clock>,
     connector: Connector,
     callee: Callee,
+    /// The ARN in the resource, even if a binding makes the function a webhook.
+    arn: Option<String>,
 }
 
 enum Callee {
@@ -42,7 +44,7 @@ impl Function {
         timeout: Duration,
         region: &str,
     ) -> Result<Function, SetupError> {
-        let (callee, tls) = match function.clone() {
+        let (callee, tls) = match environment.bindings.function(function)? {
             TransformFunction::Lambda { arn, endpoint, credentials } => {
                 let identity = Identity::new(credentials);
                 let callee = lambda_callee(region, arn, endpoint.as_deref(), identity)?;
@@ -56,15 +58,30 @@ impl Function {
             clock: Arc::clone(&environment.clock),
             connector: Connector::new(tls, Arc::clone(&environment.secrets), timeout),
             callee,
+            arn: match function {
+                TransformFunction::Lambda { arn, .. } => Some(arn.clone()),
+                TransformFunction::Webhook { .. } => None,
+            },
         })
     }
 
     /// The ARN of the function; `None` for a webhook.
     pub(crate) fn arn(&self) -> Option<&str> {
-        match &self.callee {
-            Callee::Lambda { arn, .. } => Some(arn),
-            Callee::Webhook { .. } => None,
-        }
+        self.arn.as_deref()
+    }
+
+    pub(crate) async fn check(&self) -> Result<(), TransferError> {
+        let url = match &self.callee {
+            Callee::Lambda { region, endpoint, identity, .. } => {
+                identity.credential(&self.connector, region).await?;
+                endpoint
+            }
+            Callee::Webhook { url, bearer_token } => {
+                bearer_token.iter().try_for_each(|of| self.connector.secret(of).map(drop))?;
+                url
+            }
+        };
+        self.connector.check(url).await
     }
 
     /// Calls the function once, and returns its response.

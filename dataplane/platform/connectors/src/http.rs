@@ -10,12 +10,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use reqwest::header::HeaderValue;
-use reqwest::{Certificate, Client, RequestBuilder, redirect};
+use reqwest::{Certificate, Client, ClientBuilder, RequestBuilder, Url, redirect};
 use resource_rules::delivery::TlsSettings;
 use resources::pods::SecretRef;
+use tower::BoxError;
+use tower::util::MapResultLayer;
 
 pub use reply::Reply;
 
+use crate::egress;
 use crate::secrets::{MissingSecret, Secrets};
 use crate::text::{causes, shorten};
 
@@ -90,9 +93,43 @@ impl Connector {
         if let Some(built) = built.as_ref().filter(|built| built.authorities == authorities) {
             return Ok(built.client.clone());
         }
-        let client = build(authorities.as_deref(), *insecure_skip_verify, self.timeout)?;
+        let client =
+            build(Client::builder(), authorities.as_deref(), *insecure_skip_verify, self.timeout)?;
         *built = Some(Built { authorities, client: client.clone() });
         Ok(client)
+    }
+
+    /// Connects to the server of a URL, with the proxy and with TLS. It sends no request, because simple servers crash on
+    /// one that they do not expect.
+    ///
+    /// # Errors
+    /// The connection failed.
+    pub async fn check(&self, url: &str) -> Result<(), TransferError> {
+        #[derive(Debug, thiserror::Error)]
+        #[error("connected")]
+        struct Connected;
+        fn hang_up<T>(connection: Result<T, BoxError>) -> Result<T, BoxError> {
+            connection.and(Err(Connected.into()))
+        }
+
+        let url = Url::parse(url).map_err(|error| TransferError::Request(error.to_string()))?;
+        let authorities =
+            self.tls.authorities.as_ref().map(|of| self.secrets.get(of)).transpose()?;
+        let builder = Client::builder().connector_layer(MapResultLayer::new(hang_up));
+        let client =
+            build(builder, authorities.as_deref(), self.tls.insecure_skip_verify, self.timeout)?;
+        let origin = url.origin().ascii_serialization();
+        let error = client.head(&origin).send().await.err();
+        match error
+            .filter(|it| !causes(it).any(|cause| cause.is::<Connected>()))
+            .map(transfer_error)
+        {
+            None => Ok(()),
+            Some(TransferError::Connect(why)) => {
+                Err(TransferError::Connect(format!("{origin}: {why}")))
+            }
+            Some(error) => Err(error),
+        }
     }
 
     /// Reads a secret for a header. Line ends are removed, because many Secrets have one by mistake.
@@ -108,19 +145,18 @@ impl Connector {
 }
 
 fn build(
+    builder: ClientBuilder,
     authorities: Option<&[u8]>,
     trusts_any: bool,
     timeout: Duration,
 ) -> Result<Client, TransferError> {
     let invalid = |error: reqwest::Error| TransferError::Authorities(innermost(&error));
-    let mut builder = Client::builder()
+    let mut builder = egress::with_proxy(builder)
         .user_agent(USER_AGENT)
         .redirect(redirect::Policy::none())
         // HTTP/1.1, as AWS uses: HTTP/2 replies need no Content-Length, which the protocol of HTTP endpoints
         // requires.
         .http1_only()
-        // The resource cannot configure a proxy, so no proxy may see the records.
-        .no_proxy()
         .connect_timeout(CONNECT_TIMEOUT)
         .pool_idle_timeout(IDLE_TIMEOUT)
         .timeout(timeout)
@@ -136,6 +172,11 @@ fn build(
         builder = certificates
             .into_iter()
             .fold(builder, |builder, authority| builder.add_root_certificate(authority));
+    } else {
+        for authority in egress::authorities() {
+            builder =
+                builder.add_root_certificate(Certificate::from_der(authority).map_err(invalid)?);
+        }
     }
     builder.build().map_err(invalid)
 }

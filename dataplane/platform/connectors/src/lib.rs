@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!  Environment ─► Secrets                        credentials, read again for each use
+//!              ─► Bindings                       the servers and credentials for the names of AWS
 //!              ─► Stores ─► Store                buckets of S3, Google Cloud Storage and Azure
 //!              ─► Streams                        the streams of Leat itself
 //!  Preprocessor, Transformer, OutputFunction     Lambda functions and webhooks
@@ -11,6 +12,7 @@
 pub mod aws;
 mod backoff;
 mod buckets;
+pub mod egress;
 mod environment;
 mod function;
 pub mod http;

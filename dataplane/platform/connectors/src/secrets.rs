@@ -1,10 +1,11 @@
 use resources::pods::SecretRef;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("there is no entry {key} in Secret {name}: create it")]
-pub struct MissingSecret {
-    pub name: String,
-    pub key: String,
+pub enum MissingSecret {
+    #[error("there is no entry {} in Secret {}{}: create it", .0.key, .0.name, if .0.is_bound { " of the bindings" } else { "" })]
+    Entry(SecretRef),
+    #[error("Secret {0} belongs to the bindings, so resources cannot use it: name another Secret")]
+    Reserved(String),
 }
 
 /// Looks up entries of Secrets.

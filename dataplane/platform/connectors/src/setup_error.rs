@@ -6,6 +6,8 @@ pub enum SetupError {
     /// In the settings for processing.
     #[error(transparent)]
     Processing(#[from] processing::SetupError),
+    #[error(transparent)]
+    Binding(#[from] resource_rules::bindings::BindingError),
     /// In one field.
     #[error("{field} {what}")]
     Wrong { field: &'static str, what: &'static str },

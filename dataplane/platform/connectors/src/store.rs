@@ -4,6 +4,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, ObjectStore, PutOptions};
 
@@ -15,6 +16,8 @@ pub enum StoreError {
     /// The bucket's configuration refers to a Secret that does not exist.
     #[error(transparent)]
     Secret(#[from] MissingSecret),
+    #[error(transparent)]
+    Binding(#[from] resource_rules::bindings::BindingError),
     /// A Secret has the wrong content.
     #[error("entry {key} in Secret {name} is invalid, expected {what}")]
     Malformed {
@@ -25,6 +28,8 @@ pub enum StoreError {
     },
     #[error("directory is for leat standalone; on Kubernetes, use a bucket")]
     NoDirectories,
+    #[error("bucket {bucket}: the server answered {code}")]
+    Refused { bucket: String, code: &'static str },
     /// The store cannot be reached, or refuses.
     #[error("bucket {bucket}")]
     Store {
@@ -77,6 +82,14 @@ pub trait Store: Send + Sync {
     /// # Errors
     /// See [`StoreError`].
     fn objects(&self) -> Opening<'_>;
+
+    /// Checks the bucket without writing to it.
+    ///
+    /// # Errors
+    /// The server is unreachable, or does not know the bucket or the credentials.
+    fn check(&self) -> BoxFuture<'_, Result<(), StoreError>> {
+        Box::pin(async { Ok(()) })
+    }
 }
 
 /// The Content-Type of all objects, as in AWS.

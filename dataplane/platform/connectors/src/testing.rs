@@ -51,7 +51,7 @@ pub struct TestSecrets(Mutex<BTreeMap<(String, String), Vec<u8>>>);
 impl TestSecrets {
     /// Sets the entry `name` of the Secret `s`.
     pub fn set(&self, name: &str, value: impl AsRef<[u8]>) -> SecretRef {
-        let of = SecretRef { name: "s".into(), key: name.into() };
+        let of = SecretRef::new("s", name);
         let entry = (of.name.clone(), of.key.clone());
         self.0.lock().unwrap().insert(entry, value.as_ref().to_vec());
         of
@@ -62,7 +62,7 @@ impl Secrets for TestSecrets {
     fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
         let entry = (of.name.clone(), of.key.clone());
         let found = self.0.lock().unwrap().get(&entry).cloned();
-        found.ok_or(MissingSecret { name: entry.0, key: entry.1 })
+        found.ok_or(MissingSecret::Entry(of.clone()))
     }
 }
 

@@ -12,6 +12,7 @@ use resource_rules::delivery::TransformCalls;
 use crate::backoff::Backoff;
 use crate::environment::Environment;
 use crate::function::Function;
+use crate::http::TransferError;
 use crate::setup_error::SetupError;
 
 pub struct Transformer {
@@ -66,6 +67,14 @@ impl Transformer {
     /// The ARN of the function; `None` for a webhook.
     pub fn function_arn(&self) -> Option<&str> {
         self.function.arn()
+    }
+
+    /// Checks the connection, without calling the function.
+    ///
+    /// # Errors
+    /// The credentials are missing, or the server is unreachable.
+    pub async fn check(&self) -> Result<(), TransferError> {
+        self.function.check().await
     }
 
     pub async fn call(&self, items: Vec<Item>) -> Outcome {

@@ -283,7 +283,7 @@ fn decode_transformed(record: response::Record) -> RecordResult {
         let message = "The data field cannot be null when the processing result is Ok.";
         return fail(FailureCode::LambdaInvalidReturnFormat, message);
     };
-    let Ok(data) = base64_simd::STANDARD.decode_to_vec(data.as_bytes()) else {
+    let Some(data) = decode_base64(&data) else {
         return fail(FailureCode::LambdaFunction, "The data field is not base64.");
     };
     let Some(returned) = record.metadata else {
@@ -301,6 +301,18 @@ fn decode_transformed(record: response::Record) -> RecordResult {
         Err(message) => return RecordResult::Failed(FailureCode::LambdaFunction, message),
     }
     RecordResult::Transformed(Bytes::from(data), Some(Box::new(metadata)))
+}
+
+/// Accepts line breaks, which Ruby writes, and padding in the middle, because functions append `Cg==` to encoded data.
+fn decode_base64(text: &str) -> Option<Vec<u8>> {
+    base64_simd::STANDARD.decode_to_vec(text).ok().or_else(|| {
+        let digits = text.replace(['\r', '\n'], "");
+        let mut data = Vec::new();
+        for group in digits.as_bytes().chunks(4) {
+            base64_simd::STANDARD.decode_append(group, &mut data).ok()?;
+        }
+        Some(data)
+    })
 }
 
 #[cfg(test)]

@@ -107,9 +107,9 @@ pub enum TableOperation {
 }
 
 impl TableOperation {
-    /// Parses the name that AWS uses.
+    /// Parses the name that AWS uses, in any case.
     pub(crate) fn parse(text: &str) -> Option<TableOperation> {
-        match text {
+        match text.to_ascii_lowercase().as_str() {
             "insert" => Some(TableOperation::Insert),
             "update" => Some(TableOperation::Update),
             "delete" => Some(TableOperation::Delete),

@@ -23,8 +23,9 @@ struct Envelope<'a> {
 
 #[derive(Deserialize)]
 struct LogEvent<'a> {
+    /// Not a string, which would refuse half a surrogate pair, as in a message that was cut off.
     #[serde(borrow)]
-    message: Cow<'a, str>,
+    message: Cow<'a, [u8]>,
 }
 
 /// Returns the messages in `data`. A line feed follows each message, as in AWS. Returns `None` for a control
@@ -54,7 +55,7 @@ pub(super) fn extract(data: &[u8]) -> Result<Option<Bytes>, String> {
 fn join(events: &[LogEvent<'_>], out: &mut Vec<u8>) {
     out.reserve(events.iter().map(|event| event.message.len() + 1).sum());
     for event in events {
-        out.extend_from_slice(event.message.as_bytes());
+        out.extend_from_slice(String::from_utf8_lossy(&event.message).as_bytes());
         out.push(b'\n');
     }
 }
@@ -92,4 +93,16 @@ fn member((name, value): (String, &RawValue)) -> String {
     let object = message.flatten().filter(|it| serde_json::from_str::<Object<'_>>(it).is_ok());
     let json = object.as_deref().unwrap_or(value.get()).trim().replace(['\r', '\n'], " ");
     format!("{}:{json}", Value::from(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn half_a_surrogate_pair_affects_no_other_message() {
+        let record = br#"{"messageType": "DATA_MESSAGE", "logEvents": [{"message": "a\ud83d"}, {"message": "\u00e9"}]}"#;
+        let text = String::from_utf8(extract(record).unwrap().unwrap().into()).unwrap();
+        assert_eq!(text.replace(char::REPLACEMENT_CHARACTER, ""), "a\né\n");
+    }
 }

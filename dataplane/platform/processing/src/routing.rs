@@ -46,19 +46,18 @@ impl Router {
         known: TableMetadata,
     ) -> Result<TableMetadata, String> {
         let find = |known: Option<String>, program: &Option<Program>, what| match (known, program) {
-            (None, Some(program)) => name(program, what, record).map(Some),
+            (None, Some(program)) => name(program, what, record)?
+                .map(Some)
+                .ok_or_else(|| format!("{what}: returns no name")),
             (known, _) => Ok(known),
         };
         let database = find(known.database, &self.database, "routing.database")?;
         let table = find(known.table, &self.table, "routing.table")?;
         let operation = match (known.operation, &self.operation) {
             (None, Some(program)) => {
+                let unknown = "routing.operation: does not return insert, update or delete";
                 let text = name(program, "routing.operation", record)?;
-                let operation = TableOperation::parse(&text);
-                Some(
-                    operation
-                        .ok_or("routing.operation: does not return insert, update or delete")?,
-                )
+                text.map(|text| TableOperation::parse(&text).ok_or(unknown)).transpose()?
             }
             (known, _) => known,
         };
@@ -66,19 +65,19 @@ impl Router {
     }
 }
 
-fn name(program: &Program, what: &str, record: &DeliveryRecord) -> Result<String, String> {
+/// Returns `None` for null and for an empty text.
+fn name(program: &Program, what: &str, record: &DeliveryRecord) -> Result<Option<String>, String> {
     let mut name = None;
     let run = program.run(&record.data, record.origin.arrival, |value| {
         if name.is_some() {
             return Err("returns more than one value".to_owned());
         }
-        let text = keys::text(&value)?.filter(|text| !text.is_empty());
-        name = Some(text.ok_or("returns no name")?);
+        name = Some(keys::text(&value)?.filter(|text| !text.is_empty()));
         Ok(())
     });
     run.map_err(|error| format!("{what}: {error}"))?;
     let name = name.ok_or_else(|| format!("{what}: returns no value"))?;
-    if NAME_BYTES_MAX < name.len() {
+    if name.as_ref().is_some_and(|name| NAME_BYTES_MAX < name.len()) {
         return Err(format!("{what}: returns a name of more than {NAME_BYTES_MAX} bytes"));
     }
     Ok(name)
@@ -142,7 +141,8 @@ mod tests {
             None,
             "routing.operation: does not return insert, update or delete",
         );
-        check(r#"{"t":"a"}"#, None, "routing.operation: returns no name");
+        check(r#"{"t":"a"}"#, None, "Some(\"a\") None");
+        check(r#"{"t":"a","op":"DELETE"}"#, None, "Some(\"a\") Some(Delete)");
         // The operation from a function has priority, so the record is not read.
         check(r#"{"t":"a","op":"u"}"#, Some(TableOperation::Delete), "Some(\"a\") Some(Delete)");
     }

@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 pub const FORMAT: u32 = 1;
 /// The name of the file, in the ConfigMap and in the pod.
 pub const FILE: &str = "node.json";
+/// The entry of the pods' Secret with the credentials of their bindings: Base64 in JSON, by the names of the
+/// administrator's Secrets and of their entries.
+pub const BOUND_SECRETS_FILE: &str = "bound-secrets.json";
 /// The port of the node-to-node protocol.
 pub const WIRE_PORT: u16 = 7400;
 /// The port on which gateways accept signaling clients from other gateways.

@@ -1,11 +1,14 @@
 //! The specs that the operator accepts. Gateways apply the same rules before they store a request of an AWS API, which would
 //! otherwise succeed without an effect.
 
+use std::sync::Arc;
+
 use resources::analytics_app::Runtime;
 use resources::{
     AnalyticsApp, AnalyticsSnapshot, DeliveryStream, SignalingChannel, Stream, VideoStream,
 };
 
+use crate::bindings::Bindings;
 use crate::names;
 use crate::status_size::{ReplicaTarget, no_room};
 use crate::topology::Topology;
@@ -15,9 +18,11 @@ use crate::validate::{
 };
 
 /// The values of the chart on which rules depend.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Installation {
     pub lacks_flink_bucket: bool,
+    /// The bindings of the namespace.
+    pub bindings: Arc<Bindings>,
 }
 
 pub trait Admission {
@@ -25,7 +30,7 @@ pub trait Admission {
     ///
     /// # Errors
     /// The errors in the spec.
-    fn admit(&self, installation: Installation) -> Result<(), Vec<SpecError>>;
+    fn admit(&self, installation: &Installation) -> Result<(), Vec<SpecError>>;
 }
 
 fn refuse(field: &'static str, what: Option<impl Into<String>>) -> Result<(), Vec<SpecError>> {
@@ -33,7 +38,7 @@ fn refuse(field: &'static str, what: Option<impl Into<String>>) -> Result<(), Ve
 }
 
 impl Admission for Stream {
-    fn admit(&self, _: Installation) -> Result<(), Vec<SpecError>> {
+    fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
         let valid = validate(self)?;
         let lacks_room = || {
             let status = self.status.as_ref().filter(|_| valid.mode == ValidMode::Provisioned)?;
@@ -57,13 +62,13 @@ impl Admission for Stream {
 }
 
 impl Admission for DeliveryStream {
-    fn admit(&self, _: Installation) -> Result<(), Vec<SpecError>> {
+    fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
         validate_delivery_stream(self).map(drop)
     }
 }
 
 impl Admission for AnalyticsApp {
-    fn admit(&self, installation: Installation) -> Result<(), Vec<SpecError>> {
+    fn admit(&self, installation: &Installation) -> Result<(), Vec<SpecError>> {
         let checkpointing = self.spec.checkpointing.clone().unwrap_or_default();
         let needs_bucket = self.spec.runtime == Runtime::Flink
             && checkpointing.enabled != Some(false)
@@ -79,23 +84,29 @@ impl Admission for AnalyticsApp {
 }
 
 impl Admission for AnalyticsSnapshot {
-    fn admit(&self, _: Installation) -> Result<(), Vec<SpecError>> {
+    fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
         validate_analytics_snapshot(self)
     }
 }
 
 impl Admission for VideoStream {
-    fn admit(&self, _: Installation) -> Result<(), Vec<SpecError>> {
+    fn admit(&self, installation: &Installation) -> Result<(), Vec<SpecError>> {
         validate_video_stream(self)?;
-        // Gateways read the bucket, and must not do so with their own identity.
-        let warm = self.spec.warm_storage.as_ref().filter(|warm| warm.s3.credentials.is_none());
+        // Gateways read the bucket, and must not do so with their own identity. The pod reports a missing binding,
+        // because a refusal would leave it running with the binding that was withdrawn.
+        let warm = self
+            .spec
+            .warm_storage
+            .as_ref()
+            .and_then(|it| installation.bindings.bucket(&(&it.s3).into()).ok());
+        let warm = warm.filter(|bucket| bucket.credentials.is_none());
         refuse("spec.warmStorage.s3.credentials", warm.map(|_| "set an access key for the bucket"))
     }
 }
 
 /// The operator has no work for channels.
 impl Admission for SignalingChannel {
-    fn admit(&self, _: Installation) -> Result<(), Vec<SpecError>> {
+    fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
         Ok(())
     }
 }

@@ -9,6 +9,7 @@ mod conversion;
 mod destination;
 mod hashes;
 mod processing;
+mod server;
 
 use std::time::Duration;
 
@@ -31,7 +32,7 @@ pub use destination::{
     IcebergSettings, IcebergStoreSettings, IcebergTableSettings, ObjectStoreSettings,
     RedshiftDatabase, RedshiftSettings, SearchAuthentication, SearchEngine, SearchSettings,
     SnowflakeLoading, SnowflakeRow, SnowflakeSettings, SplunkSettings, StreamSettings,
-    partitions_max,
+    TableErrorPrefix, partitions_max,
 };
 pub use hashes::{
     SettingsHashes, destination_version, destination_version_hash, iceberg_snapshots_hash,
@@ -39,6 +40,7 @@ pub use hashes::{
 pub use processing::{
     Deaggregator, ProcessingSettings, TransformCalls, TransformFunction, TransformSettings,
 };
+pub use server::DestinationServer;
 
 /// The settings of a delivery stream.
 #[derive(Clone, Debug, PartialEq)]
@@ -86,8 +88,8 @@ pub struct BatchSettings {
 pub struct BackupSettings {
     pub bucket: Bucket,
     pub layout: ObjectLayout,
-    /// True to write copies of all records there too, as received.
-    pub copies_all: bool,
+    /// The limits of objects with copies of all records, as received. If `None`: there are no copies.
+    pub copies: Option<BatchSettings>,
 }
 
 /// The settings for merging small objects.
@@ -112,7 +114,7 @@ impl DeliverySettings {
             destination: DestinationSettings::of(spec)?,
             batch: BatchSettings::of(spec),
             retry_duration: retry_duration(spec),
-            backup: backup(spec.backup.as_ref()),
+            backup: backup(spec),
             compaction: CompactionSettings::of(spec),
         })
     }
@@ -182,16 +184,21 @@ pub fn retry_duration(spec: &DeliveryStreamSpec) -> Duration {
     seconds(spec.retry_duration_seconds, if redshift.is_some() { 3600 } else { 300 })
 }
 
-fn backup(backup: Option<&Backup>) -> Option<BackupSettings> {
-    let backup @ Backup { mode, s3, directory } = backup?;
-    let copies_all = match mode.unwrap_or_default() {
+fn backup(spec: &DeliveryStreamSpec) -> Option<BackupSettings> {
+    let backup @ Backup { mode, s3, directory, buffering } = spec.backup.as_ref()?;
+    let copies = match mode.unwrap_or_default() {
         BackupMode::Disabled => return None,
-        BackupMode::FailedOnly => false,
-        BackupMode::AllRecords => true,
+        BackupMode::FailedOnly => None,
+        BackupMode::AllRecords => {
+            Some(buffering.map_or(BatchSettings::of(spec), |it| BatchSettings {
+                size_mib: it.size_mib,
+                interval: Duration::from_secs(it.interval_seconds.into()),
+            }))
+        }
     };
     let directory = directory.as_ref().map(|it| Bucket::Directory(it.path.clone()));
     let bucket = s3.as_ref().map(|s3| Bucket::S3(s3.into())).or(directory)?;
-    Some(BackupSettings { bucket, layout: backup.objects()?.1.into(), copies_all })
+    Some(BackupSettings { bucket, layout: backup.objects()?.1.into(), copies })
 }
 
 impl CompactionSettings {

@@ -3,6 +3,7 @@
 
 mod admission;
 mod application;
+pub mod bindings;
 pub mod delivery;
 mod hidden_streams;
 mod manifest;

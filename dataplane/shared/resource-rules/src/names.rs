@@ -124,6 +124,41 @@ pub fn delivery_consumer(uid: u64) -> String {
     format!("delivery/{uid:016x}")
 }
 
+/// Names of Secrets are DNS subdomains.
+#[must_use]
+pub fn is_secret_name(name: &str) -> bool {
+    const BYTES_MAX: usize = 253;
+    let is_inner = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
+    let is_label = |label: &str| {
+        let bytes = label.as_bytes();
+        bytes.first().is_some_and(|first| is_inner(*first))
+            && bytes.last().is_some_and(|last| is_inner(*last))
+            && bytes.iter().all(|byte| is_inner(*byte) || *byte == b'-')
+    };
+    name.len() <= BYTES_MAX && name.split('.').all(is_label)
+}
+
+/// The name of a secret of AWS Secrets Manager without the hyphen and the six random characters at the end of its ARN.
+#[must_use]
+pub fn without_secret_suffix(name: &str) -> &str {
+    let is_suffix =
+        |text: &str| text.len() == 6 && text.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    name.rsplit_once('-').filter(|(_, end)| is_suffix(end)).map_or(name, |(start, _)| start)
+}
+
+/// The Secret for the ARN or the name of a secret of AWS Secrets Manager. A valid name of a Secret stays as it is, and
+/// so does the `*` of a pattern.
+#[must_use]
+pub fn secret_of_aws(arn_or_name: &str) -> String {
+    let is_kept = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.*".contains(c);
+    let name = match arn_or_name.split_once(":secret:") {
+        Some((_, name)) if name.chars().all(is_kept) => name,
+        Some((_, name)) => without_secret_suffix(name),
+        None => arn_or_name,
+    };
+    name.to_ascii_lowercase().replace(|c| !is_kept(c), "-").trim_matches(['-', '.']).to_owned()
+}
+
 /// The AWS account id of a namespace: 12 digits from an FNV-1a hash. It never changes, in any
 /// version.
 #[must_use]

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 #[must_use]
 pub fn secret_entries(spec: &impl Serialize) -> Vec<SecretRef> {
     references(spec, |field| field.ends_with("Ref"))
-        .map(|(name, key)| SecretRef { name, key })
+        .map(|(name, key)| SecretRef::new(name, key))
         .collect()
 }
 

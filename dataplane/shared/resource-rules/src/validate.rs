@@ -24,7 +24,7 @@ pub use bounds::{spec_schema, validate_by_schema};
 pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_delivery_stream};
 pub use video_stream::validate_video_stream;
 
-use refusals::Refusals;
+pub(crate) use refusals::Refusals;
 
 /// An error in a spec: the field, the problem, and how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

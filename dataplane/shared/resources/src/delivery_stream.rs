@@ -91,6 +91,11 @@ use crate::schemas;
         "message": "formatConversion needs destination s3, gcs or azureBlob: remove it"
     },
     {
+        "rule": "!has(self.destination.iceberg) || has(self.destination.iceberg.tables) || \
+            has(self.destination.iceberg.routing) || (has(self.processing) && has(self.processing.transform))",
+        "message": "destination.iceberg: set tables, or routing to find them in the records"
+    },
+    {
         "rule": "!has(self.compaction) || has(self.destination.s3) || \
             has(self.destination.gcs) || has(self.destination.azureBlob) || \
             has(self.destination.directory) || \
@@ -309,6 +314,25 @@ pub struct Backup {
     /// A directory instead of the bucket. Only for leat standalone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub directory: Option<DirectoryDestination>,
+
+    /// The size and the age at which an object with copies is written, for mode AllRecords. Those of
+    /// the destination when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub buffering: Option<BackupBuffering>,
+}
+
+/// When an object with copies is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct BackupBuffering {
+    /// The size of an object before compression, in MiB.
+    #[schemars(range(min = 1, max = 128))]
+    #[serde(rename = "sizeMiB")]
+    pub size_mib: u32,
+
+    /// How long an object waits for more records, in seconds.
+    #[schemars(range(min = 0, max = 900))]
+    pub interval_seconds: u32,
 }
 
 impl Backup {

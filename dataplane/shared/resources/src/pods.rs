@@ -121,6 +121,18 @@ pub struct SecretRef {
     /// The key of the entry in the Secret's data.
     #[schemars(length(min = 1, max = 253))]
     pub key: String,
+
+    /// True for a Secret of the administrator's bindings. The field is not read, so no resource can name such a Secret.
+    #[serde(skip)]
+    pub is_bound: bool,
+}
+
+impl SecretRef {
+    /// An entry of a Secret in the namespace of the resource.
+    #[must_use]
+    pub fn new(name: impl Into<String>, key: impl Into<String>) -> SecretRef {
+        SecretRef { name: name.into(), key: key.into(), is_bound: false }
+    }
 }
 
 /// A user name and a password.

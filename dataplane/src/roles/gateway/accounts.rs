@@ -7,6 +7,8 @@ use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
 use catalog_kube::{HiddenStreams, Namespace};
 use resource_catalog::{Application, DeliveryStream};
+use resource_rules::Installation;
+use resource_rules::bindings::{Bindings, ClusterBindings};
 use resource_rules::names::account_id;
 use resources::AnalyticsApp;
 use video_api::{ChannelConnector, TurnServer, VideoService};
@@ -26,7 +28,8 @@ pub(super) struct AccountsOptions {
     pub(super) video_endpoint: String,
     /// The number of replicas of the resources that clients create.
     pub(super) replicas: u32,
-    pub(super) installation: resource_rules::Installation,
+    pub(super) lacks_flink_bucket: bool,
+    pub(super) bindings: ClusterBindings,
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
@@ -112,12 +115,17 @@ impl Namespaces {
             }
         };
         let (errors, refusals) = (pods(), pods());
+        let bindings = Arc::new(self.options.bindings.of_namespace(namespace));
+        let installation = Installation {
+            lacks_flink_bucket: self.options.lacks_flink_bucket,
+            bindings: Arc::clone(&bindings),
+        };
         let account = Account {
             id: account.to_owned(),
             streams: shared.streams(account, streams, Some(authorizer)),
             // Firehose checks permissions before it stores records there.
             sources: shared.streams(account, sources, None),
-            catalogs: caches.catalogs(namespace, *replicas, self.options.installation),
+            catalogs: caches.catalogs(namespace, *replicas, &installation),
             manifest: {
                 let (all, own) = (Arc::clone(caches), namespace.to_owned());
                 Arc::new(move |plural, name| all.manifest(plural, &own, name))
@@ -130,15 +138,16 @@ impl Namespaces {
                 refusals(it).into_iter().flat_map(|pod| pod.refusals).collect()
             }),
             applications: self.applications(namespace, samples),
-            video: self.video_parts(namespace),
+            video: self.video_parts(namespace, Arc::clone(&bindings)),
+            bindings,
             apply_files: None,
         };
         Services::new(shared, &account)
     }
 
-    fn video_parts(&self, namespace: &str) -> AccountVideo {
+    fn video_parts(&self, namespace: &str, bindings: Arc<Bindings>) -> AccountVideo {
         let AccountsOptions { caches, shared, client, .. } = &self.options;
-        let buckets = secrets::buckets(client.clone(), namespace, &shared.region);
+        let buckets = secrets::buckets(client.clone(), namespace, &shared.region, bindings);
         let (keys, own) = (Arc::clone(&shared.keys), namespace.to_owned());
         let url = self.options.video_endpoint.clone();
         AccountVideo {

@@ -88,16 +88,28 @@ impl Worker for Deliveries {
     ) -> Option<DeliveryPod> {
         let stream = Some(&assigned.value).filter(|it| it.phase == DeliveryPhase::Active)?;
         let (status, now) = (self.context.statuses.of(&stream.name), self.context.clock.now());
-        // Deliveries would find a missing entry only with the first records.
-        let missing = || self.secrets.missing(&secret_entries(&stream.spec));
-        let error = self.errors.get(&stream.uid).cloned().or_else(missing);
+        // Deliveries would find a deleted entry only with the next records.
+        let own = secret_entries(&stream.spec)
+            .into_iter()
+            .filter(|it| !self.context.bindings.has_secret(it));
+        let missing = || self.secrets.missing(&Vec::from_iter(own));
+        let error = self
+            .errors
+            .get(&stream.uid)
+            .cloned()
+            .or_else(missing)
+            .or_else(|| Some(status.failure()?.message));
+        // A report without an error makes the resource ready.
+        if error.is_none() && (status.is_checking() || self.groups.is_stopping(stream.uid)) {
+            return None;
+        }
         Some(DeliveryPod {
             pod: pod.to_owned(),
             observed_generation: assigned.resource.metadata.generation,
             shards: u32::try_from(status.shards()).unwrap_or(u32::MAX),
             backlog: status.backlog(),
             freshness_seconds: status.oldest().map_or(0, |oldest| now.since(oldest).as_secs()),
-            last_error: shortened(error.or_else(|| Some(status.failure()?.message))),
+            last_error: shortened(error),
             refusals: status.refusals(),
         })
     }

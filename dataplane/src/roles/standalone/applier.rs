@@ -35,6 +35,7 @@ pub(super) struct Applier {
     pub(super) keys: Arc<MasterKeys>,
     pub(super) applications: RunningApplications,
     pub(super) videos: VideoStore,
+    pub(super) bindings: Arc<resource_rules::bindings::Bindings>,
     pub(super) files_dir: PathBuf,
 }
 
@@ -88,7 +89,7 @@ impl Applier {
         let wanted = manifests::parse(files, &self.config.current())?;
         ensure!(wanted.count != 0, "nothing was applied: the files have no resources");
         manifests::check_master_keys(&wanted.streams, &self.keys)?;
-        manifests::check_deliveries(&wanted.others.delivery_streams)?;
+        manifests::check_deliveries(&wanted.others.delivery_streams, &self.bindings)?;
         // A client must not read or write all files of the server's user.
         for (field, path) in &wanted.directories {
             ensure!(

@@ -1,7 +1,7 @@
 //! The Secrets and ConfigMaps of this process. Those of `-f` last until it ends. Those of `leat apply` are stored, as
 //! are the resources that need them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -11,6 +11,7 @@ use connectors::{MissingSecret, Secrets};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use resource_catalog::{DeliveryCatalog, DeliveryStream};
+use resource_rules::bindings::Bindings;
 use resources::analytics_app::ConfigMapRef;
 use resources::pods::SecretRef;
 use serde::{Deserialize, Serialize};
@@ -89,6 +90,8 @@ pub(super) struct ConfigStore {
     current: RwLock<Arc<ConfigObjects>>,
     /// Has the secrets that requests of the Firehose API contained.
     deliveries: Arc<DeliveryCatalog>,
+    /// The Secrets of the bindings. A resource could send them to any address.
+    reserved: BTreeSet<String>,
 }
 
 impl ConfigStore {
@@ -97,13 +100,15 @@ impl ConfigStore {
         data_dir: &Path,
         of_files: &ConfigObjects,
         deliveries: Arc<DeliveryCatalog>,
+        bindings: &Bindings,
     ) -> anyhow::Result<ConfigStore> {
         let mut stored = ConfigObjects::load(data_dir)?;
         if 0 < stored.0.extract_if(.., |name, _| of_files.0.contains_key(name)).count() {
             stored.save(data_dir)?;
         }
         let current = RwLock::new(Arc::new(stored.with(of_files)));
-        Ok(ConfigStore { data_dir: data_dir.to_owned(), current, deliveries })
+        let reserved = bindings.secret_entries().into_iter().map(|entry| entry.name).collect();
+        Ok(ConfigStore { data_dir: data_dir.to_owned(), current, deliveries, reserved })
     }
 
     pub(super) fn current(&self) -> Arc<ConfigObjects> {
@@ -129,13 +134,16 @@ impl ConfigStore {
 
 impl Secrets for ConfigStore {
     fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
+        if !of.is_bound && self.reserved.contains(&of.name) {
+            return Err(MissingSecret::Reserved(of.name.clone()));
+        }
         if let Some(bytes) = self.current().entry(&format!("secret/{}", of.name), &of.key) {
             return Ok(bytes.to_vec());
         }
         let all = self.deliveries.list(None, usize::MAX);
         let owner = all.iter().find(|it| DeliveryStream::secret_name(&it.name) == of.name);
         let handed_over = owner.and_then(|owner| owner.secrets.get(&of.key).cloned());
-        let missing = || MissingSecret { name: of.name.clone(), key: of.key.clone() };
+        let missing = || MissingSecret::Entry(of.clone());
         handed_over.map(String::into_bytes).ok_or_else(missing)
     }
 }

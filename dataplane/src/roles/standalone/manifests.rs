@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::bail;
@@ -10,6 +11,7 @@ use catalog::{
 };
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
+use resource_rules::bindings::Bindings;
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
@@ -315,11 +317,14 @@ fn shard_metric(metric: ShardLevelMetric) -> ShardMetric {
 }
 
 /// Checks that Leat can deliver with the settings of these delivery streams. The error lists every fault.
-pub(super) fn check_deliveries(resources: &[DeliveryStreamResource]) -> anyhow::Result<()> {
+pub(super) fn check_deliveries(
+    resources: &[DeliveryStreamResource],
+    bindings: &Arc<Bindings>,
+) -> anyhow::Result<()> {
     let mut errors = Vec::new();
     for resource in resources {
         let stream = new_entry(resource)?;
-        if let Err(error) = delivery::validate(&stream) {
+        if let Err(error) = delivery::validate(&stream, bindings) {
             errors.push(format!(
                 "deliverystream/{}: {:#}",
                 stream.name,

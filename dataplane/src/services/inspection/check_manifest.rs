@@ -1,9 +1,12 @@
 //! CheckManifest: the errors of a manifest that show without the existing resources. It changes nothing.
 
+use std::sync::Arc;
+
 use analytics_runner::sql_process;
 use aws_protocol::ApiError;
 use aws_service::{Body, Permission, ResourceTarget, invalid_argument};
 use model::UnixMillis;
+use resource_rules::bindings::Bindings;
 use resource_rules::{Manifest, ManifestError, parse_manifests};
 use resources::analytics_app::Runtime;
 use serde::{Deserialize, Serialize};
@@ -50,14 +53,14 @@ pub(super) async fn run(
     (): (),
     manifest: Value,
 ) -> Result<Body<Checked>, ApiError> {
-    let now = service.clock.now();
+    let (now, bindings) = (service.clock.now(), Arc::clone(&service.bindings));
     // The request has no lines.
     let without_line = |error| match error {
         ManifestError::Malformed { what, .. } => what,
         other => ManifestError::to_string(&other),
     };
     let check = move || match parse_manifests(&manifest.to_string()) {
-        Ok(parsed) => Vec::from_iter(parsed.iter().flat_map(|it| errors_of(it, now))),
+        Ok(parsed) => Vec::from_iter(parsed.iter().flat_map(|it| errors_of(it, &bindings, now))),
         Err(errors) => errors.into_iter().map(without_line).collect(),
     };
     let mut errors = CHECKS.admit()?.run(check).await?;
@@ -65,7 +68,7 @@ pub(super) async fn run(
     Ok(Body(Checked { errors, can_apply: service.can_apply }))
 }
 
-fn errors_of(manifest: &Manifest, now: UnixMillis) -> Vec<String> {
+fn errors_of(manifest: &Manifest, bindings: &Arc<Bindings>, now: UnixMillis) -> Vec<String> {
     if let Err(errors) = manifest.validate() {
         return errors.iter().map(ToString::to_string).collect();
     }
@@ -76,7 +79,7 @@ fn errors_of(manifest: &Manifest, now: UnixMillis) -> Vec<String> {
         }
         Manifest::DeliveryStream(resource) => {
             let entry = new_entry(&**resource).map_err(|error| error.to_string());
-            Vec::from_iter(entry.and_then(|entry| check_deliverable(&entry)).err())
+            Vec::from_iter(entry.and_then(|entry| check_deliverable(&entry, bindings)).err())
         }
         _ => Vec::new(),
     }

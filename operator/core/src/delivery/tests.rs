@@ -257,3 +257,40 @@ fn a_source_that_cannot_encrypt_records_is_reported() {
     settle(&mut stream, &mut observed);
     assert_eq!(condition(&stream, "Ready"), "False DataKeyMissing no data key");
 }
+
+#[test]
+fn pods_get_the_bindings_and_the_identity_of_their_own_namespace() {
+    let item = |name: &str| {
+        let identity = json!({"identity": format!("of-{name}")});
+        json!({"namespaces": [name], "buckets": [{"endpoint": format!("http://of-{name}")}], "serviceAccountAnnotations": identity, "podLabels": identity})
+    };
+    let bindings = json!([item("bank"), item("shop")]).to_string().parse().unwrap();
+    let stream = to_lake("");
+    let changes = stream.decide(&Settings { bindings, ..settings() }, &alone(&stream), NOW).changes;
+    let object = |kind| &changes.iter().find(|it| it.kind == kind).unwrap().object;
+    let pod = &object("StatefulSet")["spec"]["template"];
+    assert_eq!(object("ServiceAccount")["metadata"]["annotations"]["identity"], "of-shop");
+    assert_eq!(pod["metadata"]["labels"]["identity"], "of-shop");
+    assert!(
+        pod.to_string().contains("http://of-shop") && !format!("{changes:?}").contains("of-bank")
+    );
+}
+
+#[test]
+fn a_pod_in_the_namespace_of_leat_cannot_read_the_secrets_of_bindings() {
+    let stream = to_lake(
+        "processing: {transform: {webhook: {url: 'http://a', tokenRef: {name: hidden, key: a}}}}",
+    );
+    let bindings =
+        json!([{"secrets": [{"names": ["a"], "secretName": "hidden", "urls": []}]}]).to_string();
+    for (namespace, may_read) in [("leat-system", true), ("shop", false)] {
+        let settings = Settings {
+            namespace: namespace.into(),
+            bindings: bindings.parse().unwrap(),
+            ..settings()
+        };
+        let changes = stream.decide(&settings, &alone(&stream), NOW).changes;
+        let role = changes.iter().find(|it| it.kind == "Role").unwrap();
+        assert_eq!(role.object.to_string().contains("hidden"), may_read);
+    }
+}

@@ -6,11 +6,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use node_config::{FILE, FORMAT, Memory, NodeConfig};
 
 use super::stateful_set::{DATA_DIR, SECRET_DIR};
-use super::{NodeSet, metadata};
+use super::{NodeSet, Settings, metadata};
 use crate::labels::PodRole;
 
-pub(super) fn service_account(set: &NodeSet) -> ServiceAccount {
-    let annotations = set.settings.service_account_annotations.clone();
+pub(super) fn service_account(set: &NodeSet, settings: &Settings) -> ServiceAccount {
+    let mut annotations = settings.bindings_of(set).service_account_annotations;
+    annotations.extend(set.settings.service_account_annotations.clone().unwrap_or_default());
+    let annotations = Some(annotations).filter(|all| !all.is_empty());
     ServiceAccount {
         metadata: ObjectMeta { annotations, ..metadata(set) },
         ..ServiceAccount::default()
@@ -19,7 +21,7 @@ pub(super) fn service_account(set: &NodeSet) -> ServiceAccount {
 
 /// Stream pods can only read Streams. Other pods can also read the resources that they carry out,
 /// and the Secrets and ConfigMaps that these refer to, and write their progress into the status.
-pub(super) fn role(set: &NodeSet) -> Role {
+pub(super) fn role(set: &NodeSet, settings: &Settings) -> Role {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
     let rule = |resources: &[&str], verbs: &[&str]| PolicyRule {
         api_groups: Some(words(&["leat.dev"])),
@@ -51,7 +53,11 @@ pub(super) fn role(set: &NodeSet) -> Role {
             });
         }
     }
-    for (kind, names) in [("secrets", &set.secrets), ("configmaps", &set.config_maps)] {
+    // A resource in Leat's own namespace could otherwise send the Secrets of bindings to any address.
+    let mut secrets = set.secrets.clone();
+    secrets
+        .retain(|name| set.namespace != settings.namespace || !settings.bindings.uses_secret(name));
+    for (kind, names) in [("secrets", &secrets), ("configmaps", &set.config_maps)] {
         if !names.is_empty() {
             rules.push(PolicyRule {
                 api_groups: Some(words(&[""])),

@@ -21,6 +21,8 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use node_config::{ADMIN_PORT, FILE};
+use resource_rules::bindings::{self, Bindings};
+use serde_json::json;
 
 use super::scheduling::placed_pod;
 use super::{NodeSet, Settings, metadata, secret_name};
@@ -61,7 +63,7 @@ pub(super) fn stateful_set(set: &NodeSet, settings: &Settings) -> StatefulSet {
             }),
             volume_claim_templates: set.role.has_volume().then(|| vec![volume_claim(set)]),
             template: PodTemplateSpec {
-                metadata: Some(pod_metadata(set)),
+                metadata: Some(pod_metadata(set, settings)),
                 spec: Some(pod(set, settings)),
             },
             ..StatefulSetSpec::default()
@@ -70,8 +72,9 @@ pub(super) fn stateful_set(set: &NodeSet, settings: &Settings) -> StatefulSet {
     }
 }
 
-fn pod_metadata(set: &NodeSet) -> ObjectMeta {
-    let mut labels = set.settings.labels.clone().unwrap_or_default();
+fn pod_metadata(set: &NodeSet, settings: &Settings) -> ObjectMeta {
+    let mut labels = settings.bindings_of(set).pod_labels;
+    labels.extend(set.settings.labels.clone().unwrap_or_default());
     labels.extend(labels::labels(set.role, &set.name));
     let annotations = set.settings.annotations.clone();
     ObjectMeta { labels: Some(labels), annotations, ..ObjectMeta::default() }
@@ -185,7 +188,7 @@ fn container(set: &NodeSet, settings: &Settings) -> Container {
         image: Some(set.settings.image.clone().unwrap_or_else(|| settings.image.clone())),
         image_pull_policy: Some(settings.image_pull_policy.clone()),
         args: Some(args(set, settings)),
-        env: Some(environment(set.role)),
+        env: Some(environment(set, settings)),
         ports: Some(super::ports(set.role).map(|(name, number)| port(name, number)).collect()),
         resources: Some(set.settings.resources.clone().unwrap_or_else(resources)),
         volume_mounts: Some(vec![
@@ -235,17 +238,24 @@ fn resources() -> ResourceRequirements {
     }
 }
 
-fn environment(role: PodRole) -> Vec<EnvVar> {
-    let mut variables =
-        vec![of_pod("POD_NAME", "metadata.name"), of_pod("POD_NAMESPACE", "metadata.namespace")];
-    if role == PodRole::Stream {
-        variables.push(EnvVar {
-            name: "MIMALLOC_PURGE_DELAY".to_owned(),
-            value: Some(PURGE_DELAY_MILLISECONDS.to_string()),
-            value_from: None,
-        });
-    }
-    variables
+fn environment(set: &NodeSet, settings: &Settings) -> Vec<EnvVar> {
+    let mut values = match set.role {
+        PodRole::Stream => {
+            vec![("MIMALLOC_PURGE_DELAY".to_owned(), PURGE_DELAY_MILLISECONDS.to_string())]
+        }
+        PodRole::Delivery | PodRole::Analytics | PodRole::Video => settings.egress.clone(),
+    };
+    // Not in the ConfigMap, which programs on Apache Flink may change.
+    let own = Some(settings.bindings_of(set)).filter(|it| *it != Bindings::default());
+    values.extend(own.map(|it| (bindings::VARIABLE.to_owned(), json!([it]).to_string())));
+    let values = values.into_iter().map(|(name, value)| EnvVar {
+        name,
+        value: Some(value),
+        value_from: None,
+    });
+    let names =
+        [of_pod("POD_NAME", "metadata.name"), of_pod("POD_NAMESPACE", "metadata.namespace")];
+    names.into_iter().chain(values).collect()
 }
 
 fn of_pod(name: &str, field_path: &str) -> EnvVar {

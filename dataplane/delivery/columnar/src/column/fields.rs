@@ -25,6 +25,8 @@ const SHOWN_CHARACTERS_MAX: usize = 64;
 pub(crate) enum Fault {
     Syntax(SyntaxError),
     Value(Box<ValueFault>),
+    /// No member of the record is a column.
+    NoColumn,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -90,6 +92,8 @@ pub(crate) struct Fields {
     order: Vec<SeenKey>,
     /// True when a column allows no null.
     has_required: bool,
+    /// True to refuse an object of which no member is a column.
+    pub(crate) needs_member: bool,
 }
 
 struct SeenKey {
@@ -122,6 +126,7 @@ impl Fields {
             by_key: keys.collect(),
             order: Vec::new(),
             has_required: parts.iter().any(|part| !part.is_nullable()),
+            needs_member: false,
         }
     }
 
@@ -159,6 +164,9 @@ impl Fields {
         }
         if filled == self.columns.len() && !self.has_required {
             return Ok(());
+        }
+        if filled == 0 && self.needs_member {
+            return Err(Fault::NoColumn);
         }
         self.end_row(row)
     }
@@ -311,6 +319,11 @@ impl Column {
         json: &mut Scanner<'_>,
         context: &mut ReadContext<'_>,
     ) -> Result<(), Fault> {
+        if context.dialect.is_table
+            && let Some(text) = self.take_embedded_json(json, context.scratch)
+        {
+            return self.read_any(&mut Scanner::new(&text), context);
+        }
         match &mut self.values {
             Values::Array(..) => self.read_array(json, context),
             Values::Map(..) => self.read_map(json, context),
@@ -341,6 +354,24 @@ impl Column {
                 Err(Fault::misfit(&shown(scalar), &self.type_))
             }
         }
+    }
+
+    /// Takes the next value if it is a string that contains the JSON for this list, map or struct.
+    fn take_embedded_json(&self, json: &mut Scanner<'_>, scratch: &mut String) -> Option<String> {
+        let bracket = match self.values {
+            Values::Array(..) => b'[',
+            Values::Map(..) | Values::Struct(_) => b'{',
+            _ => return None,
+        };
+        json.peek().filter(|next| *next == b'"')?;
+        let mut ahead = json.clone();
+        let text = ahead.string(scratch).ok()?.to_owned();
+        let mut inner = Scanner::new(&text);
+        if inner.peek() != Some(bracket) || inner.skip(scratch).is_err() || inner.peek().is_some() {
+            return None;
+        }
+        json.move_to(&ahead);
+        Some(text)
     }
 
     /// Adds the next value in one pass if it has the most common form for the column's type: a string without
@@ -445,7 +476,8 @@ impl Column {
 
     /// Adds a map's key. JSON has it as a string, whatever its type.
     fn push_key(&mut self, key: &str, dialect: &Dialect) -> bool {
-        let lowered = (dialect.is_open_x && dialect.lowers_keys).then(|| lower_case(key));
+        let lowered = (dialect.is_open_x && dialect.lowers_keys && !dialect.is_table)
+            .then(|| lower_case(key));
         let key = lowered.as_deref().unwrap_or(key);
         match self.type_ {
             HiveType::TinyInt

@@ -220,3 +220,32 @@ fn bounds_include_both_zeros_and_are_never_nan() {
         assert_eq!(found, [floats, doubles], "{values:?}");
     }
 }
+
+#[test]
+fn a_record_needs_a_member_that_is_a_column() {
+    let mut probe = converter(&field(1, "a", "\"boolean\"")).probe();
+    let code = |record: &str| probe.read(record.as_bytes(), &[]).err().map(|it| it.code);
+    let none = Some(RefusedCode::NoColumn);
+    assert_eq!(
+        ["{}", r#"{"b":{"a":1}}"#, r#"{"A":null}"#, r#"{"a":1}"#].map(code),
+        [none, none, None, None]
+    );
+}
+
+#[test]
+fn nested_values_can_be_json_in_a_string_and_keys_of_maps_keep_their_case() {
+    let list = r#"{"type":"list","element-id":4,"element-required":false,"element":"string"}"#;
+    let map = format!(
+        r#"{{"type":"map","key-id":2,"key":"string","value-id":3,"value-required":false,"value":{list}}}"#
+    );
+    let file = |value: &str| {
+        let mut file = converter(&field(1, "a", &map)).begin().unwrap();
+        file.push(format!(r#"{{"a":{value}}}"#).as_bytes()).unwrap();
+        file.finish().unwrap()
+    };
+    let plain = r#"{"K":["x","y"]}"#;
+    assert_eq!(file(&format!("{plain:?}")), file(plain));
+    assert_eq!(file(r#"{"K":"[\"x\",\"y\"]"}"#), file(plain));
+    assert_eq!(file(r#"{"K":"[INFO] x"}"#), file(r#"{"K":["[INFO] x"]}"#));
+    assert_ne!(file(&plain.to_lowercase()), file(plain));
+}

@@ -3,7 +3,7 @@
 
 use conversion_settings::FileFormat;
 use model::UnixMillis;
-use resource_rules::delivery::ObjectLayout;
+use resource_rules::delivery::{ObjectLayout, TableErrorPrefix};
 use resources::delivery_stream::ObjectCompression;
 
 use super::id::{ObjectId, Seed};
@@ -109,7 +109,7 @@ impl Naming {
     }
 
     /// Returns the key of an object with documents about refused records. The oldest of these records arrived at
-    /// `arrival`. `below` is appended to the prefix. It is the errorOutputPrefix of a table, or empty.
+    /// `arrival`.
     ///
     /// # Errors
     /// There is no valid key for these records.
@@ -118,13 +118,20 @@ impl Naming {
         id: &ObjectId<'_>,
         arrival: UnixMillis,
         output: ErrorOutputType,
-        below: &str,
+        table: Option<&TableErrorPrefix>,
     ) -> Result<String, KeyError> {
         let moment = Moment::new(arrival, &self.zone);
-        let seed = Seed::of(id, output.name());
+        let (template, purpose, below) = match table {
+            None => (None, "", ""),
+            Some(TableErrorPrefix::Appended(text)) => (None, "", text.as_str()),
+            // Two prefixes can have the same value, so each gets its own names. The sink has validated the text.
+            Some(TableErrorPrefix::Replacing(text)) => {
+                (Template::of_table_errors(text).ok(), text.as_str(), "")
+            }
+        };
+        let seed = Seed::of(id, &[output.name(), purpose].concat());
         let of = Evaluation { id, seed, moment: &moment, output: Some(output) };
-        let mut prefix = self.error_prefix.value(&of)?;
-        prefix.push_str(below);
+        let prefix = template.as_ref().unwrap_or(&self.error_prefix).value(&of)? + below;
         let extension = compression_extension(self.compression);
         self.complete(prefix, id.version, &moment, seed, extension)
     }

@@ -17,6 +17,8 @@ pub enum ErrorOutputType {
     ProcessingFailed,
     /// The record could not be decompressed, or contained no log messages.
     DecompressionFailed,
+    /// The record has no valid partition keys.
+    MetadataExtractionFailed,
     FormatConversionFailed,
     OpenSearchFailed,
     ElasticsearchFailed,
@@ -31,6 +33,7 @@ impl From<FailureCode> for ErrorOutputType {
     fn from(code: FailureCode) -> ErrorOutputType {
         match code {
             FailureCode::Decompression => ErrorOutputType::DecompressionFailed,
+            FailureCode::MetadataExtraction => ErrorOutputType::MetadataExtractionFailed,
             FailureCode::ConversionParse | FailureCode::ConversionMalformed => {
                 ErrorOutputType::FormatConversionFailed
             }
@@ -40,9 +43,10 @@ impl From<FailureCode> for ErrorOutputType {
 }
 
 impl ErrorOutputType {
-    pub const ALL: [ErrorOutputType; 10] = [
+    pub const ALL: [ErrorOutputType; 11] = [
         ErrorOutputType::ProcessingFailed,
         ErrorOutputType::DecompressionFailed,
+        ErrorOutputType::MetadataExtractionFailed,
         ErrorOutputType::FormatConversionFailed,
         ErrorOutputType::OpenSearchFailed,
         ErrorOutputType::ElasticsearchFailed,
@@ -59,6 +63,7 @@ impl ErrorOutputType {
         match self {
             ErrorOutputType::ProcessingFailed => "processing-failed",
             ErrorOutputType::DecompressionFailed => "decompression-failed",
+            ErrorOutputType::MetadataExtractionFailed => "metadata-extraction-failed",
             ErrorOutputType::FormatConversionFailed => "format-conversion-failed",
             ErrorOutputType::OpenSearchFailed => "AmazonOpenSearchService-failed",
             ErrorOutputType::ElasticsearchFailed => "elasticsearch-failed",

@@ -163,6 +163,19 @@ impl Template {
         Template::with(parts, "")
     }
 
+    /// Parses the prefix for the refused records of one table, whose expressions need not include the error type.
+    ///
+    /// # Errors
+    /// See [`of_errors`](Template::of_errors).
+    pub fn of_table_errors(prefix: &str) -> Result<Template, TemplateError> {
+        match Template::of_errors(Some(prefix), "") {
+            Err(TemplateError { problem: TemplateProblem::NoErrorOutputType, .. }) => {
+                Template::parse(prefix)
+            }
+            parsed => parsed,
+        }
+    }
+
     fn with(before: Vec<(usize, Part)>, after: &str) -> Result<Template, TemplateError> {
         let parts = before.into_iter().chain(parts(after)?).map(|(_, part)| part).collect();
         Ok(Template { parts })

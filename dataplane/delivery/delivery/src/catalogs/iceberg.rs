@@ -135,8 +135,8 @@ impl IcebergCatalog {
     ) -> Result<IcebergCatalog, InvalidRegion> {
         let (settings, warehouse_location) = match settings {
             IcebergCatalogSettings::Rest(rest) => (rest.clone(), None),
-            IcebergCatalogSettings::Glue(glue) => {
-                (rest_settings(glue)?, glue.warehouse_location.clone())
+            IcebergCatalogSettings::Glue { glue, endpoint } => {
+                (rest_settings(glue, endpoint.as_deref())?, glue.warehouse_location.clone())
             }
         };
         let connector = Connector::new(settings.tls.clone(), secrets, TIMEOUT);
@@ -152,6 +152,11 @@ impl IcebergCatalog {
             clock,
             session,
         })
+    }
+
+    /// Checks that the catalog responds, and accepts the credentials.
+    pub(crate) async fn check(&self) -> Result<(), CatalogError> {
+        self.session().await.map(drop)
     }
 
     /// Loads the table with its latest snapshot.
@@ -356,13 +361,16 @@ impl IcebergCatalog {
 }
 
 /// AWS Glue offers Iceberg's protocol below its ordinary endpoint.
-fn rest_settings(glue: &GlueCatalog) -> Result<RestCatalogSettings, InvalidRegion> {
+fn rest_settings(
+    glue: &GlueCatalog,
+    endpoint: Option<&str>,
+) -> Result<RestCatalogSettings, InvalidRegion> {
     const SERVICE: &str = "glue";
     let GlueCatalog { region, catalog_id, warehouse_location: _, credentials } = glue.clone();
     if !aws::is_region(&region) {
         return Err(InvalidRegion);
     }
-    let endpoint = aws::endpoint(SERVICE, "AWS_ENDPOINT_URL_GLUE", None, &region);
+    let endpoint = aws::endpoint(SERVICE, "AWS_ENDPOINT_URL_GLUE", endpoint, &region);
     Ok(RestCatalogSettings {
         uri: format!("{}/iceberg", endpoint.trim_end_matches('/')),
         warehouse: catalog_id,

@@ -14,8 +14,10 @@ use tokio::sync::watch;
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
 use tokio::time::Instant;
 
+use super::checks;
 use super::compaction::{ClaimLease, Compactor, IsDoneFuture};
-use super::pipeline::Pipeline;
+use super::pipeline::{COPIES, Output, Pipeline};
+use super::status::CheckState;
 use super::stop::Stop;
 use super::worker::{self, WorkerEnd};
 
@@ -81,12 +83,12 @@ impl Group {
         is_direct_put: bool,
     ) -> Group {
         let (stop, stopped) = watch::channel(Stop::No);
-        let workers = Workers {
-            options,
-            pipeline,
-            source,
-            is_direct_put,
-            stopped,
+        let workers = |pipeline: &Arc<Pipeline>, names, reports_missing_source| Workers {
+            options: ReaderOptions { names, ..options.clone() },
+            pipeline: Arc::clone(pipeline),
+            source: source.clone(),
+            reports_missing_source,
+            stopped: stopped.clone(),
             tasks: JoinSet::new(),
             compacting: JoinSet::new(),
             running: HashMap::new(),
@@ -94,7 +96,16 @@ impl Group {
             finished: HashSet::new(),
             stream: None,
         };
-        Group { stop, running: tokio::spawn(workers.run()) }
+        // Leat itself creates the source of a DirectPut delivery stream.
+        let delivering = workers(&pipeline, options.names.clone(), !is_direct_put);
+        let copying =
+            pipeline.copies.as_ref().map(|it| workers(it, options.names.fork(COPIES), false));
+        let all = join_all([delivering].into_iter().chain(copying).map(Workers::run));
+        pipeline.status.set_check(CheckState::Pending);
+        let running = tokio::spawn(async move {
+            tokio::join!(all, checks::run(&pipeline, stopped));
+        });
+        Group { stop, running }
     }
 
     /// Delivers the records that were read, for at most `within`, and stops. No worker runs after this returns.
@@ -118,8 +129,7 @@ struct Workers {
     options: ReaderOptions,
     pipeline: Arc<Pipeline>,
     source: Source,
-    /// True if Leat itself creates the source.
-    is_direct_put: bool,
+    reports_missing_source: bool,
     stopped: watch::Receiver<Stop>,
     tasks: JoinSet<(ShardId, WorkerEnd)>,
     compacting: JoinSet<()>,
@@ -142,7 +152,7 @@ impl Workers {
             changes.mark_unchanged();
             self.pipeline.update_freshness();
             let stream = self.source.catalog.get(&self.source.stream);
-            if had_source && stream.is_none() && !self.is_direct_put {
+            if had_source && stream.is_none() && self.reports_missing_source {
                 tracing::warn!(delivery_stream = %self.pipeline.name, "{}", missing_source(&self.source.stream));
             }
             had_source = stream.is_some();
@@ -322,10 +332,16 @@ async fn work(
 ) -> WorkerEnd {
     let id = shard.id;
     let vacant_for = if share.borrow().has(id) { Duration::ZERO } else { TAKE_OVER_AFTER };
+    let copies = options.names.fork(COPIES);
     let reader = match ShardReader::open(handle, options, vacant_for).await {
         Ok(reader) => reader,
         Err(error) => return error.into(),
     };
+    if !matches!(pipeline.output, Output::Copies(_))
+        && let Err(error) = reader.set_fork(&copies, pipeline.copies.is_some()).await
+    {
+        return error.into();
+    }
     let mut lease = reader.lease_state();
     let (stop, worker_stop) = watch::channel(Stop::No);
     let mut worker = pin!(worker::run(pipeline, shard, reader, worker_stop));

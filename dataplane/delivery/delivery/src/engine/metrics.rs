@@ -49,6 +49,7 @@ pub struct Metrics {
     partitions_exceeded: ByStream,
     lost: ByStream,
     expired: ByStream,
+    expired_copies: ByStream,
     compacted: ByStream,
 }
 
@@ -116,8 +117,23 @@ impl Metrics {
                 "Records that could not be delivered while the backup is switched off",
             ),
             expired: add("Expired_Records", "Records that expired before they were delivered"),
+            expired_copies: add(
+                "ExpiredCopies_Records",
+                "Records that expired before they were copied to the backup",
+            ),
             compacted: add("Compacted_Objects", "Objects that were merged into larger ones"),
         }
+    }
+
+    /// The metrics of the pipeline that copies all records to the backup.
+    pub(crate) fn of_copies(
+        &self,
+        name: &StreamName,
+        destination: &DestinationSettings,
+    ) -> StreamMetrics {
+        let labels = StreamLabels { DeliveryStreamName: name.as_str().to_owned() };
+        let expired = self.expired_copies.get_or_create(&labels).clone();
+        StreamMetrics { delivery: self.backup.of(&labels), expired, ..self.of(name, destination) }
     }
 
     pub(crate) fn of(&self, name: &StreamName, destination: &DestinationSettings) -> StreamMetrics {

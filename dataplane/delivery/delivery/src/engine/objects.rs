@@ -10,6 +10,7 @@ use delivery_core::objects::{
     content_encoding,
 };
 use model::{Offset, ShardId, UnixMillis};
+use resource_rules::delivery::TableErrorPrefix;
 use resources::delivery_stream::ObjectCompression;
 
 /// The memory that a compressor uses in addition to the object's content.
@@ -56,8 +57,8 @@ pub(crate) enum ObjectContent<'a> {
     Records(Option<&'a Converter>),
     /// Copies of source records.
     Copies,
-    /// Documents about refused records, and the part of their keys below the error prefix.
-    Refused(ErrorOutputType, &'a str),
+    /// Documents about refused records, and the prefix of their table.
+    Refused(ErrorOutputType, Option<&'a TableErrorPrefix>),
 }
 
 /// A series of objects that are filled one after the other.
@@ -137,8 +138,8 @@ impl ObjectSeries {
             let key = match content {
                 ObjectContent::Records(_) => to.naming.key(&id, arrival),
                 ObjectContent::Copies => to.naming.copies_key(&id, arrival),
-                ObjectContent::Refused(output, below) => {
-                    to.naming.error_key(&id, arrival, output, below)
+                ObjectContent::Refused(output, table) => {
+                    to.naming.error_key(&id, arrival, output, table)
                 }
             };
             let key = match key {

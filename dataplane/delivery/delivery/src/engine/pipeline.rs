@@ -6,6 +6,8 @@ use std::time::Duration;
 use connectors::Transformer;
 use model::{Offset, ShardId, StreamName};
 use processing::Processor;
+use resource_rules::delivery::TlsSettings;
+use resources::pods::SecretRef;
 
 use super::compaction::Compaction;
 use super::metrics::StreamMetrics;
@@ -14,6 +16,9 @@ use super::status::{ShardStatus, Status};
 use crate::columns::Columns;
 use crate::context::Context;
 use crate::destination::{Sink, TableLoader};
+
+/// The name of the fork that has the positions of [`Pipeline::copies`].
+pub(crate) const COPIES: &str = "copies";
 
 pub(crate) struct Pipeline {
     pub(crate) context: Arc<Context>,
@@ -25,10 +30,12 @@ pub(crate) struct Pipeline {
     pub(crate) processor: Processor,
     pub(crate) transformer: Option<Transformer>,
     pub(crate) output: Output,
+    pub(crate) server: Option<ServerSettings>,
     /// The output for documents about refused records; `None` when the backup is switched off.
     pub(crate) errors: Option<ObjectOutput>,
-    /// The output for copies of all source records, if the backup stores them.
-    pub(crate) copies: Option<ObjectOutput>,
+    /// The pipeline that copies all source records to the backup, if there is one. It has its own workers and
+    /// positions, so that its objects can span many windows of the destination.
+    pub(crate) copies: Option<Arc<Pipeline>>,
     /// The size at which an object or a batch is complete.
     pub(crate) buffer_bytes: usize,
     /// The time from the first record of a window to its end.
@@ -41,6 +48,13 @@ pub(crate) struct Pipeline {
     pub(crate) compaction: Option<Compaction>,
 }
 
+/// The server of a destination that has one address, for the check at the start.
+pub(crate) struct ServerSettings {
+    pub(crate) url: String,
+    pub(crate) tls: TlsSettings,
+    pub(crate) secrets: Vec<SecretRef>,
+}
+
 /// The destination of processed records.
 pub(crate) enum Output {
     /// Objects in a bucket, with columns if records are converted.
@@ -49,27 +63,29 @@ pub(crate) enum Output {
     Tables(ObjectOutput, Arc<dyn TableLoader>),
     /// A service that accepts batches of records.
     Records(Arc<dyn Sink>),
+    /// Objects in the backup, with the source records as they are.
+    Copies(ObjectOutput),
 }
 
 impl Output {
     pub(crate) fn objects(&self) -> Option<&ObjectOutput> {
         match self {
             Output::Objects(to, _) | Output::Tables(to, _) => Some(to),
-            Output::Records(_) => None,
+            Output::Records(_) | Output::Copies(_) => None,
         }
     }
 
     pub(crate) fn columns(&self) -> Option<&Columns> {
         match self {
             Output::Objects(_, columns) => columns.as_ref(),
-            Output::Tables(..) | Output::Records(_) => None,
+            Output::Tables(..) | Output::Records(_) | Output::Copies(_) => None,
         }
     }
 
     pub(crate) fn sink(&self) -> Option<&Arc<dyn Sink>> {
         match self {
             Output::Records(sink) => Some(sink),
-            Output::Objects(..) | Output::Tables(..) => None,
+            Output::Objects(..) | Output::Tables(..) | Output::Copies(_) => None,
         }
     }
 }
@@ -90,7 +106,5 @@ impl Pipeline {
         let age = self.status.oldest().map(|oldest| self.context.clock.now().since(oldest));
         let seconds = age.map_or(0, |age| i64::try_from(age.as_secs()).unwrap_or(i64::MAX));
         self.metrics.delivery.freshness.set(seconds);
-        // A window ends when both its records and their copies are stored.
-        self.metrics.backup.freshness.set(if self.copies.is_some() { seconds } else { 0 });
     }
 }

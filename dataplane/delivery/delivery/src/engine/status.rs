@@ -1,7 +1,7 @@
 //! The state of running deliveries, for metrics, resource conditions and logs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use model::{Offset, SequenceNumber, ShardId, StreamName, UnixMillis};
@@ -42,6 +42,17 @@ pub struct Status {
     failed_windows: Mutex<BTreeMap<ShardId, (DeliveryFailure, Instant)>>,
     /// The latest reason is first.
     refusals: Mutex<Vec<Refusals>>,
+    check: Mutex<CheckState>,
+    copies: OnceLock<Arc<Status>>,
+}
+
+/// The result of the [checks](super::checks) of the servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum CheckState {
+    Pending,
+    Failed(DeliveryFailure),
+    #[default]
+    Passed,
 }
 
 /// The state of the delivery of one shard.
@@ -134,11 +145,35 @@ impl Status {
             let failure = failure.filter(|(_, at)| is_current(*at));
             failure.map(|(failure, _)| failure).or_else(|| tasks.into_values().next())
         });
-        of_destination.or_else(|| {
+        let of_window = || {
             let windows = self.failed_windows.lock().unwrap_or_else(PoisonError::into_inner);
             let recent = windows.values().find(|(_, at)| at.elapsed() < FAILURE_MAX);
             recent.map(|(failure, _)| failure.clone())
-        })
+        };
+        let of_check = || match &*self.check() {
+            CheckState::Failed(failure) => Some(failure.clone()),
+            CheckState::Pending | CheckState::Passed => None,
+        };
+        of_destination.or_else(of_window).or_else(|| self.copies.get()?.failure()).or_else(of_check)
+    }
+
+    /// True until the first check of the servers has ended.
+    #[must_use]
+    pub fn is_checking(&self) -> bool {
+        *self.check() == CheckState::Pending
+    }
+
+    pub(crate) fn set_check(&self, state: CheckState) {
+        *self.check() = state;
+    }
+
+    fn check(&self) -> MutexGuard<'_, CheckState> {
+        self.check.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The state of the pipeline that copies all records to the backup.
+    pub(crate) fn of_copies(&self) -> Arc<Status> {
+        Arc::clone(self.copies.get_or_init(Arc::default))
     }
 
     /// Why records went to the backup, the latest reason first.

@@ -20,7 +20,9 @@ use tokio::time::Instant;
 
 use super::compaction::Mark;
 use super::memory::MemoryHolder;
-use super::objects::{FillError, FullObject, ObjectContent, ObjectSeries, PushError, WindowId};
+use super::objects::{
+    FillError, FullObject, ObjectContent, ObjectOutput, ObjectSeries, PushError, WindowId,
+};
 use super::pipeline::{Output, Pipeline};
 use super::retry;
 use super::status::ShardStatus;
@@ -62,7 +64,7 @@ pub(crate) struct Window {
     unloaded: UnloadedObjects,
     batch: BatchBuffer,
     refused: RefusedObjects,
-    /// Copies of source records, if the backup stores all records.
+    /// Copies of source records, for [`Output::Copies`].
     copies: ObjectSeries,
     uploads: Uploads,
     has_reported_loss: bool,
@@ -145,8 +147,8 @@ impl Window {
         &mut self,
         records: impl Iterator<Item = &'a [u8]>,
     ) -> Result<usize, WindowError> {
-        let Pipeline { processor, copies, buffer_bytes, metrics, .. } = &*self.pipeline;
-        let (None, Some(series)) = (copies, self.partitions.unpartitioned()) else { return Ok(0) };
+        let Pipeline { processor, buffer_bytes, metrics, .. } = &*self.pipeline;
+        let Some(series) = self.partitions.unpartitioned() else { return Ok(0) };
         let unchanged = records.take_while(|data| processor.leaves_unchanged(data));
         let count = series.extend(unchanged, *buffer_bytes)?;
         metrics.succeed_processing.inc_by(count as u64);
@@ -170,7 +172,9 @@ impl Window {
             self.partitions.converter = Some(converter);
         }
         self.first = self.first.or(records.first().map(|record| record.origin));
-        self.copy(&records).await?;
+        if let Output::Copies(to) = &pipeline.output {
+            return self.copy(to, &records).await;
+        }
         if pipeline.transformer.is_none() {
             return self.process(records).await;
         }
@@ -209,7 +213,7 @@ impl Window {
             }
         }
         self.upload_refused().await?;
-        if let Some(to) = &pipeline.copies
+        if let Output::Copies(to) = &pipeline.output
             && let Some(object) = self.copies.end(to)?
         {
             self.upload_to_backup(object).await?;
@@ -219,10 +223,11 @@ impl Window {
         self.unloaded.load(&pipeline, &self.status, self.id, oldest).await
     }
 
-    /// Copies source records to the backup, if the backup stores all records.
-    async fn copy(&mut self, records: &[DeliveryRecord]) -> Result<(), WindowError> {
-        let pipeline = Arc::clone(&self.pipeline);
-        let Some(to) = &pipeline.copies else { return Ok(()) };
+    async fn copy(
+        &mut self,
+        to: &ObjectOutput,
+        records: &[DeliveryRecord],
+    ) -> Result<(), WindowError> {
         let none = PartitionKeys::default();
         for record in records {
             let data = (&record.data[..], record.origin.arrival);
@@ -230,7 +235,7 @@ impl Window {
             if let Err(PushError::Key(error)) = pushed {
                 return Err(WindowError::Key(error));
             }
-            if let Some(object) = self.copies.end_if_full(to, pipeline.buffer_bytes)? {
+            if let Some(object) = self.copies.end_if_full(to, self.pipeline.buffer_bytes)? {
                 self.upload_to_backup(object).await?;
             }
         }

@@ -29,7 +29,7 @@ use shard::{OwnedRecord, ReadError};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::pipeline::Pipeline;
+use super::pipeline::{Output, Pipeline};
 use super::retry;
 use super::status::ShardStatus;
 use super::stop::{Stop, stop_requested};
@@ -190,7 +190,11 @@ impl Worker {
             if 0 < expired {
                 self.pipeline.metrics.expired.inc_by(expired);
                 let (stream, shard) = (&self.pipeline.name, self.shard.id);
-                tracing::error!(delivery_stream = %stream, %shard, "{expired} records expired before they were delivered and are lost");
+                let fate = match self.pipeline.output {
+                    Output::Copies(_) => "copied to the backup",
+                    _ => "delivered and are lost",
+                };
+                tracing::error!(delivery_stream = %stream, %shard, "{expired} records expired before they were {fate}");
             }
             let is_empty = taken == 0 && records.is_empty();
             if is_empty && self.reader.is_at_end() {

@@ -38,12 +38,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use connectors::text::one_line;
 use connectors::{Environment, StoreError};
-use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
+use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord, Template};
+use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use iceberg_table::{DataFile, ManifestError, TableError};
 use model::{Clock, DeliveryRecord};
 use processing::{Router, StartError, TableMetadata, TableOperation};
-use resource_rules::delivery::{IcebergRoutingSettings, IcebergSettings, IcebergTableSettings};
+use resource_rules::delivery::{
+    IcebergRoutingSettings, IcebergSettings, IcebergTableSettings, TableErrorPrefix,
+};
 
 use self::commit::Commit;
 use self::delivered::DeliveredRanges;
@@ -140,6 +143,12 @@ impl IcebergSink {
         identity: &StreamIdentity,
         environment: &Environment,
     ) -> Result<IcebergSink, SetupError> {
+        for (at, table) in settings.tables.iter().enumerate() {
+            if let Some(TableErrorPrefix::Replacing(prefix)) = &table.error_prefix {
+                Template::of_table_errors(prefix)
+                    .map_err(|error| SetupError::TablePrefix(at, error))?;
+            }
+        }
         let tables = settings.tables.iter().map(|table| {
             let IcebergTableSettings { database, table: name, .. } = table;
             let name = TableName { database: database.clone(), table: name.clone() };
@@ -162,7 +171,7 @@ impl IcebergSink {
                 field: "spec.destination.iceberg.catalog.glue.region",
                 what: "is not a region",
             })?,
-            stores: TableStores::new(settings.store.clone(), Arc::clone(&environment.stores)),
+            stores: TableStores::new(settings.store.clone(), environment.clone()),
             database,
             tables,
             single,
@@ -174,6 +183,16 @@ impl IcebergSink {
             clock,
             commits: Mutex::default(),
         })
+    }
+
+    async fn check_servers(&self) -> Result<(), TableDeliveryError> {
+        self.catalog.check().await?;
+        let Some(table) = self.tables.keys().next() else { return Ok(()) };
+        match self.catalog.load(table).await {
+            // One of several tables may never get a record.
+            Err(CatalogError::NotFound(_)) if self.creates || self.single.is_none() => Ok(()),
+            loaded => Ok(self.stores.of(&loaded?)?.check().await?),
+        }
     }
 
     async fn attempt(&self, batch: &Batch) -> BatchOutcome {
@@ -457,6 +476,10 @@ impl Sink for IcebergSink {
         Box::pin(self.attempt(batch))
     }
 
+    fn check(&self) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async { self.check_servers().await.map_err(|error| one_line(&error)) })
+    }
+
     fn error_output_type(&self) -> ErrorOutputType {
         ErrorOutputType::IcebergFailed
     }
@@ -470,9 +493,8 @@ impl Sink for IcebergSink {
         RefusedRecord { refusal, ..about }.line()
     }
 
-    fn error_prefix(&self, failure: &Failure) -> &str {
-        let table = failure.table.as_ref().and_then(|table| self.tables.get(table));
-        table.map_or("", |table| &table.error_output_prefix)
+    fn error_prefix(&self, failure: &Failure) -> Option<&TableErrorPrefix> {
+        self.tables.get(failure.table.as_ref()?)?.error_prefix.as_ref()
     }
 
     fn needs_backup_first(&self) -> bool {

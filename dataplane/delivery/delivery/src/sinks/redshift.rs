@@ -110,6 +110,15 @@ impl TableLoader for Redshift {
         &self.settings.bucket.name
     }
 
+    fn check(&self) -> Loading<'_> {
+        Box::pin(async {
+            match &self.method {
+                Method::Wire(wire) => Ok(wire.check().await?),
+                Method::DataApi(api) => Ok(api.check().await?),
+            }
+        })
+    }
+
     fn load<'a>(&'a self, manifest_key: &'a str, failures: &'a mut u32) -> Loading<'a> {
         Box::pin(async { Ok(self.load_once(manifest_key, failures).await?) })
     }

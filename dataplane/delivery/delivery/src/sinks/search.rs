@@ -47,6 +47,8 @@ pub(super) struct SearchSink {
     body_bytes_max: AtomicUsize,
     /// True after the cluster has reported that the index is a data stream.
     creates: AtomicBool,
+    /// True after the cluster has refused the id of a document.
+    omits_ids: AtomicBool,
 }
 
 impl SearchSink {
@@ -79,6 +81,7 @@ impl SearchSink {
             clock,
             body_bytes_max: AtomicUsize::new(body_bytes_max),
             creates: AtomicBool::new(false),
+            omits_ids: AtomicBool::new(false),
             settings,
         }
     }
@@ -86,7 +89,9 @@ impl SearchSink {
     /// The index and the id of a record's document.
     #[must_use]
     pub(super) fn document_address(&self, record: &DeliveryRecord) -> DocumentAddress {
-        address::document_address(&self.settings, &self.stream, record)
+        let mut address = address::document_address(&self.settings, &self.stream, record);
+        address.id.take_if(|_| self.omits_ids.load(Ordering::Relaxed));
+        address
     }
 
     async fn attempt(&self, batch: &Batch) -> BatchOutcome {
@@ -100,6 +105,7 @@ impl SearchSink {
         }
         while !waiting.is_empty() {
             let operation = self.operation();
+            let has_ids = !self.omits_ids.load(Ordering::Relaxed);
             let bytes_max = self.body_bytes_max.load(Ordering::Relaxed);
             let documents = waiting.iter().map(|at| {
                 let record = &batch.records[*at];
@@ -110,7 +116,7 @@ impl SearchSink {
             let part: Vec<usize> = waiting.drain(..count).collect();
             match self.send_bulk(body, operation, part.len()).await {
                 BulkOutcome::Items(outcomes) => {
-                    self.apply(&mut attempt, &mut waiting, &part, outcomes);
+                    self.apply(&mut attempt, &mut waiting, &part, outcomes, has_ids);
                 }
                 BulkOutcome::TooLarge(failure) if part.len() == 1 => {
                     attempt.refused.push((part[0], failure));
@@ -130,28 +136,36 @@ impl SearchSink {
         attempt
     }
 
-    /// Collects the outcome of each document. Data streams accept only `create`, so documents that need it go
-    /// back to the queue.
+    /// Collects the outcome of each document. Documents that the index needs in another form go back to the queue.
     fn apply(
         &self,
         attempt: &mut BatchOutcome,
         waiting: &mut VecDeque<usize>,
         part: &[usize],
         outcomes: Vec<DocumentOutcome>,
+        has_ids: bool,
     ) {
-        let mut to_create = Vec::new();
+        let mut again = Vec::new();
         for (at, outcome) in part.iter().copied().zip(outcomes) {
             match outcome {
                 DocumentOutcome::Done => {}
                 DocumentOutcome::Retry(failure) => attempt.retry.push((at, failure)),
-                DocumentOutcome::Refused(failure) => attempt.refused.push((at, failure)),
-                DocumentOutcome::NeedsCreate => to_create.push(at),
+                DocumentOutcome::NeedsCreate => {
+                    self.creates.store(true, Ordering::Relaxed);
+                    again.push(at);
+                }
+                DocumentOutcome::IdRefused(_) if has_ids => {
+                    if !self.omits_ids.swap(true, Ordering::Relaxed) {
+                        tracing::warn!(delivery_stream = %self.stream, "the index refuses document ids, so a repeated delivery stores records twice");
+                    }
+                    again.push(at);
+                }
+                DocumentOutcome::Refused(failure) | DocumentOutcome::IdRefused(failure) => {
+                    attempt.refused.push((at, failure))
+                }
             }
         }
-        if !to_create.is_empty() {
-            self.creates.store(true, Ordering::Relaxed);
-            put_back(waiting, &to_create);
-        }
+        put_back(waiting, &again);
     }
 
     fn operation(&self) -> Operation {

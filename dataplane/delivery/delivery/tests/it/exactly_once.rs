@@ -90,3 +90,9 @@ async fn killed_deliveries_by_partition_put_each_record_into_one_object_once() {
     )
     .await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn killed_deliveries_copy_each_record_into_one_object_once() {
+    let spec = r#""destination": {"s3": {"bucket": "other"}}, "backup": {"mode": "AllRecords", "s3": {"bucket": "lake"}}"#;
+    check([1, 1], spec).await;
+}

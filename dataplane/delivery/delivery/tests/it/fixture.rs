@@ -61,7 +61,7 @@ struct NoSecrets;
 
 impl Secrets for NoSecrets {
     fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
-        Err(MissingSecret { name: of.name.clone(), key: of.key.clone() })
+        Err(MissingSecret::Entry(of.clone()))
     }
 }
 
@@ -244,6 +244,7 @@ impl Fixture {
             clock: Arc::clone(&self.clock),
             secrets: Arc::new(NoSecrets),
             streams: Arc::new(NoStreams),
+            bindings: Arc::default(),
             stores: Arc::new(SharedStores(Arc::clone(&self.stores))),
             random: rand::random,
             memory: Memory::new(memory_bytes),

@@ -1,10 +1,11 @@
 //! The S3 backup of a destination: its mode and its bucket.
 
 use aws_protocol::ApiError;
-use resources::delivery_stream::{Backup, BackupMode, S3Destination};
+use resources::delivery_stream::{Backup, BackupBuffering, BackupMode, S3Destination};
 
 use super::S3;
-use crate::draft::{DescribedStream, Draft};
+use crate::buffering::BufferingHints;
+use crate::draft::{DescribedStream, Draft, saturating_u32};
 use crate::errors::invalid_argument;
 
 /// The two values of `S3BackupMode` of a destination: back up failed records only, or all records.
@@ -60,10 +61,22 @@ pub(crate) fn apply_bucket(
     let Some(s3) = given else { return Ok(()) };
     let mut bucket = backup_bucket(draft);
     s3.apply(member, &mut bucket, draft)?;
-    draft.set_aws_only(&format!("{member}.BufferingHints"), s3.BufferingHints.as_ref());
+    let stored = draft.take_aws_only::<BufferingHints>(&earlier_hints(member));
     let backup = draft.spec().backup.get_or_insert_default();
+    let hints = s3.BufferingHints.clone().or(stored).unwrap_or_default();
+    if let (Some(mib), Some(seconds)) = (hints.SizeInMBs, hints.IntervalInSeconds) {
+        backup.buffering = Some(BackupBuffering {
+            size_mib: saturating_u32(mib),
+            interval_seconds: saturating_u32(seconds),
+        });
+    }
     (backup.s3, backup.directory) = (Some(bucket), None);
     Ok(())
+}
+
+/// The member in which earlier versions stored the hints, which had no effect.
+fn earlier_hints(member: &str) -> String {
+    format!("{member}.BufferingHints")
 }
 
 fn backup_bucket(draft: &mut Draft<'_>) -> S3Destination {
@@ -71,7 +84,12 @@ fn backup_bucket(draft: &mut Draft<'_>) -> S3Destination {
 }
 
 pub(crate) fn describe_bucket(described: &DescribedStream<'_>, member: &str) -> Option<S3> {
-    let bucket = described.spec().backup.as_ref()?.s3.as_ref()?;
-    let hints = described.aws_only(&format!("{member}.BufferingHints"));
+    let backup = described.spec().backup.as_ref()?;
+    let bucket = backup.s3.as_ref()?;
+    let hints = backup.buffering.as_ref().map(|it| BufferingHints {
+        SizeInMBs: Some(it.size_mib.into()),
+        IntervalInSeconds: Some(it.interval_seconds.into()),
+    });
+    let hints = hints.or_else(|| described.aws_only(&earlier_hints(member)));
     Some(S3::describe(described, member, bucket, hints))
 }

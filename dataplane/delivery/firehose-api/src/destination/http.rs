@@ -76,6 +76,10 @@ impl Destination for HttpEndpoint {
         ProcessingConfiguration::apply(self.ProcessingConfiguration.as_ref(), draft)?;
         CloudWatchLoggingOptions::apply(self.CloudWatchLoggingOptions.as_ref(), LOGGING, draft)?;
         backup::apply_bucket(self.S3Configuration.as_ref(), BUCKET, draft)?;
+        // Unlike other destinations, this one may return to a backup of failed records only.
+        if let (Some(_), Some(backup)) = (&self.S3BackupMode, &mut draft.spec().backup) {
+            backup.mode = None;
+        }
         DATA.apply(self.S3BackupMode.as_ref(), BackupMode::FailedOnly, draft)?;
         draft.spec().destination.http_endpoint = Some(http);
         Ok(())

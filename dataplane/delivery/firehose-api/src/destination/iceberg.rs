@@ -162,7 +162,8 @@ impl TableConfiguration {
             table: self.DestinationTableName.clone().unwrap_or_default(),
             unique_keys: self.UniqueKeys.clone(),
             partition_by: fields.map(names),
-            error_output_prefix: self.S3ErrorOutputPrefix.clone().filter(|it| !it.is_empty()),
+            error_output_prefix: None,
+            s3_error_output_prefix: self.S3ErrorOutputPrefix.clone().filter(|it| !it.is_empty()),
         }
     }
 
@@ -176,7 +177,10 @@ impl TableConfiguration {
                 .partition_by
                 .as_ref()
                 .map(|names| PartitionSpec { Identity: Some(names.iter().map(field).collect()) }),
-            S3ErrorOutputPrefix: table.error_output_prefix.clone(),
+            S3ErrorOutputPrefix: table
+                .s3_error_output_prefix
+                .clone()
+                .or(table.error_output_prefix.clone()),
         }
     }
 }

@@ -133,14 +133,12 @@ impl Search {
         search: &mut SearchDestination,
         draft: &mut Draft<'_>,
     ) -> Result<(), ApiError> {
-        if self.DomainARN.is_some() {
-            return Err(invalid_argument(
-                "DomainARN is not supported, because Leat cannot look up the endpoint of a domain: set ClusterEndpoint.",
-            ));
+        if self.DomainARN.is_some() && self.ClusterEndpoint.is_some() {
+            return Err(invalid_argument("Set DomainARN or ClusterEndpoint, not both."));
         }
-        set(&mut search.endpoint, self.ClusterEndpoint.as_ref());
+        set(&mut search.endpoint, self.DomainARN.as_ref().or(self.ClusterEndpoint.as_ref()));
         if search.endpoint.is_empty() {
-            return Err(invalid_argument("ClusterEndpoint is required."));
+            return Err(invalid_argument("DomainARN or ClusterEndpoint is required."));
         }
         set(&mut search.index_name, self.IndexName.as_ref());
         set_text(&mut search.type_name, self.TypeName.as_ref());
@@ -159,10 +157,11 @@ impl Search {
     }
 
     pub(super) fn describe(described: &DescribedStream<'_>, search: &SearchDestination) -> Search {
+        let is_arn = search.endpoint.starts_with("arn:");
         Search {
             RoleARN: described.aws_only("RoleARN"),
-            DomainARN: None,
-            ClusterEndpoint: Some(search.endpoint.clone()),
+            DomainARN: is_arn.then(|| search.endpoint.clone()),
+            ClusterEndpoint: (!is_arn).then(|| search.endpoint.clone()),
             IndexName: Some(search.index_name.clone()),
             TypeName: search.type_name.clone(),
             IndexRotationPeriod: enum_name(&search.index_rotation.unwrap_or_default()),

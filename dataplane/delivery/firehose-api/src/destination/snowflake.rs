@@ -4,6 +4,7 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
 use base64_simd::STANDARD;
 use resources::delivery_stream::{BackupMode, SnowflakeDestination};
+use resources::pods::SecretRef;
 
 use super::backup::{self, DATA};
 use super::{Destination, DestinationKind, S3};
@@ -113,7 +114,7 @@ impl Destination for Snowflake {
 }
 
 impl Snowflake {
-    /// Sets the user and the private key. The user is a field of the resource, also when the key is in a Secret.
+    /// Sets the user and the private key.
     fn apply_key(
         &self,
         snowflake: &mut SnowflakeDestination,
@@ -121,9 +122,17 @@ impl Snowflake {
     ) -> Result<(), ApiError> {
         let manager = self.SecretsManagerConfiguration.as_ref();
         let secret = SecretsManagerConfiguration::apply(manager, draft)?;
+        if secret.as_ref().is_some_and(|name| *name != snowflake.private_key_ref.name) {
+            snowflake.user.clear();
+        }
         set(&mut snowflake.user, self.User.as_ref());
-        if snowflake.user.is_empty() {
-            return Err(invalid_argument("User is required, also with a secret."));
+        let in_secret = secret.as_ref().map(|name| SecretRef::new(name, "user"));
+        snowflake.user_ref =
+            in_secret.or(snowflake.user_ref.take()).filter(|_| snowflake.user.is_empty());
+        if snowflake.user.is_empty() && snowflake.user_ref.is_none() {
+            return Err(invalid_argument(
+                "User is required, or an enabled SecretsManagerConfiguration.",
+            ));
         }
         let pem = self.PrivateKey.as_deref().map(pem).transpose()?;
         let key = resolve_secret(secret.as_ref(), "private_key", pem.as_ref(), KEY_KEY, draft);
@@ -135,7 +144,7 @@ impl Snowflake {
             ));
         }
         match &self.KeyPassphrase {
-            // A key in an existing Secret must not be encrypted, so a passphrase with it is ignored.
+            // An existing Secret has the passphrase of its key.
             Some(passphrase) if secret.is_none() => {
                 snowflake.key_passphrase_ref = Some(draft.set_secret(PASSPHRASE_KEY, passphrase));
             }
@@ -157,7 +166,7 @@ impl Snowflake {
             AccountUrl: url.or_else(|| Some(snowflake.account_url.clone())),
             PrivateKey: None,
             KeyPassphrase: None,
-            User: Some(snowflake.user.clone()),
+            User: Some(snowflake.user.clone()).filter(|user| !user.is_empty()),
             Database: Some(snowflake.database.clone()),
             Schema: Some(snowflake.schema.clone()),
             Table: Some(snowflake.table.clone()),

@@ -59,7 +59,10 @@ pub(crate) async fn run(
         let before = stream.clone();
         destination::update(&given, stream, service.identity())?;
         let visible = |of: &DeliveryStream| {
-            (destination::describe(of, service.identity()), secret_names(&of.spec))
+            // Earlier versions described these two settings, but stored them in a form with another effect.
+            let tables = of.spec.destination.iceberg.as_ref().map(|it| it.tables.clone());
+            let copies = of.settings().ok().and_then(|it| it.backup?.copies);
+            (destination::describe(of, service.identity()), secret_names(&of.spec), tables, copies)
         };
         if stream.secrets == before.secrets && visible(stream) == visible(&before) {
             return Ok(false);

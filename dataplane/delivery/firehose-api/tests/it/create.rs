@@ -377,3 +377,21 @@ async fn iceberg() {
     });
     check("Iceberg", iceberg, expect_file!["../golden/iceberg.txt"]).await;
 }
+
+#[tokio::test]
+async fn harmless_spellings_and_repetitions_of_processors_are_accepted() {
+    let processors = [
+        ("Decompression", "CompressionFormat", "gzip"),
+        ("CloudWatchLogProcessing", "DataMessageExtraction", "True"),
+        ("AppendDelimiterToRecord", "NumberOfRetries", "3"),
+        ("AppendDelimiterToRecord", "Delimiter", "Cg=="),
+    ];
+    let processors = processors.map(|(kind, name, value)| json!({"Type": kind, "Parameters": [{"ParameterName": name, "ParameterValue": value}]}));
+    let s3 = with(
+        bucket(),
+        json!({"ProcessingConfiguration": {"Enabled": true, "Processors": processors}}),
+    );
+    let fixture = Fixture::with(json!({"ExtendedS3DestinationConfiguration": s3})).await;
+    let want = json!({"decompression": {"format": "GZIP"}, "cloudWatchLogExtraction": true, "appendDelimiter": "\n"});
+    assert_eq!(json!(fixture.stream("s").spec.processing), want);
+}

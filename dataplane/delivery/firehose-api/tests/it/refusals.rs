@@ -78,13 +78,18 @@ async fn required_members_must_be_present() {
     for kind in KINDS {
         Fixture::with(of(kind, json!({}))).await;
         for member in minimal(kind).as_object().unwrap().keys() {
+            if member == "User" {
+                let stream = Fixture::with(of(kind, json!({member: null}))).await.stream("s");
+                let snowflake = json!(stream.spec.destination.snowflake);
+                assert_eq!(snowflake["userRef"], json!({"name": "k", "key": "user"}));
+                continue;
+            }
             // The service checks these members, not the model, because another member can replace each of them.
             if [
                 "Username",
                 "Password",
                 "ClusterEndpoint",
                 "HECToken",
-                "User",
                 "SecretsManagerConfiguration",
                 "DestinationTableConfigurationList",
             ]
@@ -309,19 +314,20 @@ async fn the_rules_of_the_service_hold() {
             of(
                 "ExtendedS3",
                 processors(json!([
-                    {"Type": "AppendDelimiterToRecord"}, {"Type": "AppendDelimiterToRecord"},
+                    {"Type": "Lambda", "Parameters": [{"ParameterName": "LambdaArn", "ParameterValue": "f"}]},
+                    {"Type": "Lambda"},
                 ])),
             ),
-            "Processor AppendDelimiterToRecord is given twice.",
+            "Processor Lambda is given twice.",
         ),
         (
             of(
                 "ExtendedS3",
                 processors(
-                    json!([{"Type": "Decompression", "Parameters": [parameter("Delimiter", "x")]}]),
+                    json!([{"Type": "Lambda", "Parameters": [parameter("LambdaArn", "f"), parameter("Delimiter", "x")]}]),
                 ),
             ),
-            "ProcessorParameter Delimiter is not supported for Decompression.",
+            "ProcessorParameter Delimiter is not supported for Lambda.",
         ),
         (
             of(
@@ -344,9 +350,9 @@ async fn the_rules_of_the_service_hold() {
         (
             of(
                 "Amazonopensearchservice",
-                json!({"ClusterEndpoint": null, "DomainARN": "arn:aws:es:r:000000000000:domain/logs"}),
+                json!({"DomainARN": "arn:aws:es:r:000000000000:domain/logs"}),
             ),
-            "DomainARN is not supported",
+            "Set DomainARN or ClusterEndpoint, not both",
         ),
         (
             of("Amazonopensearchservice", json!({"IndexName": "Logs"})),
@@ -360,10 +366,10 @@ async fn the_rules_of_the_service_hold() {
             of(
                 "Splunk",
                 json!({"SecretsManagerConfiguration": {
-                    "Enabled": true, "SecretARN": "arn:aws:secretsmanager:r:000000000000:secret:Splunk-AbCdEf",
+                    "Enabled": true, "SecretARN": "arn:aws:secretsmanager:r:000000000000:secret:A..b-AbCdEf",
                 }}),
             ),
-            "SecretARN ends with Splunk-AbCdEf, which is no name of a Kubernetes Secret",
+            "SecretARN ends with a..b, which is no name of a Kubernetes Secret",
         ),
         (
             of("Splunk", json!({"SecretsManagerConfiguration": {"Enabled": true}})),

@@ -306,3 +306,12 @@ async fn setting_a_jdbc_url_replaces_the_data_api() {
     fixture.call("UpdateDestination", update("2", both)).await.unwrap();
     assert!(now().data_api.is_none() && now().credentials.is_some());
 }
+
+#[tokio::test]
+async fn an_http_endpoint_can_end_its_backup_of_all_records() {
+    let http = json!({"EndpointConfiguration": {"Url": "https://a"}, "S3Configuration": bucket(), "S3BackupMode": "AllData"});
+    let fixture = Fixture::with(json!({"HttpEndpointDestinationConfiguration": http})).await;
+    let fewer = json!({"HttpEndpointDestinationUpdate": {"S3BackupMode": "FailedDataOnly"}});
+    fixture.call("UpdateDestination", update("1", fewer)).await.unwrap();
+    assert_eq!(json!(fixture.stream("s").spec.backup)["mode"], "FailedOnly");
+}

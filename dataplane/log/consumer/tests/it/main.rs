@@ -197,3 +197,32 @@ async fn a_consumer_starts_at_the_time_of_its_creation() {
     let mut reader = open(&shard, 1, start).await.unwrap();
     assert_eq!(read(&mut reader).await, ["new"]);
 }
+
+#[tokio::test]
+async fn a_fork_begins_with_the_window_of_its_parent_each_time_it_is_started() {
+    let home = OneShard::new();
+    let shard = home.open(OpenMode::Create(LogId(1))).await;
+    let names = ConsumerNames::of("delivery").fork("copies");
+    let fork = async || {
+        let options =
+            ReaderOptions { names: names.clone(), holder: 1, start: Start::Oldest, version: 2 };
+        let reader = ShardReader::open(shard.clone(), options, Duration::ZERO).await?;
+        Ok((reader.next(), reader.window_end(), reader.window_version()))
+    };
+    put(&shard, &["a", "b"]).await;
+    let mut parent = open(&shard, 1, Start::Oldest).await.unwrap();
+    assert_eq!(fork().await, Err(ReaderError::Held));
+    parent.extend_window(Offset(2), 1).await.unwrap();
+    parent.set_fork(&names, true).await.unwrap();
+    read(&mut parent).await;
+    parent.finish_window(Offset(2)).await.unwrap();
+    parent.set_fork(&names, true).await.unwrap();
+    assert_eq!(fork().await, Ok((Offset(0), Some(Offset(2)), 1)));
+    assert_eq!(names.has_finished(&shard, Offset(2)).await, Ok(false));
+
+    parent.set_fork(&names, false).await.unwrap();
+    assert_eq!(names.has_finished(&shard, Offset(2)).await, Ok(true));
+    assert_eq!(names.has_finished(&shard, Offset(3)).await, Ok(false));
+    parent.set_fork(&names, true).await.unwrap();
+    assert_eq!(fork().await, Ok((Offset(2), None, 2)));
+}

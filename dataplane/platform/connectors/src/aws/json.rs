@@ -83,6 +83,15 @@ impl JsonApi {
         Ok(JsonApi { api, region, url, identity, connector, clock })
     }
 
+    /// Checks the connection, without calling an operation.
+    ///
+    /// # Errors
+    /// The credentials are missing, or the server is unreachable.
+    pub async fn check(&self) -> Result<(), TransferError> {
+        self.identity.credential(&self.connector, &self.region).await?;
+        self.connector.check(self.url.as_str()).await
+    }
+
     /// Calls an operation once.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum, resolve_bucket_region};
 use object_store::{Certificate, ClientOptions, ObjectStore, RetryConfig};
 use reqwest::Url;
+use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use resource_rules::delivery::{S3Bucket, TlsSettings};
 
 use super::{client_options, failed, line, malformed};
@@ -16,6 +17,14 @@ use crate::store::StoreError;
 const ENDPOINT_VARIABLE: &str = "AWS_ENDPOINT_URL_S3";
 /// The environment variable with which AWS's own programs omit optional checksums, for stores that refuse them.
 const CHECKSUM_VARIABLE: &str = "AWS_REQUEST_CHECKSUM_CALCULATION";
+
+/// The access control list of new objects.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Acl {
+    None,
+    /// Buckets of other accounts can demand this list. It needs a further permission, so it is not the first choice.
+    BucketOwner,
+}
 
 /// Returns the region for requests; `None` if S3 has to be asked for it.
 pub(super) fn region(s3: &S3Bucket, own: &str) -> Option<String> {
@@ -45,9 +54,17 @@ pub(super) fn open(
     region: &str,
     secrets: &dyn Secrets,
     retry: RetryConfig,
+    acl: Acl,
 ) -> Result<Arc<dyn ObjectStore>, StoreError> {
     let endpoint = aws::custom_endpoint(ENDPOINT_VARIABLE, s3.endpoint.as_deref());
-    let options = with_tls(client_options(endpoint.as_deref()), &s3.tls, secrets)?;
+    let mut options = with_tls(client_options(endpoint.as_deref()), &s3.tls, secrets)?;
+    if acl == Acl::BucketOwner {
+        let header = (
+            HeaderName::from_static("x-amz-acl"),
+            HeaderValue::from_static("bucket-owner-full-control"),
+        );
+        options = options.with_default_headers(HeaderMap::from_iter([header]));
+    }
     let builder = builder(s3, endpoint, region, secrets)?;
     let store = builder.with_client_options(options).with_retry(retry).build();
     Ok(Arc::new(store.map_err(|source| failed(&s3.name, source))?))

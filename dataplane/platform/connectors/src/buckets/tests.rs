@@ -116,3 +116,49 @@ async fn an_invalid_key_is_reported_without_its_content() {
     let error = last.unwrap_err();
     assert!(error.starts_with("bucket logs: ") && !error.contains("no JSON"), "{error}");
 }
+
+fn s3_at(server: &Server) -> Arc<dyn Store> {
+    let secrets = TestSecrets::default();
+    let key = secrets.set("key", "any");
+    let credentials =
+        serde_json::from_value(json!({"accessKeyIdRef": key, "secretAccessKeyRef": key})).ok();
+    let bucket =
+        S3Bucket { endpoint: Some(server.url.clone()), credentials, ..S3Bucket::new("lake") };
+    ObjectStores::new(Arc::new(secrets), "us-east-1").open(&Bucket::S3(bucket))
+}
+
+#[tokio::test]
+async fn the_owner_of_a_bucket_gets_full_control_after_a_refusal() {
+    let server =
+        Server::scripted([403, 200, 200].map(|status| reply(status, &["ETag: \"1\""], "")).into())
+            .await;
+    let store = s3_at(&server);
+    for key in ["a", "b"] {
+        store.put(key, Bytes::new(), ObjectMetadata::default()).await.unwrap();
+    }
+    let (received, owner) = (server.received(), Some("bucket-owner-full-control"));
+    assert_eq!(
+        Vec::from_iter(received.iter().map(|it| it.header("x-amz-acl"))),
+        [None, owner, owner]
+    );
+    assert!(authorizations(&received)[1].contains("x-amz-acl"), "the header is signed");
+}
+
+#[tokio::test]
+async fn a_check_accepts_a_key_that_may_only_write() {
+    let replies = [
+        (404, "NoSuchKey", true),
+        (403, "AccessDenied", true),
+        (404, "NoSuchBucket", false),
+        (403, "SignatureDoesNotMatch", false),
+    ];
+    for (status, code, passes) in replies {
+        let server = Server::scripted(vec![reply(
+            status,
+            &[],
+            format!("<Error><Code>{code}</Code></Error>"),
+        )])
+        .await;
+        assert_eq!(s3_at(&server).check().await.is_ok(), passes, "{code}");
+    }
+}

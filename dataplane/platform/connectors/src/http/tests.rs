@@ -111,7 +111,7 @@ fn line_ends_of_secrets_are_removed() {
     {
         assert_eq!(connector.secret(&secrets.set("x", value)).unwrap(), want.as_bytes());
     }
-    let missing = SecretRef { name: "s".into(), key: "none".into() };
+    let missing = SecretRef::new("s", "none");
     let error = connector.secret(&missing).unwrap_err().to_string();
     assert_eq!(error, "there is no entry none in Secret s: create it");
 }

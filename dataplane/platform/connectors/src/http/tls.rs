@@ -11,6 +11,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
 use super::TransferError;
+use crate::egress;
 use crate::secrets::Secrets;
 
 /// Returns the TLS configuration. It reads the trusted authorities from the Secret.
@@ -42,6 +43,7 @@ fn roots(tls: &TlsSettings, secrets: &dyn Secrets) -> Result<RootCertStore, Tran
     let Some(of) = &tls.authorities else {
         // The system may trust certificates that rustls cannot parse.
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        roots.add_parsable_certificates(egress::authorities().iter().cloned());
         return Ok(roots);
     };
     for certificate in CertificateDer::pem_slice_iter(&secrets.get(of)?) {

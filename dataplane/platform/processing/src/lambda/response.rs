@@ -58,15 +58,16 @@ impl OtfMetadata {
     /// # Errors
     /// Returns a sentence if the operation is unknown.
     pub(super) fn decode(self) -> Result<TableMetadata, String> {
-        let parse = |text| {
-            let operation = TableOperation::parse(text);
+        let parse = |text: String| {
+            let operation = TableOperation::parse(&text);
             operation.ok_or_else(|| "The operation must be insert, update or delete.".to_owned())
         };
-        let operation = self.operation.as_deref().map(parse).transpose()?;
+        // aws-lambda-go writes an empty text for each member that the function has not set.
+        let given = |text: Option<String>| text.filter(|text| !text.is_empty());
         Ok(TableMetadata {
-            database: self.destination_database_name,
-            table: self.destination_table_name,
-            operation,
+            database: given(self.destination_database_name),
+            table: given(self.destination_table_name),
+            operation: given(self.operation).map(parse).transpose()?,
         })
     }
 }

@@ -335,3 +335,17 @@ fn failures_contain_the_number_of_attempts() {
     let refused = decode(b"[]", vec![item(0, "one")]);
     assert_eq!(refused.failed.iter().map(|it| it.attempts).collect::<Vec<_>>(), [1]);
 }
+
+#[test]
+fn the_empty_metadata_of_go_and_the_base64_of_other_libraries_are_accepted() {
+    let table = serde_json::json!({"destinationDatabaseName": "", "destinationTableName": "", "operation": ""});
+    for data in ["YWIK", "YW\r\nIK\n", "YWI=Cg=="] {
+        let response = serde_json::json!({"records": [{
+            "recordId": record_id(item(0, "").record.origin), "result": "Ok", "data": data,
+            "metadata": {"partitionKeys": null, "otfMetadata": table},
+        }]});
+        let passed = decode(response.to_string().as_bytes(), vec![item(0, "")]).passed.remove(0);
+        assert_eq!(passed.record.data, "ab\n");
+        assert_eq!(passed.metadata.unwrap().table, Some(TableMetadata::default()));
+    }
+}

@@ -1,6 +1,6 @@
 //! Catalogs with the schemas of tables.
 
-use resources::delivery_stream::{CatalogSigning, GlueCatalog, IcebergCatalog};
+use resources::delivery_stream::{CatalogSigning, GlueCatalog, IcebergCatalog, RestCatalog};
 use resources::pods::SecretRef;
 
 use super::bucket::TlsSettings;
@@ -8,7 +8,11 @@ use super::bucket::TlsSettings;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IcebergCatalogSettings {
     Rest(RestCatalogSettings),
-    Glue(GlueCatalog),
+    Glue {
+        glue: GlueCatalog,
+        /// If `None`: the endpoint in the environment, or AWS's.
+        endpoint: Option<String>,
+    },
 }
 
 /// A server with Iceberg's REST protocol.
@@ -31,17 +35,25 @@ pub struct RestCatalogSettings {
 impl IcebergCatalogSettings {
     pub(super) fn of(catalog: &IcebergCatalog) -> Option<IcebergCatalogSettings> {
         match (&catalog.rest, &catalog.glue) {
-            (Some(rest), None) => Some(IcebergCatalogSettings::Rest(RestCatalogSettings {
-                uri: rest.uri.clone(),
-                warehouse: rest.warehouse.clone(),
-                credential: rest.credential_ref.clone(),
-                oauth2_server_uri: rest.oauth2_server_uri.clone(),
-                scope: rest.scope.clone().unwrap_or_else(|| "catalog".to_owned()),
-                signing: rest.signing.clone(),
-                tls: rest.tls.as_ref().into(),
-            })),
-            (None, Some(glue)) => Some(IcebergCatalogSettings::Glue(glue.clone())),
+            (Some(rest), None) => Some(IcebergCatalogSettings::Rest(rest.into())),
+            (None, Some(glue)) => {
+                Some(IcebergCatalogSettings::Glue { glue: glue.clone(), endpoint: None })
+            }
             _ => None,
+        }
+    }
+}
+
+impl From<&RestCatalog> for RestCatalogSettings {
+    fn from(rest: &RestCatalog) -> RestCatalogSettings {
+        RestCatalogSettings {
+            uri: rest.uri.clone(),
+            warehouse: rest.warehouse.clone(),
+            credential: rest.credential_ref.clone(),
+            oauth2_server_uri: rest.oauth2_server_uri.clone(),
+            scope: rest.scope.clone().unwrap_or_else(|| "catalog".to_owned()),
+            signing: rest.signing.clone(),
+            tls: rest.tls.as_ref().into(),
         }
     }
 }

@@ -118,6 +118,8 @@ pub enum SearchAuthentication {
 pub struct SnowflakeSettings {
     pub account_url: String,
     pub user: String,
+    /// Replaces `user`.
+    pub user_secret: Option<SecretRef>,
     /// PKCS #8, in PEM.
     pub private_key: SecretRef,
     pub key_passphrase: Option<SecretRef>,
@@ -204,8 +206,16 @@ pub struct IcebergTableSettings {
     pub unique_keys: Vec<String>,
     /// The columns by which a new table is partitioned.
     pub partition_by: Vec<String>,
-    /// Appended to the backup's `errorOutputPrefix`.
-    pub error_output_prefix: String,
+    pub error_prefix: Option<TableErrorPrefix>,
+}
+
+/// The prefix for the records that a table refused, in relation to the backup's `errorOutputPrefix`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TableErrorPrefix {
+    /// Plain text.
+    Appended(String),
+    /// Can have expressions.
+    Replacing(String),
 }
 
 /// jq programs that return the table and the operation for a record.
@@ -384,7 +394,7 @@ impl SearchSettings {
 }
 
 impl SearchAuthentication {
-    fn of(credentials: &SearchCredentials) -> Option<SearchAuthentication> {
+    pub(crate) fn of(credentials: &SearchCredentials) -> Option<SearchAuthentication> {
         let SearchCredentials { basic, api_key_ref, aws } = credentials;
         let basic = basic.clone().map(SearchAuthentication::Basic);
         let api_key = api_key_ref.clone().map(SearchAuthentication::ApiKey);
@@ -406,6 +416,7 @@ impl SnowflakeSettings {
         Some(SnowflakeSettings {
             account_url: snowflake.account_url.clone(),
             user: snowflake.user.clone(),
+            user_secret: snowflake.user_ref.clone(),
             private_key: snowflake.private_key_ref.clone(),
             key_passphrase: snowflake.key_passphrase_ref.clone(),
             role: snowflake.role.clone(),
@@ -482,12 +493,14 @@ impl From<&IcebergStore> for IcebergStoreSettings {
 
 impl From<&IcebergTable> for IcebergTableSettings {
     fn from(table: &IcebergTable) -> IcebergTableSettings {
+        let replacing = table.s3_error_output_prefix.clone().map(TableErrorPrefix::Replacing);
         IcebergTableSettings {
             database: table.database.clone(),
             table: table.table.clone(),
             unique_keys: table.unique_keys.clone().unwrap_or_default(),
             partition_by: table.partition_by.clone().unwrap_or_default(),
-            error_output_prefix: table.error_output_prefix.clone().unwrap_or_default(),
+            error_prefix: replacing
+                .or(table.error_output_prefix.clone().map(TableErrorPrefix::Appended)),
         }
     }
 }

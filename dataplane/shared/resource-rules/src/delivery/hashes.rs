@@ -19,6 +19,8 @@ pub struct SettingsHashes {
     /// Part of object names and batch ids. A batch that is delivered again after a crash overwrites
     /// the first attempt, as long as the settings that affect objects are the same.
     pub object_names: u128,
+    /// The same for the objects with copies of all records.
+    pub copy_names: u128,
     /// Part of the names of Snowpipe Streaming channels, which store how far a shard was loaded.
     /// The hash covers the identity of the delivery stream and all settings that decide which
     /// records a shard yields.
@@ -35,8 +37,11 @@ impl SettingsHashes {
     pub fn of(uid: u64, spec: &DeliveryStreamSpec) -> SettingsHashes {
         let processing = hash(&spec.processing);
         let iceberg = spec.destination.iceberg.as_ref();
+        let object_names = object_names(spec);
+        let copy_size = spec.backup.as_ref().and_then(|it| Some(it.buffering?.size_mib));
         SettingsHashes {
-            object_names: object_names(spec),
+            object_names,
+            copy_names: copy_size.map_or(object_names, |size| object_names ^ hash(&size)),
             snowflake_channels: hash(&(uid, &spec.source, &spec.processing)),
             iceberg_snapshots: iceberg.map_or(0, |it| iceberg_snapshots_hash(it, processing)),
         }

@@ -60,6 +60,10 @@ where
 
 fn check_value(schema: &JSONSchemaProps, value: &Value, path: &str, refusals: &mut Refusals) {
     match value {
+        // Fields that are not set are omitted, so this is the JSON of NaN or of an infinity.
+        Value::Null if schema.type_.as_deref() == Some("number") => {
+            refusals.refuse(path.to_owned(), "is not a finite number; set one");
+        }
         Value::Null | Value::Bool(_) => {}
         Value::Number(number) => {
             let number = number.as_f64().unwrap_or_default();

@@ -39,7 +39,7 @@ pub(super) fn check(destination: &Destination, keys: Keys, refusals: &mut Refusa
     }
     destination.redshift.iter().for_each(|it| check_redshift(it, refusals));
     destination.snowflake.iter().for_each(|it| check_snowflake(it, refusals));
-    destination.iceberg.iter().for_each(|it| check_iceberg(it, refusals));
+    destination.iceberg.iter().for_each(|it| check_iceberg(it, keys.has_function, refusals));
     destination.kafka.iter().for_each(|it| check_kafka(it, refusals));
     if let Some(stream) = &destination.stream {
         refusals.stream_name("spec.destination.stream.name", &stream.name);
@@ -161,6 +161,8 @@ fn check_database(redshift: &RedshiftDestination, refusals: &mut Refusals) {
 }
 
 fn check_snowflake(snowflake: &SnowflakeDestination, refusals: &mut Refusals) {
+    let users = [("user", !snowflake.user.is_empty()), ("userRef", snowflake.user_ref.is_some())];
+    refusals.exactly_one("spec.destination.snowflake", &users);
     let option = snowflake.data_loading_option.unwrap_or(DataLoadingOption::JsonMapping);
     refusals.refuse_if(
         option != DataLoadingOption::JsonMapping && snowflake.content_column_name.is_none(),
@@ -175,39 +177,22 @@ fn check_snowflake(snowflake: &SnowflakeDestination, refusals: &mut Refusals) {
     );
 }
 
-fn check_iceberg(iceberg: &IcebergDestination, refusals: &mut Refusals) {
+fn check_iceberg(iceberg: &IcebergDestination, has_function: bool, refusals: &mut Refusals) {
     const PATH: &str = "spec.destination.iceberg";
     check_catalog(&format!("{PATH}.catalog"), &iceberg.catalog, refusals);
     let tables = iceberg.tables.as_deref().unwrap_or_default();
     let routing = iceberg.routing.as_ref();
-    let routes_tables = routing.is_some_and(|routing| routing.table.is_some());
-    refusals.refuse_if(
-        tables.is_empty() && routing.is_none(),
-        &format!("{PATH}.tables"),
-        "is required without routing; set the table that takes all records",
-    );
-    refusals.refuse_if(
-        tables.len() != 1 && routing.is_some() && !routes_tables,
-        &format!("{PATH}.routing.table"),
-        "is required unless there is a single table; set it",
-    );
-    refusals.refuse_if(
-        1 < tables.len() && routing.is_none(),
-        &format!("{PATH}.routing"),
-        "is required with more than one table; set routing.table",
-    );
-    let routes_operations = routing.is_some_and(|routing| routing.operation.is_some());
-    refusals.refuse_if(
-        iceberg.append_only == Some(true) && routes_operations,
-        &format!("{PATH}.routing.operation"),
-        "appendOnly allows inserts only; remove one of the two",
-    );
-    for (at, table) in tables.iter().enumerate() {
-        refusals.refuse_if(
-            routes_operations && table.unique_keys.as_ref().is_none_or(Vec::is_empty),
-            &format!("{PATH}.tables[{at}].uniqueKeys"),
-            "is required for updates and deletes; set the columns that identify a row",
-        );
+    // A function can return the table of each record.
+    let routes_tables = has_function || routing.is_some_and(|routing| routing.table.is_some());
+    if tables.len() != 1 && !routes_tables {
+        let (field, what) = match (routing, tables) {
+            (Some(_), _) => ("routing.table", "is required unless there is a single table; set it"),
+            (None, []) => {
+                ("tables", "is required without routing; set the table that takes all records")
+            }
+            (None, _) => ("routing", "is required with more than one table; set routing.table"),
+        };
+        refusals.refuse(format!("{PATH}.{field}"), what);
     }
     let names: Vec<String> =
         tables.iter().map(|table| format!("{}.{}", table.database, table.table)).collect();

@@ -8,24 +8,24 @@ use super::SpecError;
 
 /// The errors found so far.
 #[derive(Debug, Default)]
-pub(super) struct Refusals {
+pub(crate) struct Refusals {
     errors: Vec<SpecError>,
 }
 
 impl Refusals {
-    pub(super) fn refuse(&mut self, field: impl Into<Cow<'static, str>>, what: impl Into<String>) {
+    pub(crate) fn refuse(&mut self, field: impl Into<Cow<'static, str>>, what: impl Into<String>) {
         self.errors.push(SpecError { field: field.into(), what: what.into() });
     }
 
     /// Adds an error for `field` if `is_wrong`.
-    pub(super) fn refuse_if(&mut self, is_wrong: bool, field: &str, what: &str) {
+    pub(crate) fn refuse_if(&mut self, is_wrong: bool, field: &str, what: &str) {
         if is_wrong {
             self.refuse(field.to_owned(), what);
         }
     }
 
     /// Adds an error for `field` unless exactly one of its parts is set.
-    pub(super) fn exactly_one(&mut self, field: &str, parts: &[(&str, bool)]) {
+    pub(crate) fn exactly_one(&mut self, field: &str, parts: &[(&str, bool)]) {
         let names: Vec<&str> = parts.iter().map(|(name, _)| *name).collect();
         let set: Vec<&str> = parts.iter().filter(|part| part.1).map(|(name, _)| *name).collect();
         let (last, others) = names.split_last().expect("a choice has parts");
@@ -81,7 +81,7 @@ impl Refusals {
         self.errors.is_empty()
     }
 
-    pub(super) fn into_errors(self) -> Vec<SpecError> {
+    pub(crate) fn into_errors(self) -> Vec<SpecError> {
         self.errors
     }
 

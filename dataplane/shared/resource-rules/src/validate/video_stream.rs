@@ -157,11 +157,6 @@ fn check_identities(path: &str, detector: &Detector, refusals: &mut Refusals) {
 
 fn check_motion(path: &str, motion: &MotionDetector, refusals: &mut Refusals) {
     let (min, max) = motion.area_percents();
-    // YAML has `.nan` and `.inf`, which the check of ranges does not see.
-    for (field, value) in [("areaPercentMin", min), ("areaPercentMax", max)] {
-        let field = format!("{path}.motion.{field}");
-        refusals.refuse_if(!value.is_finite(), &field, "not a number; set a percentage");
-    }
     if max < min {
         let what = format!("{min}; set at most areaPercentMax, which is {max}");
         refusals.refuse(format!("{path}.motion.areaPercentMin"), what);

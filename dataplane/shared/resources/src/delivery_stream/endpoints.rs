@@ -12,8 +12,8 @@ use crate::pods::{AwsCredentials, ClientTls, SecretRef, UserCredentials};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SearchDestination {
-    /// The URL of the cluster, as in https://search:9200.
-    #[schemars(length(max = 512), extend("pattern" = "^https?://"))]
+    /// The URL of the cluster, as in https://search:9200, or the ARN of a domain that has a binding.
+    #[schemars(length(max = 512), extend("pattern" = "^(https?://|arn:)"))]
     pub endpoint: String,
 
     /// The name of the index, or the start of it with index rotation.

@@ -127,6 +127,10 @@ pub struct CopyCommand {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
+        "rule": "has(self.user) != has(self.userRef)",
+        "message": "set exactly one of user and userRef"
+    },
+    {
         "rule": "!has(self.dataLoadingOption) || self.dataLoadingOption == 'JSON_MAPPING' || \
             has(self.contentColumnName)",
         "message": "VARIANT_* options put records into a column: set contentColumnName"
@@ -145,7 +149,12 @@ pub struct SnowflakeDestination {
 
     /// The user.
     #[schemars(length(min = 1, max = 255))]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub user: String,
+
+    /// The Secret entry with the user, instead of user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_ref: Option<SecretRef>,
 
     /// The Secret entry with the user's private key, PKCS #8 in PEM.
     pub private_key_ref: SecretRef,
@@ -220,10 +229,6 @@ pub enum DataLoadingOption {
 /// Rows in Apache Iceberg tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "has(self.tables) || has(self.routing)",
-    "message": "set tables, or routing to find them in the records"
-}]))]
 pub struct IcebergDestination {
     /// The catalog.
     pub catalog: IcebergCatalog,
@@ -387,7 +392,7 @@ pub struct IcebergTable {
     #[schemars(length(min = 1, max = 255))]
     pub table: String,
 
-    /// The columns that identify a row, for updates and deletes. Required with routing.operation.
+    /// The columns that identify a row, for updates and deletes.
     /// The table's identifier fields when not set.
     #[schemars(length(max = 100), inner(length(min = 1, max = 255)))]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -403,6 +408,12 @@ pub struct IcebergTable {
     #[schemars(length(min = 1, max = 1024))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error_output_prefix: Option<String>,
+
+    /// The prefix for records that this table refused, with expressions. It replaces the errorOutputPrefix
+    /// of the backup and of the table.
+    #[schemars(length(min = 1, max = 1024))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub s3_error_output_prefix: Option<String>,
 }
 
 /// How the table and the operation of a record are determined: jq programs that run on each record.
@@ -410,17 +421,17 @@ pub struct IcebergTable {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct IcebergRouting {
     /// Returns the namespace, as in .database. The namespace of the listed tables when not set.
-    #[schemars(length(min = 1, max = 1024))]
+    #[schemars(length(min = 1, max = 8192))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub database: Option<String>,
 
     /// Returns the table, as in .table. The single table when not set.
-    #[schemars(length(min = 1, max = 1024))]
+    #[schemars(length(min = 1, max = 8192))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub table: Option<String>,
 
     /// Returns insert, update or delete. insert when not set.
-    #[schemars(length(min = 1, max = 1024))]
+    #[schemars(length(min = 1, max = 8192))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<String>,
 }

@@ -272,7 +272,7 @@ fn environment(cluster: &Cluster<'_>, component: &str) -> Vec<EnvVar> {
         }),
         ..EnvVar::default()
     };
-    let own = |key: &str| SecretRef { name: cluster.name.clone(), key: key.to_owned() };
+    let own = |key: &str| SecretRef::new(cluster.name.clone(), key);
     let endpoint = &cluster.settings.endpoint;
     let mut all = vec![
         of_pod("POD_IP", "status.podIP"),

@@ -43,7 +43,7 @@ impl RunSettings {
         let spec = &app.spec;
         let mut checkpointing = spec.checkpointing.clone().unwrap_or_default();
         if let (None, Some(storage)) = (&checkpointing.s3, &operator.flink_storage) {
-            let entry = |key: &str| SecretRef { name: names::flink_set(app), key: key.to_owned() };
+            let entry = |key: &str| SecretRef::new(names::flink_set(app), key);
             let credentials = storage.key.as_ref().map(|_| AwsCredentials {
                 access_key_id_ref: entry(S3_KEY_ID),
                 secret_access_key_ref: entry(S3_SECRET_KEY),

@@ -33,7 +33,14 @@ fn keys_are_prefix_stream_version_time_uuid_and_extension() {
         let id = id(&keys);
         let lines = [
             naming.key(&id, ARRIVAL).unwrap(),
-            naming.error_key(&id, ARRIVAL, ErrorOutputType::IcebergFailed, "t/").unwrap(),
+            naming
+                .error_key(
+                    &id,
+                    ARRIVAL,
+                    ErrorOutputType::IcebergFailed,
+                    Some(&TableErrorPrefix::Appended("t/".into())),
+                )
+                .unwrap(),
             naming.manifest_key(&id, ARRIVAL, ManifestUse::Load).unwrap(),
             naming.manifest_key(&id, ARRIVAL, ManifestUse::Failed).unwrap(),
         ];

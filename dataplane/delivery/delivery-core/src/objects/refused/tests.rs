@@ -172,7 +172,7 @@ fn a_document_about_a_conversion_names_the_table() {
     );
     check(
         SchemaSettings::Iceberg {
-            catalog: IcebergCatalogSettings::Glue(GlueCatalog::default()),
+            catalog: IcebergCatalogSettings::Glue { glue: GlueCatalog::default(), endpoint: None },
             database,
             table,
         },

@@ -95,9 +95,9 @@ fn glue_has_the_protocol_below_its_endpoint() {
         catalog_id: Some("123456789012".to_owned()),
         ..GlueCatalog::default()
     };
-    let settings = rest_settings(&glue("cn-north-1")).unwrap();
+    let settings = rest_settings(&glue("cn-north-1"), None).unwrap();
     assert_eq!(settings.uri, "https://glue.cn-north-1.amazonaws.com.cn/iceberg");
     assert_eq!(settings.warehouse.as_deref(), Some("123456789012"));
     assert_eq!(settings.signing.unwrap().service, "glue");
-    assert!(rest_settings(&glue("evil.example/")).is_err());
+    assert!(rest_settings(&glue("evil.example/"), None).is_err());
 }

@@ -74,7 +74,9 @@ impl Partitions {
             PushError::Columns(refused) => {
                 let code = match refused.code {
                     RefusedCode::ParseError => FailureCode::ConversionParse,
-                    RefusedCode::MalformedData => FailureCode::ConversionMalformed,
+                    RefusedCode::MalformedData | RefusedCode::NoColumn => {
+                        FailureCode::ConversionMalformed
+                    }
                 };
                 (code, refused.message)
             }

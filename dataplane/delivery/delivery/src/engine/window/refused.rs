@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use delivery_core::objects::{ErrorOutputType, KeyError, PartitionKeys, Refusal, RefusedRecord};
 use model::UnixMillis;
 use processing::Failed;
+use resource_rules::delivery::TableErrorPrefix;
 
 use crate::destination::Sink;
 use crate::engine::objects::{
@@ -15,8 +16,7 @@ use crate::engine::retry::Undelivered;
 /// A document about a refused record.
 pub(super) struct Document {
     pub(super) output: ErrorOutputType,
-    /// The part of the object's key below the error prefix.
-    pub(super) below: String,
+    pub(super) prefix: Option<TableErrorPrefix>,
     pub(super) line: Vec<u8>,
     /// The record's arrival time.
     pub(super) arrival: UnixMillis,
@@ -36,7 +36,7 @@ impl Document {
             refusal,
         };
         let (output, arrival) = (ErrorOutputType::from(*code), origin.arrival);
-        Document { output, below: String::new(), line: about.line(), arrival }
+        Document { output, prefix: None, line: about.line(), arrival }
     }
 
     /// Describes a record that the destination did not accept.
@@ -53,16 +53,18 @@ impl Document {
         };
         Document {
             output: sink.error_output_type(),
-            below: sink.error_prefix(failure).to_owned(),
+            prefix: sink.error_prefix(failure).cloned(),
             line: sink.document(record, failure, about),
             arrival: record.origin.arrival,
         }
     }
 }
 
-/// Objects of documents, by error type and by the part of their keys below the error prefix.
+/// Objects of documents, by error type and by the prefix of their table.
 #[derive(Default)]
-pub(super) struct RefusedObjects(BTreeMap<(ErrorOutputType, String), ObjectSeries>);
+pub(super) struct RefusedObjects(
+    BTreeMap<(ErrorOutputType, Option<TableErrorPrefix>), ObjectSeries>,
+);
 
 impl RefusedObjects {
     /// Adds a document. Returns its object if that is full now. `first_number` is the number of the first object
@@ -75,10 +77,11 @@ impl RefusedObjects {
         first_number: impl FnOnce() -> u32,
         buffer_bytes: usize,
     ) -> Result<Result<Option<FullObject>, KeyError>, FillError> {
-        let Document { output, below, line, arrival } = document;
-        let series = self.0.entry((output, below.clone()));
+        let Document { output, prefix, line, arrival } = document;
+        let series = self.0.entry((output, prefix.clone()));
         let series = series.or_insert_with(|| ObjectSeries::starting_at(first_number()));
-        let (none, content) = (PartitionKeys::default(), ObjectContent::Refused(output, &below));
+        let (none, content) =
+            (PartitionKeys::default(), ObjectContent::Refused(output, prefix.as_ref()));
         match series.push(to, content, window, &none, (&line, arrival))? {
             Err(PushError::Key(error)) => Ok(Err(error)),
             Err(PushError::Columns(_)) | Ok(()) => Ok(Ok(series.end_if_full(to, buffer_bytes)?)),

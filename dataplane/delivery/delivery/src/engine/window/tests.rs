@@ -255,11 +255,12 @@ fn records(data: &[&str]) -> Vec<DeliveryRecord> {
 }
 
 async fn deliver_records(pipeline: Pipeline, records: Vec<DeliveryRecord>) {
-    let pipeline = Arc::new(pipeline);
-    let id = pipeline.window_id(1, ShardId(0), Offset(0));
-    let mut window = Window::new(&pipeline, pipeline.shard_status(ShardId(0)), id);
-    window.add_records(records).await.unwrap();
-    window.finish().await.unwrap();
+    for pipeline in pipeline.copies.clone().into_iter().chain([Arc::new(pipeline)]) {
+        let id = pipeline.window_id(1, ShardId(0), Offset(0));
+        let mut window = Window::new(&pipeline, pipeline.shard_status(ShardId(0)), id);
+        window.add_records(records.clone()).await.unwrap();
+        window.finish().await.unwrap();
+    }
 }
 
 /// The contents of all objects, in the order of their keys.
@@ -410,7 +411,7 @@ async fn the_fast_path_writes_the_same_objects() {
         (r#""buffering": {"sizeMiB": 1}"#, 3, true),
         (parquet, 2, true),
         (r#""processing": {"appendDelimiter": "\n"}"#, 1, false),
-        (copies, 2, false),
+        (copies, 1, true),
     ] {
         let (want, _) = deliver_objects(spec, false).await;
         let (objects, fast) = deliver_objects(spec, true).await;
@@ -421,7 +422,7 @@ async fn the_fast_path_writes_the_same_objects() {
 
 #[tokio::test]
 async fn a_backup_of_all_records_reports_the_age_of_the_oldest() {
-    for (mode, want) in [("AllRecords", 7), ("FailedOnly", 0)] {
+    for (mode, want) in [("AllRecords", 9), ("FailedOnly", 0)] {
         let spec = json!({
             "destination": {"s3": {"bucket": "lake"}},
             "backup": {"mode": mode, "s3": {"bucket": "copies"}},
@@ -433,7 +434,21 @@ async fn a_backup_of_all_records_reports_the_age_of_the_oldest() {
         let status = pipeline.shard_status(ShardId(0));
         status.set_oldest(Some(UnixMillis(NOW.0 - 7_000)));
         pipeline.update_freshness();
+        if let Some(copies) = &pipeline.copies {
+            copies.shard_status(ShardId(0)).set_oldest(Some(UnixMillis(NOW.0 - 9_000)));
+            copies.update_freshness();
+        }
         assert_eq!(pipeline.metrics.delivery.freshness.get(), 7);
         assert_eq!(pipeline.metrics.backup.freshness.get(), want, "{mode}");
     }
+}
+
+#[tokio::test]
+async fn a_record_without_its_partition_key_has_its_own_error_type() {
+    let bucket = TestBucket::default();
+    let spec = r#"{"processing": {"metadataExtraction": {"query": "{a: .a}"}}, "dynamicPartitioning": {"enabled": true},
+        "destination": {"s3": {"bucket": "lake", "prefix": "!{partitionKeyFromQuery:a}/", "errorOutputPrefix": "e/"}}}"#;
+    deliver(spec, &bucket, &["{}"]).await;
+    let (key, _) = bucket.0.lock().unwrap().pop_first().unwrap();
+    assert!(key.starts_with("e/metadata-extraction-failed/"), "{key}");
 }

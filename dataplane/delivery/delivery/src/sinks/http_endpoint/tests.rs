@@ -109,7 +109,7 @@ async fn a_changed_access_key_is_used() {
     })
     .await;
     let secrets = Arc::<TestSecrets>::default();
-    let access_key_ref = Some(SecretRef { name: "s".into(), key: "access-key".into() });
+    let access_key_ref = Some(SecretRef::new("s", "access-key"));
     let sink = sink(HttpDestination { access_key_ref, ..to(&server) }, &secrets);
     let batch = batch(&["a"]);
     assert_eq!(outline(&sink.deliver(&batch).await), "again 0 MissingSecret");

@@ -25,6 +25,7 @@ pub(super) fn refusal(refused: &Refused) -> Failure {
     let code = match refused.code {
         RefusedCode::ParseError => "Iceberg.ParseError",
         RefusedCode::MalformedData => "Iceberg.MalformedData",
+        RefusedCode::NoColumn => "Iceberg.MissingColumnWithinRecord",
     };
     Failure::new(code, &refused.message)
 }

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use connectors::{
-    MissingSecret, ObjectMetadata, ObjectStores, Secrets, Store, StoreError, Stores, aws,
-    object_path,
+    Environment, MissingSecret, ObjectMetadata, ObjectStores, Secrets, Store, StoreError, Stores,
+    aws, object_path,
 };
 use model::guid::guid_of;
 use object_store::ObjectStoreExt;
@@ -22,7 +22,7 @@ const BUCKETS_MAX: usize = 100;
 /// Opens the buckets of tables, with credentials from the configuration or from the catalog.
 pub(super) struct TableStores {
     of: Option<IcebergStoreSettings>,
-    stores: Arc<dyn Stores>,
+    environment: Environment,
     /// Buckets that are opened with credentials from the configuration, by name.
     opened: Mutex<HashMap<String, Arc<dyn Store>>>,
 }
@@ -39,13 +39,13 @@ struct CatalogCredentials(BTreeMap<String, String>);
 impl Secrets for CatalogCredentials {
     fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
         let found = self.0.get(&of.key).map(|text| text.clone().into_bytes());
-        found.ok_or_else(|| MissingSecret { name: of.name.clone(), key: of.key.clone() })
+        found.ok_or_else(|| MissingSecret::Entry(of.clone()))
     }
 }
 
 impl TableStores {
-    pub(super) fn new(of: Option<IcebergStoreSettings>, stores: Arc<dyn Stores>) -> TableStores {
-        TableStores { of, stores, opened: Mutex::default() }
+    pub(super) fn new(of: Option<IcebergStoreSettings>, environment: Environment) -> TableStores {
+        TableStores { of, environment, opened: Mutex::default() }
     }
 
     pub(super) fn of(&self, loaded: &LoadedTable) -> Result<TableStore, TableDeliveryError> {
@@ -53,7 +53,7 @@ impl TableStores {
         let bucket = bucket.to_owned();
         let Some(of) = &self.of else {
             return Ok(TableStore {
-                store: open_with_catalog_credentials(&bucket, &loaded.config, &*self.stores),
+                store: open_with_catalog_credentials(&bucket, &loaded.config, &self.environment),
                 bucket,
             });
         };
@@ -64,7 +64,7 @@ impl TableStores {
         let store = opened.entry(bucket.clone()).or_insert_with(|| {
             let IcebergStoreSettings { region, endpoint, credentials } = of.clone();
             let s3 = S3Bucket { region, endpoint, credentials, ..S3Bucket::new(&bucket) };
-            self.stores.open(&Bucket::S3(s3))
+            self.environment.stores.open(&Bucket::S3(s3))
         });
         Ok(TableStore { store: Arc::clone(store), bucket })
     }
@@ -74,24 +74,28 @@ const KEY_ID: &str = "s3.access-key-id";
 const SECRET: &str = "s3.secret-access-key";
 const TOKEN: &str = "s3.session-token";
 
-/// Opens the bucket with the catalog's credentials. If the catalog returns none, the pod's own credentials are
-/// used.
+/// Opens the bucket with the catalog's credentials. If the catalog returns none, those of the binding or of the
+/// pod are used.
 fn open_with_catalog_credentials(
     bucket: &str,
     config: &BTreeMap<String, String>,
-    own: &dyn Stores,
+    own: &Environment,
 ) -> Arc<dyn Store> {
-    let s3 = s3_bucket(bucket, config);
+    let mut s3 = s3_bucket(bucket, config);
+    // The catalog may know the server of a binding by another name, or name no server.
+    let bound = own.bindings.bucket(&S3Bucket::new(bucket)).ok().and_then(|it| it.endpoint);
     if s3.credentials.is_none() {
-        return own.open(&Bucket::S3(s3));
+        s3.endpoint = bound.or(s3.endpoint);
+        return own.stores.open(&Bucket::S3(s3));
     }
+    s3.endpoint = s3.endpoint.or(bound);
     let secrets = Arc::new(CatalogCredentials(config.clone()));
     ObjectStores::new(secrets, aws::DEFAULT_REGION).open(&Bucket::S3(s3))
 }
 
 fn s3_bucket(bucket: &str, config: &BTreeMap<String, String>) -> S3Bucket {
     let get = |name: &str| config.get(name).cloned();
-    let entry = |key: &str| SecretRef { name: "of the catalog".to_owned(), key: key.to_owned() };
+    let entry = |key: &str| SecretRef::new("of the catalog", key);
     let has_keys = config.contains_key(KEY_ID) && config.contains_key(SECRET);
     let credentials = has_keys.then(|| AwsCredentials {
         access_key_id_ref: entry(KEY_ID),
@@ -108,6 +112,10 @@ fn s3_bucket(bucket: &str, config: &BTreeMap<String, String>) -> S3Bucket {
 }
 
 impl TableStore {
+    pub(super) async fn check(&self) -> Result<(), StoreError> {
+        self.store.check().await
+    }
+
     pub(super) async fn put(&self, location: &str, bytes: Bytes) -> Result<(), TableDeliveryError> {
         let key = self.key(location)?;
         let put = || self.store.put(key, bytes.clone(), ObjectMetadata::default());

@@ -263,6 +263,7 @@ impl Fixture {
     fn environment(&self) -> Environment {
         Environment {
             secrets: Arc::clone(&self.secrets) as Arc<dyn connectors::Secrets>,
+            bindings: Arc::default(),
             stores: Arc::new(self.bucket.clone()),
             streams: Arc::new(TestStreams::scripted(Vec::new())),
             clock: Arc::new(StoppedClock),
@@ -356,7 +357,7 @@ async fn repeated_records_are_refused_by_the_schema_that_refused_them_first() {
     let sink = fixture.sink();
     let (_, failure) = &first.refused[0];
     assert_eq!(failure.table.as_ref().unwrap().table, "flights");
-    assert_eq!(sink.error_prefix(failure), "f/");
+    assert_eq!(sink.error_prefix(failure), Some(&TableErrorPrefix::Appended("f/".into())));
     {
         let mut catalog = fixture.catalog.lock().unwrap();
         let mut wider = catalog.metadata["schemas"][0].clone();

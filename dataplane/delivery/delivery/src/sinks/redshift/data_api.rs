@@ -132,6 +132,10 @@ impl DataApi {
         Ok(DataApi { of: api.clone(), api: called, clock, load_max })
     }
 
+    pub(super) async fn check(&self) -> Result<(), LoadError> {
+        Ok(self.api.check().await?)
+    }
+
     /// # Cancel safety
     /// After the future is dropped, the statement continues. The next attempt finds it by its token.
     pub(super) async fn load(&self, sql: &str, failures: &mut u32) -> Result<(), LoadError> {

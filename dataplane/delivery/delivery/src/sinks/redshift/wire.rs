@@ -95,6 +95,11 @@ impl Wire {
         loaded.map_err(|error| LoadError::Load(error_text(&error, access.as_deref())))
     }
 
+    /// Connects without a login, which would resume a paused cluster.
+    pub(super) async fn check(&self) -> Result<(), LoadError> {
+        connection::open(&self.url, self.tls()?).await.map(drop)
+    }
+
     async fn access(&self) -> Result<Option<Arc<AwsCredential>>, TransferError> {
         let Some(identity) = &self.access else { return Ok(None) };
         Ok(Some(identity.credential(&self.connector, &self.region).await?))

@@ -35,6 +35,8 @@ pub(super) enum DocumentOutcome {
     Refused(Failure),
     /// The document may be stored with [`Operation::Create`].
     NeedsCreate,
+    /// The document may be stored without an id.
+    IdRefused(Failure),
 }
 
 #[derive(Deserialize)]
@@ -97,6 +99,7 @@ fn document_outcome(outcome: &Outcome, operation: Operation) -> DocumentOutcome 
         (401 | 403 | 404 | 429 | 500.., _) => DocumentOutcome::Retry(failure()),
         (400, _) if is_caused_by_index(&outcome.error) => DocumentOutcome::Retry(failure()),
         (_, Operation::Index) if is_data_stream(&outcome.error) => DocumentOutcome::NeedsCreate,
+        _ if refuses_ids(&outcome.error) => DocumentOutcome::IdRefused(failure()),
         _ => DocumentOutcome::Refused(failure()),
     }
 }
@@ -120,6 +123,11 @@ fn is_caused_by_index(error: &Value) -> bool {
 fn is_data_stream(error: &Value) -> bool {
     let reason = error["reason"].as_str().unwrap_or_default();
     reason.contains("only write ops with an op_type of create are allowed in data streams")
+}
+
+/// True for the error of time series collections of OpenSearch Serverless.
+fn refuses_ids(error: &Value) -> bool {
+    error["reason"].as_str().is_some_and(|reason| reason.contains("Document ID is not supported"))
 }
 
 /// The failure of a request without a response. The cluster may store the documents later.

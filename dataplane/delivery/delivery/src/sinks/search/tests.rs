@@ -196,7 +196,7 @@ async fn changed_credentials_are_used() {
     })
     .await;
     let secrets = Arc::<TestSecrets>::default();
-    let api_key_ref = Some(SecretRef { name: "s".into(), key: "api-key".into() });
+    let api_key_ref = Some(SecretRef::new("s", "api-key"));
     let credentials = SearchCredentials { api_key_ref, ..SearchCredentials::default() };
     let of = SearchDestination {
         credentials: Some(credentials),
@@ -246,4 +246,23 @@ async fn an_invalid_address_is_reported() {
     let of = SearchDestination { endpoint: "http://".into(), ..SearchDestination::default() };
     let attempt = sink(of, &Arc::default(), 1).deliver(&batch(&["{}", "{}"])).await;
     assert_eq!(outline(&attempt), "again 0 1 OS.ConnectionFailed");
+}
+
+#[tokio::test]
+async fn a_time_series_collection_gets_documents_without_ids() {
+    fn refusal(_: &Received) -> Act {
+        let error =
+            json!({"reason": "Document ID is not supported in create/index operation request"});
+        json_reply(200, &json!({"items": [{"index": {"status": 400, "error": error}}]}))
+    }
+    fn collection(request: &Received) -> Act {
+        if request.text().contains("_id") { refusal(request) } else { reply_with_status(request) }
+    }
+    for (act, want) in
+        [(collection as fn(&Received) -> Act, "delivered"), (refusal, "refused 0 400")]
+    {
+        let server = Server::start(act).await;
+        let attempt = sink(to(&server), &Arc::default(), 1 << 20).deliver(&batch(&["{}"])).await;
+        assert_eq!((&*outline(&attempt), server.received().len()), (want, 2));
+    }
 }

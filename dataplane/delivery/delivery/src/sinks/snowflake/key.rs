@@ -13,6 +13,7 @@ use pkcs8::spki::{AlgorithmIdentifier, SubjectPublicKeyInfo};
 use pkcs8::{EncryptedPrivateKeyInfoRef, ObjectIdentifier};
 use reqwest::Url;
 use resource_rules::delivery::SnowflakeSettings;
+use resources::pods::SecretRef;
 use ring::rand::SystemRandom;
 use ring::signature::{KeyPair, RSA_PKCS1_SHA256, RsaKeyPair};
 use serde::Serialize;
@@ -45,7 +46,6 @@ pub(super) enum KeyError {
 /// Signs tokens for a user of an account.
 pub(super) struct Signer {
     account: String,
-    user: String,
     settings: Arc<SnowflakeSettings>,
     cached: Mutex<Option<CachedKey>>,
 }
@@ -60,7 +60,7 @@ struct CachedKey {
 impl Signer {
     pub(super) fn new(settings: Arc<SnowflakeSettings>) -> Signer {
         let account = account(&settings.account_url);
-        Signer { account, user: settings.user.to_uppercase(), settings, cached: Mutex::new(None) }
+        Signer { account, settings, cached: Mutex::new(None) }
     }
 
     /// The name of the account in tokens.
@@ -75,14 +75,23 @@ impl Signer {
         now: UnixMillis,
     ) -> Result<String, TransferError> {
         let key = self.key(connector).await?;
-        key.token(&self.account, &self.user, now)
+        let user = match &self.settings.user_secret {
+            Some(of) => String::from_utf8_lossy(&connector.secret(of)?).to_uppercase(),
+            None => self.settings.user.to_uppercase(),
+        };
+        key.token(&self.account, &user, now)
             .map_err(|error| TransferError::Credentials(error.to_string()))
     }
 
     async fn key(&self, connector: &Connector) -> Result<Arc<Key>, TransferError> {
         let pem = connector.secret(&self.settings.private_key)?;
-        let passphrase = self.settings.key_passphrase.as_ref();
-        let passphrase = passphrase.map(|of| connector.secret(of)).transpose()?;
+        // This entry is optional in the secrets of AWS.
+        let beside_key =
+            SecretRef { key: "key_passphrase".to_owned(), ..self.settings.private_key.clone() };
+        let passphrase = match &self.settings.key_passphrase {
+            Some(of) => Some(connector.secret(of)?),
+            None => connector.secret(&beside_key).ok(),
+        };
         if let Some(cached) = &*self.cached.lock().unwrap_or_else(PoisonError::into_inner)
             && (&cached.pem, &cached.passphrase) == (&pem, &passphrase)
         {
@@ -132,14 +141,18 @@ impl Key {
     fn read(pem: &[u8], passphrase: Option<&[u8]>) -> Result<Key, KeyError> {
         let text = str::from_utf8(pem).ok().filter(|text| text.len() <= PEM_BYTES_MAX);
         let text = text.ok_or(KeyError::NotPem)?;
-        let pair = match (part(text, "ENCRYPTED PRIVATE KEY"), passphrase) {
+        // The secrets of AWS have the Base64 without the lines around it.
+        let bare = forgiving_decode_to_vec(pem).ok().filter(|der| !der.is_empty());
+        let is_encrypted = |der: &Vec<u8>| EncryptedPrivateKeyInfoRef::try_from(&der[..]).is_ok();
+        let encrypted = part(text, "ENCRYPTED PRIVATE KEY").or(bare.clone().filter(is_encrypted));
+        let pair = match (encrypted, passphrase) {
             (Some(der), Some(passphrase)) => {
                 let der = decrypt(&der, passphrase)?;
                 RsaKeyPair::from_pkcs8(&der)
             }
             (Some(_), None) => return Err(KeyError::Encrypted),
             (None, _) => {
-                RsaKeyPair::from_pkcs8(&part(text, "PRIVATE KEY").ok_or(KeyError::NotPem)?)
+                RsaKeyPair::from_pkcs8(&part(text, "PRIVATE KEY").or(bare).ok_or(KeyError::NotPem)?)
             }
         };
         let pair = pair.map_err(|_| KeyError::NotRsa)?;

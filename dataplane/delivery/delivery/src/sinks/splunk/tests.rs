@@ -22,7 +22,7 @@ fn sink_with_timeout(
     let of = SplunkDestination {
         hec_endpoint: server.url.clone(),
         hec_endpoint_type: Some(kind),
-        hec_token_ref: SecretRef { name: "s".into(), key: "token".into() },
+        hec_token_ref: SecretRef::new("s", "token"),
         ..SplunkDestination::default()
     };
     let secrets = Arc::clone(secrets) as Arc<dyn Secrets>;

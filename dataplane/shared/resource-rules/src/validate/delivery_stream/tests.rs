@@ -314,11 +314,7 @@ fn iceberg_tables_are_listed_or_found_by_routing() {
     );
     check_iceberg(
         "appendOnly: true, tables: [{database: d, table: t}], routing: {operation: .op}",
-        &format!(
-            "{path}.routing.operation: appendOnly allows inserts only; remove one of the two | \
-             {path}.tables[0].uniqueKeys: is required for updates and deletes; set the columns \
-             that identify a row"
-        ),
+        "valid",
     );
 }
 
@@ -420,5 +416,27 @@ fn compaction_requires_mergeable_objects_in_a_folder() {
         "destination: {s3: {bucket: lake, prefix: a/, errorOutputPrefix: e/}}, compaction: {}, \
          formatConversion: {output: {orc: {}}, schema: {columns: [{name: a, type: int}]}}",
         "spec.compaction: does not merge ORC files; set formatConversion.output.parquet, or remove it",
+    );
+}
+
+#[test]
+fn numbers_must_be_finite() {
+    for number in [".nan", ".inf"] {
+        check_s3(
+            &format!(
+                "processing: {{transform: {{lambda: {{functionArn: f, bufferingSizeMiB: {number}}}}}}}"
+            ),
+            "spec.processing.transform.lambda.bufferingSizeMiB: is not a finite number; set one",
+        );
+    }
+}
+
+#[test]
+fn a_function_alone_can_route_records_to_tables() {
+    let iceberg =
+        "destination: {iceberg: {catalog: {glue: {region: r}}}}, backup: {s3: {bucket: lake}}";
+    check(
+        &format!("{iceberg}, processing: {{transform: {{lambda: {{functionArn: f}}}}}}"),
+        "valid",
     );
 }

@@ -133,7 +133,7 @@ fn a_detector_has_exactly_one_kind() {
     );
     check_detector(
         "motion: {areaPercentMin: .nan}",
-        "spec.detectors[0].motion.areaPercentMin: not a number; set a percentage",
+        "spec.detectors[0].motion.areaPercentMin: is not a finite number; set one",
     );
     check_detector(
         "motion: {}, sampling: {intervalMilliseconds: 5, keyFramesOnly: true}",

@@ -9,7 +9,12 @@ const WINDOW: WindowId =
     WindowId { stream_uid: 7, settings_hash: 1, version: 1, shard: ShardId(0), start: Offset(0) };
 
 fn document(output: ErrorOutputType, below: &str, line: &str) -> Document {
-    Document { output, below: below.to_owned(), line: line.into(), arrival: NOW }
+    Document {
+        output,
+        prefix: Some(TableErrorPrefix::Appended(below.into())),
+        line: line.into(),
+        arrival: NOW,
+    }
 }
 
 /// The keys and contents of the objects for these documents. The first object of each series has this number.
@@ -53,4 +58,19 @@ fn objects_with_other_numbers_do_not_replace_each_other() {
     };
     assert_eq!(key(0), key(0));
     assert_ne!(key(0), key(1));
+}
+
+#[test]
+fn tables_can_replace_the_prefix_and_never_share_a_key() {
+    let of_table = |prefix: Option<&str>| Document {
+        prefix: prefix.map(|text| TableErrorPrefix::Replacing(text.into())),
+        ..document(ErrorOutputType::IcebergFailed, "", "a\n")
+    };
+    let prefixes =
+        [None, Some("e/"), Some("t/!{firehose:error-output-type}/"), Some("u/!{timestamp:yyyy}/")];
+    let found = objects(prefixes.map(of_table).into(), 0);
+    let folders = Vec::from_iter(found.iter().map(|(key, _)| key.rsplit_once('/').unwrap().0));
+    let default = "e/iceberg-failed/2026/01/01/00";
+    assert_eq!(folders, [default, default, "t/iceberg-failed", "u/2026"]);
+    assert_ne!(found[0].0, found[1].0);
 }

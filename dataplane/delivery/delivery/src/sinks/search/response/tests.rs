@@ -22,6 +22,7 @@ fn outline(outcome: BulkOutcome) -> String {
     let outcomes = outcomes.into_iter().map(|outcome| match outcome {
         DocumentOutcome::Done => "done".to_owned(),
         DocumentOutcome::NeedsCreate => "needs create".to_owned(),
+        DocumentOutcome::IdRefused(failure) => text("id refused", failure),
         DocumentOutcome::Retry(failure) => text("again", failure),
         DocumentOutcome::Refused(failure) => text("refused", failure),
     });

@@ -88,7 +88,7 @@ async fn a_new_secret_is_used_at_once() {
         account_url: "https://a.snowflakecomputing.com".into(),
         user: "u".into(),
         private_key_ref: secrets.set("key", AES),
-        key_passphrase_ref: Some(SecretRef { name: "s".into(), key: "passphrase".into() }),
+        key_passphrase_ref: Some(SecretRef::new("s", "passphrase")),
         ..SnowflakeDestination::default()
     };
     let signer = Signer::new(Arc::new(SnowflakeSettings::of(&of).unwrap()));
@@ -104,4 +104,27 @@ async fn a_new_secret_is_used_at_once() {
     assert!(token().await.unwrap_err().contains("passphrase is wrong"));
     secrets.set("key", PLAIN);
     assert_eq!(token().await.unwrap(), first);
+}
+
+#[tokio::test]
+async fn a_secret_of_aws_has_the_user_a_bare_key_and_its_passphrase() {
+    for pem in [PLAIN, AES] {
+        let secrets = Arc::<TestSecrets>::default();
+        let bare: String =
+            str::from_utf8(pem).unwrap().lines().filter(|it| !it.starts_with('-')).collect();
+        secrets.set("key_passphrase", "open");
+        let of = SnowflakeDestination {
+            account_url: "https://a.snowflakecomputing.com".into(),
+            user_ref: Some(secrets.set("user", "loader")),
+            private_key_ref: secrets.set("private_key", bare),
+            ..SnowflakeDestination::default()
+        };
+        let connector = Connector::new(TlsSettings::default(), secrets, std::time::Duration::ZERO);
+        let token =
+            Signer::new(Arc::new(SnowflakeSettings::of(&of).unwrap())).token(&connector, NOW).await;
+        assert_eq!(
+            token.unwrap(),
+            Key::read(PLAIN, None).unwrap().token("A", "LOADER", NOW).unwrap()
+        );
+    }
 }

@@ -1,0 +1,83 @@
+//! The proxy and the additional certificate authorities for all connections to destinations.
+//!
+//! The variables are Leat's own, because many machines have an `HTTPS_PROXY` that was never meant for records.
+
+use std::sync::OnceLock;
+
+use object_store::ClientOptions;
+use reqwest::{ClientBuilder, NoProxy, Proxy};
+use rustls::RootCertStore;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+
+static EGRESS: OnceLock<Egress> = OnceLock::new();
+
+struct Egress {
+    proxy: Option<(String, Proxy)>,
+    /// The hosts and networks that are reached without the proxy, separated by commas.
+    no_proxy: String,
+    authorities: Vec<CertificateDer<'static>>,
+}
+
+/// The values are not quoted, because the URL can contain a password.
+#[derive(Debug, thiserror::Error)]
+pub enum EgressError {
+    #[error("LEAT_PROXY is no URL: write it as http://HOST:PORT")]
+    Proxy,
+    #[error("LEAT_CA_CERTIFICATES is invalid: set it to the text of certificates in PEM")]
+    Authorities,
+}
+
+/// Reads the settings from the environment, at the start of a server.
+///
+/// # Errors
+/// A variable is invalid.
+pub fn configure() -> Result<(), EgressError> {
+    let variable = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
+    let no_proxy = variable("LEAT_NO_PROXY").unwrap_or_default();
+    let proxy = variable("LEAT_PROXY").map(|url| {
+        let is_http = url.starts_with("http://") || url.starts_with("https://");
+        let proxy = Proxy::all(&url).ok().filter(|_| is_http).ok_or(EgressError::Proxy)?;
+        Ok((url, proxy.no_proxy(NoProxy::from_string(&no_proxy))))
+    });
+    let authorities = variable("LEAT_CA_CERTIFICATES")
+        .map(|pem| parse_authorities(&pem).ok_or(EgressError::Authorities));
+    let egress = Egress {
+        proxy: proxy.transpose()?,
+        no_proxy,
+        authorities: authorities.transpose()?.unwrap_or_default(),
+    };
+    EGRESS.get_or_init(|| egress);
+    Ok(())
+}
+
+fn parse_authorities(pem: &str) -> Option<Vec<CertificateDer<'static>>> {
+    let all: Vec<_> =
+        CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>().ok()?;
+    let (valid, invalid) = RootCertStore::empty().add_parsable_certificates(all.iter().cloned());
+    (0 < valid && invalid == 0).then_some(all)
+}
+
+/// The authorities to trust beside those of the system.
+pub(crate) fn authorities() -> &'static [CertificateDer<'static>] {
+    EGRESS.get().map_or(&[], |it| &it.authorities)
+}
+
+pub(crate) fn with_proxy(builder: ClientBuilder) -> ClientBuilder {
+    match EGRESS.get().and_then(|it| it.proxy.clone()) {
+        Some((_, proxy)) => builder.proxy(proxy),
+        None => builder.no_proxy(),
+    }
+}
+
+/// The options for clients of buckets, with the proxy and the authorities.
+pub(crate) fn store_options() -> ClientOptions {
+    let certificates = authorities().iter().flat_map(|it| object_store::Certificate::from_der(it));
+    let options = certificates.fold(ClientOptions::new(), ClientOptions::with_root_certificate);
+    match EGRESS.get() {
+        Some(Egress { proxy: Some((url, _)), no_proxy, .. }) => {
+            options.with_proxy_url(url).with_proxy_excludes(no_proxy)
+        }
+        _ => options,
+    }
+}
