@@ -260,7 +260,8 @@ def destinations():
         firehose.update_destination(DeliveryStreamName=name, CurrentDeliveryStreamVersionId="1", DestinationId=ID,
                                     **{f"{kind}DestinationUpdate": update})
         after = describe(name)
-        assert after == described, after
+        # Nothing listens at the destination, which its check reports at any moment.
+        assert after | {"FailureDescription": None} == described | {"FailureDescription": None}, after
         delete(name)
         plain = unencrypted(configuration)
         name = create(f"plain-{kind.lower()}", **{f"{kind}DestinationConfiguration": plain})
@@ -408,9 +409,8 @@ def failures():
     """Nothing listens on the endpoint of S3, so a delivery fails. The description says why."""
     name = create("failing", ExtendedS3DestinationConfiguration=BUCKET | {
         "BufferingHints": {"SizeInMBs": 1, "IntervalInSeconds": 0}})
-    assert "FailureDescription" not in describe(name)
+    wait(lambda: "cannot reach the destination" in describe(name).get("FailureDescription", {}).get("Details", ""))
     firehose.put_record(DeliveryStreamName=name, Record={"Data": b"a"})
-    wait(lambda: "FailureDescription" in describe(name))
     failure = describe(name)["FailureDescription"]
     assert failure["Type"] == "UNKNOWN_ERROR" and "Connection refused" in failure["Details"], failure
     delete(name)
