@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts a program or a data set for the tests into target/, unless it is there:
-# download.sh nextest | helm-4 | mediamtx | seaweedfs | flights | vega | tweets
+# download.sh nextest | helm-4 | mediamtx | opentofu | seaweedfs | flights | vega | tweets
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -22,6 +22,9 @@ case $1 in
         # An RTSP server, which is the camera in tests. Debian has none that runs by itself.
         [ -x target/mediamtx/bin/mediamtx ] || e2e/conda-forge.sh target/mediamtx mediamtx=1.16
         ;;
+    opentofu)
+        [ -x target/opentofu/bin/tofu ] || e2e/conda-forge.sh target/opentofu opentofu=1.11.5 terraform-provider-aws=6.46.0
+        ;;
     seaweedfs)
         # An S3 server that verifies signatures.
         [ -x target/seaweedfs/bin/weed ] || e2e/conda-forge.sh target/seaweedfs seaweedfs=4.18
@@ -41,7 +44,7 @@ case $1 in
         rm -r target/data/nltk
         ;;
     *)
-        echo "unknown download $1: want nextest, helm-4, mediamtx, seaweedfs, flights, vega or tweets" >&2
+        echo "unknown download $1: want nextest, helm-4, mediamtx, opentofu, seaweedfs, flights, vega or tweets" >&2
         exit 2
         ;;
 esac

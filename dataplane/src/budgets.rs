@@ -27,6 +27,8 @@ pub(crate) struct Budgets {
     pub(crate) events: usize,
     /// For records that were read but not delivered.
     pub(crate) delivery: usize,
+    /// For the items of the lease tables in use.
+    pub(crate) lease_tables: usize,
     /// For fragments that are converted for players, and as much for video that waits for clients.
     playback: usize,
 }
@@ -58,6 +60,7 @@ impl Budgets {
             requests: share(256),
             events: share(64),
             delivery: share(256),
+            lease_tables: share(48),
             playback: share(256),
         }
     }
@@ -91,7 +94,7 @@ mod tests {
             let it = Budgets::within(limit);
             let stream =
                 it.tail + it.reads + 2 * it.calls + it.replication_sent + it.replication_received;
-            let gateway = it.requests + it.events + 2 * it.playback;
+            let gateway = it.requests * 17 / 16 + it.lease_tables + it.events + 2 * it.playback;
             assert!(stream <= limit * 9 / 16 && it.delivery <= limit / 4, "{limit}: {it:?}");
             assert!(gateway <= limit * 7 / 8, "{limit}: {it:?}");
         }

@@ -111,6 +111,7 @@ kinds! {
     applications: AnalyticsApp,
     video_streams: VideoStream,
     channels: SignalingChannel,
+    lease_tables: LeaseTable,
 }
 
 /// A new entry for a resource of a manifest file.

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use aws_service::{Authorizer, Declaration, Identity, Service};
 use catalog::Catalog;
+use companion_api::{ClientMetrics, CloudWatchService, StsService};
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
+use prometheus_client::registry::Registry;
 use resource_catalog::{Application, DeliveryStream, SessionKey, VideoStream};
 use resource_rules::bindings::Bindings;
 use resources::analytics_app::AppProgress;
@@ -15,8 +17,10 @@ use resources::delivery_stream::Refusals;
 use resources::video_stream::VideoAnalysisProgress;
 use shard::Shards;
 use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
+use table_api::{FindTableStream, TableOptions, TableRuntime, TableService};
 use video_api::{SignalingOptions, VideoOptions, VideoService};
 
+use crate::budgets::Budgets;
 use crate::kinds::Catalogs;
 use intake::{DeliveryErrors, SourceIntake};
 use manifests::{ApplyFiles, ManifestService};
@@ -48,6 +52,15 @@ const SERVICES: &[(&Declaration, Build)] = &[
     }),
     (&analytics_api::DECLARATION_V1, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION_V1, shared, account))
+    }),
+    (&table_api::DECLARATION, |shared, account, _| Arc::new(lease_tables(shared, account))),
+    (&companion_api::STS, |shared, account, _| Arc::new(StsService(shared.identity(&account.id)))),
+    (&companion_api::CLOUDWATCH, |shared, account, _| {
+        Arc::new(CloudWatchService {
+            identity: shared.identity(&account.id),
+            metrics: account.companions.client_metrics.clone(),
+            authorizer: account.streams.authorizer_with_policies(),
+        })
     }),
     (&inspection::DECLARATION, |shared, account, _| {
         Arc::new(inspection::InspectionService::new(shared, account))
@@ -107,6 +120,27 @@ pub(crate) struct Shared {
     pub(crate) load_counters: LoadCounters,
 }
 
+/// The parts of lease tables and of CloudWatch that all accounts of a server share.
+#[derive(Clone)]
+pub(crate) struct Companions {
+    tables: TableRuntime,
+    client_metrics: ClientMetrics,
+}
+
+impl Companions {
+    pub(crate) fn new(shards: &Shards, budgets: Budgets, registry: &mut Registry) -> Companions {
+        Companions {
+            tables: TableRuntime::new(
+                shards.clone(),
+                budgets.lease_tables << 20,
+                rand::random,
+                registry,
+            ),
+            client_metrics: ClientMetrics::register(registry),
+        }
+    }
+}
+
 /// Finds the reported state of a resource: in its status on Kubernetes, and otherwise in this process.
 pub(crate) type Lookup<Resource, State> = Arc<dyn Fn(&Resource) -> State + Send + Sync>;
 
@@ -132,6 +166,8 @@ pub(crate) struct Account {
     pub(crate) delivery_refusals: Lookup<DeliveryStream, Vec<Refusals>>,
     pub(crate) applications: AccountApplications,
     pub(crate) video: AccountVideo,
+    pub(crate) companions: Companions,
+    pub(crate) table_stream: FindTableStream,
     /// `None` on Kubernetes.
     pub(crate) apply_files: Option<ApplyFiles>,
 }
@@ -212,7 +248,7 @@ impl Shared {
     pub(crate) fn for_clients_of_streams(
         shards: Shards,
         region: String,
-        registry: &mut prometheus_client::registry::Registry,
+        registry: &mut Registry,
     ) -> Shared {
         Shared {
             shards,
@@ -291,6 +327,19 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         delivery_error: account.delivery_error_with_source(),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: Some(account.streams.authorizer_with_policies()),
+    })
+}
+
+fn lease_tables(shared: &Shared, account: &Account) -> TableService {
+    let keys = Arc::clone(&shared.keys);
+    TableService::new(TableOptions {
+        catalog: Arc::clone(&account.catalogs.lease_tables),
+        stream: Arc::clone(&account.table_stream),
+        runtime: account.companions.tables.clone(),
+        clock: Arc::clone(&shared.clock),
+        identity: shared.identity(&account.id),
+        has_key: Arc::new(move |id: &str| keys.contains(id)),
+        authorizer: account.streams.authorizer_with_policies(),
     })
 }
 

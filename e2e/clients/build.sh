@@ -20,7 +20,12 @@ maven() {
 (cd turn && go build -o ../../../../target/turn/turn .)
 ../../npm.sh js
 maven java compile exec:exec -Dexec.skip=true
-maven kcl compile dependency:copy-dependencies
-maven kcl/dynamodb dependency:copy-dependencies
+mkdir -p {kcl-2,kpl-0}/src/main/java
+cp {kcl,kcl-2}/src/main/java/DefaultWorker.java
+sed 's/software.amazon.kinesis/com.amazonaws.services.kinesis/' kcl/src/main/java/Produce.java >kpl-0/src/main/java/Produce.java
+for project in kcl-1 kcl-2 kcl kpl-0; do
+    maven $project compile dependency:copy-dependencies
+done
+maven dynamodb dependency:copy-dependencies
 maven flink compile dependency:copy-dependencies
 maven video compile dependency:copy-dependencies

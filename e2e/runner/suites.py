@@ -31,6 +31,8 @@ MEDIAMTX = Setup("mediamtx", "e2e/download.sh mediamtx")
 # Without micromamba, the tests that need this server are skipped, and the others of their steps run.
 S3_SERVER = Setup("s3-server", "! command -v micromamba >/dev/null || e2e/download.sh seaweedfs")
 HELM_4 = Setup("helm-4", "! command -v micromamba >/dev/null || e2e/download.sh helm-4")
+OPENTOFU = Setup("opentofu", "! command -v micromamba >/dev/null || e2e/download.sh opentofu")
+IPROUTE = Setup("iproute", "e2e/packages.sh ip:iproute2")
 MODEL_SERVER = Setup("model-server", "e2e/destinations/install-model.sh")
 DEBHELPER = Setup("debhelper", "e2e/packages.sh debhelper iproute2 systemd")
 # Each suite gets a new cluster, because the operator's tests fail beside an installed Leat.
@@ -59,11 +61,12 @@ HISTORIES = [GO_AND_NODE, CHECKER, THREE_NODES]
 BROWSER = [CONSOLE_TOOLS, CHROMIUM, Setup("faketime", "e2e/packages.sh faketime")]
 DISKS = [*NODES, needs.LOOP_DEVICES]
 
-LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers")
+LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers", "tables::references")
+OFFLINE = modules("standalone", "tables::offline")
 CAMERAS = modules("standalone", "camera")
 BROWSERS = modules("standalone", "browsers")
 VIDEO_SDKS = modules("standalone", "video::java")
-STANDALONE = f"(binary_id(e2e::standalone) - {LIBRARIES} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS})"
+STANDALONE = f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS})"
 MODEL = modules("delivery", "video::model")
 TO_S3 = f"({modules('delivery', 'smoke', 's3', 'stream', 'video')} - {MODEL})"
 OPERATOR = modules("test-cluster", "chart", "operator")
@@ -112,9 +115,10 @@ SUITES = [
     CORE,
     Suite(
         "clients",
-        "the SDKs for Java, Go and JavaScript, KCL, KPL, Flink's connector, and a soak test",
+        "the SDKs for Java, Go and JavaScript, KCL, KPL, Flink's connector, OpenTofu, DynamoDB Local, and a soak test",
         [
-            RustTests("libraries", LIBRARIES, CLIENTS),
+            RustTests("libraries", LIBRARIES, [*CLIENTS, CHECKER]),
+            RustTests("offline", OFFLINE, [*CLIENTS, OPENTOFU, IPROUTE], [needs.ROOT], threads=1),
             Script("soak", "e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat", [*RUST, PYTHON]),
         ],
     ),
@@ -197,6 +201,7 @@ TEST_REQUIREMENTS = {
     needs.LONG_RUN: modules("kubernetes", "flink::tables", "installation::releases"),
     needs.MICROMAMBA: (
         f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}"
+        f" | {named('opentofu_')}"
     ),
     needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync"),
     needs.IO_URING: named(

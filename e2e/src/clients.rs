@@ -16,6 +16,14 @@ pub fn python(script: &str) -> Command {
     command
 }
 
+/// The variables that lead clients to Leat. `AWS_ENDPOINT_URL` would lead those for S3 there, too.
+pub fn endpoint_variables(endpoint: &str) -> impl Iterator<Item = (String, &str)> {
+    let services =
+        "KINESIS FIREHOSE KINESIS_ANALYTICS KINESIS_ANALYTICS_V2 DYNAMODB CLOUDWATCH STS"
+            .split(' ');
+    services.map(move |service| (format!("AWS_ENDPOINT_URL_{service}"), endpoint))
+}
+
 /// The flights of nycflights13, which `e2e/test.sh` downloads.
 #[must_use]
 pub fn flights() -> PathBuf {

@@ -28,7 +28,7 @@ pub(crate) struct Args {
 pub(crate) enum Command {
     /// Print the custom resource definitions, for `kubectl apply --server-side -f -`.
     Crds,
-    /// Reconcile Streams, DeliveryStreams, AnalyticsApps, AnalyticsSnapshots and VideoStreams in all namespaces.
+    /// Reconcile Leat's resources in all namespaces.
     ///
     /// Several operators can run at the same time: the holder of the Lease is the leader, and the others
     /// are on standby. The operator connects to the cluster of the pod's service account. Outside a

@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt};
 use model::{Clock, SystemClock};
 use operator_core::uninstalled;
 use resource_rules::names::FINALIZER;
-use resources::{AnalyticsApp, AnalyticsSnapshot, DeliveryStream, Stream, VideoStream};
+use resources::{AnalyticsApp, AnalyticsSnapshot, DeliveryStream, LeaseTable, Stream, VideoStream};
 use serde_json::json;
 
 use crate::execute::params;
@@ -40,6 +40,7 @@ pub(crate) async fn detach(out: &mut impl Write) -> anyhow::Result<()> {
         ApiResource::erase::<AnalyticsApp>(&()),
         ApiResource::erase::<AnalyticsSnapshot>(&()),
         ApiResource::erase::<VideoStream>(&()),
+        ApiResource::erase::<LeaseTable>(&()),
     ] {
         let api: Api<DynamicObject> = Api::all_with(client.clone(), &kind);
         let all = match api.list_metadata(&ListParams::default()).await {

@@ -27,6 +27,7 @@ pub(crate) enum ReconciledKind {
     AnalyticsApp,
     AnalyticsSnapshot,
     VideoStream,
+    LeaseTable,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]

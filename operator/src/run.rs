@@ -14,7 +14,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::args::RunArgs;
 use crate::controllers::shared::ControllerParts;
 use crate::controllers::{
-    analytics_app, analytics_snapshot, delivery_stream, stream, video_stream,
+    analytics_app, analytics_snapshot, delivery_stream, lease_table, stream, video_stream,
 };
 use crate::lease::Lease;
 use crate::metrics::Metrics;
@@ -99,5 +99,6 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         () = analytics_app::run(parts.clone()) => {}
         () = analytics_snapshot::run(parts.clone()) => {}
         () = video_stream::run(parts.clone()) => {}
+        () = lease_table::run(parts.clone()) => {}
     }
 }

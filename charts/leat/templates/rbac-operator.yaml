@@ -14,11 +14,11 @@ metadata:
     {{- include "leat.labels" (list . "operator") | nindent 4 }}
 rules:
 # Leat's resources. The operator deletes none, and creates only the Streams that store the records
-# of delivery streams. The operator gives its pods permission to read these resources, and the
+# of other resources. The operator gives its pods permission to read these resources, and the
 # Secrets and ConfigMaps that they refer to. Kubernetes requires that the operator has these
 # permissions itself.
 - apiGroups: [leat.dev]
-  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams]
+  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams, leasetables]
   verbs: [get, list, watch, update, patch]
 - apiGroups: [leat.dev]
   resources: [streams]
@@ -30,6 +30,7 @@ rules:
   - analyticsapps/status
   - analyticssnapshots/status
   - videostreams/status
+  - leasetables/status
   verbs: [update, patch]
 # Required for owner references if the cluster uses OwnerReferencesPermissionEnforcement.
 - apiGroups: [leat.dev]
@@ -38,6 +39,7 @@ rules:
   - deliverystreams/finalizers
   - analyticsapps/finalizers
   - videostreams/finalizers
+  - leasetables/finalizers
   verbs: [update, patch]
 # The objects for these resources in their namespaces. Server-side apply needs `patch`, and `create`
 # for the first time.

@@ -38,6 +38,10 @@ rules:
   - signalingchannels
   - signalingchannels/connections
   - signalingchannels/tags
+  - leasetables
+  - leasetables/items
+  - leasetables/tags
+  - leasetables/status
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -71,6 +75,10 @@ rules:
   - signalingchannels
   - signalingchannels/connections
   - signalingchannels/tags
+  - leasetables
+  - leasetables/items
+  - leasetables/tags
+  - metrics
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [leat.dev]
   resources: [streams/scale]
@@ -82,4 +90,5 @@ rules:
   - deliverystreams/status
   - analyticsapps/status
   - videostreams/status
+  - leasetables/status
   verbs: [get]

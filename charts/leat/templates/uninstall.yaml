@@ -20,7 +20,7 @@ metadata:
   {{- include "leat.uninstallHook" . | nindent 2 }}
 rules:
 - apiGroups: [leat.dev]
-  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams]
+  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams, leasetables]
   verbs: [get, list, patch]
 - apiGroups: [leat.dev]
   resources:
@@ -29,6 +29,7 @@ rules:
   - analyticsapps/status
   - analyticssnapshots/status
   - videostreams/status
+  - leasetables/status
   verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

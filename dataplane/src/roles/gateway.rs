@@ -25,7 +25,7 @@ use crate::host;
 use crate::kinds::Caches;
 use crate::roles::stream::read_keys;
 use crate::server::{Channels, Console, Dashboards, Gateways, Server, ServerOptions};
-use crate::services::Shared;
+use crate::services::{Companions, Shared};
 use crate::tls::{EndpointTls, NodeTls};
 use accounts::{AccountsOptions, Namespaces};
 
@@ -77,6 +77,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
         dashboards: dashboards.clone(),
+        companions: Companions::new(&shards, Budgets::of_pod(), &mut registry),
         shared: Shared {
             shards,
             clock: RetentionClock::start(None, &mut registry),

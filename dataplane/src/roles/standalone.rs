@@ -14,6 +14,8 @@
 //!  data-dir/video-streams/NAME.json         the video streams
 //!  data-dir/video-media/UID.json            the streams that store their fragments
 //!  data-dir/signaling-channels/NAME.json    the signaling channels
+//!  data-dir/lease-tables/NAME.json          the lease tables
+//!  data-dir/table-streams/UID.json          the streams that store their items
 //!  data-dir/config-objects/objects.json     the Secrets and ConfigMaps of `leat apply`
 //!  data-dir/files/                          the directories that resources name, without --files-dir
 //!  data-dir/shards/UID/SHARD/*.segment      the records of all these streams
@@ -56,7 +58,7 @@ use crate::services::intake::DeliveryErrors;
 use crate::services::manifests::ManifestFile;
 use crate::services::own_streams::OwnStreams;
 use crate::services::{
-    Account, AccountApplications, AccountVideo, DeliveryParts, Services, Shared,
+    Account, AccountApplications, AccountVideo, Companions, DeliveryParts, Services, Shared,
 };
 use crate::tls::EndpointTls;
 use applier::Applier;
@@ -148,12 +150,10 @@ pub(crate) async fn serve(
     )?;
     let shards = Shards::default();
     let video_media = Arc::new(LocalCatalog::open(&args.data_dir.join("video-media"))?);
-    let keys = Arc::new(master_keys(&args, &[&catalog, &sources, &video_media])?);
-    let videos = Videos {
-        catalog: Arc::clone(&catalogs.video_streams),
-        media: Arc::clone(&video_media),
-        keys: Arc::clone(&keys),
-    };
+    let table_streams = Arc::new(LocalCatalog::open(&args.data_dir.join("table-streams"))?);
+    let keys = Arc::new(master_keys(&args, &[&catalog, &sources, &video_media, &table_streams])?);
+    let videos =
+        Videos { catalog: Arc::clone(&catalogs.video_streams), media: Arc::clone(&video_media) };
     let load_counters = LoadCounters::default();
     let shared = Shared {
         shards: shards.clone(),
@@ -270,6 +270,11 @@ pub(crate) async fn serve(
                 identity: shared.identity(account),
             }),
         },
+        companions: Companions::new(&shards, Budgets::of_standalone(), &mut registry),
+        table_stream: {
+            let streams = Arc::clone(&table_streams);
+            Arc::new(move |table| streams.get(&table.uid.hidden_name()))
+        },
         video: AccountVideo {
             store: video_store.clone(),
             endpoint: {
@@ -308,7 +313,13 @@ pub(crate) async fn serve(
         reconciler(&catalog).start().await,
         reconciler(&sources).start().await,
         reconciler(&video_media).start().await,
-        videos.clone().start(),
+        reconciler(&table_streams).start().await,
+        hidden_streams::start(Arc::clone(&videos.catalog), video_media, Arc::clone(&keys)),
+        hidden_streams::start(
+            Arc::clone(&account.catalogs.lease_tables),
+            table_streams,
+            Arc::clone(&keys),
+        ),
     ];
     let delivering = Deliveries::new(deliveries::DeliveriesOptions {
         catalog: Arc::clone(&deliveries),
@@ -469,6 +480,9 @@ fn announce(args: &StandaloneArgs, address: SocketAddr, started: Duration) {
     tracing::info!(
         "to connect AWS clients: export AWS_ENDPOINT_URL_KINESIS={scheme}://{address} AWS_REGION={} {credentials}",
         args.region
+    );
+    tracing::info!(
+        "for the KCL, which also calls DynamoDB and CloudWatch: export AWS_ENDPOINT_URL={scheme}://{address}"
     );
     if !args.no_console {
         tracing::info!("the console is at {scheme}://{address}{CONSOLE_PATH}");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use auth::{Authenticator, Caller, RequestParts, SignedRequest, User, chunks_sha256};
 use aws_protocol::dispatch::{Dispatch, DispatchError, DispatchedCall, dispatch};
-use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream};
+use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream, query};
 use aws_service::{EventStream, MediaReply, Reply, invalid_argument};
 use body_hash::GroupHasher;
 use bytes::Bytes;
@@ -20,7 +20,7 @@ use super::body::{
     UNSIZED_WAIT_MAX, decompress, is_compressed, read_body, too_large, too_many_unsized,
 };
 use super::memory::{CHUNKS_BYTES_MAX, RequestMemory};
-use super::response::{ReplyBody, error, plain, preflight, typed};
+use super::response::{ReplyBody, as_error, encoded, error, plain, preflight, typed};
 use super::revocation::{Revoked, UsedKey};
 use super::unread_body::IncomingBody;
 use super::{ClientInfo, Connection};
@@ -84,9 +84,7 @@ impl Endpoint {
             }
         };
         match self.call(&parts, call, body, connection.peer).await {
-            Ok(Outcome::Body(reply, memory)) => {
-                typed(call.encoding.content_type(), ReplyBody::whole(reply, Some(memory)))
-            }
+            Ok(Outcome::Body(reply, memory)) => encoded(call.encoding, reply, Some(memory)),
             Ok(Outcome::Events(EventStream { events, disconnect }, revoked)) => {
                 connection.close_on(disconnect);
                 typed(event_stream::CONTENT_TYPE, ReplyBody::Revocable(events, revoked))
@@ -94,7 +92,21 @@ impl Endpoint {
             Ok(Outcome::Media(media, revoked)) => {
                 connection.send_media(media, |pieces| ReplyBody::Revocable(pieces, revoked))
             }
-            Err(refusal) => error(&refusal, call.service.status(refusal.code), call.encoding),
+            Err(refusal) => {
+                let item_bytes = refusal.item.as_ref().map_or(0, |item| item.len());
+                let (refusal, memory) =
+                    match self.memory.reserve_late_reply(call.service, item_bytes) {
+                        Ok(memory) => (refusal, memory),
+                        Err(shortage) => (shortage, None),
+                    };
+                let body = refusal.body_with_prefix(call.encoding, call.service.error_prefix);
+                as_error(
+                    encoded(call.encoding, body, memory),
+                    &refusal,
+                    call.service.status(refusal.code),
+                    call.encoding,
+                )
+            }
         }
     }
 
@@ -122,6 +134,8 @@ impl Endpoint {
             .read_authenticated(&parts.headers, body, decodes_chunks, &signed, &authenticator)
             .await?;
 
+        let action = (encoding == Encoding::Query).then(|| query::action(body.bytes()));
+        let operation = action.as_deref().unwrap_or(operation);
         let named_account = || (service.account_of_request)(encoding, &body);
         let (account, services) = self.accounts.find(&user, &named_account)?;
         let caller =
@@ -135,13 +149,20 @@ impl Endpoint {
             revocation(key, services.clone(), service, request)
         };
         let reply = match reply {
+            Reply::Body(result) if action.is_some() => {
+                query::response_document(service.xml_namespace, operation, &result)
+            }
             Reply::Body(reply) => reply,
             // Events have their own memory limit.
             Reply::Events(events) => return Ok(Outcome::Events(events, revoked()?)),
             Reply::Media(media) => return Ok(Outcome::Media(media, revoked()?)),
         };
         // The response keeps the memory it needs until it has been sent.
-        let mut memory = reply_memory.unwrap_or(request_memory);
+        let mut memory = self
+            .memory
+            .reserve_late_reply(service, reply.len())?
+            .or(reply_memory)
+            .unwrap_or(request_memory);
         let needed = reply.len().div_ceil(1024).min(memory.num_permits());
         let needed = memory.split(needed);
         Ok(Outcome::Body(reply, needed.unwrap_or(memory)))

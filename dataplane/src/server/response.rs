@@ -20,16 +20,42 @@ pub(super) fn error(
     status: StatusCode,
     encoding: Encoding,
 ) -> Response<ReplyBody> {
-    let mut response = Response::new(ReplyBody::from(error.body(encoding)));
+    as_error(encoded(encoding, error.body(encoding), None), error, status, encoding)
+}
+
+/// Adds the status and the headers of an error to a response with its body.
+pub(super) fn as_error(
+    mut response: Response<ReplyBody>,
+    error: &ApiError,
+    status: StatusCode,
+    encoding: Encoding,
+) -> Response<ReplyBody> {
     *response.status_mut() = status;
     let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(encoding.content_type()));
     let name = HeaderValue::from_static(error.code.name());
     if encoding == Encoding::RestJson {
         // The documentation of REST services has this spelling, and some clients read it.
         headers.insert("x-amz-errortype", name.clone());
     }
     headers.insert("x-amzn-errortype", name);
+    response
+}
+
+/// A complete body, with the headers that the clients of its protocol check.
+pub(super) fn encoded(
+    encoding: Encoding,
+    body: Bytes,
+    memory: Option<OwnedSemaphorePermit>,
+) -> Response<ReplyBody> {
+    let header = match encoding {
+        Encoding::Json10 => Some(("x-amz-crc32", crc_fast::crc32_iso_hdlc(&body).into())),
+        Encoding::RpcCbor => Some(("smithy-protocol", HeaderValue::from_static("rpc-v2-cbor"))),
+        _ => None,
+    };
+    let mut response = typed(encoding.content_type(), ReplyBody::whole(body, memory));
+    if let Some((name, value)) = header {
+        response.headers_mut().insert(name, value);
+    }
     response
 }
 

@@ -59,6 +59,7 @@ VALUES: dict[str, object] = {
     "SnapshotName": "saved",
     "SqlType": "INTEGER",
     "StartSelectorType": "NOW",
+    "TableName": "leases",
     "Type": "LATEST",
     "Uri": "s3://lake/images",
 }

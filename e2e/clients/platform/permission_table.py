@@ -3,9 +3,12 @@
 from dataclasses import dataclass, field
 from typing import Any
 
+from e2e.clients.tables.connection import definition
+
 STREAMS, FIREHOSE, SQL_V1, ANALYTICS = "kinesis", "firehose", "kinesisanalytics", "kinesisanalyticsv2"
 VIDEO, MEDIA, ARCHIVE = "kinesisvideo", "kinesis-video-media", "kinesis-video-archived-media"
 SIGNALING, STORAGE = "kinesis-video-signaling", "kinesis-video-webrtc-storage"
+TABLES, METRICS = "dynamodb", "cloudwatch"
 # Requests for which botocore has no operation.
 ROUTES = "routes"
 
@@ -186,6 +189,28 @@ def of_video_streams() -> list[Case]:
     ]
 
 
+def of_lease_tables() -> list[Case]:
+    def on(operations: str, right: str, **members: object) -> list[Case]:
+        return cases(TABLES, operations, f"{right} leases", **members)
+
+    key = {"id": {"S": "a"}}
+    return [
+        *on("GetItem", "get leasetables/items", Key=key),
+        *on("Scan", "get leasetables/items"),
+        *on("Query", "get leasetables/items", KeyConditionExpression="attribute_exists(id)"),
+        *on("PutItem", "update leasetables/items", Item=key),
+        *on("UpdateItem", "update leasetables/items", Key=key),
+        *on("DeleteItem", "delete leasetables/items", Key=key),
+        *on("ListTagsOfResource", "get leasetables/tags", ResourceArn="leases"),
+        *on("TagResource UntagResource", "update leasetables/tags", ResourceArn="leases"),
+        *on("DescribeTable DescribeTimeToLive DescribeContinuousBackups", "get leasetables"),
+        *on("UpdateTable UpdateTimeToLive UpdateContinuousBackups", "update leasetables"),
+        *on("CreateTable", "create leasetables", **definition("leases", id="S")),
+        *on("DeleteTable", "delete leasetables"),
+        *cases(TABLES, "ListTables", "list leasetables"),
+    ]
+
+
 def of_channels() -> list[Case]:
     def on(operations: str, right: str, **members: object) -> list[Case]:
         return cases(VIDEO, operations, f"{right} door", **members)
@@ -228,4 +253,6 @@ TABLE = [
     *of_flink_applications(),
     *of_video_streams(),
     *of_channels(),
+    *of_lease_tables(),
+    *cases(METRICS, "PutMetricData", "create metrics", MetricData=[{"Value": 1}]),
 ]

@@ -17,12 +17,14 @@ from e2e.clients.platform.permission_table import (
     ANALYTICS,
     ARCHIVE,
     FIREHOSE,
+    METRICS,
     READ_ALL,
     READ_CLICKS,
     ROUTES,
     SQL_APPLICATION,
     STREAMS,
     TABLE,
+    TABLES,
     VIDEO,
     WRITE_SINK,
     Case,
@@ -70,12 +72,16 @@ def create_resources(api: Api, key: str) -> None:
 
 def check_table_is_complete(api: Api, key: str) -> None:
     """Leat must not know an operation of botocore that the table lacks."""
-    for service in {case.service for case in TABLE} - {ROUTES}:
+    for service in {case.service for case in TABLE} - {ROUTES, TABLES, METRICS}:
         listed = {case.operation for case in TABLE if case.service == service}
         for operation in set(SESSION.get_service_model(service).operation_names) - listed:
             assert "Channel" in operation or "Queue" in operation, f"the table lacks {service} {operation}"
             answer = api.answer(Case(service, operation, ()), key)
             assert answer.startswith("UnknownOperationException"), (operation, answer)
+    # Leat has only a part of these services, and its refusal lists that part.
+    for service, other in ((TABLES, "DescribeLimits"), (METRICS, "ListMetrics")):
+        served = api.answer(Case(service, other, ()), key).rpartition(": ")[2].rstrip(".").split(", ")
+        assert set(served) == {case.operation for case in TABLE if case.service == service}, served
 
 
 def check_urls_need_a_token(api: Api, dashboards: bool) -> None:

@@ -1,8 +1,7 @@
-"""Tests the Kinesis Client Library with the server: kcl.py polling|fanout|kpl|follow DYNAMODB_PORT
+"""Tests the Kinesis Client Library with the server: kcl.py polling|fanout|follow
 
 polling, fanout: three workers share the shards of a stream while records are put, a shard is split, two shards are
 merged and one worker is killed. The workers must receive every acknowledged record at least once, in order per shard.
-kpl: the Kinesis Producer Library puts aggregated records, and a worker must receive the original records.
 follow: one worker reads the existing stream kcl-follow, to which records are put until the standard input ends.
 """
 
@@ -10,32 +9,19 @@ import collections
 import os
 import pathlib
 import signal
-import socket
-import subprocess
 import sys
 import threading
 import time
 
-from e2e.clients.streams.consumers import Consumer, cleanup, java, kinesis, put_until, restart_server, wait
+from e2e.clients.streams.consumers import Consumer, cleanup, kinesis, put_until, restart_server, wait
 
 KCL = pathlib.Path(__file__).parents[1] / "sdk/kcl"
 WORKERS, SHARDS = 3, 4
 
 
-def start_dynamodb(port: int) -> str:
-    """Starts DynamoDB Local, and returns its endpoint."""
-    libraries = KCL / "dynamodb/target/lib"
-    java(f"{libraries}/*", "software.amazon.dynamodb.services.local.main.ServerRunner", "-inMemory", "-port", str(port),
-         "-disableTelemetry", options=[f"-Dsqlite4java.library.path={libraries}"],
-         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    wait(60, "DynamoDB Local", lambda: socket.socket().connect_ex(("127.0.0.1", port)) == 0)
-    return f"http://127.0.0.1:{port}"
-
-
 class Worker(Consumer):
-    def __init__(self, name, stream, mode, dynamodb, options):
-        super().__init__(name, KCL, "Worker", stream, f"app-{mode}", name, mode, options=options,
-                         AWS_ENDPOINT_URL_DYNAMODB=dynamodb)
+    def __init__(self, name, stream, mode):
+        super().__init__(name, KCL, "Worker", stream, f"app-{mode}", name, mode)
 
     def started(self):
         return {line[1] for line in list(self.lines) if line[0] == "start"}
@@ -71,13 +57,13 @@ def wait_for_reader(workers: list[Worker]) -> Worker:
     return readers()[0]
 
 
-def share(mode, dynamodb, options):
+def share(mode):
     stream = f"kcl-{mode}"
     kinesis.create_stream(StreamName=stream, ShardCount=SHARDS)
-    # The first worker creates the tables, because workers fail when several create them at the same time.
-    workers = [Worker("w0", stream, mode, dynamodb, options)]
+    # The first worker starts alone, so that it becomes the leader.
+    workers = [Worker("w0", stream, mode)]
     wait(120, "a lease of the first worker", workers[0].started)
-    workers += [Worker(f"w{n}", stream, mode, dynamodb, options) for n in range(1, WORKERS)]
+    workers += [Worker(f"w{n}", stream, mode) for n in range(1, WORKERS)]
     acknowledged, stop = {}, threading.Event()
     putting = threading.Thread(target=put_until, args=(stop, stream, acknowledged))
     putting.start()
@@ -104,9 +90,9 @@ def share(mode, dynamodb, options):
     check(workers, acknowledged)
 
 
-def follow(dynamodb: str, options: list[str]) -> None:
+def follow() -> None:
     stream = "kcl-follow"
-    worker = Worker("w0", stream, "fanout", dynamodb, options)
+    worker = Worker("w0", stream, "fanout")
     wait(240, "a lease of the worker", worker.started)
     acknowledged, stop = {}, threading.Event()
     putting = threading.Thread(target=put_until, args=(stop, stream, acknowledged, 1))
@@ -131,46 +117,8 @@ def check(workers: list[Worker], acknowledged: dict[tuple[str, str], str]) -> No
     print(f"{len(acknowledged)} records acknowledged, all received, {repeated} of them more than once")
 
 
-def produce(dynamodb, options):
-    stream, count = "kpl", 5_000
-    kinesis.create_stream(StreamName=stream, ShardCount=2)
-    producer = java(f"{KCL}/target/classes:{KCL}/target/lib/*", "Produce", stream, str(count),
-                    options=["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"], stdout=subprocess.PIPE)
-    output, _ = producer.communicate(timeout=120)
-    assert f"ok: {count} records" in output, output
-    stored = 0
-    for shard in kinesis.list_shards(StreamName=stream)["Shards"]:
-        iterator = kinesis.get_shard_iterator(StreamName=stream, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")
-        stored += len(kinesis.get_records(ShardIterator=iterator["ShardIterator"])["Records"])
-    assert 0 < stored < count / 10, f"the records are not aggregated: {stored} stored for {count} puts"
-    worker = Worker("w0", stream, "polling", dynamodb, options)
-    wanted = {f"kpl-{n}" for n in range(count)}
-    seen = lambda: {line[5] for line in list(worker.lines) if line[0] == "record"}
-    wait(120, "all records", lambda: wanted <= seen())
-    assert seen() == wanted
-    worker.check_order()
-    print(f"{count} records of the KPL in {stored} records of the stream, all received")
-
-
-def main(mode: str, dynamodb_port: int) -> None:
-    options = []
-    if os.environ["AWS_ENDPOINT_URL_KINESIS"].startswith("https"):
-        # Java ignores AWS_CA_BUNDLE.
-        bundle = os.environ["AWS_CA_BUNDLE"]
-        store = f"{bundle}.p12"
-        pathlib.Path(store).unlink(missing_ok=True)
-        subprocess.run(["keytool", "-importcert", "-noprompt", "-alias", "leat", "-file", bundle, "-keystore", store,
-                        "-storepass", "changeit"], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        options = [f"-Djavax.net.ssl.trustStore={store}", "-Djavax.net.ssl.trustStorePassword=changeit"]
-    dynamodb = start_dynamodb(dynamodb_port)
-    if mode == "kpl":
-        produce(dynamodb, options)
-    elif mode == "follow":
-        follow(dynamodb, options)
-    else:
-        share(mode, dynamodb, options)
-    print(f"ok: kcl {mode}")
-
-
 with cleanup():
-    main(sys.argv[1], int(sys.argv[2]))
+    if sys.argv[1] == "follow":
+        follow()
+    else:
+        share(sys.argv[1])

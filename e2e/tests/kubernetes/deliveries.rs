@@ -84,9 +84,7 @@ pub(crate) fn host() -> String {
 /// A script of `e2e/clients` with an access key that has all permissions in the namespace.
 pub(crate) fn python(fixture: &Fixture, script: &str) -> Command {
     let mut command = e2e::python(script);
-    for service in ["FIREHOSE", "KINESIS", "KINESIS_ANALYTICS_V2"] {
-        command.env(format!("AWS_ENDPOINT_URL_{service}"), &installed().endpoint);
-    }
+    command.envs(e2e::endpoint_variables(&installed().endpoint));
     command.env("AWS_ACCESS_KEY_ID", &fixture.key.id);
     command.env("AWS_SECRET_ACCESS_KEY", &fixture.key.secret);
     command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);

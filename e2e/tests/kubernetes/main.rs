@@ -18,6 +18,7 @@ mod replication;
 mod rights;
 mod status;
 mod streams;
+mod tables;
 mod video;
 
 use std::sync::OnceLock;

@@ -7,6 +7,7 @@ mod outages;
 mod products;
 mod upgrade;
 
+use std::process::Stdio;
 use std::time::Duration;
 
 use e2e::cluster::NAMESPACE;
@@ -14,7 +15,8 @@ use rand::RngExt;
 
 use self::faults::Fault;
 use self::history::Clients;
-use crate::{Fixture, installed};
+use crate::deliveries::python;
+use crate::{Fixture, installed, tables};
 
 const SET: &str = "clicks-stream";
 
@@ -87,6 +89,28 @@ async fn histories_are_linearizable_with_hung_disks() {
 #[tokio::test(flavor = "multi_thread")]
 async fn histories_are_linearizable_with_wiped_volumes() {
     run_with(Fault::Wipe).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_conditional_writes_of_a_table_are_linearizable_while_its_leaders_fail() {
+    use_disks();
+    let fixture = Fixture::new("table-history");
+    fixture.apply_table("history", "id", "lease-tables");
+    let mut clients = python(&fixture, "tables/history.py");
+    let mut clients = clients
+        .stdin(Stdio::piped())
+        .stdout(Stdio::inherit())
+        .stderr(Stdio::inherit())
+        .spawn()
+        .unwrap();
+    for round in 0..e2e::repetitions(1, 10) {
+        for fault in [Fault::Kill, Fault::Freeze, Fault::CutOneWay, Fault::Wipe, Fault::Kill] {
+            let (leader, _) = fixture.leader_and_follower(tables::POOL);
+            fault.inject(&fixture, &[leader], round, || {});
+            fixture.wait_for_replicas("history-lease-table", 3);
+        }
+    }
+    assert!(clients.wait().unwrap().success());
 }
 
 mod planted {

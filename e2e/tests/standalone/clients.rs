@@ -2,6 +2,7 @@
 
 mod consumers;
 mod sdks;
+mod tables;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -83,10 +84,7 @@ fn run(command: Command) {
 /// Sets the endpoint and the credentials of a client.
 fn connect<'a>(command: &'a mut Command, leat: &Leat, scheme: &str) -> &'a mut Command {
     command
-        .env("AWS_ENDPOINT_URL_KINESIS", format!("{scheme}://{}", leat.address()))
-        .env("AWS_ENDPOINT_URL_FIREHOSE", format!("{scheme}://{}", leat.address()))
-        .env("AWS_ENDPOINT_URL_KINESIS_ANALYTICS", format!("{scheme}://{}", leat.address()))
-        .env("AWS_ENDPOINT_URL_KINESIS_ANALYTICS_V2", format!("{scheme}://{}", leat.address()))
+        .envs(e2e::endpoint_variables(&format!("{scheme}://{}", leat.address())))
         .env("AWS_REGION", "us-east-1")
         .env("AWS_DEFAULT_REGION", "us-east-1")
         .env("AWS_ACCESS_KEY_ID", "any")

@@ -52,6 +52,11 @@ metadata: {name: door}
 spec: {}
 ---
 apiVersion: leat.dev/v1alpha1
+kind: LeaseTable
+metadata: {name: leases}
+spec: {partitionKey: {name: leaseKey, type: String}}
+---
+apiVersion: leat.dev/v1alpha1
 kind: AnalyticsApp
 metadata: {name: counter}
 spec:

@@ -25,8 +25,8 @@ use crate::status::{
     accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
 };
 use crate::workload::{
-    LOOK_PAUSE, RETRY_PAUSE, Workload, WorkloadDecision, WorkloadObserved, name_conflict,
-    spec_errors,
+    LOOK_PAUSE, RETRY_PAUSE, Workload, WorkloadDecision, WorkloadObserved, hidden_stream_change,
+    name_conflict, spec_errors,
 };
 
 /// The maximum length of an error in a condition.
@@ -171,7 +171,7 @@ fn source_change(
     observed: &WorkloadObserved<DeliveryStream>,
 ) -> Option<ObjectChange> {
     let name = names::source_stream(stream.metadata.name.as_deref().unwrap_or_default());
-    observed.hidden_stream_change(stream, &name, source_stream_spec(&stream.spec)?)
+    hidden_stream_change(stream, observed.stream.as_ref(), &name, source_stream_spec(&stream.spec)?)
 }
 
 /// The first error that a pod reports for this generation.

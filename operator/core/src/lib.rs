@@ -6,6 +6,7 @@ mod changes;
 mod delivery;
 mod difference;
 pub mod labels;
+mod lease_table;
 mod lost_volumes;
 pub mod manifests;
 mod nodes;
@@ -28,6 +29,7 @@ pub use analytics::flink::{
 pub use changes::ObjectChange;
 pub use delivery::has_named_source;
 pub use difference::first_difference;
+pub use lease_table::decide_lease_table;
 pub use lost_volumes::{LostVolume, is_volume_lost, volume_zones};
 pub use nodes::{can_take_pod, is_stranded};
 pub use obstacles::{Obstacles, UnreadyPod};

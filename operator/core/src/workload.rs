@@ -91,15 +91,9 @@ pub trait Workload:
     }
 
     /// The name of an older resource in the namespace with the same name in the AWS API, which keeps that name.
-    fn namesake<'a>(&'a self, mut all: impl Iterator<Item = &'a Self>) -> Option<String> {
+    fn namesake<'a>(&'a self, all: impl Iterator<Item = &'a Self>) -> Option<String> {
         let name = self.name_field()?;
-        let age = |it: &Self| (it.creation_timestamp().map(|time| time.0), it.uid());
-        let older = all.find(|other| {
-            other.meta().namespace == self.meta().namespace
-                && other.name_field() == Some(name)
-                && age(other) < age(self)
-        });
-        older.map(ResourceExt::name_any)
+        older_in_namespace(self, all.filter(|other| other.name_field() == Some(name)))
     }
 }
 
@@ -150,20 +144,6 @@ impl<K: Workload> WorkloadObserved<K> {
         foreign_object(&self.children, &resource.stateful_set(), &members)
     }
 
-    /// The change of the hidden stream that stores the records of a resource, if it is missing or differs.
-    pub(crate) fn hidden_stream_change(
-        &self,
-        resource: &K,
-        name: &str,
-        spec: StreamSpec,
-    ) -> Option<ObjectChange> {
-        let mut wanted = Stream::new(name, spec);
-        wanted.metadata.namespace = resource.namespace();
-        wanted.metadata.owner_references = Some(vec![owner(&K::kind(&()), resource.meta(), true)]);
-        let existing = self.stream.iter().map(|stream| ("Stream", json!(stream))).collect();
-        differing(vec![("Stream", json!(wanted))], &existing).pop()
-    }
-
     /// The StatefulSet of all members, without volumes.
     pub(crate) fn node_set(&self, resource: &K, pods: u32) -> NodeSet {
         let (members, is_own) = (&self.members, resource.pool().is_none());
@@ -187,6 +167,32 @@ impl<K: Workload> WorkloadObserved<K> {
             settings: members.iter().find_map(K::pod_settings).cloned().unwrap_or_default(),
         }
     }
+}
+
+/// The change of the hidden stream that stores the records of a resource, if it is missing or differs.
+pub(crate) fn hidden_stream_change<K: Resource<DynamicType = ()>>(
+    resource: &K,
+    existing: Option<&Stream>,
+    name: &str,
+    spec: StreamSpec,
+) -> Option<ObjectChange> {
+    let mut wanted = Stream::new(name, spec);
+    wanted.metadata.namespace = resource.namespace();
+    wanted.metadata.owner_references = Some(vec![owner(&K::kind(&()), resource.meta(), true)]);
+    let existing = existing.iter().map(|stream| ("Stream", json!(stream))).collect();
+    differing(vec![("Stream", json!(wanted))], &existing).pop()
+}
+
+/// The name of one of the `others` that is in the same namespace and older.
+pub(crate) fn older_in_namespace<'a, K: Resource + 'a>(
+    resource: &K,
+    mut others: impl Iterator<Item = &'a K>,
+) -> Option<String> {
+    let age = |it: &K| (it.creation_timestamp().map(|time| time.0), it.uid());
+    let older = others.find(|other| {
+        other.meta().namespace == resource.meta().namespace && age(other) < age(resource)
+    });
+    older.map(ResourceExt::name_any)
 }
 
 /// The errors of a spec: those of its validation, or else that of its settings for pods.

@@ -23,10 +23,12 @@ mod json_tokens;
 const VALUES_MAX: usize = 50_000;
 const EMPTY_CBOR_MAP: &[u8] = &[0xa0];
 
-const CONTENT_TYPES: [(&str, Encoding); 3] = [
+const CONTENT_TYPES: [(&str, Encoding); 5] = [
     ("application/x-amz-json-1.1", Encoding::Json),
     ("application/x-amz-cbor-1.1", Encoding::Cbor),
     ("application/json", Encoding::Json),
+    ("application/x-amz-json-1.0", Encoding::Json10),
+    ("application/x-www-form-urlencoded", Encoding::Query),
 ];
 
 /// The encoding of a body.
@@ -38,6 +40,12 @@ pub enum Encoding {
     Cbor,
     /// `application/json` of REST-JSON services. The error code is only in a header, not in the body.
     RestJson,
+    /// `application/x-amz-json-1.0`
+    Json10,
+    /// Smithy RPC v2 CBOR. Its times are seconds, so its shapes cannot use [`Timestamp`](crate::Timestamp).
+    RpcCbor,
+    /// A form in the request, and XML in the response.
+    Query,
 }
 
 impl Encoding {
@@ -56,6 +64,9 @@ impl Encoding {
             Encoding::Json => "application/x-amz-json-1.1",
             Encoding::Cbor => "application/x-amz-cbor-1.1",
             Encoding::RestJson => "application/json",
+            Encoding::Json10 => "application/x-amz-json-1.0",
+            Encoding::RpcCbor => "application/cbor",
+            Encoding::Query => "text/xml",
         }
     }
 }
@@ -70,11 +81,15 @@ pub fn decode<'de, T: Deserialize<'de>>(
     body: &'de [u8],
 ) -> Result<T, ApiError> {
     let (decoded, name) = match encoding {
-        Encoding::Json | Encoding::RestJson => {
+        Encoding::Json | Encoding::Json10 | Encoding::RestJson => {
             let body = if body.is_empty() { b"{}" } else { body };
             (json::from_slice(body, VALUES_MAX), "JSON")
         }
-        Encoding::Cbor => {
+        // A third deserializer here would add to the code of every shape. See `query::decode`.
+        Encoding::Query => {
+            return Err(serialization_error("The operation does not take a form".to_owned()));
+        }
+        Encoding::Cbor | Encoding::RpcCbor => {
             let body = if body.is_empty() { EMPTY_CBOR_MAP } else { body };
             (cbor::from_slice(body, VALUES_MAX), "CBOR")
         }
@@ -96,10 +111,11 @@ pub fn decode<'de, T: Deserialize<'de>>(
 /// If a shape cannot be encoded. All shapes of the services can.
 pub fn encode(encoding: Encoding, shape: &impl Serialize) -> Bytes {
     match encoding {
-        Encoding::Json | Encoding::RestJson => {
+        Encoding::Json | Encoding::Json10 | Encoding::RestJson => {
             serde_json::to_vec(shape).expect("shapes have a JSON form").into()
         }
-        Encoding::Cbor => cbor::to_vec(shape).into(),
+        Encoding::Cbor | Encoding::RpcCbor => cbor::to_vec(shape).into(),
+        Encoding::Query => crate::query::elements(&encode(Encoding::Json, shape)).into(),
     }
 }
 

@@ -13,8 +13,12 @@ pub struct Declaration {
     pub signing_name: &'static str,
     /// The prefix of the operation in `X-Amz-Target`. Empty if every operation has a path.
     pub target_prefix: &'static str,
-    /// The encodings of requests to `/`. Requests to other paths are always JSON.
+    /// The encodings of operations without a path of their own. The others are always JSON.
     pub encodings: &'static [Encoding],
+    /// The namespace of responses in XML.
+    pub xml_namespace: &'static str,
+    /// The text before the code of an error in `__type`.
+    pub error_prefix: &'static str,
     /// The operations with their own path, for REST-JSON services.
     pub paths: &'static [OperationPath],
     /// HTTP statuses that differ from [`ErrorCode::status`].
@@ -25,6 +29,8 @@ pub struct Declaration {
     pub has_resource_policies: bool,
     /// The operations whose responses can exceed 1 MiB, with the maximum size in bytes.
     pub large_replies: &'static [(&'static str, usize)],
+    /// True if responses take their memory when their size is known: calls can wait long, and writes return stored data.
+    pub reserves_replies_late: bool,
     /// The operations that decode JSON from the chunks of a [`RequestBody`]. For all others, the
     /// server joins the chunks as they arrive.
     pub decodes_chunks: &'static [&'static str],
@@ -49,11 +55,14 @@ impl Declaration {
             signing_name,
             target_prefix,
             encodings: &[Encoding::Json],
+            xml_namespace: "",
+            error_prefix: "",
             paths: &[],
             statuses: &[],
             unavailable: ErrorCode::ServiceUnavailableException,
             has_resource_policies: false,
             large_replies: &[],
+            reserves_replies_late: false,
             decodes_chunks: &[],
             account_of_request: |_, _| None,
         }

@@ -1,7 +1,7 @@
 //! Finds the service, the operation and the encoding of a request.
 //!
 //! Requests to `/` have the service and the operation in the header `X-Amz-Target`. Operations of REST-JSON services
-//! have their own paths.
+//! have their own paths, and so have those of RPC v2. A form has its service only in the signature.
 
 use http::{HeaderMap, Method, StatusCode, header};
 
@@ -13,7 +13,7 @@ use crate::error::{ApiError, ErrorCode};
 #[derive(Clone, Copy, Debug)]
 pub struct DispatchedCall<'a> {
     pub service: &'static Declaration,
-    /// The name of the operation in the request. The operation may not exist.
+    /// The name of the operation in the request. The operation may not exist. Empty for a form, whose body has it.
     pub operation: &'a str,
     /// The encoding of request and response.
     pub encoding: Encoding,
@@ -57,7 +57,7 @@ impl DispatchError {
 pub fn dispatch<'a>(
     services: &[&'static Declaration],
     method: &Method,
-    path: &str,
+    path: &'a str,
     headers: &'a HeaderMap,
 ) -> Dispatch<'a> {
     if method == Method::OPTIONS && headers.contains_key(header::ORIGIN) {
@@ -71,13 +71,48 @@ pub fn dispatch<'a>(
         let found = paths.find(|known| known.path == path && known.method == *method)?;
         Some(DispatchedCall { service, operation: found.operation, encoding: Encoding::RestJson })
     });
-    by_path.map_or_else(refuse_without_operation, Dispatch::Call)
+    by_path
+        .or_else(|| by_rpc_path(services, method, path))
+        .map_or_else(refuse_without_operation, Dispatch::Call)
+}
+
+fn by_rpc_path<'a>(
+    services: &[&'static Declaration],
+    method: &Method,
+    path: &'a str,
+) -> Option<DispatchedCall<'a>> {
+    let (name, operation) = path
+        .strip_prefix("/service/")?
+        .split_once("/operation/")
+        .filter(|_| method == Method::POST)?;
+    let encoding = Encoding::RpcCbor;
+    let service = services
+        .iter()
+        .find(|service| service.target_prefix == name && service.encodings.contains(&encoding))?;
+    Some(DispatchedCall { service, operation, encoding })
+}
+
+fn by_signature<'a>(
+    services: &[&'static Declaration],
+    headers: &HeaderMap,
+) -> Option<DispatchedCall<'a>> {
+    let scope = text(headers, header::AUTHORIZATION.as_str())?.split_once("/aws4_request")?.0;
+    let (name, encoding) = (scope.rsplit('/').next()?, Encoding::Query);
+    let service = services
+        .iter()
+        .find(|service| service.signing_name == name && service.encodings.contains(&encoding))?;
+    Some(DispatchedCall { service, operation: "", encoding })
 }
 
 fn by_target<'a>(services: &[&'static Declaration], headers: &'a HeaderMap) -> Dispatch<'a> {
     let target = text(headers, "x-amz-target").unwrap_or_default();
-    let Some(encoding) = text(headers, header::CONTENT_TYPE.as_str()).and_then(Encoding::parse)
-    else {
+    let encoding = text(headers, header::CONTENT_TYPE.as_str()).and_then(Encoding::parse);
+    if encoding == Some(Encoding::Query)
+        && let Some(call) = by_signature(services, headers)
+    {
+        return Dispatch::Call(call);
+    }
+    let Some(encoding) = encoding.filter(|encoding| *encoding != Encoding::Query) else {
         return match target.split_once('.') {
             // AWS answers in CBOR when a request has neither a known content type nor a body.
             _ if !has_body(headers) => refuse_unknown(Encoding::Cbor),

@@ -9,6 +9,7 @@ pub enum ErrorCode {
     ClientLimitExceededException,
     CodeValidationException,
     ConcurrentModificationException,
+    ConditionalCheckFailedException,
     DryRunOperationException,
     ExpiredIteratorException,
     ExpiredNextTokenException,
@@ -21,6 +22,7 @@ pub enum ErrorCode {
     InvalidCodecPrivateDataException,
     InvalidKmsResourceException,
     InvalidMediaFrameException,
+    InvalidParameterValue,
     InvalidSignatureException,
     InvalidSourceException,
     KmsNotFoundException,
@@ -68,6 +70,7 @@ impl ErrorCode {
             E::ClientLimitExceededException => ("ClientLimitExceededException", BAD),
             E::CodeValidationException => ("CodeValidationException", BAD),
             E::ConcurrentModificationException => ("ConcurrentModificationException", BAD),
+            E::ConditionalCheckFailedException => ("ConditionalCheckFailedException", BAD),
             E::DryRunOperationException => ("DryRunOperationException", BAD),
             E::ExpiredIteratorException => ("ExpiredIteratorException", BAD),
             E::ExpiredNextTokenException => ("ExpiredNextTokenException", BAD),
@@ -85,6 +88,7 @@ impl ErrorCode {
             E::InvalidCodecPrivateDataException => ("InvalidCodecPrivateDataException", BAD),
             E::InvalidKmsResourceException => ("InvalidKMSResourceException", BAD),
             E::InvalidMediaFrameException => ("InvalidMediaFrameException", BAD),
+            E::InvalidParameterValue => ("InvalidParameterValue", BAD),
             E::InvalidSignatureException => ("InvalidSignatureException", BAD),
             E::InvalidSourceException => ("InvalidSourceException", BAD),
             E::KmsNotFoundException => ("KMSNotFoundException", BAD),
@@ -128,11 +132,13 @@ impl ErrorCode {
 pub struct ApiError {
     pub code: ErrorCode,
     pub message: String,
+    /// The JSON of the member `Item` of DynamoDB's `ConditionalCheckFailedException`.
+    pub item: Option<Box<[u8]>>,
 }
 
 impl ApiError {
     pub fn new(code: ErrorCode, message: impl Into<String>) -> ApiError {
-        ApiError { code, message: message.into() }
+        ApiError { code, message: message.into(), item: None }
     }
 }
 

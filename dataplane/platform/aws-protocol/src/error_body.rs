@@ -10,27 +10,40 @@ impl ApiError {
     /// The body of the response.
     #[must_use]
     pub fn body(&self, encoding: Encoding) -> Bytes {
+        self.body_with_prefix(encoding, "")
+    }
+
+    /// The body of the response, with the [`error_prefix`](crate::Declaration::error_prefix) of a service.
+    #[must_use]
+    pub fn body_with_prefix(&self, encoding: Encoding, prefix: &str) -> Bytes {
         #[derive(Serialize)]
         struct Body<'a> {
             #[serde(rename = "__type", skip_serializing_if = "Option::is_none")]
-            name: Option<&'static str>,
+            name: Option<String>,
             #[serde(skip_serializing_if = "Option::is_none")]
             message: Option<&'a str>,
             #[serde(rename = "Message", skip_serializing_if = "Option::is_none")]
             capital_message: Option<&'a str>,
         }
+        if encoding == Encoding::Query {
+            return crate::query::error_document(self).into();
+        }
         let message = Some(self.message.as_str()).filter(|message| !message.is_empty());
         let is_rest = encoding == Encoding::RestJson;
         // AWS writes `Message` with a capital M for this error, and some clients depend on it.
         let is_capital = is_rest || self.code == ErrorCode::SerializationException;
-        encode(
+        let body = encode(
             encoding,
             &Body {
-                name: Some(self.code.name()).filter(|_| !is_rest),
+                name: (!is_rest).then(|| [prefix, self.code.name()].concat()),
                 message: message.filter(|_| !is_capital),
                 capital_message: message.filter(|_| is_capital),
             },
-        )
+        );
+        match (&self.item, body.strip_suffix(b"}")) {
+            (Some(item), Some(start)) => [start, br#","Item":"#, item, b"}"].concat().into(),
+            _ => body,
+        }
     }
 }
 

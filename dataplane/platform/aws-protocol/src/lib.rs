@@ -18,6 +18,7 @@ pub mod dispatch;
 mod error;
 mod error_body;
 pub mod event_stream;
+pub mod query;
 mod request_body;
 mod request_id;
 mod shape;

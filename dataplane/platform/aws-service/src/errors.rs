@@ -12,6 +12,16 @@ pub fn invalid_argument(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidArgumentException, message)
 }
 
+/// For the other operations of a service of which Leat has only a part.
+#[must_use]
+pub fn not_served(service: &str, operation: &str, served: &[&str]) -> ApiError {
+    let message = format!(
+        "Leat does not serve '{operation:.100}' of {service}. It serves only what Kinesis clients need: {}.",
+        served.join(", ")
+    );
+    ApiError::new(ErrorCode::UnknownOperationException, message)
+}
+
 /// Logs an unexpected error. The client does not see its text.
 pub fn internal(error: &dyn std::fmt::Display) -> ApiError {
     tracing::error!(error = %error, "request failed with an unexpected error");

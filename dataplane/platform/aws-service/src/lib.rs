@@ -45,7 +45,7 @@ pub use authorize::authorize;
 pub use aws_protocol::{Declaration, OperationPath, RequestBody};
 pub use call::Call;
 pub use changes::Changes;
-pub use errors::{ResourceKind, internal, invalid_argument};
+pub use errors::{ResourceKind, internal, invalid_argument, not_served};
 pub use identity::Identity;
 pub use permission::{
     AccessRequest, AdditionalPermission, Authorizer, Decision, Permission, ResourceType, Target,

@@ -7,7 +7,7 @@ use kube::ResourceExt;
 use model::StreamName;
 use resource_catalog::CatalogResource;
 use resource_rules::names;
-use resources::{DeliveryStream, VideoStream};
+use resources::{DeliveryStream, LeaseTable, VideoStream};
 use tokio::sync::watch;
 
 use crate::cache::ResourceCache;
@@ -51,6 +51,26 @@ impl HiddenStreams {
             Some(names::media_stream(&videos.entry(&video.name)?.resource.name_any()))
         };
         HiddenStreams { streams: Namespace::new(streams, namespace), find: Box::new(find) }
+    }
+}
+
+/// Finds the stream with the items of a lease table. The stream of a deleted table with the same name does not count.
+pub fn table_streams(
+    streams: &Arc<ResourceCache<resources::Stream>>,
+    tables: &Arc<ResourceCache<LeaseTable>>,
+    namespace: &str,
+) -> impl Fn(&resource_catalog::LeaseTable) -> Option<Arc<Stream>> + use<> {
+    let (streams, tables) = (Namespace::new(streams, namespace), Namespace::new(tables, namespace));
+    move |table| {
+        let resource =
+            tables.entry(&table.name).filter(|entry| entry.value.uid == table.uid)?.resource;
+        let stream = streams.entry(&names::table_stream(&resource.name_any()).parse().ok()?)?;
+        let is_own = stream
+            .resource
+            .owner_references()
+            .iter()
+            .any(|owner| Some(&owner.uid) == resource.metadata.uid.as_ref());
+        is_own.then_some(stream.value)
     }
 }
 

@@ -20,7 +20,7 @@ mod namespace;
 mod pause;
 
 pub use cache::{Cached, ResourceCache, ShardPlacement, WatchError};
-pub use hidden::HiddenStreams;
+pub use hidden::{HiddenStreams, table_streams};
 pub use namespace::Namespace;
 pub use pause::WatchPause;
 

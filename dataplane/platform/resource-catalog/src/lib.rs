@@ -13,6 +13,7 @@ mod channel;
 mod delivery_stream;
 mod file;
 mod kind;
+mod lease_table;
 mod snapshot;
 mod stream;
 mod video_stream;
@@ -23,6 +24,7 @@ pub use delivery_stream::{
     DeliveryCatalog, DeliveryPhase, DeliveryStream, LocalDeliveryCatalog, NAME_CHARS_MAX,
 };
 pub use kind::{CatalogResource, Header, LocalResource, ResourceEdit};
+pub use lease_table::{LeaseTable, TableCatalog};
 pub use snapshot::{EnhancedSnapshot, SnapshotCatalog};
 pub use stream::resource_of_stream;
 pub use video_stream::{LocalVideoCatalog, SessionKey, VideoCatalog, VideoStream};

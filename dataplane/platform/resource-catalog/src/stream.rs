@@ -89,7 +89,10 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
     };
     Settings {
         // The schema limits these values, but a resource may be older than the limits.
-        retention_hours: hours.clamp(hours_min, hours_max),
+        retention_hours: match resource.stores_table() {
+            true => limits::TABLE_RETENTION_HOURS,
+            false => hours.clamp(hours_min, hours_max),
+        },
         record_kib_max: kib.clamp(limits::RECORD_KIB_MIN, limits::RECORD_KIB_MAX),
         limits: match spec.limits {
             Some(Limits::Aws) => RecordLimits::Aws,
@@ -159,7 +162,9 @@ impl CatalogResource for Stream {
     /// True for the storage of another resource.
     fn is_hidden(&self) -> bool {
         let owners = self.owner_references();
-        owners.iter().any(|owner| matches!(&*owner.kind, "DeliveryStream" | "VideoStream"))
+        owners
+            .iter()
+            .any(|owner| matches!(&*owner.kind, "DeliveryStream" | "LeaseTable" | "VideoStream"))
     }
 
     /// Users and autoscalers own fields of the spec, so only changed ones are written.
@@ -228,7 +233,9 @@ fn set_boundaries(spec: &mut StreamSpec, boundaries: &Boundaries) {
 }
 
 fn apply_settings(spec: &mut StreamSpec, settings: &Settings, data_keys: &[DataKey]) {
-    spec.retention_period_hours = Some(settings.retention_hours);
+    if settings.retention_hours != limits::TABLE_RETENTION_HOURS {
+        spec.retention_period_hours = Some(settings.retention_hours);
+    }
     spec.max_record_size_kib = Some(settings.record_kib_max);
     spec.limits = match settings.limits {
         RecordLimits::Aws => Some(Limits::Aws),

@@ -70,11 +70,10 @@ impl VideoStream {
         self.spec.low_latency.as_ref().map(|it| it.part_milliseconds.unwrap_or(300))
     }
 
-    /// The name of the stream that stores the fragments. It is derived from the uid, because a deleted video stream can still
-    /// exist there when one with the same name is created.
+    /// The name of the stream that stores the fragments.
     #[must_use]
     pub fn media_stream(&self) -> StreamName {
-        format!("{:016x}", self.uid.0).parse().expect("hex digits are a valid name")
+        self.uid.hidden_name()
     }
 }
 

@@ -25,6 +25,8 @@ pub const RETENTION_HOURS_MIN: u32 = 24;
 pub const RETENTION_HOURS_MAX: u32 = 8_760;
 /// The longest retention of a video stream.
 pub const VIDEO_RETENTION_HOURS_MAX: u32 = 87_600;
+/// The records of a lease table never expire, because an unchanged item exists only in old records.
+pub const TABLE_RETENTION_HOURS: u32 = u32::MAX;
 pub const PARTITION_KEY_CHARS_MAX: usize = 256;
 /// Tags per stream.
 pub const TAGS_MAX: usize = 50;

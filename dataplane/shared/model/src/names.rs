@@ -137,6 +137,15 @@ impl ShardId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct StreamUid(pub u64);
 
+impl StreamUid {
+    /// The name of a resource's hidden stream in a single process. The stream of a deleted resource can still exist when one
+    /// with the same name is created.
+    #[must_use]
+    pub fn hidden_name(self) -> StreamName {
+        StreamName(format!("{:016x}", self.0).into())
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

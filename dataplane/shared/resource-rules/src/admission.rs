@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use resources::analytics_app::Runtime;
 use resources::{
-    AnalyticsApp, AnalyticsSnapshot, DeliveryStream, SignalingChannel, Stream, VideoStream,
+    AnalyticsApp, AnalyticsSnapshot, DeliveryStream, LeaseTable, SignalingChannel, Stream,
+    VideoStream,
 };
 
 use crate::bindings::Bindings;
@@ -14,7 +15,7 @@ use crate::status_size::{ReplicaTarget, no_room};
 use crate::topology::Topology;
 use crate::validate::{
     SpecError, ValidMode, validate, validate_analytics_app, validate_analytics_snapshot,
-    validate_delivery_stream, validate_video_stream,
+    validate_delivery_stream, validate_lease_table, validate_video_stream,
 };
 
 /// The values of the chart on which rules depend.
@@ -101,6 +102,12 @@ impl Admission for VideoStream {
             .and_then(|it| installation.bindings.bucket(&(&it.s3).into()).ok());
         let warm = warm.filter(|bucket| bucket.credentials.is_none());
         refuse("spec.warmStorage.s3.credentials", warm.map(|_| "set an access key for the bucket"))
+    }
+}
+
+impl Admission for LeaseTable {
+    fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
+        validate_lease_table(self)
     }
 }
 

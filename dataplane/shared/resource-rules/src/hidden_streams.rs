@@ -1,10 +1,10 @@
-//! The hidden streams that store the fragments of video streams, and the records that producers send to delivery streams.
-//! The operator and `leat standalone` both create them from these specs.
+//! The hidden streams that store the fragments of video streams, the items of lease tables, and the records that producers
+//! send to delivery streams. The operator and `leat standalone` both create them from these specs.
 
 use resources::delivery_stream::DeliveryStreamSpec;
 use resources::pods::{PodSettings, VolumeSettings};
 use resources::video_stream::VideoStreamSpec;
-use resources::{Storage, StreamSpec};
+use resources::{LeaseTableSpec, Storage, StreamSpec};
 
 use crate::delivery::SourceSettings;
 
@@ -46,6 +46,21 @@ pub fn source_stream_spec(delivery: &DeliveryStreamSpec) -> Option<StreamSpec> {
         storage: storage(delivery.storage.clone(), None),
         ..StreamSpec::default()
     })
+}
+
+#[must_use]
+pub fn table_stream_spec(table: &LeaseTableSpec) -> StreamSpec {
+    StreamSpec {
+        shard_count: Some(1),
+        // Only versions without lease tables apply it, after a rollback.
+        retention_period_hours: Some(model::limits::RETENTION_HOURS_MAX),
+        encryption: table.encryption.clone(),
+        replicas: table.replicas,
+        pool: Some(table.pool.clone().unwrap_or_else(|| "lease-tables".to_owned())),
+        // The table holds back the records that it still needs.
+        storage: storage(None, Some(16 << 20)),
+        ..StreamSpec::default()
+    }
 }
 
 fn storage(

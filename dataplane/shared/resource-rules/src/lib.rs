@@ -19,7 +19,7 @@ pub use application::{
     application_version, application_version_hash, pending_restore, requested_version,
     restore_of_run, versioned_spec, with_version,
 };
-pub use hidden_streams::{media_stream_spec, source_stream_spec};
+pub use hidden_streams::{media_stream_spec, source_stream_spec, table_stream_spec};
 pub use manifest::{Manifest, ManifestError, parse_manifests};
 pub use references::{config_map_names, secret_entries, secret_names};
 pub use topology::{
@@ -29,6 +29,6 @@ pub use validate::{
     SpecError, ValidMode, ValidStream, delivery_settings, fixed_in_delivery_stream, is_count_of,
     retention_hours_range, spec_schema, validate, validate_analytics_app,
     validate_analytics_snapshot, validate_by_schema, validate_delivery_stream,
-    validate_video_stream,
+    validate_lease_table, validate_video_stream,
 };
 pub use video::{missing_identities, unsupported_video_fields};

@@ -117,6 +117,7 @@ manifests! {
     AnalyticsSnapshot: validate::validate_analytics_snapshot,
     VideoStream: validate::validate_video_stream,
     SignalingChannel: validate::validate_by_schema,
+    LeaseTable: validate::validate_lease_table,
 }
 
 impl Manifest {

@@ -108,6 +108,12 @@ pub fn media_stream(resource: &str) -> String {
     inner_stream(resource, "video")
 }
 
+/// The name of the Stream that stores the items of the lease table with this resource name.
+#[must_use]
+pub fn table_stream(resource: &str) -> String {
+    inner_stream(resource, "lease-table")
+}
+
 fn inner_stream(resource: &str, suffix: &str) -> String {
     const CHARS_MAX: usize = 100;
     if resource.len() <= CHARS_MAX {

@@ -5,6 +5,7 @@ mod analytics_snapshot;
 mod bounds;
 mod delivery_stream;
 mod destination;
+mod lease_table;
 mod prefix;
 mod refusals;
 mod video_stream;
@@ -22,6 +23,7 @@ pub use analytics_app::validate_analytics_app;
 pub use analytics_snapshot::validate_analytics_snapshot;
 pub use bounds::{spec_schema, validate_by_schema};
 pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_delivery_stream};
+pub use lease_table::validate_lease_table;
 pub use video_stream::validate_video_stream;
 
 pub(crate) use refusals::Refusals;
@@ -128,6 +130,12 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
         errors.refuse(error.field, error.what);
         ValidMode::Provisioned
     });
+    let is_resharded = spec.shard_count != Some(1) || mode != ValidMode::Provisioned;
+    errors.refuse_if(
+        stream.stores_table() && is_resharded,
+        "spec.shardCount",
+        "a lease table has one shard; set 1, in mode Provisioned",
+    );
     let replicas = spec.replicas.unwrap_or(1);
     errors.replicas("spec.replicas", spec.replicas);
     let shards_per_pod = spec.shards_per_pod.unwrap_or(SHARDS_PER_POD);

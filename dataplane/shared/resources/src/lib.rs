@@ -10,6 +10,7 @@ pub mod analytics_app;
 pub mod analytics_snapshot;
 pub mod conditions;
 pub mod delivery_stream;
+pub mod lease_table;
 pub mod pods;
 mod schemas;
 mod signaling_channel;
@@ -24,6 +25,7 @@ use kube_core::CustomResourceExt;
 pub use analytics_app::{AnalyticsApp, AnalyticsAppSpec, AnalyticsAppStatus};
 pub use analytics_snapshot::{AnalyticsSnapshot, AnalyticsSnapshotSpec, AnalyticsSnapshotStatus};
 pub use delivery_stream::{DeliveryStream, DeliveryStreamSpec, DeliveryStreamStatus};
+pub use lease_table::{LeaseTable, LeaseTableSpec, LeaseTableStatus};
 pub use signaling_channel::{SignalingChannel, SignalingChannelSpec};
 pub use stream::{
     DeletionPolicy, DistributionStrategy, Encryption, Limits, Mode, ShardLevelMetric, Storage,
@@ -45,6 +47,7 @@ pub fn definitions() -> Vec<CustomResourceDefinition> {
         AnalyticsSnapshot::crd(),
         VideoStream::crd(),
         SignalingChannel::crd(),
+        LeaseTable::crd(),
     ];
     all.map(with_default_status).into()
 }

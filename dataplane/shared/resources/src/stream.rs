@@ -446,6 +446,12 @@ impl Stream {
         name.unwrap_or_default()
     }
 
+    /// True for the hidden stream of a LeaseTable.
+    #[must_use]
+    pub fn stores_table(&self) -> bool {
+        self.metadata.owner_references.iter().flatten().any(|owner| owner.kind == "LeaseTable")
+    }
+
     /// True for the hidden stream of a VideoStream.
     #[must_use]
     pub fn stores_video(&self) -> bool {

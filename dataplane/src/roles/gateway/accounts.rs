@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
-use catalog_kube::{HiddenStreams, Namespace};
+use catalog_kube::{HiddenStreams, Namespace, table_streams};
 use resource_catalog::{Application, DeliveryStream};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
@@ -19,7 +19,9 @@ use crate::cluster::secrets;
 use crate::kinds::Caches;
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
-use crate::services::{Account, AccountApplications, AccountVideo, Services, Shared, video};
+use crate::services::{
+    Account, AccountApplications, AccountVideo, Companions, Services, Shared, video,
+};
 
 /// The parts of [`Namespaces`].
 pub(super) struct AccountsOptions {
@@ -33,6 +35,7 @@ pub(super) struct AccountsOptions {
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
+    pub(super) companions: Companions,
     pub(super) shared: Shared,
     pub(super) client: kube::Client,
 }
@@ -140,6 +143,8 @@ impl Namespaces {
             applications: self.applications(namespace, samples),
             video: self.video_parts(namespace, Arc::clone(&bindings)),
             bindings,
+            companions: self.options.companions.clone(),
+            table_stream: Arc::new(table_streams(&caches.streams, &caches.lease_tables, namespace)),
             apply_files: None,
         };
         Services::new(shared, &account)

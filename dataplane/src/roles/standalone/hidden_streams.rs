@@ -1,9 +1,17 @@
-//! Creates, changes and removes the hidden streams of delivery streams and video streams. Each has the uid of its owner.
+//! Creates, changes and removes the hidden streams of other resources. Each has the uid of its owner.
 
-use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stream};
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::{ChangeError, Entries, LocalCatalog, Phase, Settings, Stored, Stream};
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, StreamName, StreamUid, SystemClock, limits};
+use resource_catalog::{LeaseTable, VideoStream};
+use resource_rules::{media_stream_spec, table_stream_spec};
 use resources::StreamSpec;
+use tokio::task::JoinHandle;
+
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum HiddenStreamError {
@@ -11,6 +19,64 @@ pub(super) enum HiddenStreamError {
     Change(#[from] ChangeError),
     #[error("create a data key")]
     DataKey(#[from] UnwrapError),
+}
+
+/// A resource that always has a hidden stream.
+pub(super) trait StreamOwner: Stored {
+    fn hidden_stream(&self) -> (StreamUid, StreamSpec);
+}
+
+impl StreamOwner for VideoStream {
+    fn hidden_stream(&self) -> (StreamUid, StreamSpec) {
+        (self.uid, media_stream_spec(&self.spec))
+    }
+}
+
+impl StreamOwner for LeaseTable {
+    fn hidden_stream(&self) -> (StreamUid, StreamSpec) {
+        let retention_period_hours = Some(limits::TABLE_RETENTION_HOURS);
+        (self.uid, StreamSpec { retention_period_hours, ..table_stream_spec(&self.spec) })
+    }
+}
+
+/// Starts a background task that keeps one stream in `hidden` for each owner.
+pub(super) fn start<T: StreamOwner>(
+    owners: Arc<dyn Entries<T>>,
+    hidden: Arc<LocalCatalog>,
+    keys: Arc<MasterKeys>,
+) -> JoinHandle<()> {
+    tokio::spawn(async move {
+        let (mut owner_changes, mut stream_changes) = (owners.changes(), hidden.changes());
+        loop {
+            owner_changes.mark_unchanged();
+            stream_changes.mark_unchanged();
+            let is_done = reconcile_all(&*owners, &hidden, &keys).await;
+            tokio::select! {
+                changed = owner_changes.changed() => if changed.is_err() { return },
+                changed = stream_changes.changed() => if changed.is_err() { return },
+                () = tokio::time::sleep(RETRY_PAUSE), if !is_done => {}
+            }
+        }
+    })
+}
+
+/// Returns false if a step failed and must be retried.
+async fn reconcile_all<T: StreamOwner>(
+    owners: &dyn Entries<T>,
+    hidden: &LocalCatalog,
+    keys: &MasterKeys,
+) -> bool {
+    let (mut is_done, mut owned) = (true, Vec::new());
+    for owner in owners.list(None, usize::MAX) {
+        let (uid, spec) = owner.hidden_stream();
+        owned.push(uid);
+        if let Err(error) = reconcile(hidden, keys, (uid.hidden_name(), uid), &spec).await {
+            is_done = false;
+            let error = anyhow::Error::from(error);
+            tracing::warn!(resource = %owner.name(), "configuring the storage of a resource failed, retrying: {error:#}");
+        }
+    }
+    remove_orphans(hidden, |stream| owned.contains(&stream.uid)).await && is_done
 }
 
 /// The master key for new records.

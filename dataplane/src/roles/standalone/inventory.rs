@@ -24,17 +24,24 @@ enum Reaction {
 }
 
 /// The directories besides those of [`Catalogs`].
-const DIRECTORIES: &[&str] =
-    &["analytics", "catalog", super::config_objects::DIRECTORY, "delivery-sources", "video-media"];
+const DIRECTORIES: &[&str] = &[
+    "analytics",
+    "catalog",
+    super::config_objects::DIRECTORY,
+    "delivery-sources",
+    "table-streams",
+    "video-media",
+];
 
 /// The reactions to a missing file and to a changed one. An older file can have a shorter retention. Leat deletes the records
-/// of delivery streams and video streams that have no file.
+/// of delivery streams, lease tables and video streams that have no file.
 fn reactions(file: &Path) -> (Reaction, Reaction) {
     match file.iter().next().and_then(|directory| directory.to_str()) {
         Some("catalog") => (Reaction::Warn, Reaction::Refuse),
-        Some("delivery-sources" | "delivery-streams" | "video-media" | "video-streams") => {
-            (Reaction::Refuse, Reaction::Refuse)
-        }
+        Some(
+            "delivery-sources" | "delivery-streams" | "lease-tables" | "table-streams"
+            | "video-media" | "video-streams",
+        ) => (Reaction::Refuse, Reaction::Refuse),
         _ => (Reaction::Warn, Reaction::Warn),
     }
 }

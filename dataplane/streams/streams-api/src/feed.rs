@@ -106,8 +106,8 @@ impl RecordBatch {
     /// The event in this encoding. The first call creates it with `encode`.
     pub(crate) fn event(&self, encoding: Encoding, encode: impl FnOnce() -> Bytes) -> Bytes {
         let cell = match encoding {
-            Encoding::Json | Encoding::RestJson => &self.json,
             Encoding::Cbor => &self.cbor,
+            _ => &self.json,
         };
         let allowed = || Event { bytes: encode(), _memory: Arc::clone(&self.memory) };
         cell.get_or_init(|| Bytes::from_owner(allowed())).clone()

@@ -48,11 +48,13 @@ async fn no_product_loses_a_result_in_any_fault() {
         .iter()
         .for_each(|stream| fixture.apply(stream, "{shardCount: 1, pool: all, replicas: 3}"));
     fixture.namespace.apply(RESOURCES).unwrap();
+    fixture.apply_table("app-fanout", "leaseKey", "all");
     let destination = site.destination("flights/");
     site.apply("flights", &format!(
         "{{source: {{directPut: {{shardCount: 2, replicas: 3}}}}, buffering: {{intervalSeconds: 5}}, destination: {destination}}}"
     ));
-    let all_streams = [&streams[..], &["camera-video", "flights-delivery"]].concat();
+    let all_streams =
+        [&streams[..], &["camera-video", "flights-delivery", "app-fanout-lease-table"]].concat();
     fixture.kubectl(&[
         "wait",
         "--for=condition=Ready",
@@ -66,7 +68,7 @@ async fn no_product_loses_a_result_in_any_fault() {
     fixture.wait_for_put("clicks").await;
 
     let mut kcl = python(fixture, "streams/kcl.py");
-    kcl.args(["follow", &e2e::free_port().unwrap().to_string()]).stderr(Stdio::inherit());
+    kcl.arg("follow").stderr(Stdio::inherit());
     let mut kcl = kcl.stdin(Stdio::piped()).spawn().unwrap();
     let mut printed = BufReader::new(kcl.stdout.take().unwrap()).lines().map(Result::unwrap);
     assert_eq!(printed.next().unwrap(), "started");

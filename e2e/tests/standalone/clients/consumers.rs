@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use e2e::{Leat, Start, python};
 
-use super::{certificate, connect, run_on};
+use super::connect;
 
 /// Runs a script that reads a stream with a consumer library. Whenever the script prints `restart`,
 /// the server is killed and started again. Consumer libraries take ResourceNotFoundException for the
@@ -31,14 +31,10 @@ fn run_with_restarts(mut command: Command) {
     assert_eq!(restarts, 3);
 }
 
-fn kcl(mode: &str) -> Command {
-    let mut command = python("streams/kcl.py");
-    command.arg(mode).arg(e2e::free_port().unwrap().to_string());
-    command
-}
-
 fn share_by_kcl(mode: &str) {
-    run_with_restarts(kcl(mode));
+    let mut command = python("streams/kcl.py");
+    command.arg(mode);
+    run_with_restarts(command);
 }
 
 #[test]
@@ -54,17 +50,4 @@ fn three_kcl_workers_share_a_stream_by_enhanced_fan_out() {
 #[test]
 fn flink_jobs_receive_every_record_while_the_server_restarts() {
     run_with_restarts(python("streams/flink.py"));
-}
-
-#[test]
-fn the_kcl_reads_records_that_the_kpl_aggregated() {
-    // The daemon of the KPL requires TLS.
-    let directory = tempfile::tempdir().unwrap();
-    let (certificate, key) = certificate(directory.path());
-    let start = Start::on(&directory.path().join("data"));
-    let start = start.with(&["--tls-cert", &certificate, "--tls-key", &key]);
-    let leat = Leat::start(&start).unwrap();
-    let mut command = kcl("kpl");
-    command.env("AWS_CA_BUNDLE", certificate);
-    run_on(leat, "https", command);
 }

@@ -15,10 +15,15 @@ use super::{Observed, ShardFailure};
 /// The most shards that the command in a message names.
 const NAMED_MAX: usize = 200;
 
-/// The shards in an annotation. The shards of a video stream have fixed numbers, so they cannot be replaced.
+/// Video streams and lease tables do not follow a shard to its children.
+fn has_fixed_shards(stream: &Stream) -> bool {
+    stream.stores_video() || stream.stores_table()
+}
+
+/// The shards in an annotation that can be replaced.
 fn annotated(stream: &Stream, annotation: &str) -> Option<Vec<ShardId>> {
     let numbers = stream.metadata.annotations.as_ref()?.get(annotation)?;
-    let numbers = numbers.split(',').filter(|_| !stream.stores_video());
+    let numbers = numbers.split(',').filter(|_| !has_fixed_shards(stream));
     Some(numbers.filter_map(|number| number.trim().parse().ok().map(ShardId)).collect())
 }
 
@@ -81,7 +86,7 @@ pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -
         format!("kubectl annotate stream {name} -n {namespace} --overwrite {annotation}={numbers}")
     };
     let give_up = "Restore the volume. If it is permanently lost, accept the loss of its records";
-    if stream.stores_video() {
+    if has_fixed_shards(stream) {
         format!("{give_up}: kubectl delete stream {name} -n {namespace}")
     } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
         format!("{give_up}: {}", annotate(names::ABANDON_SHARDS))

@@ -230,7 +230,7 @@ fn content_types_are_case_insensitive() {
     check("Application/X-Amz-JSON-1.1; charset=utf-8", true);
     check("application/json", true);
     check("application/x-amz-cbor-1.1", true);
-    check("application/x-amz-json-1.0", false);
+    check("application/x-amz-json-1.2", false);
     check("", false);
 }
 

@@ -73,6 +73,13 @@ fn signaling_channels() {
 }
 
 #[test]
+fn lease_tables() {
+    let spec = json!({"tableName": "Front_Door", "partitionKey": {"name": "leaseKey", "type": "String"}, "tags": {"a": "b"}});
+    let file = json!({"uid": UID, "spec": spec, "aws_only": {"BillingMode": "\"PROVISIONED\""}});
+    check::<resources::LeaseTable>(file, &[|it| it.aws_only.clear(), |it| it.spec.tags.clear()]);
+}
+
+#[test]
 fn a_missing_revision_is_the_version() {
     let channel: crate::SignalingChannel = entry(json!({"message_ttl_seconds": 30, "tags": {}}));
     assert_eq!(channel.revision, 7);

@@ -140,8 +140,8 @@ pub(crate) async fn run(
 impl IntoReply for Output {
     fn into_reply(self, encoding: Encoding) -> Reply {
         match encoding {
-            Encoding::Json | Encoding::RestJson => Reply::Body(self.to_json().into()),
-            Encoding::Cbor => Body(self).into_reply(encoding),
+            Encoding::Json => Reply::Body(self.to_json().into()),
+            _ => Body(self).into_reply(encoding),
         }
     }
 }

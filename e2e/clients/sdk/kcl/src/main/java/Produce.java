@@ -9,26 +9,29 @@ import software.amazon.kinesis.producer.KinesisProducer;
 import software.amazon.kinesis.producer.KinesisProducerConfiguration;
 import software.amazon.kinesis.producer.UserRecordResult;
 
-/** Puts many small records with the Kinesis Producer Library, which aggregates them: Produce STREAM COUNT. */
+/**
+ * Puts many small records with the Kinesis Producer Library, which aggregates them: Produce STREAM NAME COUNT. Then it
+ * stays, because the library sends its metrics only once a minute.
+ */
 public class Produce {
     public static void main(String[] args) throws Exception {
-        String stream = args[0];
-        int count = Integer.parseInt(args[1]);
+        String stream = args[0], name = args[1];
+        int count = Integer.parseInt(args[2]);
         URI endpoint = URI.create(System.getenv("AWS_ENDPOINT_URL_KINESIS"));
         KinesisProducer producer = new KinesisProducer(new KinesisProducerConfiguration()
                 .setKinesisEndpoint(endpoint.getHost())
                 .setKinesisPort(endpoint.getPort())
                 .setStsEndpoint(endpoint.getHost())
                 .setStsPort(endpoint.getPort())
+                .setCloudwatchEndpoint(endpoint.getHost())
+                .setCloudwatchPort(endpoint.getPort())
                 // The library's daemon requires TLS, and the test has a self-signed certificate.
                 .setVerifyCertificate(false)
                 .setRegion(System.getenv("AWS_REGION"))
-                .setMetricsLevel("none")
-                .setAggregationEnabled(true)
-                .setRecordMaxBufferedTime(500));
+                .setMetricsNamespace(name));
         List<Future<UserRecordResult>> puts = new ArrayList<>();
         for (int number = 0; number < count; number++) {
-            ByteBuffer data = ByteBuffer.wrap(("kpl-" + number).getBytes(StandardCharsets.UTF_8));
+            ByteBuffer data = ByteBuffer.wrap((name + "-" + number).getBytes(StandardCharsets.UTF_8));
             puts.add(producer.addUserRecord(stream, "key-" + number % 50, data));
         }
         producer.flush();
@@ -38,8 +41,6 @@ public class Produce {
                 throw new IllegalStateException("put failed: " + result.getAttempts());
             }
         }
-        System.out.println("ok: " + count + " records");
-        producer.destroy();
-        System.exit(0);
+        Thread.currentThread().join();
     }
 }

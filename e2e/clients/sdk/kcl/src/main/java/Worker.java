@@ -1,4 +1,3 @@
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import software.amazon.awssdk.services.cloudwatch.CloudWatchAsyncClient;
@@ -11,7 +10,6 @@ import software.amazon.kinesis.common.InitialPositionInStreamExtended;
 import software.amazon.kinesis.common.KinesisClientUtil;
 import software.amazon.kinesis.coordinator.Scheduler;
 import software.amazon.kinesis.lifecycle.events.*;
-import software.amazon.kinesis.metrics.NullMetricsFactory;
 import software.amazon.kinesis.processor.ShardRecordProcessor;
 import software.amazon.kinesis.retrieval.KinesisClientRecord;
 import software.amazon.kinesis.retrieval.RetrievalSpecificConfig;
@@ -28,9 +26,7 @@ public class Worker {
         KinesisAsyncClient kinesis =
                 KinesisClientUtil.createKinesisAsyncClient(KinesisAsyncClient.builder());
         DynamoDbAsyncClient dynamo = DynamoDbAsyncClient.create();
-        // Metrics are off, so this client is never used. A call would fail at once.
-        CloudWatchAsyncClient cloudWatch =
-                CloudWatchAsyncClient.builder().endpointOverride(URI.create("http://127.0.0.1:9")).build();
+        CloudWatchAsyncClient cloudWatch = CloudWatchAsyncClient.create();
         ConfigsBuilder configs = new ConfigsBuilder(
                 stream, application, kinesis, dynamo, cloudWatch, id, Processor::new);
 
@@ -53,7 +49,7 @@ public class Worker {
                 .shardConsumerDispatchPollIntervalMillis(500);
         Scheduler scheduler = new Scheduler(
                 configs.checkpointConfig(), coordinator, leases, configs.lifecycleConfig(),
-                configs.metricsConfig().metricsFactory(new NullMetricsFactory()), configs.processorConfig(),
+                configs.metricsConfig(), configs.processorConfig(),
                 retrieval.initialPositionInStreamExtended(oldest));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {

@@ -1,0 +1,71 @@
+variable "size" {
+  type = number
+}
+
+data "aws_caller_identity" "current" {}
+
+locals {
+  role = "arn:aws:iam::${data.aws_caller_identity.current.account_id}:role/firehose"
+}
+
+resource "aws_kinesis_stream" "orders" {
+  name        = "orders"
+  shard_count = var.size
+  tags        = { size = var.size }
+}
+
+resource "aws_dynamodb_table" "leases" {
+  name         = "OrderCounter"
+  billing_mode = "PAY_PER_REQUEST"
+  hash_key     = "leaseKey"
+  tags         = { size = var.size }
+
+  attribute {
+    name = "leaseKey"
+    type = "S"
+  }
+  attribute {
+    name = "leaseOwner"
+    type = "S"
+  }
+  global_secondary_index {
+    name            = "LeaseOwnerToLeaseKeyIndex"
+    hash_key        = "leaseOwner"
+    range_key       = "leaseKey"
+    projection_type = "KEYS_ONLY"
+  }
+}
+
+resource "aws_dynamodb_table" "checkpoints" {
+  name           = "checkpoints"
+  read_capacity  = 5 * var.size
+  write_capacity = 5
+  hash_key       = "id"
+
+  attribute {
+    name = "id"
+    type = "N"
+  }
+  ttl {
+    attribute_name = "expires"
+    enabled        = true
+  }
+  server_side_encryption {
+    enabled = true
+  }
+}
+
+resource "aws_kinesis_firehose_delivery_stream" "archive" {
+  name        = "archive"
+  destination = "extended_s3"
+
+  kinesis_source_configuration {
+    kinesis_stream_arn = aws_kinesis_stream.orders.arn
+    role_arn           = local.role
+  }
+  extended_s3_configuration {
+    bucket_arn     = "arn:aws:s3:::lake"
+    role_arn       = local.role
+    buffering_size = 5 * var.size
+  }
+}

@@ -1,0 +1,113 @@
+//! Lease tables, and the operations of STS and CloudWatch. The modules need more programs than Python.
+
+use std::process::Command;
+
+use e2e::{Leat, Start, python};
+
+use super::{connect, run, succeeds};
+
+fn on(leat: &Leat, script: &str) -> Command {
+    let mut command = python(script);
+    connect(&mut command, leat, "http");
+    command
+}
+
+#[test]
+fn boto3_uses_a_table_that_survives_a_kill() {
+    let directory = tempfile::tempdir().unwrap();
+    for step in ["before", "after"] {
+        let leat = Leat::start(&Start::on(directory.path())).unwrap();
+        succeeds(on(&leat, "tables/boto3_tables.py").arg(step));
+        leat.kill();
+    }
+}
+
+#[test]
+fn client_metrics_arrive_in_three_protocols_and_stay_text() {
+    run(python("tables/client_metrics.py"));
+}
+
+mod references {
+    use std::process::Stdio;
+    use std::time::Duration;
+
+    use super::*;
+
+    const HISTORY_TABLE: &str = "{apiVersion: leat.dev/v1alpha1, kind: LeaseTable, metadata: {name: history}, \
+        spec: {partitionKey: {name: id, type: String}}}";
+
+    #[test]
+    fn generated_requests_get_the_responses_of_dynamodb_local() {
+        let mut command = python("tables/compare.py");
+        command.args(
+            [e2e::free_port().unwrap().into(), 0, e2e::repetitions(300, 5_000)]
+                .map(|it| it.to_string()),
+        );
+        run(command);
+    }
+
+    #[test]
+    fn conditional_writes_are_linearizable_while_the_server_is_killed() {
+        let directory = tempfile::tempdir().unwrap();
+        let (manifest, address) = (
+            directory.path().join("table.yaml"),
+            format!("127.0.0.1:{}", e2e::free_port().unwrap()),
+        );
+        std::fs::write(&manifest, HISTORY_TABLE).unwrap();
+        let start = Start::on(&directory.path().join("data")).with(&[
+            "--listen",
+            &address,
+            "-f",
+            manifest.to_str().unwrap(),
+        ]);
+        let mut leat = Leat::start(&start).unwrap();
+        let mut clients = on(&leat, "tables/history.py").stdin(Stdio::piped()).spawn().unwrap();
+        for _ in 0..e2e::repetitions(15, 100) {
+            std::thread::sleep(Duration::from_secs(2));
+            leat.kill();
+            leat = Leat::start(&start).unwrap();
+        }
+        assert!(clients.wait().unwrap().success(), "{}", leat.log());
+    }
+}
+
+/// With their defaults, these clients may call AWS or the metadata service of a cloud. So they get no network.
+mod offline {
+    use super::super::{certificate, run_on};
+    use super::*;
+
+    /// Runs the current test again, in a network namespace with only loopback. Only there does `test` run.
+    fn without_network(test: impl FnOnce()) {
+        const IS_INSIDE: &str = "LEAT_TEST_OFFLINE";
+        if std::env::var_os(IS_INSIDE).is_some() {
+            succeeds(Command::new("ip").args(["link", "set", "lo", "up"]));
+            return test();
+        }
+        let mut again = Command::new("unshare");
+        // The new process namespace ends the daemons of clients, too.
+        again.args(["--net", "--pid", "--mount-proc", "--kill-child"]).env(IS_INSIDE, "1");
+        succeeds(again.args(std::env::args_os()));
+    }
+
+    #[test]
+    fn all_versions_of_kcl_and_kpl_run_with_their_defaults_and_clean_logs() {
+        without_network(|| {
+            let directory = tempfile::tempdir().unwrap();
+            let (certificate, key) = certificate(directory.path());
+            let start = Start::on(&directory.path().join("data")).with(&[
+                "--tls-cert",
+                &certificate,
+                "--tls-key",
+                &key,
+            ]);
+            let mut command = python("streams/kcl_defaults.py");
+            command.env("AWS_CA_BUNDLE", certificate);
+            run_on(Leat::start(&start).unwrap(), "https", command);
+        });
+    }
+
+    #[test]
+    fn opentofu_applies_changes_and_destroys_resources() {
+        without_network(|| run(python("tables/opentofu.py")));
+    }
+}
