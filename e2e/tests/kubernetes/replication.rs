@@ -106,7 +106,8 @@ async fn the_conditional_writes_of_a_table_are_linearizable_while_its_leaders_fa
     for round in 0..e2e::repetitions(1, 10) {
         for fault in [Fault::Kill, Fault::Freeze, Fault::CutOneWay, Fault::Wipe, Fault::Kill] {
             let (leader, _) = fixture.leader_and_follower(tables::POOL);
-            fault.inject(&fixture, &[leader], round, || {});
+            // The fault lasts longer than a lease, and the clients accept no pause of that length.
+            fault.inject(&fixture, &[leader], round, || std::thread::sleep(Duration::from_secs(8)));
             fixture.wait_for_replicas("history-lease-table", 3);
         }
     }
