@@ -14,6 +14,7 @@ use crate::commands::apply::ApplyArgs;
 use crate::commands::delete::DeleteArgs;
 use crate::commands::get::GetArgs;
 use crate::commands::put::PutArgs;
+use crate::commands::seek::SeekArgs;
 use crate::commands::sql::QueryArgs;
 use crate::commands::tail::TailArgs;
 use crate::server::host_name;
@@ -60,8 +61,14 @@ pub(crate) enum Command {
     ///   leat tail clicks --no-follow > clicks.txt
     #[command(verbatim_doc_comment)]
     Tail(TailArgs),
-    /// List streams, deliveries, applications and cameras, with their state.
+    /// List streams, deliveries, applications and cameras with their state, and consumers with their lag.
     Get(GetArgs),
+    /// Move a stopped KCL application to a time, to repeat or to skip records.
+    ///
+    ///   leat seek billing --to 2h --dry-run
+    ///   leat seek billing --to 2026-03-01T09:00:00Z
+    #[command(verbatim_doc_comment)]
+    Seek(SeekArgs),
     /// Create or change the resources of a running `leat standalone`, like `kubectl apply`.
     Apply(ApplyArgs),
     /// Delete a stream, a delivery, an application or a camera, after a confirmation.

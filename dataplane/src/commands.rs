@@ -2,6 +2,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod completions;
+mod consumers;
 pub(crate) mod delete;
 pub(crate) mod demo;
 #[cfg(feature = "kubernetes")]
@@ -10,6 +11,7 @@ pub(crate) mod get;
 pub(crate) mod output;
 pub(crate) mod put;
 pub(crate) mod seccomp;
+pub(crate) mod seek;
 pub(crate) mod sql;
 mod start;
 pub(crate) mod tail;

@@ -54,6 +54,7 @@ fn main() -> anyhow::Result<()> {
             | Command::Put(_)
             | Command::Tail(_)
             | Command::Get(_)
+            | Command::Seek(_)
             | Command::Apply(_)
             | Command::Delete(_)
             | Command::Sql(SqlCommand::Query(_))
@@ -72,6 +73,7 @@ fn main() -> anyhow::Result<()> {
             Command::Put(args) => commands::put::run(args).await,
             Command::Tail(args) => commands::tail::run(&args).await,
             Command::Get(args) => commands::get::run(&args).await,
+            Command::Seek(args) => commands::seek::run(&args).await,
             Command::Apply(args) => commands::apply::run(&args).await,
             Command::Delete(args) => commands::delete::run(&args).await,
             Command::Completions { shell } => {

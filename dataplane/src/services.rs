@@ -6,6 +6,7 @@ use std::sync::Arc;
 use aws_service::{Authorizer, Declaration, Identity, Service};
 use catalog::Catalog;
 use companion_api::{ClientMetrics, CloudWatchService, StsService};
+use consumer_lag::AccountConsumers;
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
@@ -16,7 +17,7 @@ use resources::analytics_app::AppProgress;
 use resources::delivery_stream::Refusals;
 use resources::video_stream::VideoAnalysisProgress;
 use shard::Shards;
-use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
+use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService, SubscriberPositions};
 use table_api::{FindTableStream, TableOptions, TableRuntime, TableService};
 use video_api::{SignalingOptions, VideoOptions, VideoService};
 
@@ -82,6 +83,7 @@ pub(crate) struct Services {
     all: Arc<[Arc<dyn Service>]>,
     /// Has requests that are not operations.
     pub(crate) video: VideoService,
+    pub(crate) consumers: Arc<AccountConsumers>,
 }
 
 impl Services {
@@ -90,6 +92,7 @@ impl Services {
         Services {
             all: SERVICES.iter().map(|(_, build)| build(shared, account, &video)).collect(),
             video,
+            consumers: consumers(shared, account),
         }
     }
 
@@ -118,6 +121,7 @@ pub(crate) struct Shared {
     pub(crate) event_bytes_max: usize,
     /// The load of on-demand streams.
     pub(crate) load_counters: LoadCounters,
+    pub(crate) subscribers: SubscriberPositions,
 }
 
 /// The parts of lease tables and of CloudWatch that all accounts of a server share.
@@ -259,6 +263,7 @@ impl Shared {
             video_metrics: video_store::Metrics::register(registry),
             event_bytes_max: 0,
             load_counters: LoadCounters::default(),
+            subscribers: SubscriberPositions::default(),
         }
     }
 
@@ -284,6 +289,7 @@ impl Shared {
             event_bytes_max: self.event_bytes_max,
             authorizer,
             load_counters: self.load_counters.clone(),
+            subscribers: self.subscribers.clone(),
         })
     }
 
@@ -340,6 +346,17 @@ fn lease_tables(shared: &Shared, account: &Account) -> TableService {
         identity: shared.identity(&account.id),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: account.streams.authorizer_with_policies(),
+    })
+}
+
+fn consumers(shared: &Shared, account: &Account) -> Arc<AccountConsumers> {
+    Arc::new(AccountConsumers {
+        account: account.id.clone(),
+        streams: Arc::clone(account.streams.catalog()),
+        tables: lease_tables(shared, account),
+        subscribers: shared.subscribers.clone(),
+        shards: shared.shards.clone(),
+        clock: Arc::clone(&shared.clock),
     })
 }
 

@@ -18,7 +18,7 @@ spec:
     from:
       {{- toYaml . | nindent 6 }}
     {{- end }}
-  # Gateways pass the clients of signaling channels to each other.
+  # Gateways pass the clients of signaling channels and the positions of fan-out consumers to each other.
   - ports:
     - port: signaling
     from:

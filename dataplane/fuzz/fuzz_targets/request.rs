@@ -73,6 +73,7 @@ static STREAMS: LazyLock<StreamsService> = LazyLock::new(|| {
         event_bytes_max: 0,
         authorizer: None,
         load_counters: LoadCounters::default(),
+        subscribers: Default::default(),
         metrics: Metrics::register(&mut prometheus_client::registry::Registry::default()),
     })
 });

@@ -1,13 +1,11 @@
 //! `leat delete`: deletes a resource through the AWS API.
 
-use std::io::{self, IsTerminal};
-
-use anyhow::{Context, ensure};
+use anyhow::Context;
 use kinesis_client::{CallError, Client, ClientArgs};
 use serde_json::{Value, json};
 
 use super::get::ResourceKind;
-use super::output::{note, print};
+use super::output::{confirm, print};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeleteArgs {
@@ -37,10 +35,7 @@ pub(crate) async fn run(args: &DeleteArgs) -> anyhow::Result<()> {
     let (operation, request) = deletion(&client, args.kind, name).await.with_context(failed)?;
     if !args.yes {
         let effect = format!("This deletes the {noun} {name}, with {loss}.");
-        ensure!(io::stdin().is_terminal(), "{effect} To confirm it without a terminal, add --yes.");
-        note(&format!("{effect} Delete it? [y/N]"));
-        let answer = io::stdin().lines().next().transpose()?.unwrap_or_default();
-        ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), "nothing was deleted");
+        confirm(&effect, "Delete it?", "nothing was deleted")?;
     }
     client.call::<Value>(operation, &request).await.with_context(failed)?;
     print(&format!("{noun}/{name} deleted"));

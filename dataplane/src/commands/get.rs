@@ -2,13 +2,17 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
+use clap::ValueEnum;
+use clap::builder::PossibleValue;
+use consumer_lag::ConsumerType;
 use futures_util::{StreamExt, stream};
 use kinesis_client::{CallError, Client, ClientArgs, Service};
 use model::{Clock, SystemClock};
 use serde_json::{Value, json};
 
-use super::output::{counted, note, print, printable};
+use super::consumers;
+use super::output::{Row, counted, note, print, printable, table};
 
 /// The resources that are described at a time.
 const CALLS_MAX: usize = 4;
@@ -19,12 +23,42 @@ const MEDIA_AGE_MAX: Duration = Duration::from_secs(60);
 pub(crate) struct GetArgs {
     /// The kind of resources. Default: all kinds.
     #[arg(ignore_case = true)]
-    kind: Option<ResourceKind>,
+    kind: Option<ListedKind>,
+    /// A consumer, to show its shards and workers: a KCL application, or STREAM/NAME for enhanced fan-out.
+    consumer: Option<String>,
     #[command(flatten)]
     client: ClientArgs,
 }
 
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug)]
+enum ListedKind {
+    Resources(ResourceKind),
+    /// Only Leat knows their lag.
+    Consumers,
+}
+
+impl ValueEnum for ListedKind {
+    fn value_variants<'a>() -> &'a [ListedKind] {
+        use ListedKind::{Consumers, Resources};
+        use ResourceKind::{Applications, Cameras, Deliveries, Streams};
+        &[
+            Resources(Streams),
+            Resources(Deliveries),
+            Resources(Applications),
+            Resources(Cameras),
+            Consumers,
+        ]
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        match self {
+            ListedKind::Resources(kind) => kind.to_possible_value(),
+            ListedKind::Consumers => Some(PossibleValue::new("consumers").alias("consumer")),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
 pub(super) enum ResourceKind {
     #[value(alias = "stream")]
     Streams,
@@ -48,26 +82,50 @@ struct Listing {
     columns: &'static [&'static str],
 }
 
-type Row = Vec<String>;
-
 pub(crate) async fn run(args: &GetArgs) -> anyhow::Result<()> {
-    let all: &[ResourceKind] = clap::ValueEnum::value_variants();
     let leat = Client::new(&args.client, Service::LEAT_RESOURCES)?;
+    let (kinds, noun) = match &args.kind {
+        None => (ResourceKind::value_variants(), "resources"),
+        Some(ListedKind::Resources(kind)) => (std::slice::from_ref(kind), kind.listing().noun),
+        Some(ListedKind::Consumers) => (&[][..], "consumers"),
+    };
+    let mut lists_consumers = kinds.is_empty();
+    if let Some(name) = &args.consumer {
+        ensure!(lists_consumers, "only consumers take a name; `leat get {noun}` lists all {noun}");
+        print(
+            &consumers::shards(&leat, name)
+                .await
+                .with_context(|| format!("get consumer {name}"))?,
+        );
+        return Ok(());
+    }
     let (mut tables, mut errors) = (Vec::new(), Vec::new());
-    for kind in if args.kind.is_some() { args.kind.as_slice() } else { all } {
+    for kind in kinds {
         let Listing { noun, service, columns, .. } = kind.listing();
-        match kind.rows(&Client::new(&args.client, service)?, &leat).await {
+        let client = Client::new(&args.client, service)?;
+        match kind.rows(&client, &leat).await {
             Ok(rows) if rows.is_empty() => {}
             Ok(rows) => tables.push(table(columns, &rows)),
             // A user can lack the permission for one kind.
             Err(error @ CallError::Refused { .. }) => errors.push(format!("list {noun}: {error}")),
             Err(error) => return Err(error).context(format!("list {noun}")),
         }
+        lists_consumers |= args.kind.is_none() && client.is_leat();
+    }
+    for consumer_type in ConsumerType::ALL.into_iter().filter(|_| lists_consumers) {
+        let action = format!("list {} consumers", consumer_type.name());
+        match consumers::list(&leat, consumer_type).await {
+            Ok(table) => tables.extend(table),
+            // Earlier versions of Leat lack the operation, and roles from their time lack its permission.
+            Err(error) if args.kind.is_none() => note(&format!("warning: {action}: {error}")),
+            Err(error @ CallError::Refused { .. }) => errors.push(format!("{action}: {error}")),
+            Err(error) => return Err(error).context(action),
+        }
     }
     if !tables.is_empty() {
         print(&tables.join("\n\n"));
     } else if errors.is_empty() {
-        note(&format!("no {}", args.kind.map_or("resources", |kind| kind.listing().noun)));
+        note(&format!("no {noun}"));
     }
     if !errors.is_empty() {
         bail!(errors.join("\n"));
@@ -257,16 +315,4 @@ fn cell(value: &Value) -> String {
         Value::String(text) => printable(text.as_bytes()),
         other => other.to_string(),
     }
-}
-
-fn table(columns: &[&str], rows: &[Row]) -> String {
-    let header: Row = columns.iter().map(|name| (*name).to_owned()).collect();
-    let rows = || std::iter::once(&header).chain(rows);
-    let width = |column: usize| rows().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..columns.len()).map(width).collect();
-    let line = |row: &Row| {
-        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
-        cells.collect::<Vec<_>>().join("   ").trim_end().to_owned()
-    };
-    rows().map(line).collect::<Vec<_>>().join("\n")
 }

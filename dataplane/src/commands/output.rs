@@ -1,10 +1,13 @@
 //! What commands print: results on standard output, and notes about them on standard error.
 
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::os::fd::AsFd;
 
+use anyhow::ensure;
 use tokio::io::Interest;
 use tokio::net::unix::pipe;
+
+pub(super) type Row = Vec<String>;
 
 /// Prints a line.
 pub(super) fn print(text: &str) {
@@ -28,6 +31,15 @@ pub(super) fn write(bytes: &[u8]) {
 pub(crate) fn note(text: &str) {
     // There is no other place to report a failure.
     let _ = writeln!(io::stderr(), "{text}");
+}
+
+/// Asks on the terminal, and fails with `refusal` unless the answer is yes.
+pub(super) fn confirm(effect: &str, question: &str, refusal: &'static str) -> anyhow::Result<()> {
+    ensure!(io::stdin().is_terminal(), "{effect} To confirm it without a terminal, add --yes.");
+    note(&format!("{effect} {question} [y/N]"));
+    let answer = io::stdin().lines().next().transpose()?.unwrap_or_default();
+    ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), refusal);
+    Ok(())
 }
 
 /// Completes when standard output is a pipe that has lost its reader.
@@ -55,6 +67,18 @@ pub(super) fn printable(bytes: &[u8]) -> String {
         text.extend(chunk.invalid().escape_ascii().map(char::from));
     }
     text
+}
+
+pub(super) fn table(columns: &[&str], rows: &[Row]) -> String {
+    let header: Row = columns.iter().map(|name| (*name).to_owned()).collect();
+    let rows = || std::iter::once(&header).chain(rows);
+    let width = |column: usize| rows().map(|row| row[column].chars().count()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..columns.len()).map(width).collect();
+    let line = |row: &Row| {
+        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
+        cells.collect::<Vec<_>>().join("   ").trim_end().to_owned()
+    };
+    rows().map(line).collect::<Vec<_>>().join("\n")
 }
 
 /// As in `1 record` and `2 records`.

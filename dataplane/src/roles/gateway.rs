@@ -4,6 +4,7 @@
 //!  access key     ──► Secret ──► service account (the user) and its namespace (the account)
 //!  permissions    ──► SubjectAccessReview on streams, streams/records, ...
 //!  signaling      ──► one gateway for each channel, to which the others pass its clients
+//!  subscribers    ──► their positions, of which each gateway has a copy
 //!  load of shards ──► the pods that store them, for the operator's resharding of on-demand streams
 //!  shard          ──► status.shards of its stream ──► pod ──► one connection for all shards of the pod
 //! ```
@@ -14,12 +15,13 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use prometheus_client::registry::Registry;
 use shard_manager::RetentionClock;
-use streams_api::LoadCounters;
+use streams_api::{LoadCounters, SubscriberPositions};
 use telemetry::Readiness;
 use video_api::SignalingRooms;
 
 use crate::args::GatewayArgs;
 use crate::budgets::Budgets;
+use crate::cluster::gateway_peers::GatewayPeers;
 use crate::cluster::route;
 use crate::host;
 use crate::kinds::Caches;
@@ -35,6 +37,7 @@ mod accounts;
 mod data_keys;
 mod load_report;
 mod signaling;
+mod subscribers;
 
 /// The time between a stop signal and the end of the listener. Kubernetes stops routing clients here within it.
 const LINGER: Duration = Duration::from_secs(5);
@@ -60,10 +63,20 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     load_report::start(load_counters.clone(), routes);
     let dashboards = Dashboards::new(Arc::clone(&keys), &args.video_endpoint);
     let rooms = SignalingRooms::default();
+    let positions = SubscriberPositions::default();
     let gateways = match args.namespace.as_deref().zip(args.pod.as_deref()) {
         Some(own) => {
-            let listen = args.listen.ip();
-            Some(Gateways::start(client.clone(), listen, own, node_tls, rooms.clone()).await?)
+            let peers = GatewayPeers::start(client.clone(), own, node_tls);
+            subscribers::start_copying(Arc::clone(&peers), positions.clone(), Arc::clone(&streams));
+            let gateways = Gateways::start(Arc::clone(&peers), rooms.clone());
+            let (signaling, positions) = (Arc::clone(&gateways), positions.clone());
+            peers.listen(args.listen.ip(), move |request, connection| async move {
+                match &*request {
+                    subscribers::REQUEST => subscribers::send(&positions, connection).await,
+                    access => signaling.serve(access, connection).await,
+                }
+            })?;
+            Some(gateways)
         }
         None => None,
     };
@@ -87,10 +100,13 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
             video_metrics: video_store::Metrics::register(&mut registry),
             event_bytes_max: args.memory_events.unwrap_or(Budgets::of_pod().events) << 20,
             load_counters,
+            subscribers: positions.clone(),
         },
         client: client.clone(),
     }));
     access_keys::start(client, Arc::clone(&accounts)).await?;
+    let monitored = Arc::clone(&accounts);
+    consumer_lag::start_monitor(&mut registry, positions, move || monitored.consumers());
     signaling::disconnect_deleted(channels, rooms, args.region.clone());
     data_keys::start(streams, keys);
     let listener = peer::listen(args.listen)?;

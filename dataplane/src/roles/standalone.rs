@@ -164,6 +164,7 @@ pub(crate) async fn serve(
         video_metrics: video_store::Metrics::register(&mut registry),
         event_bytes_max: args.memory_events.unwrap_or(Budgets::of_standalone().events) << 20,
         load_counters: load_counters.clone(),
+        subscribers: Default::default(),
     };
     let account = &args.account_id;
     let streams = shared.streams(account, Arc::clone(&catalog) as Arc<dyn Catalog>, None);
@@ -368,6 +369,10 @@ pub(crate) async fn serve(
         tracing::info!("{line}");
     }
 
+    let consumers = Arc::clone(&services.consumers);
+    consumer_lag::start_monitor(&mut registry, shared.subscribers.clone(), move || {
+        vec![Arc::clone(&consumers)]
+    });
     let readiness = Readiness::default();
     let server = Server::new(ServerOptions {
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account_id.clone() }),

@@ -1,4 +1,4 @@
-//! Leat's own operations on resources of all kinds, for the console. They have the protocol and the signatures of AWS's
+//! Leat's own operations on resources of all kinds, for the console and the commands. They have the protocol and the signatures of AWS's
 //! services, and check the same permissions.
 
 use std::sync::Arc;
@@ -25,13 +25,16 @@ use crate::kinds::Catalogs;
 
 mod check_manifest;
 mod get_application_status;
+mod get_consumer_lag;
 mod get_delivery_status;
 mod get_fragment_counts;
 mod get_manifest;
 mod get_stream_columns;
 mod get_video_status;
+mod list_consumers;
 mod queue;
 mod run_query;
+mod seek_consumer;
 mod test_delivery;
 #[cfg(test)]
 mod typescript;
@@ -45,12 +48,15 @@ operations! {
     InspectionService signed "leat"
     CheckManifest => check_manifest,
     GetApplicationStatus => get_application_status,
+    GetConsumerLag => get_consumer_lag,
     GetDeliveryStatus => get_delivery_status,
     GetFragmentCounts => get_fragment_counts,
     GetManifest => get_manifest,
     GetStreamColumns => get_stream_columns,
     GetVideoStatus => get_video_status,
+    ListConsumers => list_consumers,
     RunQuery => run_query,
+    SeekConsumer => seek_consumer,
     TestDelivery => test_delivery,
 }
 
@@ -64,6 +70,7 @@ pub(super) struct InspectionService {
     catalogs: Catalogs,
     streams: Arc<dyn Catalog>,
     sources: Arc<dyn Catalog>,
+    consumers: Arc<consumer_lag::AccountConsumers>,
     samples: Arc<dyn analytics_api::Samples>,
     manifest: FindManifest,
     can_apply: bool,
@@ -89,6 +96,7 @@ impl InspectionService {
             catalogs: account.catalogs.clone(),
             streams: Arc::clone(account.streams.catalog()),
             sources: Arc::clone(account.sources.catalog()),
+            consumers: super::consumers(shared, account),
             samples: Arc::clone(&account.applications.samples),
             manifest: Arc::clone(&account.manifest),
             bindings: Arc::clone(&account.bindings),

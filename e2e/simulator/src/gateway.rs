@@ -37,6 +37,7 @@ impl Gateway {
             event_bytes_max: 0,
             authorizer: None,
             load_counters: LoadCounters::default(),
+            subscribers: Default::default(),
         });
         Gateway { catalog, service, shards }
     }

@@ -51,3 +51,11 @@ async fn a_table_of_the_api_is_a_resource_that_shares_pods() {
     fixture.wait_for_put("clicks").await;
     run("after");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_gateways_know_the_lag_of_consumers() {
+    let fixture = Fixture::with_clicks("lag", 1, "{shardCount: 1, pool: lease-tables}").await;
+    let mut command = python(&fixture, "tables/lag.py");
+    command.env("LEAT_PROGRAM", e2e::program()).args(["fan_out", "running", "metrics"]);
+    succeeds(command.spawn().unwrap());
+}

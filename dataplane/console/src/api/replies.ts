@@ -21,6 +21,16 @@ export type Checked = { Errors: Array<string>,
  */
 CanApply: boolean, };
 
+export type ConsumerLag = { Streams: Array<StreamLag>,
+/**
+ * Why some or all streams are missing.
+ */
+ErrorMessage: string | null, };
+
+export type ConsumerList = { Names: Array<string>, NextToken: string | null, };
+
+export type ConsumerType = "kcl" | "fan-out";
+
 /**
  * Sums over the shards of the source.
  */
@@ -41,6 +51,16 @@ export type DryRunPart = { "Type": "PASSED" } & DryRunData | { "Type": "SENT" } 
 export type DryRunReply = { Data: string, Results: Array<DryRunPart>, Dropped: number, IsIncomplete: boolean, };
 
 export type FragmentCounts = { EndTimestamp: number | null, Fragments: Array<number>, };
+
+export type Lag = {
+/**
+ * The age of the oldest unread record.
+ */
+Seconds: number, Records: number,
+/**
+ * The records after the position that can no longer be read.
+ */
+ExpiredRecords: number, };
 
 export type LastFragment = { ServerTimestamp: number, Milliseconds: number, Bytes: number, };
 
@@ -130,5 +150,25 @@ export type Shape = { Name: string,
 Points: Array<[number, number]>, IsMask?: boolean, };
 
 export type ShardCounts = { ShardId: string, } & ({ Records: Array<number>, StoredRecords: number, } | { ErrorMessage: string, });
+
+export type ShardLag = { ShardId: string,
+/**
+ * The last owner of the lease, or the address of the last subscriber.
+ */
+Worker: string | null, Lag: Lag | null, ErrorMessage: string | null, };
+
+export type StreamLag = { StreamName: string,
+/**
+ * The total of the shards that have a lag.
+ */
+Lag: Lag | null,
+/**
+ * Why the total lacks some shards.
+ */
+ErrorMessage: string | null, WorkerCount: number, ShardCount: number,
+/**
+ * The unfinished shards, those with the largest lag first.
+ */
+Shards: Array<ShardLag>, };
 
 export type VideoStatus = { ErrorMessage: string | null, Inputs: Array<Link>, Outputs: Array<Link>, RetentionHours: number, Timestamp: number, LastFragment: LastFragment | null, BehindSeconds: number, LeftOut: Array<string>, Detectors: Array<DetectorShapes>, };

@@ -5,6 +5,7 @@ import { useCallback, useMemo, useState } from "preact/hooks";
 import { type AccessKey, Client, describeServer, type Server } from "../api/client";
 import { ApplicationList } from "../applications/application-list";
 import { ApplicationPage } from "../applications/application-page";
+import { ConsumerPage } from "../consumers/consumer-page";
 import { DeliveryList } from "../deliveries/delivery-list";
 import { DeliveryPage } from "../deliveries/delivery-page";
 import { isSection } from "../manifests/kinds";
@@ -81,6 +82,7 @@ function View(): VNode {
     return name ? <StreamPage key={name} name={name} tab={tab} parameters={parameters} /> : <StreamList />;
   }
   if (rest.length === 0) {
+    if (section === "consumers" && name) return <ConsumerPage key={name} name={name} />;
     if (section === "deliveries") return name ? <DeliveryPage key={name} name={name} /> : <DeliveryList />;
     if (section === "applications") return name ? <ApplicationPage key={name} name={name} /> : <ApplicationList />;
     if (section === "video")

@@ -2,11 +2,13 @@
 
 import { getApplicationStatus, listApplications } from "../api/applications";
 import { type Client, hasCode, serverTime } from "../api/client";
+import { getConsumerLag, listConsumers } from "../api/consumers";
 import { getDeliveryStatus, listDeliveries } from "../api/deliveries";
-import type { Link } from "../api/replies";
+import type { ConsumerType, Link } from "../api/replies";
 import { listStreams, StreamApi } from "../api/streams";
 import { getVideoStatus, listCameras } from "../api/video";
 import { healthOfApplication } from "../applications/health";
+import { healthOfConsumer, totalLag } from "../consumers/health";
 import { healthOfDelivery, lagOfDelivery } from "../deliveries/health";
 import { healthOfStream } from "../streams/health";
 import { loadOfStream, RATE_SECONDS } from "../streams/load";
@@ -87,6 +89,30 @@ export const APPLICATIONS: Kind = {
     return { health, inputs, outputs, figure, isBusy: status.Status === "RUNNING", lagSeconds };
   },
 };
+
+function consumerKind(type: ConsumerType, plural: string): Kind {
+  return {
+    type,
+    plural,
+    list: (client, signal) => listConsumers(client, type, signal),
+    describe: async (...consumer) => {
+      const status = await getConsumerLag(...consumer);
+      const [health, lag] = [healthOfConsumer(status), totalLag(status)];
+      return {
+        health,
+        inputs: status.Streams.map(({ StreamName }) => ({ Type: "stream", Name: StreamName })),
+        outputs: [],
+        figure: lag ? `${formatCount(lag.Records)} unread · ${formatDuration(lag.Seconds)}` : health.label,
+        isBusy: health.tone === "good",
+        lagSeconds: lag?.Seconds,
+        backlog: lag?.Records,
+      };
+    },
+  };
+}
+
+export const KCL_APPLICATIONS = consumerKind("kcl", "KCL applications");
+export const FAN_OUT_CONSUMERS = consumerKind("fan-out", "fan-out consumers");
 
 export const CAMERAS: Kind = {
   type: "videoStream",

@@ -12,9 +12,19 @@ import { useTitle } from "../ui/use-title";
 import { CameraTile } from "../video/camera-tile";
 import { FlowGraph, NodeCard } from "./flow-graph";
 import { arrange } from "./graph";
-import { APPLICATIONS, CAMERAS, DELIVERIES, type Inventory, loadInventory, type Resource, STREAMS } from "./inventory";
+import {
+  APPLICATIONS,
+  CAMERAS,
+  DELIVERIES,
+  FAN_OUT_CONSUMERS,
+  type Inventory,
+  KCL_APPLICATIONS,
+  loadInventory,
+  type Resource,
+  STREAMS,
+} from "./inventory";
 
-const KINDS = [STREAMS, APPLICATIONS, DELIVERIES, CAMERAS];
+const KINDS = [STREAMS, APPLICATIONS, DELIVERIES, KCL_APPLICATIONS, FAN_OUT_CONSUMERS, CAMERAS];
 const PLAYING_MAX = 2;
 const PROGRESS_STEP = 50;
 

@@ -4,7 +4,14 @@ import type { VNode } from "preact";
 import type { Client } from "../api/client";
 import type { Consumer, StreamApi } from "../api/streams";
 import { useSession } from "../frame/session";
-import { APPLICATIONS, DELIVERIES, type Inventory, loadInventory } from "../overview/inventory";
+import {
+  APPLICATIONS,
+  DELIVERIES,
+  FAN_OUT_CONSUMERS,
+  type Inventory,
+  KCL_APPLICATIONS,
+  loadInventory,
+} from "../overview/inventory";
 import { formatCount, formatDuration, formatSecond } from "../ui/format";
 import { HealthBadge } from "../ui/health";
 import { addressOf, labelOf } from "../ui/links";
@@ -14,7 +21,10 @@ import { useResourceQuery } from "../ui/use-resource";
 import { useStreamQuery } from "../ui/use-stream";
 
 async function loadReaders(client: Client, name: string, signal: AbortSignal): Promise<Inventory> {
-  const { resources, ...rest } = await loadInventory([DELIVERIES, APPLICATIONS], client, signal);
+  const list = async (): Promise<string[]> =>
+    (await FAN_OUT_CONSUMERS.list(client, signal)).filter((it) => it.startsWith(`${name}/`));
+  const kinds = [DELIVERIES, APPLICATIONS, KCL_APPLICATIONS, { ...FAN_OUT_CONSUMERS, list }];
+  const { resources, ...rest } = await loadInventory(kinds, client, signal);
   const readers = resources.filter(({ inputs }) => inputs.some(({ Type, Name }) => Type === "stream" && Name === name));
   return { resources: readers, ...rest };
 }
@@ -26,7 +36,7 @@ function listConsumers(stream: StreamApi): Promise<Consumer[]> {
 export function ConsumersTab({ name }: { name: string }): VNode {
   return (
     <>
-      {/* Deliveries and applications read only the streams of their own account, by name. */}
+      {/* Only the consumers in the key's own account can be listed. */}
       {!name.startsWith("arn:") && <Readers name={name} />}
       <RegisteredConsumers name={name} />
     </>
@@ -37,7 +47,7 @@ function Readers({ name }: { name: string }): VNode {
   const { data, error } = useResourceQuery(name, loadReaders, REFRESH_MILLIS);
   return (
     <section class="card flush">
-      <h2>Deliveries and applications</h2>
+      <h2>Who reads this stream</h2>
       <ErrorNotice error={error} />
       {!data && !error && <Loading />}
       {data?.gaps.map((gap) => (
@@ -45,7 +55,7 @@ function Readers({ name }: { name: string }): VNode {
           {gap}
         </p>
       ))}
-      {data?.resources.length === 0 && <p class="muted">None of them is known to read this stream.</p>}
+      {data?.resources.length === 0 && <p class="muted">No consumer is known.</p>}
       {data && data.resources.length > 0 && (
         <table>
           <thead>
@@ -83,7 +93,7 @@ function RegisteredConsumers({ name }: { name: string }): VNode {
   const { data: consumers, error } = useStreamQuery(name, listConsumers, REFRESH_MILLIS);
   return (
     <section class="card flush">
-      <h2>Consumers with enhanced fan-out</h2>
+      <h2>Registered for enhanced fan-out</h2>
       <ErrorNotice error={error} />
       {consumers && consumers.length > 0 && (
         <table>
@@ -105,10 +115,7 @@ function RegisteredConsumers({ name }: { name: string }): VNode {
           </tbody>
         </table>
       )}
-      <p class="muted">
-        {consumers?.length === 0 && "None is registered. "}Programs such as KCL keep their positions outside Leat. Their
-        lag is in the metrics of the stream.
-      </p>
+      {consumers?.length === 0 && <p class="muted">None is registered.</p>}
     </section>
   );
 }

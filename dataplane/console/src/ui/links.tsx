@@ -10,6 +10,8 @@ const TYPES: Record<string, [label: string, section?: string]> = {
   deliveryStream: ["Delivery", "deliveries"],
   application: ["Application", "applications"],
   videoStream: ["Video stream", "video"],
+  kcl: ["KCL application", "consumers"],
+  "fan-out": ["Fan-out consumer", "consumers"],
   azureBlob: ["Azure container"],
   directory: ["Directory"],
   elasticsearch: ["Elasticsearch"],

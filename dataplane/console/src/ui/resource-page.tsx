@@ -9,7 +9,8 @@ import { type LoadResource, useResourceQuery } from "./use-resource";
 import { useTitle } from "./use-title";
 
 interface Props<Status> {
-  section: Section;
+  /** Absent for things without a manifest. */
+  section?: Section;
   name: string;
   load: LoadResource<Status>;
   healthOf: (status: Status) => Health;
@@ -27,12 +28,14 @@ export function ResourcePage<Status>({ section, name, load, healthOf, children }
         <h1>
           {name} {health && <HealthBadge health={health} />}
         </h1>
-        <div class="actions">
-          <a class="button" href={link(["edit", section, name])}>
-            Edit
-          </a>
-          <DeleteButton section={section} name={name} />
-        </div>
+        {section && (
+          <div class="actions">
+            <a class="button" href={link(["edit", section, name])}>
+              Edit
+            </a>
+            <DeleteButton section={section} name={name} />
+          </div>
+        )}
       </div>
       <ErrorNotice error={error} />
       {health && <HealthNotice health={health} />}

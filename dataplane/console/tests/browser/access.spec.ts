@@ -102,7 +102,16 @@ test("no view shows anything without permission, until a policy gives it", async
     "new/streams",
     "edit/streams/clicks",
   ];
-  const pages = ["deliveries/to-lake", "applications/any", "video/gate", `${STREAM}/consumers`, STREAM, records];
+  const pages = [
+    "deliveries/to-lake",
+    "applications/any",
+    "video/gate",
+    "consumers/any",
+    "consumers/clicks%2Fany",
+    `${STREAM}/consumers`,
+    STREAM,
+    records,
+  ];
   for (const route of [...lists, ...pages, ...searches]) {
     await visit(page, "nowhere");
     await expect(page.getByText("There is no such page")).toBeVisible();

@@ -71,7 +71,7 @@ for (const colorScheme of ["light", "dark"] as const) {
       await leat.create(LONG_NAME);
       leat.apply(manifestOf("DeliveryStream", "to-web", UNREACHABLE_DELIVERY));
       leat.apply(manifestOf("DeliveryStream", "to-lake", PROCESSING_DELIVERY));
-      await leat.put("clicks", [
+      const [first] = await leat.put("clicks", [
         ["k", '{"shop":"north","price":"free"}'],
         ["k", '{"shop":"north","price":4}'],
       ]);
@@ -79,6 +79,9 @@ for (const colorScheme of ["light", "dark"] as const) {
       await check(page, "2 problems");
       await visit(page, "streams/clicks/consumers");
       await check(page, "Failing");
+      await leat.createLease("billing", LONG_NAME, first);
+      await visit(page, "consumers/billing");
+      await check(page, LONG_NAME);
       await visit(page, "deliveries");
       await check(page, "Refusing records");
       await visit(page, "deliveries/to-web");

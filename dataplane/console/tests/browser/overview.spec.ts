@@ -67,9 +67,36 @@ test("problems come first, and a stream shows its consumers and its tags", async
   await page.getByRole("link", { name: /^Stream clicks/ }).click();
   await expect(page.getByRole("list", { name: "Tags" })).toHaveText("team: web");
   await page.getByRole("link", { name: "Consumers" }).click();
-  await expect(page.getByRole("rowheader")).toHaveText(["to-web", "copy", "billing"]);
+  await expect(page.getByRole("rowheader")).toHaveText(["to-web", "copy", "clicks/billing", "billing"]);
   await expect(page.getByRole("row", { name: /to-web/ }).getByRole("cell")).toHaveText([/./, "Failing", /\d s/, "7"]);
   await page.getByRole("link", { name: "copy" }).click();
   await expect(page.locator("pre").first()).toContainText(MARKUP);
   await expect(page.locator("main img, main script")).toHaveCount(0);
+});
+
+test("a KCL application is in the graph, and shows its lag by shard and worker", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("clicks");
+  const numbers = await leat.put(
+    "clicks",
+    numbered(7, (n) => ["key", `${n}`]),
+  );
+  await leat.createLease("billing", MARKUP, numbers[1]);
+  await leat.createLease("starting", "worker");
+  await page.goto(leat.console);
+  await expect(page.locator(".flow-graph strong")).toHaveText(["clicks", "billing"]);
+  await expect(page.locator(".nodes a")).toHaveText([/starting.*Lag unknown/]);
+  await page.getByRole("link", { name: /^KCL application billing 5 unread/ }).click();
+  await expect(figure(page, "Unread records")).toHaveText("5");
+  await expect(page.getByRole("cell")).toHaveText([MARKUP, /\d/, "5"]);
+  await expect(page.locator("main img, main script")).toHaveCount(0);
+  leat.run(["seek", "starting", "--stream=clicks", "--to=now", "--yes"], "");
+  await page.getByRole("link", { name: "clicks" }).click();
+  await page.getByRole("link", { name: "Consumers" }).click();
+  await expect(
+    page
+      .getByRole("row", { name: /starting/ })
+      .getByRole("cell")
+      .last(),
+  ).toHaveText("0");
 });

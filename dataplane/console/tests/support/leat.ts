@@ -130,11 +130,28 @@ export class Leat {
     const scope = `any/${date.slice(0, 8)}/us-east-1/${service}/aws4_request`;
     const headers = {
       authorization: `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host;x-amz-date, Signature=${"0".repeat(64)}`,
-      "content-type": "application/x-amz-json-1.1",
+      "content-type": `application/x-amz-json-${service === "dynamodb" ? "1.0" : "1.1"}`,
       "x-amz-date": date,
       "x-amz-target": target,
     };
     return (await fetch(this.endpoint, { method: "POST", headers, body: JSON.stringify(input) })).json();
+  }
+
+  /** Creates the table of a KCL application, with a lease for the first shard. */
+  async createLease(TableName: string, worker: string, checkpoint = "TRIM_HORIZON"): Promise<void> {
+    await this.call("dynamodb", "DynamoDB_20120810.CreateTable", {
+      TableName,
+      KeySchema: [{ AttributeName: "leaseKey", KeyType: "HASH" }],
+      AttributeDefinitions: [{ AttributeName: "leaseKey", AttributeType: "S" }],
+      BillingMode: "PAY_PER_REQUEST",
+    });
+    const Item = {
+      leaseKey: { S: "shardId-000000000000" },
+      leaseOwner: { S: worker },
+      leaseCounter: { N: "1" },
+      checkpoint: { S: checkpoint },
+    };
+    await this.call("dynamodb", "DynamoDB_20120810.PutItem", { TableName, Item });
   }
 
   /** Returns the sequence numbers. */

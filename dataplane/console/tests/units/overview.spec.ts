@@ -1,5 +1,6 @@
 import { expect, test } from "@playwright/test";
 import type { Link } from "../../src/api/replies";
+import { healthOfConsumer } from "../../src/consumers/health";
 import { arrange } from "../../src/overview/graph";
 import type { Resource } from "../../src/overview/inventory";
 
@@ -41,4 +42,12 @@ test("graphs with a problem are first, and equal names outside Leat do not conne
   const resources = [delivery("well"), resource(stream("alone")), delivery("ill", "It fails.")];
   expect(places(resources)).toEqual(["producers 0 0, ill 1 0, lake 2 0", "producers 0 0, well 1 0, lake 2 0"]);
   expect(arrange(resources).unconnected.map(({ link }) => link.Name)).toEqual(["alone"]);
+});
+
+test("a consumer is a problem when it is far behind, or its records expire", () => {
+  const stream = { StreamName: "clicks", ErrorMessage: null, WorkerCount: 1, ShardCount: 1, Shards: [] };
+  const label = (Seconds: number, ExpiredRecords: number): string =>
+    healthOfConsumer({ ErrorMessage: null, Streams: [{ ...stream, Lag: { Seconds, Records: 1, ExpiredRecords } }] })
+      .label;
+  expect([label(300, 0), label(301, 0), label(0, 1)]).toEqual(["On time", "Behind", "Losing records"]);
 });

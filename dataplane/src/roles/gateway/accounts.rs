@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use auth::{Authenticator, CredentialStore, User};
 use aws_protocol::{ApiError, ErrorCode};
 use catalog_kube::{HiddenStreams, Namespace, table_streams};
+use consumer_lag::AccountConsumers;
 use resource_catalog::{Application, DeliveryStream};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
@@ -66,6 +67,14 @@ impl Namespaces {
         let authenticator = Arc::new(Authenticator::Store(store));
         *self.users.write().unwrap_or_else(PoisonError::into_inner) =
             Users { authenticator, namespaces };
+    }
+
+    /// The consumers of each namespace with streams.
+    pub(super) fn consumers(&self) -> Vec<Arc<AccountConsumers>> {
+        let namespaces = self.options.caches.streams.namespaces().into_iter();
+        namespaces
+            .map(|namespace| self.services(&account_id(&namespace), &namespace).consumers)
+            .collect()
     }
 
     /// The namespace of an account. It must have access keys or streams.

@@ -29,11 +29,14 @@ fn the_console_has_the_types_of_the_replies() {
         Declarations { config: Config::new().with_large_int("number"), by_name: BTreeMap::new() };
     all.visit::<analytics_runner::query::reply::QueryMessage>();
     all.visit::<check_manifest::Checked>();
+    all.visit::<consumer_lag::ConsumerLag>();
+    all.visit::<consumer_lag::ConsumerType>();
     all.visit::<crate::services::manifests::Applied>();
     all.visit::<get_application_status::ApplicationStatus>();
     all.visit::<get_delivery_status::DeliveryStatus>();
     all.visit::<get_fragment_counts::FragmentCounts>();
     all.visit::<get_video_status::VideoStatus>();
+    all.visit::<list_consumers::ConsumerList>();
     all.visit::<test_delivery::DryRunReply>();
     streams_api::visit_replies(&mut all);
     let head =

@@ -27,6 +27,7 @@ mod search;
 mod service;
 mod shapes;
 mod stream_ref;
+mod subscriber_positions;
 mod subscription;
 mod subscriptions;
 mod tags_and_policy;
@@ -41,6 +42,7 @@ pub use ops::{OPERATIONS, UNSUPPORTED};
 pub use routing::{NewRecord, StoredRecord};
 pub use search::{Conditions, Found, Search};
 pub use service::{DECLARATION, StreamsOptions, StreamsService};
+pub use subscriber_positions::{SubscriberKey, SubscriberPosition, SubscriberPositions};
 pub use token::{ShardIterator, TokenError};
 
 /// For the fuzz targets: decodes any text without a panic, and returns true if it is a valid shard iterator.

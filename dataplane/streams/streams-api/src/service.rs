@@ -17,6 +17,7 @@ use crate::load_counters::LoadCounters;
 use crate::metrics::Metrics;
 use crate::resource::{account_of_request, stream_resource};
 use crate::search::Search;
+use crate::subscriber_positions::SubscriberPositions;
 use crate::subscriptions::Subscriptions;
 
 /// The longest time that an operation waits for its change to be applied. AWS responds at once, and the waiters of the
@@ -56,6 +57,8 @@ pub struct StreamsOptions {
     pub authorizer: Option<Arc<dyn Authorizer>>,
     /// Counts the load of on-demand streams.
     pub load_counters: LoadCounters,
+    /// Shared by all accounts of the process.
+    pub subscribers: SubscriberPositions,
 }
 
 /// Kinesis Data Streams with the streams of one account. Cheap to clone.

@@ -32,6 +32,7 @@ use crate::position::is_stored;
 use crate::resource::ConsumerId;
 use crate::service::StreamsService;
 use crate::shapes::{ChildShard, Record, records};
+use crate::subscriber_positions::{SubscriberKey, SubscriberPosition};
 use crate::subscriptions::{EndReason, Registration};
 use crate::target::ConsumerTarget;
 
@@ -170,10 +171,25 @@ impl Subscription {
     /// Waits for the next event. Returns `None` at the end of the subscription.
     async fn next_event(&mut self) -> Option<Bytes> {
         self.client.read();
+        let (before, is_first) = (self.next, !self.has_sent_event);
         let event = if self.is_over { None } else { self.find_event().await };
+        if is_first || before != self.next {
+            self.store_position();
+        }
         self.has_sent_event = true;
         self.client.sent();
         event
+    }
+
+    fn store_position(&self) {
+        let Some(key) = SubscriberKey::new(&self.stream, &self.consumer.name, self.shard.id) else {
+            return;
+        };
+        let (client, updated) = (self.caller.source_ip.to_canonical(), self.service.now());
+        self.service
+            .options
+            .subscribers
+            .set(key, SubscriberPosition { next: self.next.0, client, updated });
     }
 
     async fn find_event(&mut self) -> Option<Bytes> {

@@ -5,8 +5,7 @@ use aws_service::ResourceType;
 use resource_catalog::LeaseTable;
 use table_store::{TABLE_BYTES_MAX, TableError};
 
-pub(crate) const TABLES: ResourceType =
-    ResourceType::new("Table", "leasetables", "dynamodb", "table");
+pub const TABLES: ResourceType = ResourceType::new("Table", "leasetables", "dynamodb", "table");
 
 pub(crate) fn invalid(message: impl ToString) -> ApiError {
     ApiError::new(ErrorCode::ValidationException, message.to_string())

@@ -6,6 +6,7 @@
 mod billing;
 mod definition;
 mod description;
+mod direct;
 mod errors;
 mod expiry;
 mod expressions;
@@ -17,6 +18,7 @@ mod runtime;
 mod service;
 mod stored_item;
 
+pub use errors::TABLES;
 pub use ops::DECLARATION;
 pub use runtime::TableRuntime;
 pub use service::{FindTableStream, TableOptions, TableService};

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use e2e::{Leat, Start, python};
 
-use super::{connect, run, succeeds};
+use super::{connect, run, run_on, succeeds};
 
 fn on(leat: &Leat, script: &str) -> Command {
     let mut command = python(script);
@@ -27,6 +27,33 @@ fn client_metrics_arrive_in_three_protocols_and_stay_text() {
     run(python("tables/client_metrics.py"));
 }
 
+fn with_program(script: &str, parts: &[&str]) -> Command {
+    let mut command = python(script);
+    command.env("LEAT_PROGRAM", e2e::program()).args(parts);
+    command
+}
+
+#[test]
+fn consumers_show_their_lag_and_move_to_a_time() {
+    run(with_program("tables/lag.py", &["identify", "several_streams", "fan_out"]));
+}
+
+#[test]
+fn records_that_expire_unread_are_reported() {
+    let directory = tempfile::tempdir().unwrap();
+    let (start, library) = (Start::on(directory.path()), e2e::faketime());
+    let past = [
+        ("LD_PRELOAD", library.to_str().unwrap()),
+        ("FAKETIME", "-25h"),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+    ];
+    for (start, parts) in
+        [(start.clone().with_environment(&past), &["billing", "replay"][..]), (start, &["expired"])]
+    {
+        run_on(Leat::start(&start).unwrap(), "http", with_program("tables/lag.py", parts));
+    }
+}
+
 mod references {
     use std::process::Stdio;
     use std::time::Duration;
@@ -44,6 +71,11 @@ mod references {
                 .map(|it| it.to_string()),
         );
         run(command);
+    }
+
+    #[test]
+    fn lags_become_metrics_and_a_running_application_cannot_move() {
+        run(with_program("tables/lag.py", &["running", "metrics"]));
     }
 
     #[test]
@@ -73,7 +105,7 @@ mod references {
 
 /// With their defaults, these clients may call AWS or the metadata service of a cloud. So they get no network.
 mod offline {
-    use super::super::{certificate, run_on};
+    use super::super::certificate;
     use super::*;
 
     /// Runs the current test again, in a network namespace with only loopback. Only there does `test` run.
@@ -104,6 +136,11 @@ mod offline {
             command.env("AWS_CA_BUNDLE", certificate);
             run_on(Leat::start(&start).unwrap(), "https", command);
         });
+    }
+
+    #[test]
+    fn all_versions_of_kcl_continue_at_the_time_of_a_seek() {
+        without_network(|| run(with_program("streams/kcl_seek.py", &[])));
     }
 
     #[test]

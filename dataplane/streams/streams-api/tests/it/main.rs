@@ -79,6 +79,7 @@ impl Fixture {
             event_bytes_max: 0,
             authorizer,
             load_counters: LoadCounters::default(),
+            subscribers: Default::default(),
         });
         Fixture { service, catalog, clock, shards, directory }
     }

@@ -1,6 +1,7 @@
 import com.amazonaws.auth.EnvironmentVariableCredentialsProvider;
 import com.amazonaws.client.builder.AwsClientBuilder.EndpointConfiguration;
 import com.amazonaws.services.cloudwatch.AmazonCloudWatchClientBuilder;
+import com.amazonaws.services.kinesis.clientlibrary.interfaces.IRecordProcessorCheckpointer;
 import com.amazonaws.services.kinesis.clientlibrary.interfaces.v2.*;
 import com.amazonaws.services.kinesis.clientlibrary.lib.worker.*;
 import com.amazonaws.services.kinesis.clientlibrary.types.*;
@@ -26,14 +27,22 @@ public class DefaultWorker implements IRecordProcessor {
         for (var record : input.getRecords()) {
             System.out.println("record " + StandardCharsets.UTF_8.decode(record.getData()));
         }
+        checkpoint(input.getCheckpointer());
+    }
+
+    public void shutdown(ShutdownInput input) {
+        if (input.getShutdownReason() == ShutdownReason.TERMINATE) {
+            checkpoint(input.getCheckpointer());
+        }
+    }
+
+    private static void checkpoint(IRecordProcessorCheckpointer checkpointer) {
         try {
-            input.getCheckpointer().checkpoint();
+            checkpointer.checkpoint();
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
     }
 
     public void initialize(InitializationInput input) {}
-
-    public void shutdown(ShutdownInput input) {}
 }

@@ -5,6 +5,7 @@ import software.amazon.awssdk.services.kinesis.KinesisAsyncClient;
 import software.amazon.kinesis.common.*;
 import software.amazon.kinesis.coordinator.Scheduler;
 import software.amazon.kinesis.lifecycle.events.*;
+import software.amazon.kinesis.processor.RecordProcessorCheckpointer;
 import software.amazon.kinesis.processor.ShardRecordProcessor;
 import software.amazon.kinesis.processor.SingleStreamTracker;
 
@@ -24,8 +25,16 @@ public class DefaultWorker implements ShardRecordProcessor {
 
     public void processRecords(ProcessRecordsInput input) {
         input.records().forEach(record -> System.out.println("record " + StandardCharsets.UTF_8.decode(record.data())));
+        checkpoint(input.checkpointer());
+    }
+
+    public void shardEnded(ShardEndedInput input) {
+        checkpoint(input.checkpointer());
+    }
+
+    private static void checkpoint(RecordProcessorCheckpointer checkpointer) {
         try {
-            input.checkpointer().checkpoint();
+            checkpointer.checkpoint();
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
@@ -34,8 +43,6 @@ public class DefaultWorker implements ShardRecordProcessor {
     public void initialize(InitializationInput input) {}
 
     public void leaseLost(LeaseLostInput input) {}
-
-    public void shardEnded(ShardEndedInput input) {}
 
     public void shutdownRequested(ShutdownRequestedInput input) {}
 }
