@@ -27,6 +27,9 @@ def known_difference(operation: str, members: Json, ours: Json, theirs: Json) ->
         "Local filters a scan by attributes that the index lacks": (
             operation == "Scan" and "The filter tests" in ours.get("message", "")
         ),
+        "Local refuses a start key at the end of the range": (
+            "does not match the range key predicate" in message and ours.get("ScannedCount") == 0
+        ),
         "Leat accepts an expression": ACCEPTED.search(message)
         or "does not exist in the item" in message
         and DEFAULT_IS_PATH.search(update),
