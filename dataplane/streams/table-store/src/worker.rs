@@ -23,6 +23,10 @@ const ROUND_BYTES_MAX: usize = 1 << 20;
 /// An older copy catches up before it decides writes. The shard may have deleted the records that their outcome depends on.
 const COPY_AGE_MAX: Duration = Duration::from_millis(500);
 const CONFLICT_PAUSE_MAX: Duration = Duration::from_millis(50);
+/// After a round with this many writes, the next round starts no sooner than the interval. Each commit costs a flush and a
+/// block of the log, and leases do not need the shortest latency.
+const BUSY_WRITES_MIN: usize = 3;
+const BUSY_ROUND_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The effect of a write on its item.
 pub enum ItemEdit {
@@ -102,6 +106,7 @@ impl TableWorker {
             None => TableCopy::load(log, self.budget.share()).await?,
         };
         copy.check_memory()?;
+        let is_busy = BUSY_WRITES_MIN <= self.writes.len();
         let has_written = self.serve_writes(log, &mut copy).await?;
         self.serve_reads(&copy).await;
         // Without a pause, a process that writes a key all the time would win each conflict about it.
@@ -110,6 +115,10 @@ impl TableWorker {
         }
         if has_written && let Err(error) = copy.snapshot_if_due(log).await {
             tracing::warn!(%error, "writing a snapshot of a lease table failed, its log grows until the next one");
+        }
+        let next_round = started + BUSY_ROUND_INTERVAL;
+        if is_busy && self.waiting() == 0 && Instant::now() < next_round {
+            tokio::time::sleep_until(next_round).await;
         }
         self.copy = Some((copy, started));
         Ok(())
