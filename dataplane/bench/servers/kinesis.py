@@ -45,14 +45,18 @@ def measure_process(port: int, command: Command, load: Load) -> Result:
         return measure_stream(endpoint, processes, load)
 
 
-def standalone(load: Load, verifies: bool, program: Path = LEAT) -> Result:
-    [port] = free_ports(1)
+def standalone_command(port: int, verifies: bool = True, program: Path = LEAT) -> Command:
     command = [str(program), "standalone", f"--data-dir={DATA / 'leat'}", f"--listen=127.0.0.1:{port}"]
     if verifies:
         entries = (f"{name.lower()} = {os.environ[name]}\n" for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
         (DATA / "credentials").write_text("[default]\n" + "".join(entries))
         command.append(f"--credentials-file={DATA / 'credentials'}")
-    return measure_process(port, command, load)
+    return command
+
+
+def standalone(load: Load, verifies: bool, program: Path = LEAT) -> Result:
+    [port] = free_ports(1)
+    return measure_process(port, standalone_command(port, verifies, program), load)
 
 
 def local_pods() -> list[int]:
