@@ -79,6 +79,9 @@ for (const colorScheme of ["light", "dark"] as const) {
       await check(page, "2 problems");
       await visit(page, "streams/clicks/consumers");
       await check(page, "Failing");
+      // The first records of the demo's streams can have the same sequence number, so the consumer names the stream.
+      const StreamARN = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
+      await leat.kinesis.registerStreamConsumer({ StreamARN, ConsumerName: "billing" });
       await leat.createLease("billing", LONG_NAME, first);
       await visit(page, "consumers/billing");
       await check(page, LONG_NAME);
