@@ -12,6 +12,8 @@ from e2e.clients.tables.lag import dynamodb, leat, rows
 SDK = pathlib.Path(__file__).parents[1] / "sdk"
 STREAM, KEYS = "orders", 20
 SHARDS = [f"shardId-{number:012}" for number in range(4)]
+# At the end of a shard, the KCL cancels its subscription. The SDK logs that if the response ends at the same moment.
+OWN_CANCELLATION = "SdkCancellationException: Subscriber cancelled before all events were published"
 
 
 def put(step: int) -> None:
@@ -32,7 +34,8 @@ def consume(name: str, steps: list[int]) -> None:
             name,
             worker.lines,
         )
-    assert "Exception" not in worker.log.read_text(), worker.log.read_text()
+    log = worker.log.read_text()
+    assert all(line.endswith(OWN_CANCELLATION) for line in log.splitlines() if "Exception" in line), log
 
 
 def check(name: str, before_step_2: str) -> None:
