@@ -17,6 +17,10 @@ test("clicks lead to who was at the door: a picture, the recording with a box, a
   await expect(page.locator(".track .alert").first()).toBeVisible();
 
   const seen = await visitor.locator(".muted").innerText();
+  const secondsOf = (time: string | null): number => Date.parse(String(time).replace(" ", "T")) / 1000;
+  const playerSeconds = async (): Promise<number> => secondsOf(await page.locator(".time-line strong").textContent());
+  // A recording ends with the video that exists when it is opened.
+  await expect.poll(playerSeconds).toBeGreaterThan(secondsOf(seen) + 3);
   await visitor.click();
   await expect(page.getByRole("button", { name: "Live" })).toHaveAttribute("aria-pressed", "false");
   // The box and the moment pass faster than `expect` looks again.
@@ -30,10 +34,7 @@ test("clicks lead to who was at the door: a picture, the recording with a box, a
   expect(clip.includes("avc1")).toBe(true);
   await expect(page.locator(".events [aria-current=true]")).toHaveCount(1);
   // The clip has the event, also when the player is beyond it.
-  const secondsOf = (time: string | null): number => Date.parse(String(time).replace(" ", "T")) / 1000;
-  await expect
-    .poll(async () => secondsOf(await page.locator(".time-line strong").textContent()))
-    .toBeGreaterThan(secondsOf(seen) + 2);
+  await expect.poll(playerSeconds).toBeGreaterThan(secondsOf(seen) + 2);
   const [request] = await Promise.all([page.waitForRequest(/getClip/), downloaded(page, "Download a clip")]);
   expect(request.postDataJSON().ClipFragmentSelector.TimestampRange.StartTimestamp).toBeLessThan(secondsOf(seen) - 3);
 
