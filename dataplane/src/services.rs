@@ -46,7 +46,15 @@ const SERVICES: &[(&Declaration, Build)] = &[
     (&streams_api::INSPECTION, |_, account, _| {
         Arc::new(streams_api::InspectionService::new(account.streams.clone(), search::search))
     }),
-    (&firehose_api::DECLARATION, |shared, account, _| Arc::new(firehose(shared, account))),
+    (&firehose_api::DECLARATION, |shared, account, _| {
+        Arc::new(FirehoseService::new(firehose(shared, account)))
+    }),
+    (&lambda_api::DECLARATION, |shared, account, _| {
+        Arc::new(lambda_api::LambdaService::new(
+            firehose(shared, account),
+            Arc::clone(account.streams.catalog()),
+        ))
+    }),
     (&video_api::DECLARATION, |_, _, video| Arc::new(video.clone())),
     (&analytics_api::DECLARATION, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION, shared, account))
@@ -320,10 +328,10 @@ impl Shared {
     }
 }
 
-fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
+fn firehose(shared: &Shared, account: &Account) -> FirehoseOptions {
     let (keys, bindings) = (Arc::clone(&shared.keys), Arc::clone(&account.bindings));
     let (streams, delivery_errors) = (account.sources.clone(), account.delivery_errors.clone());
-    FirehoseService::new(FirehoseOptions {
+    FirehoseOptions {
         catalog: Arc::clone(&account.catalogs.delivery_streams),
         intake: Arc::new(SourceIntake { streams, delivery_errors }),
         clock: Arc::clone(&shared.clock),
@@ -333,7 +341,7 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseService {
         delivery_error: account.delivery_error_with_source(),
         has_key: Arc::new(move |id: &str| keys.contains(id)),
         authorizer: Some(account.streams.authorizer_with_policies()),
-    })
+    }
 }
 
 fn lease_tables(shared: &Shared, account: &Account) -> TableService {

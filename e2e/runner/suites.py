@@ -41,6 +41,9 @@ THREE_NODES = Setup("three-nodes", "e2e/cluster.sh up --nodes 3", teardown=CLUST
 CHECKER = Setup("checker", "cd e2e/checker && go build -o ../../target/checker .")
 RELEASED = Setup("released", "e2e/released/build.sh 2d267fc8")
 KIND = Setup("kind", "e2e/cluster.sh up --provider kind", teardown=CLUSTER.teardown)
+LAMBDA_EMULATOR = (
+    "github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie@v0.0.0-20261030222936-bef5c4ba774d"
+)
 
 RUST = [COMPILER, JQ, NEXTEST, BUILD]
 BASE = [PYTHON, TOOLS, S3_SERVER]
@@ -54,6 +57,7 @@ SERVERS = [
         "functions",
         "cd e2e/clients/functions && go build -o target/transform . && mvn -q -B compile dependency:copy-dependencies",
     ),
+    Setup("lambda-emulator", f"GOBIN=$PWD/e2e/clients/functions/target go install {LAMBDA_EMULATOR}"),
 ]
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]

@@ -19,7 +19,7 @@ pub fn python(script: &str) -> Command {
 /// The variables that lead clients to Leat. `AWS_ENDPOINT_URL` would lead those for S3 there, too.
 pub fn endpoint_variables(endpoint: &str) -> impl Iterator<Item = (String, &str)> {
     let services =
-        "KINESIS FIREHOSE KINESIS_ANALYTICS KINESIS_ANALYTICS_V2 DYNAMODB CLOUDWATCH STS"
+        "KINESIS FIREHOSE KINESIS_ANALYTICS KINESIS_ANALYTICS_V2 DYNAMODB CLOUDWATCH STS LAMBDA"
             .split(' ');
     services.map(move |service| (format!("AWS_ENDPOINT_URL_{service}"), endpoint))
 }

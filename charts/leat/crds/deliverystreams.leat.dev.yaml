@@ -43,7 +43,7 @@ spec:
               backup:
                 description: |-
                   The bucket for records that could not be delivered, or for copies of all records. Required
-                  for destinations other than s3, gcs, azureBlob, directory, stream and kafka.
+                  for destinations other than s3, gcs, azureBlob, directory, stream, function and kafka.
                 nullable: true
                 properties:
                   buffering:
@@ -760,6 +760,238 @@ spec:
                     - endpoint
                     - indexName
                     type: object
+                  function:
+                    description: Calls of a function, as by an event source mapping of AWS Lambda. Needs source.stream.
+                    nullable: true
+                    properties:
+                      batchSize:
+                        description: The maximum number of records in a call. 100 when not set.
+                        format: uint32
+                        maximum: 10000.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
+                      batchingWindowSeconds:
+                        description: How long a batch waits for more records, in seconds. 0 when not set.
+                        format: uint32
+                        maximum: 300.0
+                        minimum: 0.0
+                        nullable: true
+                        type: integer
+                      bisectBatchOnError:
+                        description: True to split a failing batch in two, until the failing record is alone. false when not set.
+                        nullable: true
+                        type: boolean
+                      concurrentCallsMax:
+                        description: |-
+                          The maximum number of concurrent calls from one pod. Without this field, the emulator in
+                          AWS's base images gets one call at a time, and other servers have no limit.
+                        format: uint32
+                        maximum: 10000.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
+                      credentials:
+                        description: The access key for functionArn. The pod's own identity when not set.
+                        nullable: true
+                        properties:
+                          accessKeyIdRef:
+                            description: The Secret entry with the access key id.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretAccessKeyRef:
+                            description: The Secret entry with the secret access key.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          sessionTokenRef:
+                            description: The Secret entry with the session token, for temporary keys.
+                            nullable: true
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - accessKeyIdRef
+                        - secretAccessKeyRef
+                        type: object
+                      deaggregate:
+                        description: |-
+                          True to unpack records of the Kinesis Producer Library, as Lambda does for a consumer with
+                          enhanced fan-out. false when not set.
+                        nullable: true
+                        type: boolean
+                      enabled:
+                        description: False to pause the calls. The position in the Stream is kept. true when not set.
+                        nullable: true
+                        type: boolean
+                      endpoint:
+                        description: The URL of the Lambda API for functionArn. AWS's when not set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      failureStream:
+                        description: The name of a Stream that gets a record for each discarded batch, instead of backup.
+                        maxLength: 128
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      filters:
+                        description: |-
+                          Patterns of EventBridge, as in '{"data": {"kind": ["purchase"]}}'. The function gets the
+                          records that match any of them. All records when not set.
+                        items:
+                          maxLength: 4096
+                          type: string
+                        maxItems: 10
+                        type: array
+                      functionArn:
+                        description: 'Instead of url: the ARN or the name of a function in the bindings, or else in AWS Lambda.'
+                        maxLength: 512
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      parallelizationFactor:
+                        description: |-
+                          The number of concurrent calls for each shard. The records of a partition key stay in
+                          order. 1 when not set.
+                        format: uint32
+                        maximum: 10.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
+                      recordAgeSecondsMax:
+                        description: The age at which a record is discarded, in seconds. No limit when not set.
+                        format: uint32
+                        maximum: 604800.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
+                      reportBatchItemFailures:
+                        description: True if the function names failed records in batchItemFailures. false when not set.
+                        nullable: true
+                        type: boolean
+                      retryAttemptsMax:
+                        description: The number of retries after which a failing batch is discarded. No limit when not set.
+                        format: uint32
+                        maximum: 10000.0
+                        minimum: 0.0
+                        nullable: true
+                        type: integer
+                      timeoutSeconds:
+                        description: |-
+                          The time limit for a response, in seconds. Keep it above the function's own limit. 930 when
+                          not set.
+                        format: uint32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
+                      tls:
+                        description: How the certificate of url is verified.
+                        nullable: true
+                        properties:
+                          caRef:
+                            description: |-
+                              The Secret entry with the CA certificates to trust, in PEM. The CA certificates of the
+                              system when not set.
+                            nullable: true
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          insecureSkipVerify:
+                            description: Accepts any certificate, for tests only. false when not set.
+                            nullable: true
+                            type: boolean
+                        type: object
+                      tokenRef:
+                        description: The Secret entry with the bearer token for url. None when not set.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      tumblingWindowSeconds:
+                        description: |-
+                          The length of the windows in which each call gets the state that the call before it has
+                          returned, in seconds; 0 means no windows. 0 when not set.
+                        format: uint32
+                        maximum: 900.0
+                        minimum: 0.0
+                        nullable: true
+                        type: integer
+                      url:
+                        description: |-
+                          The URL that gets each event by POST. For AWS's base images, it is
+                          http://HOST:8080/2015-03-31/functions/function/invocations.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of url and functionArn
+                      rule: has(self.url) != has(self.functionArn)
                   gcs:
                     description: Objects in Google Cloud Storage.
                     nullable: true
@@ -2514,8 +2746,8 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'set exactly one destination: s3, gcs, azureBlob, redshift, elasticsearch, opensearch, snowflake, httpEndpoint, splunk, iceberg, stream or kafka'
-                  rule: '[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.redshift), has(self.elasticsearch), has(self.opensearch), has(self.snowflake), has(self.httpEndpoint), has(self.splunk), has(self.iceberg), has(self.stream), has(self.kafka), has(self.directory)].exists_one(set, set)'
+                - message: 'set exactly one destination: s3, gcs, azureBlob, redshift, elasticsearch, opensearch, snowflake, httpEndpoint, splunk, iceberg, stream, function or kafka'
+                  rule: '[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.redshift), has(self.elasticsearch), has(self.opensearch), has(self.snowflake), has(self.httpEndpoint), has(self.splunk), has(self.iceberg), has(self.stream), has(self.function), has(self.kafka), has(self.directory)].exists_one(set, set)'
               dynamicPartitioning:
                 description: Sorts records into objects by keys in their content. Only for s3, gcs, azureBlob and directory.
                 nullable: true
@@ -3737,7 +3969,7 @@ spec:
             - message: 'compaction needs destination s3, gcs, azureBlob or iceberg: remove it'
               rule: '!has(self.compaction) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory) || has(self.destination.iceberg)'
             - message: 'this destination can reject records permanently: set backup.s3 to keep them'
-              rule: (has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory) || has(self.destination.stream) || has(self.destination.kafka)
+              rule: (has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || has(self.destination.gcs) || has(self.destination.azureBlob) || has(self.destination.directory) || has(self.destination.stream) || has(self.destination.function) || has(self.destination.kafka)
           status:
             default:
               observedGeneration: 0

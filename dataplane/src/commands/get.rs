@@ -240,7 +240,7 @@ async fn describe_delivery(
     let refused = refusals.filter_map(|it| it["Records"].as_u64()).sum();
     Ok(vec![
         cell(name),
-        cell(&delivery["DeliveryStreamStatus"]),
+        cell(status.get("Status").unwrap_or(&delivery["DeliveryStreamStatus"])),
         source.map_or_else(|| cell(&delivery["DeliveryStreamType"]), str::to_owned),
         of_aws.map_or_else(|| cell(&destination["DestinationType"]), str::to_owned),
         error_cell(

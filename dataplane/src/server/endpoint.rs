@@ -84,7 +84,13 @@ impl Endpoint {
             }
         };
         match self.call(&parts, call, body, connection.peer).await {
-            Ok(Outcome::Body(reply, memory)) => encoded(call.encoding, reply, Some(memory)),
+            Ok(Outcome::Body(reply, memory)) => {
+                let mut response = encoded(call.encoding, reply, Some(memory));
+                if let Some(path) = call.service.path_of(call.operation) {
+                    *response.status_mut() = path.status;
+                }
+                response
+            }
             Ok(Outcome::Events(EventStream { events, disconnect }, revoked)) => {
                 connection.close_on(disconnect);
                 typed(event_stream::CONTENT_TYPE, ReplyBody::Revocable(events, revoked))
@@ -134,6 +140,8 @@ impl Endpoint {
             .read_authenticated(&parts.headers, body, decodes_chunks, &signed, &authenticator)
             .await?;
 
+        let parameters = service.path_of(operation).map(|path| path.parameters(&parts.uri));
+        let body = body.with_parameters(parameters.unwrap_or_default());
         let action = (encoding == Encoding::Query).then(|| query::action(body.bytes()));
         let operation = action.as_deref().unwrap_or(operation);
         let named_account = || (service.account_of_request)(encoding, &body);

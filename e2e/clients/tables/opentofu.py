@@ -38,6 +38,6 @@ with tempfile.TemporaryDirectory() as directory:
     for size in (1, 2):
         tofu("apply", "-auto-approve", f"-var=size={size}")
         tofu("plan", "-detailed-exitcode", f"-var=size={size}")
-    assert names() == ["orders", "OrderCounter", "checkpoints", "archive"]
+    assert [name.split("-")[0] for name in names()] == ["orders", "OrderCounter", "checkpoints", "archive", "ship"]
     tofu("destroy", "-auto-approve", "-var=size=2")
     assert names() == []

@@ -69,3 +69,37 @@ resource "aws_kinesis_firehose_delivery_stream" "archive" {
     buffering_size = 5 * var.size
   }
 }
+
+resource "aws_lambda_event_source_mapping" "ship" {
+  function_name               = "ship"
+  event_source_arn            = aws_kinesis_stream.orders.arn
+  starting_position           = "AT_TIMESTAMP"
+  starting_position_timestamp = "2026-01-01T00:00:00Z"
+  enabled                     = var.size == 1
+  parallelization_factor      = var.size
+  maximum_retry_attempts      = var.size
+  tags                        = { "size ${var.size}" = "yes" }
+
+  # The second run removes the settings below.
+  batch_size                     = var.size == 1 ? 10 : null
+  bisect_batch_on_function_error = var.size == 1 ? true : null
+  function_response_types        = var.size == 1 ? ["ReportBatchItemFailures"] : null
+  tumbling_window_in_seconds     = var.size == 1 ? 60 : null
+
+  dynamic "filter_criteria" {
+    for_each = range(2 - var.size)
+    content {
+      filter { pattern = jsonencode({ data = { total = [{ numeric = [">", 0] }] } }) }
+    }
+  }
+  dynamic "destination_config" {
+    for_each = range(2 - var.size)
+    content {
+      on_failure { destination_arn = "arn:aws:s3:::lake" }
+    }
+  }
+  dynamic "metrics_config" {
+    for_each = range(2 - var.size)
+    content { metrics = ["EventCount"] }
+  }
+}

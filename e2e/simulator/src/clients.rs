@@ -304,20 +304,20 @@ impl Clients {
             version: 1,
         };
         let mut reader = ShardReader::open(handle, options, Duration::ZERO).await?;
-        let (from, known_end) = (reader.next(), self.history().known_end(shard));
+        let (from, known_end) = (reader.cursor.next(), self.history().known_end(shard));
         let has_gap = self.delivered(shard) < from && !self.history().may_expire;
         ensure!(
             !has_gap,
             "the consumer continues {shard} at {from}, after {}",
             self.delivered(shard)
         );
-        let reply = reader.read(1 << 20, 1_000, Duration::ZERO).await?;
+        let reply = reader.cursor.read(1 << 20, 1_000, Duration::ZERO).await?;
         let end = self.history().read(shard, from, known_end, &reply);
         reader.extend_window(end, 1).await?;
         let delivered = self.delivered(shard).max(end);
         self.0.delivered.borrow_mut().insert(shard, delivered);
         reader.finish_window(end).await?;
-        if reader.is_at_end() {
+        if reader.cursor.is_at_end() {
             self.history().close(shard, end);
             self.0.consumed.borrow_mut().insert(shard);
         }

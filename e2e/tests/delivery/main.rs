@@ -17,6 +17,7 @@ mod collector;
 mod compaction;
 mod directory;
 mod faults;
+mod functions;
 mod iceberg;
 mod kills;
 mod pages;

@@ -11,6 +11,7 @@ mod analytics;
 mod console;
 mod deliveries;
 mod faults;
+mod functions;
 mod load;
 mod manual;
 mod replicas;

@@ -74,6 +74,7 @@ fn run(command: Command) {
     let unreachable = [
         ("AWS_ENDPOINT_URL_S3", "http://127.0.0.1:1"),
         ("AWS_ENDPOINT_URL_GLUE", "http://127.0.0.1:1"),
+        ("AWS_ENDPOINT_URL_LAMBDA", "http://127.0.0.1:1"),
         ("AWS_ACCESS_KEY_ID", "any"),
         ("AWS_SECRET_ACCESS_KEY", "any"),
     ];
@@ -117,6 +118,26 @@ fn boto3_runs_every_operation_and_the_service_model_is_covered() {
 #[test]
 fn boto3_runs_every_operation_of_firehose_and_its_service_model_is_covered() {
     run(python("delivery/firehose_coverage.py"));
+}
+
+#[test]
+fn boto3_manages_mappings_that_call_functions() {
+    let (directory, port) = (tempfile::tempdir().unwrap(), e2e::free_port().unwrap());
+    let (bindings, keys) = (directory.path().join("bindings.yaml"), directory.path().join("keys"));
+    let functions = format!("functions: [{{url: 'http://127.0.0.1:{port}/{{name}}'}}]");
+    std::fs::write(&bindings, format!("bindings: [{{namespaces: ['*'], {functions}}}]")).unwrap();
+    // Signatures cover the parameters in paths and queries.
+    std::fs::write(&keys, "[default]\naws_access_key_id = any\naws_secret_access_key = any\n")
+        .unwrap();
+    let args =
+        ["--bindings", bindings.to_str().unwrap(), "--credentials-file", keys.to_str().unwrap()];
+    let mut script = python("functions/mappings.py");
+    script.arg(port.to_string());
+    run_on(
+        Leat::start(&Start::on(&directory.path().join("data")).with(&args)).unwrap(),
+        "http",
+        script,
+    );
 }
 
 #[test]

@@ -41,6 +41,7 @@ const PURE: &[&str] = &[
     "columnar",
     "conversion-settings",
     "delivery-core",
+    "function-events",
     "iceberg-table",
     "jq",
     "json-scanner",

@@ -3,6 +3,9 @@
 /** The first match counts. */
 const FAILURES: [RegExp, string][] = [
   [/^the source stream \S+ does not exist/, "The source stream does not exist. Create it."],
+  [/^the function (?:failed|reported|returned)/, "The function fails. Look at its error and its log."],
+  [/^records are older/, "Records became too old before the function got them."],
+  [/^failureStream/, "The stream for failures accepts no records. Check that it exists."],
   [/^spec\.|^invalid /, "A setting cannot be used. Correct it in the manifest."],
   [/\bSecret\b/, "A Secret is missing or incomplete. Create it, or correct its name in the manifest."],
   [/connection refused/i, "Nothing listens at the address of the destination. Check its port, and that it runs."],
@@ -31,6 +34,8 @@ const REFUSALS: [string, string][] = [
   ["DynamicPartitioning.ActivePartitions", "Too many partitions were open at the same time"],
   ["DataFormatConversion.ParseError", "Not valid JSON"],
   ["DataFormatConversion.MalformedData", "A value does not fit its column"],
+  ["RetryAttemptsExhausted", "The function failed in each attempt"],
+  ["RecordAgeExceeded", "Too old for the function"],
   ["Lambda", "The function or the webhook failed"],
 ];
 

@@ -90,7 +90,10 @@ function DeliveryFields(form: FormProps): VNode {
   const { required = [], properties = {} } = schemaAt(schema, `destination.${chosen}`);
   const joinsRecords = (type: string): boolean =>
     FILE_DESTINATIONS.includes(type) && !valueAt(spec, "formatConversion");
-  const needsBackup = (chosen && ![...FILE_DESTINATIONS, "stream"].includes(chosen)) || valueAt(spec, "backup");
+  const isFunction = chosen === "function";
+  const usual = isFunction ? [valueAt(spec, "destination.function.functionArn") ? "functionArn" : "url"] : USUAL_FIELDS;
+  const needsBackup =
+    (chosen && ![...FILE_DESTINATIONS, "stream", "function"].includes(chosen)) || valueAt(spec, "backup");
   const [backup, backupLabel] =
     offered.includes("directory") && !valueAt(spec, "backup.s3")
       ? ["directory.path", "Directory"]
@@ -119,12 +122,12 @@ function DeliveryFields(form: FormProps): VNode {
           ))}
         </select>
       </label>
-      {[...new Set([...required, ...USUAL_FIELDS.filter((name) => name in properties)])].map((name) => (
+      {[...new Set([...required, ...usual.filter((name) => name in properties)])].map((name) => (
         <Setting
           {...form}
           key={`${chosen}.${name}`}
           path={`destination.${chosen}.${name}`}
-          label={inWords(name) + (required.includes(name) ? "" : " (optional)")}
+          label={inWords(name) + (isFunction || required.includes(name) ? "" : " (optional)")}
           isRequired={required.includes(name)}
         />
       ))}
@@ -147,14 +150,19 @@ function DeliveryFields(form: FormProps): VNode {
           Add a line break after each record
         </label>
       )}
-      <Setting {...form} path="buffering.intervalSeconds" label="Seconds to collect records (optional)" />
+      <Setting
+        {...form}
+        key={isFunction}
+        path={isFunction ? "destination.function.batchingWindowSeconds" : "buffering.intervalSeconds"}
+        label="Seconds to collect records (optional)"
+      />
     </>
   );
 }
 
 /** "indexName" becomes "Index name". */
 function inWords(name: string): string {
-  return formatConstant(name.replace(/[A-Z]/g, "_$&").toUpperCase()).replace(/\b(?:url|hec)\b/gi, (it) =>
+  return formatConstant(name.replace(/[A-Z]/g, "_$&").toUpperCase()).replace(/\b(?:arn|url|hec)\b/gi, (it) =>
     it.toUpperCase(),
   );
 }

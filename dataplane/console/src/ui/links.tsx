@@ -15,6 +15,7 @@ const TYPES: Record<string, [label: string, section?: string]> = {
   azureBlob: ["Azure container"],
   directory: ["Directory"],
   elasticsearch: ["Elasticsearch"],
+  function: ["Function"],
   gcs: ["Google bucket"],
   httpEndpoint: ["HTTP endpoint"],
   iceberg: ["Iceberg"],

@@ -46,6 +46,21 @@ test("clicks lead to the reason why a delivery stands still, and its backlog gro
   await expect(page.getByRole("heading", { name: "to-web Active" })).toBeVisible();
 });
 
+test("a failing function shows with its lag and its error", async ({ page, leat }) => {
+  const server = createServer((_, response) => response.end(JSON.stringify({ errorType: "E", errorMessage: MARKUP })));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const spec = { source: { stream: { name: "clicks" } }, destination: { function: { url: `http://${host}/` } } };
+  await leat.start({ manifest: CLICKS + manifestOf("DeliveryStream", "count", spec) });
+  await leat.put("clicks", [["key", "view"]]);
+  await page.goto(leat.console);
+  await page.locator(".problems").getByRole("link", { name: "count" }).click();
+  await expect(page.locator(".settings")).toContainText(`Function ${host}`);
+  await expect(page.getByRole("status").first()).toContainText("The function fails.");
+  await expect(page.getByRole("status").first()).toContainText(`E: ${MARKUP}`);
+  await expect(figure(page, "Lag")).toHaveText(/[1-9]\d* s/);
+});
+
 test("refused records have their reason, and a dry run shows each step's result", async ({ page, leat }) => {
   await leat.start({ manifest: CLICKS + manifestOf("DeliveryStream", "to-lake", PROCESSING_DELIVERY) });
   const bad = JSON.stringify({ shop: "a", price: "<img src=x>" });

@@ -4,18 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use connectors::text::one_line;
-use connectors::{Environment, Store, Transformer};
+use connectors::{Environment, Function, Store, Transformer};
 use consumer::{Backlog, ConsumerNames, ReaderError, ReaderOptions, Start};
 use conversion_settings::FileFormat;
 use delivery_core::objects::{Naming, Template};
+use function_events::{Filters, Mapping};
 use model::{DeliveryRecord, Origin};
 use processing::Processor;
 use processing::lambda::{Envelope, Sender};
 use resource_catalog::DeliveryStream;
 use resource_rules::bindings::Bindings;
 use resource_rules::delivery::{
-    BatchSettings, DeliverySettings, DestinationSettings, ObjectLayout, ObjectStoreSettings,
-    ProcessingSettings, SourceSettings, StartingPoint, TransformSettings,
+    BatchSettings, DeliverySettings, DestinationSettings, FunctionSettings, ObjectLayout,
+    ObjectStoreSettings, ProcessingSettings, SourceSettings, StartingPoint, TransformSettings,
+    function_arn,
 };
 use resources::delivery_stream::{BackupMode, ObjectCompression};
 use shard::ShardHandle;
@@ -27,6 +29,7 @@ use crate::engine::compaction::{Compaction, MergeMethod};
 use crate::engine::group::{Group, Source};
 use crate::engine::objects::{ObjectOutput, WindowId};
 use crate::engine::pipeline::{COPIES, Output, Pipeline, ServerSettings};
+use crate::engine::trigger::{FailureDestination, Trigger};
 use crate::engine::window::dry_run::{self, DryRun};
 use crate::setup_error::SetupError;
 use crate::sinks;
@@ -144,7 +147,9 @@ fn assemble(
     let PipelineParts { processor, transformer, output, backup, compaction } = assembly.parts()?;
     let errors = match &output {
         Output::Objects(bucket, _) => Some(bucket.clone()),
-        Output::Records(_) | Output::Tables(..) | Output::Copies(_) => backup.clone(),
+        Output::Records(_) | Output::Tables(..) | Output::Function(_) | Output::Copies(_) => {
+            backup.clone()
+        }
     };
     let DeliverySettings { destination, batch, retry_duration, .. } = settings;
     let copies = backup.zip(settings.backup.as_ref().and_then(|backup| backup.copies));
@@ -265,9 +270,7 @@ impl<'a> Assembly<'a> {
         let envelope = Envelope {
             sender: Sender::DeliveryStream,
             arn: self.arn(),
-            source_arn: self.source_stream().map(|name| {
-                format!("arn:aws:kinesis:{}:{}:stream/{name}", self.region, self.account)
-            }),
+            source_arn: self.source_arn(),
             region: self.region.to_owned(),
         };
         Ok(Some(Transformer::new(&self.environment, envelope, calls)?))
@@ -275,6 +278,9 @@ impl<'a> Assembly<'a> {
 
     fn output(&self) -> Result<Output, SetupError> {
         let settings = &self.settings.destination;
+        if let DestinationSettings::Function(it) = settings {
+            return Ok(Output::Function(Arc::new(self.trigger(it)?)));
+        }
         let destination = sinks::open(settings, &self.identity(), &self.environment)?;
         match (destination, settings) {
             (Destination::Records(sink), _) => Ok(Output::Records(sink)),
@@ -298,6 +304,50 @@ impl<'a> Assembly<'a> {
                 unreachable!("{} writes no objects", other.name())
             }
         }
+    }
+
+    fn trigger(&self, settings: &FunctionSettings) -> Result<Trigger, SetupError> {
+        let Assembly { region, account, environment, stream, .. } = self;
+        let FunctionSettings {
+            function,
+            timeout,
+            concurrent_calls_max,
+            filters,
+            failure_stream,
+            ..
+        } = settings;
+        let bucket = self.settings.backup.as_ref().map(|backup| FailureDestination::Bucket {
+            store: environment.stores.open(&backup.bucket),
+            prefix: backup.layout.prefix.clone(),
+        });
+        Ok(Trigger {
+            settings: settings.clone(),
+            function: Function::new(
+                environment,
+                function,
+                *timeout,
+                *concurrent_calls_max,
+                region,
+            )?,
+            mapping: Mapping {
+                uuid: stream.mapping_uuid(),
+                region: (*region).to_owned(),
+                stream_arn: self.source_arn().unwrap_or_default(),
+                function_arn: function_arn(stream.function_name(), region, account),
+                role_arn: format!("arn:aws:iam::{account}:role/leat"),
+            },
+            filters: Filters::parse(filters).map_err(|(at, what)| SetupError::Filter(at, what))?,
+            on_failure: failure_stream.clone().map(FailureDestination::Stream).or(bucket),
+        })
+    }
+
+    fn source_arn(&self) -> Option<String> {
+        Some(format!(
+            "arn:aws:kinesis:{}:{}:stream/{}",
+            self.region,
+            self.account,
+            self.source_stream()?
+        ))
     }
 
     /// The name of the Stream that the delivery stream reads; `None` when producers write directly.

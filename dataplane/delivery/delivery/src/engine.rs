@@ -7,7 +7,8 @@
 //!         └ retry repeats attempts until the destination has accepted everything or the retry time is over
 //! ```
 //!
-//! The engine uses only the traits of [`destination`](crate::destination), and no particular destination.
+//! The engine uses only the traits of [`destination`](crate::destination), and no particular destination. The
+//! exception is a function: `trigger_worker` replaces `worker`, because Lambda has other rules for batches and retries.
 
 mod checks;
 pub(crate) mod compaction;
@@ -19,5 +20,7 @@ pub(crate) mod pipeline;
 pub(crate) mod retry;
 pub(crate) mod status;
 mod stop;
+pub(crate) mod trigger;
+mod trigger_worker;
 pub(crate) mod window;
 mod worker;

@@ -16,9 +16,12 @@ pub enum SetupError {
     /// In `spec.processing`.
     #[error(transparent)]
     Processing(#[from] processing::SetupError),
-    /// In the function of `spec.processing`.
+    /// In a function.
     #[error(transparent)]
     Function(#[from] connectors::SetupError),
+    /// In the filter with this index.
+    #[error("spec.destination.function.filters[{0}]: {1}")]
+    Filter(usize, String),
     /// In the prefix of a bucket.
     #[error("spec.destination")]
     Naming(#[from] NamingError),

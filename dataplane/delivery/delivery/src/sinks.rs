@@ -71,11 +71,12 @@ pub(crate) fn open(
         DestinationSettings::Stream(it) => {
             Arc::new(StreamSink::new(it.name.clone(), Arc::clone(streams)))
         }
+        DestinationSettings::Function(_) => unreachable!("the engine calls functions itself"),
         DestinationSettings::Kafka => {
             return Err(SetupError::Unsupported {
                 field: "spec.destination.kafka",
                 instead: "use s3, gcs, azureBlob, directory, redshift, elasticsearch, opensearch, \
-                    httpEndpoint, splunk, snowflake, iceberg or stream",
+                    httpEndpoint, splunk, snowflake, iceberg, stream or function",
             });
         }
     };

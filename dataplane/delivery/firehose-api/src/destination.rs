@@ -73,7 +73,7 @@ impl DestinationKind {
             "httpEndpoint" => Some(DestinationKind::HttpEndpoint),
             "snowflake" => Some(DestinationKind::Snowflake),
             "iceberg" => Some(DestinationKind::Iceberg),
-            // gcs, azureBlob, directory, stream, kafka.
+            // gcs, azureBlob, directory, stream, function, kafka.
             _ => None,
         }
     }

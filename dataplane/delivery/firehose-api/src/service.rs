@@ -7,7 +7,7 @@ use aws_service::{Authorizer, Changes, Identity};
 use model::{Clock, StreamName, UnixMillis};
 use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
 
-use crate::errors::{FIREHOSE, status};
+use crate::errors::{FIREHOSE, invalid_argument, invalid_spec, status};
 use crate::intake::Intake;
 
 /// The protocol of Data Firehose.
@@ -38,6 +38,20 @@ pub struct FirehoseOptions {
     pub delivery_error: DeliveryError,
     /// Checks the permissions of the account's users. `None` permits everything.
     pub authorizer: Option<Arc<dyn Authorizer>>,
+}
+
+impl FirehoseOptions {
+    /// Checks the rules of the resource, which also apply to `kubectl apply`, and that Leat can deliver with these
+    /// settings.
+    ///
+    /// # Errors
+    /// `InvalidArgumentException`.
+    pub fn validate(&self, stream: &DeliveryStream) -> Result<(), ApiError> {
+        let resource = resources::DeliveryStream::new(stream.name.as_str(), stream.spec.clone());
+        resource_rules::validate_delivery_stream(&resource)
+            .map_err(|errors| invalid_spec(&errors))?;
+        (self.check)(stream).map_err(invalid_argument)
+    }
 }
 
 /// Data Firehose with the delivery streams of one account. Cheap to clone.

@@ -11,11 +11,13 @@
 //! the same record even if it is restarted before the first checkpoint, and it reads the children of a later
 //! reshard from their beginning.
 
+mod cursor;
 mod lease;
 mod lineage;
 mod reader;
 mod share;
 
+pub use cursor::ShardCursor;
 pub use lease::{HeldLease, LeaseState};
 pub use lineage::readable;
 pub use reader::{Backlog, ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use model::{Offset, UnixMillis};
-use shard::{AppendError, Claim, Lease, ReadError, ReadReply, ReadRequest, ShardHandle};
+use shard::{AppendError, Claim, Lease, ReadError, ReadRequest, ShardHandle};
 use tokio::sync::watch;
 
+use crate::cursor::ShardCursor;
 use crate::lease::{HeldLease, LeaseState};
 
 /// The position of a fork that is switched off. A checkpoint cannot be deleted while its parent holds the lease.
@@ -189,13 +190,13 @@ pub enum ReaderError {
 /// [`finish_window`](Self::finish_window).
 #[derive(Debug)]
 pub struct ShardReader {
+    /// A clone can read while this reader stores a position.
+    pub cursor: ShardCursor,
     handle: ShardHandle,
     names: ConsumerNames,
     version: u64,
     lease: HeldLease,
-    next: Offset,
     stored: Checkpoints,
-    expired: u64,
 }
 
 impl ShardReader {
@@ -219,7 +220,8 @@ impl ShardReader {
             None if names.parent.is_some() => return Err(ReaderError::Held),
             None => start.offset(&handle).await?,
         };
-        Ok(ShardReader { handle, names, version, lease, next, stored, expired: 0 })
+        let cursor = ShardCursor::new(handle.clone(), next);
+        Ok(ShardReader { cursor, handle, names, version, lease, stored })
     }
 
     /// Starts or stops a [fork](ConsumerNames::fork) of this consumer. A fork that runs keeps its position. Call this
@@ -239,7 +241,7 @@ impl ShardReader {
             self.store(&fork.version, Offset(self.window_version())).await?;
             self.store(&fork.window_end, end).await?;
         }
-        self.store(&fork.position, self.next).await
+        self.store(&fork.position, self.cursor.next()).await
     }
 
     #[must_use]
@@ -247,17 +249,11 @@ impl ShardReader {
         &self.handle
     }
 
-    /// The offset of the next record.
-    #[must_use]
-    pub fn next(&self) -> Offset {
-        self.next
-    }
-
     /// The end of a window that was begun, but not finished before the last restart. The window has to be
     /// repeated with the same end.
     #[must_use]
     pub fn window_end(&self) -> Option<Offset> {
-        self.stored.window_end.filter(|end| self.next < *end)
+        self.stored.window_end.filter(|end| self.cursor.next() < *end)
     }
 
     /// The version of the next window: the stored version if a window has to be repeated, otherwise the current
@@ -271,48 +267,6 @@ impl ShardReader {
     #[must_use]
     pub fn lease_state(&self) -> watch::Receiver<LeaseState> {
         self.lease.state()
-    }
-
-    /// Reads the next records. If there are none, waits for them for at most `wait`.
-    ///
-    /// # Errors
-    /// See [`ReadError`]. The next call reads the same records.
-    ///
-    /// # Cancel safety
-    /// After the future is dropped, the next call reads the same records.
-    pub async fn read(
-        &mut self,
-        bytes_max: usize,
-        records_max: usize,
-        wait: Duration,
-    ) -> Result<ReadReply, ReadError> {
-        let request = ReadRequest { from: self.next, bytes_max, records_max, wait, charged: false };
-        let reply = self.handle.read(request).await?;
-        // If records have expired, the reply begins after them.
-        self.expired += reply.from().0.saturating_sub(self.next.0);
-        self.next = self.next.max(reply.from());
-        if let Some((last, _)) = reply.records().last() {
-            self.next = Offset(last.offset.0 + 1);
-        }
-        Ok(reply)
-    }
-
-    /// Returns the number of records that expired before they were read, and resets it.
-    pub fn take_expired(&mut self) -> u64 {
-        std::mem::take(&mut self.expired)
-    }
-
-    /// True when the shard is closed and all of its records were read.
-    #[must_use]
-    pub fn is_at_end(&self) -> bool {
-        let progress = self.handle.progress();
-        progress.machine.closed_at().is_some() && progress.commit_end <= self.next
-    }
-
-    /// The number of records that are not read yet.
-    #[must_use]
-    pub fn backlog(&self) -> u64 {
-        self.handle.progress().commit_end.0.saturating_sub(self.next.0)
     }
 
     /// Stores that the current window extends at least to `end`, and that `version` began it. Both are durable

@@ -1,10 +1,14 @@
 //! The protocol of a service, by which a server finds the service for a request.
 
-use http::{Method, StatusCode};
+use http::{Method, StatusCode, Uri};
+use percent_encoding::percent_decode_str;
 
 use crate::codec::Encoding;
 use crate::error::ErrorCode;
 use crate::request_body::RequestBody;
+
+/// Far above the 50 keys of tags, the longest list in a query.
+const QUERY_PARAMETERS_MAX: usize = 1_000;
 
 /// The protocol of a service. All accounts share it.
 #[derive(Debug)]
@@ -13,7 +17,8 @@ pub struct Declaration {
     pub signing_name: &'static str,
     /// The prefix of the operation in `X-Amz-Target`. Empty if every operation has a path.
     pub target_prefix: &'static str,
-    /// The encodings of operations without a path of their own. The others are always JSON.
+    /// The encodings of operations without a path of their own. The others are always JSON. With `RestJson`, the service
+    /// gets all paths that are signed for it, so that it can refuse them by name.
     pub encodings: &'static [Encoding],
     /// The namespace of responses in XML.
     pub xml_namespace: &'static str,
@@ -42,9 +47,39 @@ pub struct Declaration {
 #[derive(Debug)]
 pub struct OperationPath {
     pub method: Method,
-    /// The whole path, such as `/createStream`.
+    /// The whole path, such as `/createStream`. Its last part can be a parameter, as in `/tags/:Resource`.
     pub path: &'static str,
     pub operation: &'static str,
+    /// The status of a successful response.
+    pub status: StatusCode,
+}
+
+impl OperationPath {
+    pub(crate) fn matches(&self, method: &Method, path: &str) -> bool {
+        // Older SDKs end some paths with a slash.
+        self.method == *method
+            && (path.strip_suffix('/').unwrap_or(path) == self.path
+                || self.parameter(path).is_some())
+    }
+
+    fn parameter<'a>(&self, path: &'a str) -> Option<(&'static str, &'a str)> {
+        let (start, name) = self.path.split_once(':')?;
+        Some((
+            name,
+            path.strip_prefix(start).filter(|value| !value.is_empty() && !value.contains('/'))?,
+        ))
+    }
+
+    /// The decoded parameters of a request: first that of the path, then those of the query.
+    #[must_use]
+    pub fn parameters(&self, uri: &Uri) -> Vec<(String, String)> {
+        let of_path = self.parameter(uri.path()).map(|(name, value)| {
+            (name.to_owned(), percent_decode_str(value).decode_utf8_lossy().into_owned())
+        });
+        let of_query =
+            form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes()).into_owned();
+        of_path.into_iter().chain(of_query.take(QUERY_PARAMETERS_MAX)).collect()
+    }
 }
 
 impl Declaration {
@@ -75,6 +110,11 @@ impl Declaration {
         paths: &'static [OperationPath],
     ) -> Declaration {
         Declaration { paths, ..Declaration::json(signing_name, "") }
+    }
+
+    #[must_use]
+    pub fn path_of(&self, operation: &str) -> Option<&OperationPath> {
+        self.paths.iter().find(|path| path.operation == operation)
     }
 
     /// The HTTP status of an error.

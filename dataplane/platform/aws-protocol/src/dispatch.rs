@@ -68,11 +68,12 @@ pub fn dispatch<'a>(
     }
     let by_path = services.iter().find_map(|service| {
         let mut paths = service.paths.iter();
-        let found = paths.find(|known| known.path == path && known.method == *method)?;
+        let found = paths.find(|known| known.matches(method, path))?;
         Some(DispatchedCall { service, operation: found.operation, encoding: Encoding::RestJson })
     });
     by_path
         .or_else(|| by_rpc_path(services, method, path))
+        .or_else(|| by_signature(services, headers, path, Encoding::RestJson))
         .map_or_else(refuse_without_operation, Dispatch::Call)
 }
 
@@ -95,20 +96,22 @@ fn by_rpc_path<'a>(
 fn by_signature<'a>(
     services: &[&'static Declaration],
     headers: &HeaderMap,
+    operation: &'a str,
+    encoding: Encoding,
 ) -> Option<DispatchedCall<'a>> {
     let scope = text(headers, header::AUTHORIZATION.as_str())?.split_once("/aws4_request")?.0;
-    let (name, encoding) = (scope.rsplit('/').next()?, Encoding::Query);
+    let name = scope.rsplit('/').next()?;
     let service = services
         .iter()
         .find(|service| service.signing_name == name && service.encodings.contains(&encoding))?;
-    Some(DispatchedCall { service, operation: "", encoding })
+    Some(DispatchedCall { service, operation, encoding })
 }
 
 fn by_target<'a>(services: &[&'static Declaration], headers: &'a HeaderMap) -> Dispatch<'a> {
     let target = text(headers, "x-amz-target").unwrap_or_default();
     let encoding = text(headers, header::CONTENT_TYPE.as_str()).and_then(Encoding::parse);
     if encoding == Some(Encoding::Query)
-        && let Some(call) = by_signature(services, headers)
+        && let Some(call) = by_signature(services, headers, "", Encoding::Query)
     {
         return Dispatch::Call(call);
     }
@@ -193,7 +196,12 @@ mod tests {
     static FIREHOSE: Declaration = Declaration::json("firehose", "Firehose_20150804");
     static VIDEO: Declaration = Declaration::rest_json(
         "kinesisvideo",
-        &[OperationPath { method: Method::POST, path: "/createStream", operation: "CreateStream" }],
+        &[OperationPath {
+            method: Method::POST,
+            path: "/createStream",
+            operation: "CreateStream",
+            status: StatusCode::OK,
+        }],
     );
 
     fn check(method: &Method, path: &str, headers: &[(&'static str, &'static str)], want: &str) {

@@ -23,6 +23,7 @@ pub enum ErrorCode {
     InvalidKmsResourceException,
     InvalidMediaFrameException,
     InvalidParameterValue,
+    InvalidParameterValueException,
     InvalidSignatureException,
     InvalidSourceException,
     KmsNotFoundException,
@@ -33,6 +34,7 @@ pub enum ErrorCode {
     StreamEdgeConfigurationNotFoundException,
     ProvisionedThroughputExceededException,
     RequestEntityTooLarge,
+    ResourceConflictException,
     ResourceInUseException,
     ResourceNotFoundException,
     SerializationException,
@@ -89,6 +91,7 @@ impl ErrorCode {
             E::InvalidKmsResourceException => ("InvalidKMSResourceException", BAD),
             E::InvalidMediaFrameException => ("InvalidMediaFrameException", BAD),
             E::InvalidParameterValue => ("InvalidParameterValue", BAD),
+            E::InvalidParameterValueException => ("InvalidParameterValueException", BAD),
             E::InvalidSignatureException => ("InvalidSignatureException", BAD),
             E::InvalidSourceException => ("InvalidSourceException", BAD),
             E::KmsNotFoundException => ("KMSNotFoundException", BAD),
@@ -103,6 +106,7 @@ impl ErrorCode {
                 ("ProvisionedThroughputExceededException", BAD)
             }
             E::RequestEntityTooLarge => ("RequestEntityTooLarge", StatusCode::PAYLOAD_TOO_LARGE),
+            E::ResourceConflictException => ("ResourceConflictException", StatusCode::CONFLICT),
             E::ResourceInUseException => ("ResourceInUseException", BAD),
             E::ResourceNotFoundException => ("ResourceNotFoundException", BAD),
             E::SerializationException => ("SerializationException", BAD),

@@ -10,12 +10,27 @@ use memchr::memmem;
 pub struct RequestBody {
     chunks: Vec<Bytes>,
     joined: OnceLock<Vec<u8>>,
+    /// The members that a REST operation has in its path and its query.
+    parameters: Vec<(String, String)>,
 }
 
 impl RequestBody {
     #[must_use]
     pub fn new(chunks: Vec<Bytes>) -> RequestBody {
-        RequestBody { chunks, joined: OnceLock::new() }
+        RequestBody { chunks, joined: OnceLock::new(), parameters: Vec::new() }
+    }
+
+    #[must_use]
+    pub fn with_parameters(self, parameters: Vec<(String, String)>) -> RequestBody {
+        RequestBody { parameters, ..self }
+    }
+
+    /// The values of all parameters with this name.
+    pub fn parameters(&self, name: &'static str) -> impl Iterator<Item = &str> {
+        self.parameters
+            .iter()
+            .filter(move |(known, _)| known == name)
+            .map(|(_, value)| value.as_str())
     }
 
     #[must_use]

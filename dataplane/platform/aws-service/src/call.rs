@@ -41,6 +41,12 @@ impl<'a, S: Service> Call<'a, S> {
         self.request.body
     }
 
+    /// A member in the path or the query.
+    #[must_use]
+    pub fn parameter(&self, name: &'static str) -> Option<&'a str> {
+        self.request.body.parameters(name).next()
+    }
+
     /// Decodes the body as a shape. It can be called several times with different shapes.
     ///
     /// # Errors

@@ -1,7 +1,8 @@
 //! The table of a service's operations.
 
 /// Declares the operations of a service: `Name => module,`, or `Name => module at POST "/path",` for operations with
-/// their own path. With `Name as Other => module,` the operation has the action of `Other` in policies.
+/// their own path, which a status such as `ACCEPTED` can follow.
+/// With `Name as Other => module,` the operation has the action of `Other` in policies.
 ///
 /// Each module has `PERMISSION`, `check` and `run`; see the documentation of the crate. The macro generates
 /// `OPERATIONS` (the names), `PATHS` for the [`Declaration`](crate::Declaration), and `start` for
@@ -13,7 +14,7 @@ macro_rules! operations {
     };
     (
         $service:ident signed $signing_name:literal
-        $($name:ident $(as $action:ident)? => $module:ident $(at $method:ident $path:literal)?,)*
+        $($name:ident $(as $action:ident)? => $module:ident $(at $method:ident $path:literal $($status:ident)?)?,)*
     ) => {
         /// The names of the operations.
         pub const OPERATIONS: &[&str] = &[$(stringify!($name)),*];
@@ -24,6 +25,7 @@ macro_rules! operations {
                 method: $crate::http::Method::$method,
                 path: $path,
                 operation: stringify!($name),
+                status: [$($crate::http::StatusCode::$status,)? $crate::http::StatusCode::OK][0],
             },
         )?)*];
 

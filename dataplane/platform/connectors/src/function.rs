@@ -1,47 +1,53 @@
 //! A function that receives records: a Lambda function, or a webhook that receives the same messages.
 
+mod concurrency;
+mod failure;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use model::Clock;
-use processing::{FailureCode, lambda};
+use processing::lambda;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap};
 use reqwest::{RequestBuilder, Url};
 use resource_rules::delivery::{TlsSettings, TransformFunction};
 use resources::pods::SecretRef;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+pub use failure::{CallFailure, FailureCause};
 
 use crate::aws::{self, Identity, Service, UnsignedRequest, is_region};
 use crate::environment::Environment;
 use crate::http::{Connector, Reply, TransferError, secret_header, send};
 use crate::setup_error::SetupError;
 
-pub(crate) struct Function {
+pub struct Function {
     clock: Arc<dyn Clock>,
     connector: Connector,
     callee: Callee,
     /// The ARN in the resource, even if a binding makes the function a webhook.
     arn: Option<String>,
+    permits: Option<Arc<Semaphore>>,
 }
+
+pub struct CallPermit(Option<OwnedSemaphorePermit>);
 
 enum Callee {
     Lambda { arn: String, region: String, endpoint: String, identity: Box<Identity> },
     Webhook { url: String, bearer_token: Option<SecretRef> },
 }
 
-/// Why a call returned no usable response.
-pub(crate) struct CallFailure {
-    pub(crate) code: FailureCode,
-    pub(crate) message: String,
-    pub(crate) is_final: bool,
-}
-
 impl Function {
     /// `region` is that of a function without an ARN.
-    pub(crate) fn new(
+    ///
+    /// # Errors
+    /// An invalid setting.
+    pub fn new(
         environment: &Environment,
         function: &TransformFunction,
         timeout: Duration,
+        concurrent_calls_max: Option<u32>,
         region: &str,
     ) -> Result<Function, SetupError> {
         let (callee, tls) = match environment.bindings.function(function)? {
@@ -54,7 +60,12 @@ impl Function {
                 (Callee::Webhook { url, bearer_token }, tls)
             }
         };
+        let url = match &callee {
+            Callee::Lambda { arn, endpoint, .. } => invoke_url(endpoint, arn).ok(),
+            Callee::Webhook { url, .. } => url.parse().ok(),
+        };
         Ok(Function {
+            permits: url.and_then(|url| concurrency::permits(url, concurrent_calls_max)),
             clock: Arc::clone(&environment.clock),
             connector: Connector::new(tls, Arc::clone(&environment.secrets), timeout),
             callee,
@@ -70,7 +81,11 @@ impl Function {
         self.arn.as_deref()
     }
 
-    pub(crate) async fn check(&self) -> Result<(), TransferError> {
+    /// Checks the connection, without calling the function.
+    ///
+    /// # Errors
+    /// The credentials are missing, or the server is unreachable.
+    pub async fn check(&self) -> Result<(), TransferError> {
         let url = match &self.callee {
             Callee::Lambda { region, endpoint, identity, .. } => {
                 identity.credential(&self.connector, region).await?;
@@ -84,15 +99,50 @@ impl Function {
         self.connector.check(url).await
     }
 
-    /// Calls the function once, and returns its response.
     pub(crate) async fn call(&self, payload: Bytes) -> Result<Bytes, CallFailure> {
-        match self.post(payload).await {
-            Ok(reply) => check_reply(&reply).map(|()| reply.body.into()),
-            Err(error) => Err(transfer_failure(&error)),
+        self.call_with(self.permit().await, payload).await
+    }
+
+    /// Waits until the limit on concurrent calls allows another.
+    pub async fn permit(&self) -> CallPermit {
+        match &self.permits {
+            Some(permits) => CallPermit(Arc::clone(permits).acquire_owned().await.ok()),
+            None => CallPermit(None),
         }
     }
 
-    async fn post(&self, payload: Bytes) -> Result<Reply, TransferError> {
+    /// Calls the function once, and returns its response.
+    ///
+    /// # Errors
+    /// See [`CallFailure`].
+    pub async fn call_with(
+        &self,
+        permit: CallPermit,
+        payload: Bytes,
+    ) -> Result<Bytes, CallFailure> {
+        let reply = self.post(permit, payload).await?;
+        failure::check_reply(&reply, matches!(self.callee, Callee::Webhook { .. }))?;
+        Ok(reply.body.into())
+    }
+
+    async fn post(
+        &self,
+        CallPermit(permit): CallPermit,
+        payload: Bytes,
+    ) -> Result<Reply, TransferError> {
+        let sending = send(self.request(payload).await?, lambda::PAYLOAD_BYTES_MAX + 1);
+        if permit.is_none() {
+            return sending.await;
+        }
+        // The function runs on if this future is dropped, so the permit stays with the request.
+        let sent = tokio::spawn(async move {
+            let _permit = permit;
+            sending.await
+        });
+        sent.await.map_err(|error| TransferError::Lost(error.to_string()))?
+    }
+
+    async fn request(&self, payload: Bytes) -> Result<RequestBuilder, TransferError> {
         let client = self.connector.client()?;
         let request: RequestBuilder = match &self.callee {
             Callee::Webhook { url, bearer_token } => {
@@ -117,7 +167,7 @@ impl Function {
                 client.post(url).headers(headers)
             }
         };
-        send(request.body(payload), lambda::PAYLOAD_BYTES_MAX + 1).await
+        Ok(request.body(payload))
     }
 }
 
@@ -128,10 +178,10 @@ fn lambda_callee(
     identity: Identity,
 ) -> Result<Callee, SetupError> {
     // An ARN as in arn:aws:lambda:REGION:ACCOUNT:function:NAME, or a name.
-    let region = arn.split(':').nth(3).unwrap_or(own_region).to_owned();
+    let region =
+        arn.split(':').nth(3).filter(|_| arn.starts_with("arn:")).unwrap_or(own_region).to_owned();
     if !is_region(&region) {
-        let field = "spec.processing.transform.lambda.functionArn";
-        return Err(SetupError::Wrong { field, what: "contains no valid region" });
+        return Err(SetupError::Wrong { field: "functionArn", what: "contains no valid region" });
     }
     let endpoint = aws::endpoint("lambda", "AWS_ENDPOINT_URL_LAMBDA", endpoint, &region);
     Ok(Callee::Lambda { arn, region, endpoint, identity: Box::new(identity) })
@@ -145,29 +195,4 @@ fn invoke_url(endpoint: &str, function: &str) -> Result<Url, TransferError> {
     path.pop_if_empty().extend(["2015-03-31", "functions", function, "invocations"]);
     drop(path);
     Ok(url)
-}
-
-fn check_reply(reply: &Reply) -> Result<(), CallFailure> {
-    let failure = |code, is_final| CallFailure { code, message: reply.text(), is_final };
-    if let Some(error) = reply.header("x-amz-function-error") {
-        let mut failure = failure(FailureCode::LambdaFunction, false);
-        failure.message = format!("{error}: {}", failure.message);
-        return Err(failure);
-    }
-    match reply.status {
-        200..=299 => Ok(()),
-        401 | 403 => Err(failure(FailureCode::LambdaAccessDenied, false)),
-        404 => Err(failure(FailureCode::LambdaNotFound, false)),
-        413 => Err(failure(FailureCode::LambdaTooLarge, true)),
-        429 => Err(failure(FailureCode::LambdaThrottled, false)),
-        _ => Err(failure(FailureCode::LambdaUnavailable, false)),
-    }
-}
-
-fn transfer_failure(error: &TransferError) -> CallFailure {
-    let code = match error {
-        TransferError::Timeout => FailureCode::LambdaTimedOut,
-        _ => FailureCode::LambdaUnavailable,
-    };
-    CallFailure { code, message: error.to_string(), is_final: false }
 }

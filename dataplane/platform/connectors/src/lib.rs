@@ -5,7 +5,8 @@
 //!              ─► Bindings                       the servers and credentials for the names of AWS
 //!              ─► Stores ─► Store                buckets of S3, Google Cloud Storage and Azure
 //!              ─► Streams                        the streams of Leat itself
-//!  Preprocessor, Transformer, OutputFunction     Lambda functions and webhooks
+//!  Function                                      a Lambda function or a webhook
+//!  Preprocessor, Transformer, OutputFunction     the messages that such a function gets
 //!  HttpService, http, aws                        other servers, with TLS settings and signatures
 //! ```
 
@@ -32,6 +33,7 @@ mod transformer;
 pub use backoff::Backoff;
 pub use buckets::{ObjectStores, Stores};
 pub use environment::Environment;
+pub use function::{CallFailure, CallPermit, FailureCause, Function};
 pub use http_service::{HttpFailure, HttpReply, HttpService};
 pub use output_function::OutputFunction;
 pub use preprocessor::{Preprocessed, Preprocessor};

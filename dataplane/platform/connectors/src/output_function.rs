@@ -32,7 +32,7 @@ impl OutputFunction {
         region: &str,
     ) -> Result<OutputFunction, SetupError> {
         let calls = TransformCalls::to_lambda(lambda, &Destination::default());
-        let function = Function::new(environment, &calls.function, calls.timeout, region)?;
+        let function = Function::new(environment, &calls.function, calls.timeout, None, region)?;
         Ok(OutputFunction { clock: Arc::clone(&environment.clock), function, arn })
     }
 

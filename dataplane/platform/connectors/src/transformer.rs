@@ -11,7 +11,7 @@ use resource_rules::delivery::TransformCalls;
 
 use crate::backoff::Backoff;
 use crate::environment::Environment;
-use crate::function::Function;
+use crate::function::{FailureCause, Function};
 use crate::http::TransferError;
 use crate::setup_error::SetupError;
 
@@ -36,7 +36,7 @@ impl Transformer {
         calls: &TransformCalls,
     ) -> Result<Transformer, SetupError> {
         let region = envelope.region.clone();
-        let function = Function::new(environment, &calls.function, calls.timeout, &region)?;
+        let function = Function::new(environment, &calls.function, calls.timeout, None, &region)?;
         Ok(Transformer {
             clock: Arc::clone(&environment.clock),
             random: environment.random,
@@ -101,7 +101,9 @@ impl Transformer {
             let is_waiting = self.waits && is_unreachable(failure.code);
             if is_waiting && attempt == self.retries {
                 tracing::warn!("waiting for a function: {}", failure.message);
-            } else if !is_waiting && (failure.is_final || self.retries <= attempt) {
+            } else if !is_waiting
+                && (failure.cause == FailureCause::TooLarge || self.retries <= attempt)
+            {
                 return lambda::fail_all(items, failure.code, &failure.message, attempt + 1);
             }
             tokio::time::sleep(pause.unwrap_or_default()).await;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use catalog::{Entries, Store};
+use model::guid::{guid, guid_of};
 use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::delivery::{DeliverySettings, SettingsHashes, destination_version};
 use resource_rules::{SpecError, delivery_settings, fixed_in_delivery_stream, names};
@@ -72,6 +73,23 @@ impl fmt::Debug for DeliveryStream {
 }
 
 impl DeliveryStream {
+    /// A delivery stream with an empty spec, which is not stored yet.
+    #[must_use]
+    pub fn new(name: StreamName, uid: StreamUid, created: UnixMillis) -> DeliveryStream {
+        DeliveryStream {
+            name,
+            uid,
+            version: 0,
+            created,
+            updated: None,
+            phase: DeliveryPhase::Creating,
+            spec: DeliveryStreamSpec::default(),
+            destination_version: 1,
+            secrets: BTreeMap::new(),
+            aws_only: BTreeMap::new(),
+        }
+    }
+
     /// The name of the Secret that contains the secrets from API calls.
     #[must_use]
     pub fn secret_name(name: &StreamName) -> String {
@@ -103,6 +121,25 @@ impl DeliveryStream {
     pub fn source(&self) -> Option<StreamName> {
         let source = self.spec.source.as_ref()?.stream.as_ref()?;
         source.name.parse().ok()
+    }
+
+    /// The id in Lambda's API, if the destination is a function. Clients store it, so it must never change.
+    #[must_use]
+    pub fn mapping_uuid(&self) -> String {
+        guid(guid_of(&self.uid.0.to_be_bytes()))
+    }
+
+    /// The name or the ARN of this function. One that has only a URL takes the name of the delivery stream.
+    #[must_use]
+    pub fn function_name(&self) -> &str {
+        let function = self.spec.destination.function.as_ref();
+        function.and_then(|it| it.function_arn.as_deref()).unwrap_or(self.name.as_str())
+    }
+
+    /// True while the calls of this function are paused.
+    #[must_use]
+    pub fn is_disabled(&self) -> bool {
+        self.spec.destination.function.as_ref().is_some_and(|it| it.enabled == Some(false))
     }
 
     /// True when producers write directly to the delivery stream.
@@ -184,16 +221,9 @@ impl CatalogResource for resources::DeliveryStream {
 impl LocalResource for resources::DeliveryStream {
     fn new_entry(&self, Header { name, uid, version, created }: Header) -> DeliveryStream {
         DeliveryStream {
-            name,
-            uid,
             version,
-            created,
-            updated: None,
-            phase: DeliveryPhase::Creating,
             spec: self.spec.clone(),
-            destination_version: 1,
-            secrets: BTreeMap::new(),
-            aws_only: BTreeMap::new(),
+            ..DeliveryStream::new(name, uid, created)
         }
     }
 

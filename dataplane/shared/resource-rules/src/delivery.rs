@@ -7,6 +7,7 @@ mod bucket;
 mod catalog;
 mod conversion;
 mod destination;
+mod function;
 mod hashes;
 mod processing;
 mod server;
@@ -34,6 +35,7 @@ pub use destination::{
     SnowflakeLoading, SnowflakeRow, SnowflakeSettings, SplunkSettings, StreamSettings,
     TableErrorPrefix, partitions_max,
 };
+pub use function::{BatchRules, FunctionSettings, function_arn};
 pub use hashes::{
     SettingsHashes, destination_version, destination_version_hash, iceberg_snapshots_hash,
 };

@@ -5,6 +5,7 @@ mod analytics_snapshot;
 mod bounds;
 mod delivery_stream;
 mod destination;
+mod function;
 mod lease_table;
 mod prefix;
 mod refusals;

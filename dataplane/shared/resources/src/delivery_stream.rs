@@ -3,6 +3,7 @@
 mod conversion;
 mod destination;
 mod endpoints;
+mod function;
 mod objects;
 mod processing;
 mod tables;
@@ -17,6 +18,7 @@ use serde::{Deserialize, Serialize};
 pub use conversion::*;
 pub use destination::*;
 pub use endpoints::*;
+pub use function::*;
 pub use objects::*;
 pub use processing::*;
 pub use tables::*;
@@ -106,7 +108,8 @@ use crate::schemas;
         "rule": "(has(self.backup) && has(self.backup.s3)) || has(self.destination.s3) || \
             has(self.destination.gcs) || has(self.destination.azureBlob) || \
             has(self.destination.directory) || \
-            has(self.destination.stream) || has(self.destination.kafka)",
+            has(self.destination.stream) || has(self.destination.function) || \
+            has(self.destination.kafka)",
         "message": "this destination can reject records permanently: set backup.s3 to keep them"
     }
 ]))]
@@ -141,7 +144,7 @@ pub struct DeliveryStreamSpec {
     pub retry_duration_seconds: Option<u32>,
 
     /// The bucket for records that could not be delivered, or for copies of all records. Required
-    /// for destinations other than s3, gcs, azureBlob, directory, stream and kafka.
+    /// for destinations other than s3, gcs, azureBlob, directory, stream, function and kafka.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backup: Option<Backup>,
 

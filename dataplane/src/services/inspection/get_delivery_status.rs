@@ -9,7 +9,7 @@ use aws_service::{Body, Permission, ResourceTarget, ResourceType};
 use futures_util::{StreamExt, stream};
 use model::{ShardId, ShardState, StreamUid, UnixMillis};
 use resource_catalog::{DeliveryPhase, DeliveryStream};
-use resource_rules::delivery::{BatchSettings, Bucket, DestinationSettings};
+use resource_rules::delivery::{BatchSettings, Bucket, DestinationSettings, TransformFunction};
 use resources::delivery_stream::Refusals;
 use serde::Serialize;
 use tokio::time::{Instant, timeout_at};
@@ -90,22 +90,33 @@ pub(super) async fn run(
         Some(DestinationSettings::ObjectStore(it)) => Some((&it.bucket, &it.layout)),
         _ => settings.as_ref().and_then(|it| it.backup.as_ref()).map(|it| (&it.bucket, &it.layout)),
     };
+    let backup = backup.map(|(bucket, layout)| BackupLocation {
+        location: bucket_link(bucket),
+        prefix: layout.error_output_prefix.as_ref().unwrap_or(&layout.prefix).clone(),
+    });
+    let (buffer_time, failure_stream) = match destination {
+        Some(DestinationSettings::Function(it)) => (
+            it.rules.tumbling_window.unwrap_or(it.rules.batching_window),
+            it.failure_stream.as_ref(),
+        ),
+        _ => (BatchSettings::of(&delivery.spec).interval, None),
+    };
+    let failure_stream = failure_stream
+        .map(|name| BackupLocation { location: Link::new("stream", name), prefix: String::new() });
     let now = service.clock.now();
     let progress = progress(service, &delivery, now).await;
     Ok(Body(DeliveryStatus {
         status: match delivery.phase {
             DeliveryPhase::Creating => "CREATING",
+            DeliveryPhase::Active if delivery.is_disabled() => "DISABLED",
             DeliveryPhase::Active => "ACTIVE",
             DeliveryPhase::Deleting => "DELETING",
         },
         error_message: (service.delivery_error)(&delivery),
         inputs: Vec::from_iter(delivery.source().map(|name| Link::new("stream", name.as_str()))),
         outputs: Vec::from_iter(destination.map(link)),
-        backup: backup.map(|(bucket, layout)| BackupLocation {
-            location: bucket_link(bucket),
-            prefix: layout.error_output_prefix.as_ref().unwrap_or(&layout.prefix).clone(),
-        }),
-        buffer_seconds: BatchSettings::of(&delivery.spec).interval.as_secs(),
+        backup: backup.or(failure_stream),
+        buffer_seconds: buffer_time.as_secs(),
         timestamp: Timestamp(now),
         progress,
         refusals: Vec::from_iter(
@@ -194,6 +205,12 @@ fn link(destination: &DestinationSettings) -> Link {
             Link::new(r#type, &Vec::from_iter(tables).join(", "))
         }
         DestinationSettings::Stream(it) => Link::new(r#type, &it.name),
+        DestinationSettings::Function(it) => match &it.function {
+            TransformFunction::Lambda { arn, .. } => {
+                Link::new(r#type, arn.split_once(":function:").map_or(arn, |(_, name)| name))
+            }
+            TransformFunction::Webhook { url, .. } => Link::of_url(r#type, url),
+        },
         DestinationSettings::Kafka => Link::new(r#type, ""),
     }
 }

@@ -53,7 +53,7 @@ async fn open_hold(shard: &ShardHandle, holder: u64) -> Result<ShardReader, Read
     let names = ConsumerNames::of(RETENTION_HOLD);
     let options = ReaderOptions { names, holder, start: Start::Oldest, version: 0 };
     let mut reader = ShardReader::open(shard.clone(), options, Duration::ZERO).await?;
-    reader.finish_window(reader.next()).await.map(|()| reader)
+    reader.finish_window(reader.cursor.next()).await.map(|()| reader)
 }
 
 /// Creates missing holds, because the process that copies fragments can start much later than their producer.

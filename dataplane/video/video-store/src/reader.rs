@@ -114,7 +114,7 @@ impl VideoStore {
         let options = ReaderOptions { names, holder, start, version: 0 };
         let mut entries = ShardReader::open(store.index.clone(), options, Duration::ZERO).await?;
         // From here on, the consumer has a position.
-        let next = entries.next();
+        let next = entries.cursor.next();
         entries.finish_window(next).await?;
         Ok(FragmentReader { store, entries, hold: None, expired: 0 })
     }
@@ -147,8 +147,12 @@ impl FragmentReader {
         wait: Duration,
     ) -> Result<Option<StoredFragment>, FragmentReaderError> {
         loop {
-            let reply =
-                self.entries.read(ENTRY_BYTES_MAX, 1, wait).await.map_err(MediaReadError::from)?;
+            let reply = self
+                .entries
+                .cursor
+                .read(ENTRY_BYTES_MAX, 1, wait)
+                .await
+                .map_err(MediaReadError::from)?;
             let Some((record, _)) = reply.records().next() else { return Ok(None) };
             let Ok(entry) = serde_json::from_slice::<FragmentEntry>(record.data) else {
                 tracing::error!(
@@ -161,7 +165,7 @@ impl FragmentReader {
             if let Some(hold) = &mut self.hold
                 && entry.warm_checksum.is_none()
             {
-                if self.entries.backlog() == 0 {
+                if self.entries.cursor.backlog() == 0 {
                     hold.advance(&self.store, record.offset).await?;
                     self.entries.finish_window(next).await?;
                 }
@@ -199,12 +203,12 @@ impl FragmentReader {
 
     /// Returns the number of fragments that expired before they were read, and resets it.
     pub fn take_expired(&mut self) -> u64 {
-        self.entries.take_expired() + std::mem::take(&mut self.expired)
+        self.entries.cursor.take_expired() + std::mem::take(&mut self.expired)
     }
 
     /// The number of complete fragments that are not read yet.
     #[must_use]
     pub fn backlog(&self) -> u64 {
-        self.entries.backlog()
+        self.entries.cursor.backlog()
     }
 }

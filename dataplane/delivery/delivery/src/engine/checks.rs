@@ -81,6 +81,7 @@ async fn check_destination(pipeline: &Pipeline) -> Result<(), String> {
     }
     match &pipeline.output {
         Output::Records(sink) => sink.check().await?,
+        Output::Function(it) => it.function.check().await.map_err(|error| one_line(&error))?,
         Output::Tables(_, loader) => loader.check().await.map_err(|error| one_line(&*error))?,
         Output::Objects(_, Some(columns)) => {
             drop(columns.converter().await.map_err(|failure| failure.message)?)

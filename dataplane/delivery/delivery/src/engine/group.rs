@@ -1,12 +1,12 @@
 //! A running delivery stream: one worker for each shard of its source that can be read.
 
 use std::collections::{HashMap, HashSet};
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{Catalog, Stream};
 use consumer::{HeldLease, LeaseState, ReaderOptions, ShardReader, Share, readable};
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use model::{Shard, ShardId, ShardState, StreamName, StreamUid};
 use shard::{LEASE, Lease, ShardHandle, Shards};
@@ -19,6 +19,7 @@ use super::compaction::{ClaimLease, Compactor, IsDoneFuture};
 use super::pipeline::{COPIES, Output, Pipeline};
 use super::status::CheckState;
 use super::stop::Stop;
+use super::trigger_worker;
 use super::worker::{self, WorkerEnd};
 
 /// The pause before a failed shard is read again.
@@ -83,6 +84,11 @@ impl Group {
         is_direct_put: bool,
     ) -> Group {
         let (stop, stopped) = watch::channel(Stop::No);
+        if matches!(&pipeline.output, Output::Function(it) if !it.settings.is_enabled) {
+            pipeline.update_freshness();
+            pipeline.status.set_check(CheckState::Passed);
+            return Group { stop, running: tokio::spawn(async {}) };
+        }
         let workers = |pipeline: &Arc<Pipeline>, names, reports_missing_source| Workers {
             options: ReaderOptions { names, ..options.clone() },
             pipeline: Arc::clone(pipeline),
@@ -344,7 +350,12 @@ async fn work(
     }
     let mut lease = reader.lease_state();
     let (stop, worker_stop) = watch::channel(Stop::No);
-    let mut worker = pin!(worker::run(pipeline, shard, reader, worker_stop));
+    let mut worker = match &pipeline.output {
+        Output::Function(trigger) => {
+            trigger_worker::run(&pipeline, trigger, shard, reader, worker_stop).boxed()
+        }
+        _ => worker::run(Arc::clone(&pipeline), shard, reader, worker_stop).boxed(),
+    };
     loop {
         tokio::select! {
             ended = &mut worker => return ended,

@@ -13,7 +13,7 @@ use resource_rules::delivery::DestinationSettings;
 
 /// Destinations by their names in the resource and in CloudWatch. Names that CloudWatch does not have follow its
 /// style.
-const DESTINATIONS: [(&str, &str); 12] = [
+const DESTINATIONS: [(&str, &str); 13] = [
     ("s3", "S3"),
     ("gcs", "GoogleCloudStorage"),
     ("azureBlob", "AzureBlobStorage"),
@@ -26,6 +26,7 @@ const DESTINATIONS: [(&str, &str); 12] = [
     ("iceberg", "Iceberg"),
     ("snowflake", "Snowflake"),
     ("stream", "Stream"),
+    ("function", "Function"),
 ];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -105,7 +106,7 @@ impl Metrics {
             backup,
             succeed_processing: add("SucceedProcessing_Records", "Records processed"),
             failed_processing: add("FailedProcessing_Records", "Records not processed"),
-            dropped: add("Dropped_Records", "Records that a transform left out"),
+            dropped: add("Dropped_Records", "Records that a transform or a filter left out"),
             succeed_conversion: add("SucceedConversion_Records", "Records converted"),
             failed_conversion: add("FailedConversion_Records", "Records not converted"),
             partitions_exceeded: add(

@@ -13,6 +13,7 @@ use super::compaction::Compaction;
 use super::metrics::StreamMetrics;
 use super::objects::{ObjectOutput, WindowId};
 use super::status::{ShardStatus, Status};
+use super::trigger::Trigger;
 use crate::columns::Columns;
 use crate::context::Context;
 use crate::destination::{Sink, TableLoader};
@@ -63,6 +64,7 @@ pub(crate) enum Output {
     Tables(ObjectOutput, Arc<dyn TableLoader>),
     /// A service that accepts batches of records.
     Records(Arc<dyn Sink>),
+    Function(Arc<Trigger>),
     /// Objects in the backup, with the source records as they are.
     Copies(ObjectOutput),
 }
@@ -71,21 +73,25 @@ impl Output {
     pub(crate) fn objects(&self) -> Option<&ObjectOutput> {
         match self {
             Output::Objects(to, _) | Output::Tables(to, _) => Some(to),
-            Output::Records(_) | Output::Copies(_) => None,
+            Output::Records(_) | Output::Function(_) | Output::Copies(_) => None,
         }
     }
 
     pub(crate) fn columns(&self) -> Option<&Columns> {
         match self {
             Output::Objects(_, columns) => columns.as_ref(),
-            Output::Tables(..) | Output::Records(_) | Output::Copies(_) => None,
+            Output::Tables(..) | Output::Records(_) | Output::Function(_) | Output::Copies(_) => {
+                None
+            }
         }
     }
 
     pub(crate) fn sink(&self) -> Option<&Arc<dyn Sink>> {
         match self {
             Output::Records(sink) => Some(sink),
-            Output::Objects(..) | Output::Tables(..) | Output::Copies(_) => None,
+            Output::Objects(..) | Output::Tables(..) | Output::Function(_) | Output::Copies(_) => {
+                None
+            }
         }
     }
 }
@@ -99,6 +105,18 @@ impl Pipeline {
 
     pub(crate) fn shard_status(&self, shard: ShardId) -> Arc<ShardStatus> {
         self.status.shard(self.name.as_str(), shard)
+    }
+
+    pub(crate) fn report_expired(&self, shard: ShardId, expired: u64) {
+        if expired == 0 {
+            return;
+        }
+        self.metrics.expired.inc_by(expired);
+        let fate = match self.output {
+            Output::Copies(_) => "copied to the backup",
+            _ => "delivered and are lost",
+        };
+        tracing::error!(delivery_stream = %self.name, %shard, "{expired} records expired before they were {fate}");
     }
 
     /// Sets the metrics for the age of the oldest record that is not delivered.

@@ -100,14 +100,31 @@ pub(crate) async fn put(
     (key, metadata): (&str, ObjectMetadata<'_>),
     bytes: Bytes,
 ) {
+    let attempt = || async {
+        store.put(key, bytes.clone(), metadata).await.map_err(|error| one_line(&error))
+    };
+    until_done(context, status, attempt).await;
+}
+
+/// Retries without limit. The errors of `attempt` are for people.
+pub(crate) async fn until_done<T, F: Future<Output = Result<T, String>>>(
+    context: &Context,
+    status: &ShardStatus,
+    attempt: impl Fn() -> F,
+) -> T {
     let (backoff, task) = (Backoff::endless(), status.begin_task());
-    for attempts in 1.. {
-        let Err(error) = store.put(key, bytes.clone(), metadata).await else { break };
-        task.record_failure(context.clock.now(), attempts, &one_line(&error));
-        let pause = backoff.next(attempts - 1, Duration::ZERO, (context.random)());
+    let mut retries = 0;
+    let done = loop {
+        match attempt().await {
+            Ok(done) => break done,
+            Err(message) => task.record_failure(context.clock.now(), retries + 1, &message),
+        }
+        let pause = backoff.next(retries, Duration::ZERO, (context.random)());
         tokio::time::sleep(pause.unwrap_or_default()).await;
-    }
+        retries += 1;
+    };
     task.finish();
+    done
 }
 
 /// Returns the converter for a new window. Waits until the columns are known.

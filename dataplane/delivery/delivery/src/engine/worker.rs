@@ -29,16 +29,16 @@ use shard::{OwnedRecord, ReadError};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::pipeline::{Output, Pipeline};
+use super::pipeline::Pipeline;
 use super::retry;
 use super::status::ShardStatus;
 use super::stop::{Stop, stop_requested};
 use super::window::{Window, WindowError};
 
-const READ_BYTES_MAX: usize = 1 << 20;
+pub(super) const READ_BYTES_MAX: usize = 1 << 20;
 const READ_RECORDS_MAX: usize = 10_000;
 /// The longest time that a read waits for records.
-const READ_WAIT: Duration = Duration::from_secs(1);
+pub(super) const READ_WAIT: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) enum WorkerEnd {
@@ -99,9 +99,9 @@ pub(crate) async fn run(
 }
 
 /// Removes the status of a shard when its worker ends for any reason.
-struct StatusGuard {
-    pipeline: Arc<Pipeline>,
-    shard: ShardId,
+pub(super) struct StatusGuard {
+    pub(super) pipeline: Arc<Pipeline>,
+    pub(super) shard: ShardId,
 }
 
 impl Drop for StatusGuard {
@@ -142,13 +142,13 @@ impl Worker {
 
     /// Returns `Err` whenever the worker ends, also at the regular end of its shard.
     async fn deliver_window(&mut self) -> Result<(), WorkerEnd> {
-        let start = self.reader.next();
+        let start = self.reader.cursor.next();
         let (stored, version) = (self.reader.window_end(), self.reader.window_version());
         let mut until = WindowEnd { fixed: stored, stored, version, deadline: None };
         let id = self.pipeline.window_id(version, self.shard.id, start);
         let mut window = Window::new(&self.pipeline, Arc::clone(&self.status), id);
         let ended = self.gather(&mut window, &mut until).await?;
-        let end = self.reader.next();
+        let end = self.reader.cursor.next();
         if until.stored.is_some_and(|stored| end < stored) {
             // A shorter window would not replace all objects that were delivered before the restart.
             return Err(ended.unwrap_or(WorkerEnd::Stopped));
@@ -178,32 +178,23 @@ impl Worker {
             let left = until.deadline.map(|deadline| deadline.saturating_duration_since(now));
             let wait = left.map_or(READ_WAIT, |left| left.min(READ_WAIT));
             let mut reply = tokio::select! {
-                reply = self.reader.read(bytes_max, records_max, wait) => reply?,
+                reply = self.reader.cursor.read(bytes_max, records_max, wait) => reply?,
                 () = stop_requested(&mut self.stopped) => return Ok(Some(WorkerEnd::Stopped)),
             };
             let taken = window.add_unprocessed(reply.records().map(|(record, _)| record.data))?;
-            reply.keep(reply.from().advance(taken as u64)..self.reader.next());
+            reply.keep(reply.from().advance(taken as u64)..self.reader.cursor.next());
             let records: Vec<DeliveryRecord> =
-                reply.owned_records().map(|record| self.delivery_record(record)).collect();
+                reply.owned_records().map(|record| delivery_record(&self.shard, record)).collect();
             drop(reply);
-            let expired = self.reader.take_expired();
-            if 0 < expired {
-                self.pipeline.metrics.expired.inc_by(expired);
-                let (stream, shard) = (&self.pipeline.name, self.shard.id);
-                let fate = match self.pipeline.output {
-                    Output::Copies(_) => "copied to the backup",
-                    _ => "delivered and are lost",
-                };
-                tracing::error!(delivery_stream = %stream, %shard, "{expired} records expired before they were {fate}");
-            }
+            self.pipeline.report_expired(self.shard.id, self.reader.cursor.take_expired());
             let is_empty = taken == 0 && records.is_empty();
-            if is_empty && self.reader.is_at_end() {
+            if is_empty && self.reader.cursor.is_at_end() {
                 return Ok(Some(WorkerEnd::Finished));
             }
             if !is_empty {
                 let interval = self.pipeline.interval;
                 until.deadline.get_or_insert_with(|| Instant::now() + interval);
-                let end = self.reader.next();
+                let end = self.reader.cursor.next();
                 if until.stored < Some(end) && window.may_deliver(&records) {
                     self.reader.extend_window(end, until.version).await?;
                     until.stored = Some(end);
@@ -222,7 +213,7 @@ impl Worker {
     }
 
     fn report_backlog(&self, oldest: Option<UnixMillis>) {
-        self.status.set_position(self.reader.shard(), self.reader.next());
+        self.status.set_position(self.reader.shard(), self.reader.cursor.next());
         self.status.set_oldest(oldest);
         self.pipeline.update_freshness();
     }
@@ -230,16 +221,16 @@ impl Worker {
     /// The number of records that may be read now; `None` at the end of the window.
     fn records_left(&self, until: &WindowEnd) -> Option<usize> {
         let Some(end) = until.fixed else { return Some(READ_RECORDS_MAX) };
-        let left = end.0.saturating_sub(self.reader.next().0);
+        let left = end.0.saturating_sub(self.reader.cursor.next().0);
         let left = usize::try_from(left).unwrap_or(usize::MAX).min(READ_RECORDS_MAX);
         (0 < left).then_some(left)
     }
+}
 
-    fn delivery_record(&self, record: OwnedRecord) -> DeliveryRecord {
-        let OwnedRecord { offset, partition_key, data, timestamp } = record;
-        let (shard, created) = (self.shard.id, self.shard.created);
-        let sequence_number = SequenceNumber::of_record(shard, created, offset, timestamp);
-        let origin = Origin { shard, offset, sub: 0, sequence_number, arrival: timestamp };
-        DeliveryRecord { data, partition_key, origin }
-    }
+pub(super) fn delivery_record(shard: &Shard, record: OwnedRecord) -> DeliveryRecord {
+    let OwnedRecord { offset, partition_key, data, timestamp } = record;
+    let (shard, created) = (shard.id, shard.created);
+    let sequence_number = SequenceNumber::of_record(shard, created, offset, timestamp);
+    let origin = Origin { shard, offset, sub: 0, sequence_number, arrival: timestamp };
+    DeliveryRecord { data, partition_key, origin }
 }

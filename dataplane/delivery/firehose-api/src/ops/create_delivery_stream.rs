@@ -7,8 +7,7 @@ use aws_service::{
     AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, invalid_argument,
 };
 use model::{StreamName, StreamUid};
-use resource_catalog::{DeliveryPhase, DeliveryStream};
-use resources::delivery_stream::DeliveryStreamSpec;
+use resource_catalog::DeliveryStream;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -16,7 +15,7 @@ use serde_json::Value;
 use super::{parse_name, tags};
 use crate::destination::{self, Destinations, GivenDestination};
 use crate::draft::Draft;
-use crate::errors::{self, FIREHOSE};
+use crate::errors::FIREHOSE;
 use crate::service::FirehoseService;
 use crate::source::{self, DirectPutSource, KinesisStreamSource, TYPES};
 use crate::sse::{self, EncryptionInput};
@@ -83,7 +82,7 @@ pub(crate) async fn run(
     (request, destinations): (Request, Destinations),
 ) -> Result<Body<Output>, ApiError> {
     let stream = request.stream(service, name, &destinations.only_one()?)?;
-    validate(service, &stream)?;
+    service.options.validate(&stream)?;
     let stored = service.options.catalog.create(stream).await;
     let stored = stored.map_err(|error| FIREHOSE.not_changed(&error, service.identity()))?;
     Ok(Body(Output { delivery_stream_arn: arn(service.identity(), &stored.name) }))
@@ -102,21 +101,9 @@ impl Request {
         if self.DatabaseSourceConfiguration.is_some() {
             return Err(invalid_argument("DatabaseSourceConfiguration is not supported."));
         }
-        let mut stream = DeliveryStream {
-            name,
-            uid: StreamUid((service.options.random)()),
-            version: 0,
-            created: service.now(),
-            updated: None,
-            phase: DeliveryPhase::Creating,
-            spec: DeliveryStreamSpec {
-                tags: tags::to_map(self.Tags.as_deref().unwrap_or_default())?,
-                ..DeliveryStreamSpec::default()
-            },
-            destination_version: 1,
-            secrets: Default::default(),
-            aws_only: Default::default(),
-        };
+        let mut stream =
+            DeliveryStream::new(name, StreamUid((service.options.random)()), service.now());
+        stream.spec.tags = tags::to_map(self.Tags.as_deref().unwrap_or_default())?;
         let identity = service.identity();
         let (before, given) = (Value::Null, Value::Null);
         let mut draft = Draft { stream: &mut stream, identity, base: "", before, given };
@@ -133,13 +120,4 @@ impl Request {
         destination::create(destination, &mut stream, identity)?;
         Ok(stream)
     }
-}
-
-/// Checks the rules of the resource, which also apply to `kubectl apply`, and that Leat can deliver with these
-/// settings.
-pub(super) fn validate(service: &FirehoseService, stream: &DeliveryStream) -> Result<(), ApiError> {
-    let resource = resources::DeliveryStream::new(stream.name.as_str(), stream.spec.clone());
-    resource_rules::validate_delivery_stream(&resource)
-        .map_err(|errors| errors::invalid_spec(&errors))?;
-    (service.options.check)(stream).map_err(invalid_argument)
 }

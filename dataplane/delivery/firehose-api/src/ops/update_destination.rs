@@ -8,7 +8,6 @@ use aws_service::{Body, Permission, invalid_argument};
 use resource_catalog::DeliveryStream;
 use resource_rules::secret_names;
 
-use super::create_delivery_stream::validate;
 use super::{Empty, parse_name};
 use crate::destination::{self, DestinationKind, Destinations, ID};
 use crate::errors;
@@ -67,7 +66,7 @@ pub(crate) async fn run(
         if stream.secrets == before.secrets && visible(stream) == visible(&before) {
             return Ok(false);
         }
-        validate(service, stream)?;
+        service.options.validate(stream)?;
         stream.destination_version += 1;
         stream.updated = Some(service.now());
         Ok(true)

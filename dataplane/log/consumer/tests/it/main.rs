@@ -71,7 +71,7 @@ async fn open_version(
 }
 
 async fn read(reader: &mut ShardReader) -> Vec<String> {
-    let reply = reader.read(1 << 20, RECORDS_MAX, Duration::ZERO).await.unwrap();
+    let reply = reader.cursor.read(1 << 20, RECORDS_MAX, Duration::ZERO).await.unwrap();
     let text = |record: shard::OwnedRecord| String::from_utf8(record.data.to_vec()).unwrap();
     reply.owned_records().map(text).collect()
 }
@@ -95,14 +95,17 @@ async fn a_consumer_continues_at_its_position_with_the_unfinished_window() {
     let shard = home.open(OpenMode::Existing).await;
     let mut reader = open(&shard, 2, Start::Oldest).await.unwrap();
     assert_eq!(reader.window_end(), Some(Offset(3)));
-    assert_eq!((reader.backlog(), read(&mut reader).await), (2, vec!["b".into(), "c".into()]));
+    assert_eq!(
+        (reader.cursor.backlog(), read(&mut reader).await),
+        (2, vec!["b".into(), "c".into()])
+    );
     reader.finish_window(Offset(3)).await.unwrap();
     assert_eq!(reader.window_end(), None);
-    assert!(!reader.is_at_end());
+    assert!(!reader.cursor.is_at_end());
     assert_eq!(names.has_finished(&shard, Offset(4)).await, Ok(false));
 
     shard.close(UnixMillis(5)).await.unwrap();
-    assert!(reader.is_at_end());
+    assert!(reader.cursor.is_at_end());
     assert_eq!(names.has_finished(&shard, Offset(3)).await, Ok(true));
     let forgotten = names.forget(&shard).await;
     assert_eq!(forgotten, Err(AppendError::NotHeld), "the reader would store it again");
@@ -144,7 +147,7 @@ async fn a_shard_is_read_by_one_process_at_a_time() {
     first.finish_window(Offset(1)).await.unwrap();
     drop(first);
     let mut second = open(&shard, 2, Start::Oldest).await.unwrap();
-    assert_eq!(second.next(), Offset(1));
+    assert_eq!(second.cursor.next(), Offset(1));
     second.extend_window(Offset(2), 1).await.unwrap();
 }
 
@@ -183,7 +186,7 @@ async fn a_process_whose_lease_expired_cannot_overwrite_the_position() {
     assert_eq!(first.extend_window(Offset(2), 1).await, Err(ReaderError::Held));
     assert_eq!(open(&shard, 3, Start::Oldest).await.unwrap_err(), ReaderError::Held);
     drop(first);
-    assert_eq!(open(&shard, 3, Start::Oldest).await.unwrap().next(), Offset(3));
+    assert_eq!(open(&shard, 3, Start::Oldest).await.unwrap().cursor.next(), Offset(3));
 }
 
 #[tokio::test]
@@ -207,7 +210,7 @@ async fn a_fork_begins_with_the_window_of_its_parent_each_time_it_is_started() {
         let options =
             ReaderOptions { names: names.clone(), holder: 1, start: Start::Oldest, version: 2 };
         let reader = ShardReader::open(shard.clone(), options, Duration::ZERO).await?;
-        Ok((reader.next(), reader.window_end(), reader.window_version()))
+        Ok((reader.cursor.next(), reader.window_end(), reader.window_version()))
     };
     put(&shard, &["a", "b"]).await;
     let mut parent = open(&shard, 1, Start::Oldest).await.unwrap();

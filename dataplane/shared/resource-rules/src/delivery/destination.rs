@@ -15,6 +15,7 @@ use resources::pods::{AwsCredentials, SecretRef, UserCredentials};
 use super::bucket::{Bucket, ObjectLayout, S3Bucket, TlsSettings};
 use super::catalog::IcebergCatalogSettings;
 use super::conversion::FormatConversionSettings;
+use super::function::FunctionSettings;
 use super::seconds;
 
 /// The destination of the records.
@@ -28,6 +29,7 @@ pub enum DestinationSettings {
     Splunk(Box<SplunkSettings>),
     Iceberg(Box<IcebergSettings>),
     Stream(StreamSettings),
+    Function(Box<FunctionSettings>),
     /// Not supported by this version.
     Kafka,
 }
@@ -255,6 +257,7 @@ impl DestinationSettings {
             splunk,
             iceberg,
             stream,
+            function,
             kafka,
         } = &spec.destination;
         let object_store = |bucket, objects| {
@@ -289,6 +292,8 @@ impl DestinationSettings {
         } else if let Some(StreamDestination { name, partition_key_query }) = stream {
             let (name, partition_key_query) = (name.clone(), partition_key_query.clone());
             Some(DestinationSettings::Stream(StreamSettings { name, partition_key_query }))
+        } else if let Some(it) = function {
+            Some(DestinationSettings::Function(Box::new(FunctionSettings::of(it)?)))
         } else {
             kafka.as_ref().map(|_| DestinationSettings::Kafka)
         }
@@ -309,6 +314,7 @@ impl DestinationSettings {
             DestinationSettings::Splunk(_) => "splunk",
             DestinationSettings::Iceberg(_) => "iceberg",
             DestinationSettings::Stream(_) => "stream",
+            DestinationSettings::Function(_) => "function",
             DestinationSettings::Kafka => "kafka",
         }
     }

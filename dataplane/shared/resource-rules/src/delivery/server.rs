@@ -14,7 +14,7 @@ pub struct DestinationServer<'a> {
 }
 
 impl DestinationSettings {
-    /// `None` for buckets, catalogs, streams and the Redshift Data API.
+    /// `None` for buckets, catalogs, streams, functions and the Redshift Data API.
     pub fn server(&mut self) -> Option<DestinationServer<'_>> {
         let (url, tls, secrets) = match self {
             DestinationSettings::HttpEndpoint(it) => {
@@ -49,6 +49,7 @@ impl DestinationSettings {
             DestinationSettings::ObjectStore(_)
             | DestinationSettings::Iceberg(_)
             | DestinationSettings::Stream(_)
+            | DestinationSettings::Function(_)
             | DestinationSettings::Kafka => return None,
         };
         Some(DestinationServer { url, tls, secrets })

@@ -7,7 +7,7 @@ use resources::delivery_stream::{
 };
 
 use super::prefix::Keys;
-use super::{Refusals, SpecError, bounds, destination};
+use super::{Refusals, SpecError, bounds, destination, function};
 use crate::delivery::DeliverySettings;
 
 #[cfg(test)]
@@ -69,6 +69,7 @@ fn check_spec(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
         check_conversion(conversion, spec, refusals);
     }
     check_backup(spec, refusals);
+    spec.destination.function.iter().for_each(|it| function::check(it, spec, refusals));
 }
 
 /// Returns an error message if the change affects immutable fields. The CEL rules in the resource's
@@ -265,9 +266,10 @@ fn check_conversion(
 fn check_backup(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
     const S3: &str = "spec.backup.s3";
     let names = spec.destination.names();
-    // These destinations accept every record, or store the records that they refuse themselves.
+    // These destinations accept every record, or store the records that they refuse themselves. A function loses
+    // records only if its owner has limited the retries or the age.
     let needs_no_backup = |name: &&str| {
-        matches!(*name, "s3" | "gcs" | "azureBlob" | "directory" | "stream" | "kafka")
+        matches!(*name, "s3" | "gcs" | "azureBlob" | "directory" | "stream" | "function" | "kafka")
     };
     if let Some(backup) = &spec.backup
         && let Some((name, objects)) = backup.objects()

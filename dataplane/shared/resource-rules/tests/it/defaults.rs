@@ -164,7 +164,9 @@ fn check<T: PartialEq + std::fmt::Debug>(
     fields(schema, spec, "", "", &mut found);
     for field in &found {
         let Some(default) = documented_default(field.schema, spec) else { continue };
-        if EXCEPTIONS.contains(&field.path.as_str()) {
+        let is_refused =
+            field.path == "retryDurationSeconds" && spec["destination"]["function"].is_object();
+        if is_refused || EXCEPTIONS.contains(&field.path.as_str()) {
             continue;
         }
         let without = parse(with(spec, field, None));

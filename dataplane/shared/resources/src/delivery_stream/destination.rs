@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AzureBlobDestination, DirectoryDestination, GcsDestination, HttpDestination,
-    IcebergDestination, KafkaDestination, Objects, RedshiftDestination, S3Destination,
-    SearchDestination, SnowflakeDestination, SplunkDestination, StreamDestination,
+    AzureBlobDestination, DirectoryDestination, FunctionDestination, GcsDestination,
+    HttpDestination, IcebergDestination, KafkaDestination, Objects, RedshiftDestination,
+    S3Destination, SearchDestination, SnowflakeDestination, SplunkDestination, StreamDestination,
 };
 
 /// The destination. Set exactly one.
@@ -16,9 +16,10 @@ use super::{
     "rule": "[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.redshift), \
         has(self.elasticsearch), has(self.opensearch), has(self.snowflake), \
         has(self.httpEndpoint), has(self.splunk), has(self.iceberg), \
-        has(self.stream), has(self.kafka), has(self.directory)].exists_one(set, set)",
+        has(self.stream), has(self.function), has(self.kafka), \
+        has(self.directory)].exists_one(set, set)",
     "message": "set exactly one destination: s3, gcs, azureBlob, redshift, elasticsearch, \
-        opensearch, snowflake, httpEndpoint, splunk, iceberg, stream or kafka"
+        opensearch, snowflake, httpEndpoint, splunk, iceberg, stream, function or kafka"
 }]))]
 pub struct Destination {
     /// Objects in Amazon S3 or in another server with the S3 API.
@@ -69,6 +70,10 @@ pub struct Destination {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stream: Option<StreamDestination>,
 
+    /// Calls of a function, as by an event source mapping of AWS Lambda. Needs source.stream.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub function: Option<FunctionDestination>,
+
     /// Not implemented: a delivery stream to Apache Kafka does not run. Read the stream with Kafka
     /// Connect or Flink instead.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -101,6 +106,7 @@ impl Destination {
             ("splunk", self.splunk.is_some()),
             ("iceberg", self.iceberg.is_some()),
             ("stream", self.stream.is_some()),
+            ("function", self.function.is_some()),
             ("kafka", self.kafka.is_some()),
         ];
         all.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| name).collect()

@@ -13,11 +13,12 @@ also need. [Compatibility](../compatibility.md) names the operations that differ
 ";
 
 /// The title, the crate, the usual resource, and the second resource if the service has one.
-const SERVICES: [(&str, &str, &str, &str); 5] = [
+const SERVICES: [(&str, &str, &str, &str); 6] = [
     ("Data Streams", "streams/streams-api", "streams", ""),
     ("Data Firehose", "delivery/firehose-api", "deliverystreams", ""),
     ("Data Analytics", "analytics/analytics-api", "analyticsapps", "analyticssnapshots"),
     ("Video Streams", "video/video-api", "videostreams", "signalingchannels"),
+    ("Event source mappings of Lambda", "delivery/lambda-api", "deliverystreams", ""),
     ("Lease tables", "streams/table-api", "leasetables", ""),
 ];
 /// The code of an operation on the second resource has one of these texts.

@@ -29,7 +29,7 @@ const TIME_MAX: Duration = Duration::from_secs(2);
 #[derive(Debug, Default)]
 pub struct DryRun {
     pub results: Vec<DryRunResult>,
-    /// The number of control messages, and of records that a program has left out.
+    /// The number of control messages, and of records that a program or a filter has left out.
     pub dropped: usize,
     /// True if a limit has ended the dry run before the last part of the record.
     pub is_incomplete: bool,
@@ -66,7 +66,11 @@ pub(crate) struct Steps {
 impl Steps {
     pub(crate) fn run(mut self, record: DeliveryRecord) -> Result<DryRun, WindowError> {
         self.processor.divide_limits(processing::GATEWAY_LIMITS_DIVISOR);
-        let parts = self.from_stream.then(|| deaggregate(&record.data)).flatten();
+        let deaggregates = match &self.output {
+            Output::Function(trigger) => trigger.settings.deaggregates,
+            _ => self.from_stream,
+        };
+        let parts = deaggregates.then(|| deaggregate(&record.data)).flatten();
         let origin = record.origin;
         let part =
             |UserRecord { partition_key, data }| DeliveryRecord { data, partition_key, origin };
@@ -98,6 +102,10 @@ impl Run<'_> {
     }
 
     fn prepare(&mut self, record: DeliveryRecord) -> Result<(), WindowError> {
+        if matches!(&self.steps.output, Output::Function(it) if !it.filters.pass(&record)) {
+            self.found.dropped += 1;
+            return Ok(());
+        }
         for item in self.passed(self.steps.processor.prepare(vec![record])) {
             if self.takes(&item.record.data) {
                 self.transform(item)?;

@@ -440,3 +440,16 @@ fn a_function_alone_can_route_records_to_tables() {
         "valid",
     );
 }
+
+#[test]
+fn a_function_refuses_settings_that_would_have_no_effect() {
+    let source = "source: {stream: {name: clicks}}";
+    check(&format!("{source}, destination: {{function: {{functionArn: f}}}}"), "valid");
+    check(
+        "destination: {function: {functionArn: f, tls: {}}}, buffering: {}, backup: {s3: {bucket: lake, compression: GZIP}}",
+        "spec.destination.function.tls: goes with url; remove it | \
+         spec.source.stream: is required for a function; name the Stream that triggers it | \
+         spec.buffering: is not for functions; use batchSize and batchingWindowSeconds in destination.function | \
+         spec.backup.s3.compression: failure records have Lambda's names and format; set only a prefix without expressions",
+    );
+}

@@ -79,3 +79,10 @@ metadata: {name: to-directory}
 spec:
   destination: {directory: {path: lake}}
   backup: {directory: {path: refused}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: DeliveryStream
+metadata: {name: to-function}
+spec:
+  source: {stream: {name: clicks}}
+  destination: {function: {url: "https://f", tls: {}}}
