@@ -7,13 +7,9 @@
 package main
 
 import (
-	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log"
-	"net/http"
 	"os"
 	"slices"
 	"strconv"
@@ -21,8 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	"leat/dataplane/bench/clients/signed"
 )
 
 const (
@@ -37,11 +32,9 @@ const (
 )
 
 var (
-	leases, connections = must(strconv.Atoi(os.Args[2])), must(strconv.Atoi(os.Args[3]))
-	duration, interval  = must(time.ParseDuration(os.Args[4])), must(time.ParseDuration(os.Args[5]))
-	client              = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connections}, Timeout: time.Minute}
-	signer              = v4.NewSigner()
-	key                 = aws.Credentials{AccessKeyID: os.Getenv("AWS_ACCESS_KEY_ID"), SecretAccessKey: os.Getenv("AWS_SECRET_ACCESS_KEY")}
+	leases, connections = signed.Must(strconv.Atoi(os.Args[2])), signed.Must(strconv.Atoi(os.Args[3]))
+	duration, interval  = signed.Must(time.ParseDuration(os.Args[4])), signed.Must(time.ParseDuration(os.Args[5]))
+	call                = signed.Service{Endpoint: os.Args[1], Name: "dynamodb", TargetPrefix: "DynamoDB_20120810", JSONVersion: "1.0"}.Call
 )
 
 func main() {
@@ -83,10 +76,10 @@ func readCounters() []int {
 			Items            []map[string]map[string]string
 			LastEvaluatedKey json.RawMessage
 		}
-		must(0, json.Unmarshal(call("Scan", fmt.Sprintf(`{"TableName":"leases","ExclusiveStartKey":%s}`, start)), &page))
+		signed.Must(0, json.Unmarshal(call("Scan", fmt.Sprintf(`{"TableName":"leases","ExclusiveStartKey":%s}`, start)), &page))
 		for _, item := range page.Items {
-			shard := must(strconv.Atoi(strings.TrimPrefix(item["leaseKey"]["S"], "shardId-")))
-			counters[shard] = must(strconv.Atoi(item["leaseCounter"]["N"]))
+			shard := signed.Must(strconv.Atoi(strings.TrimPrefix(item["leaseKey"]["S"], "shardId-")))
+			counters[shard] = signed.Must(strconv.Atoi(item["leaseCounter"]["N"]))
 		}
 		start = page.LastEvaluatedKey
 	}
@@ -99,26 +92,4 @@ func onAllConnections(work func(connection int)) {
 		running.Go(func() { work(connection) })
 	}
 	running.Wait()
-}
-
-func call(operation, body string) []byte {
-	request := must(http.NewRequest("POST", os.Args[1], strings.NewReader(body)))
-	request.Header.Set("Content-Type", "application/x-amz-json-1.0")
-	request.Header.Set("X-Amz-Target", "DynamoDB_20120810."+operation)
-	hash := fmt.Sprintf("%x", sha256.Sum256([]byte(body)))
-	must(0, signer.SignHTTP(context.Background(), key, request, hash, "dynamodb", "us-east-1", time.Now()))
-	response := must(client.Do(request))
-	defer response.Body.Close()
-	text := must(io.ReadAll(response.Body))
-	if response.StatusCode != http.StatusOK {
-		log.Fatalf("%s: %s", operation, text)
-	}
-	return text
-}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		log.Fatal(err)
-	}
-	return value
 }
