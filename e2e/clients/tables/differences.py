@@ -28,7 +28,8 @@ def known_difference(operation: str, members: Json, ours: Json, theirs: Json) ->
             operation == "Scan" and "The filter tests" in ours.get("message", "")
         ),
         "Local refuses a start key at the end of the range": (
-            "does not match the range key predicate" in message and ours.get("ScannedCount") == 0
+            "does not match the range key predicate" in message
+            and ours.get("Pages", [ours])[0].get("ScannedCount") == 0
         ),
         "Leat accepts an expression": ACCEPTED.search(message)
         or "does not exist in the item" in message
