@@ -10,6 +10,7 @@ mod job_manager;
 mod lease;
 mod memory;
 mod metrics;
+mod namespace_keys;
 mod observe;
 mod pki;
 mod pod_requests;

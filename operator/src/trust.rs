@@ -17,8 +17,8 @@ use encryption::{KeyFileError, MasterKeys};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use kube::Client;
-use kube::api::{Api, ListParams, Patch, PatchParams};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch, PatchParams};
+use kube::{Client, ResourceExt};
 use model::{Clock, SystemClock, UnixMillis};
 use operator_core::{
     ObjectChange, first_difference,
@@ -26,13 +26,13 @@ use operator_core::{
     manifests::secret_name,
 };
 use resource_rules::names;
+use resources::Stream;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, crypto::ring};
 
 use crate::execute::post_params;
-use crate::observe::MANAGED;
 use crate::pki::{Authority, PkiError, Subject, is_current, new_authority};
 
 const AUTHORITY: &str = "leat-ca";
@@ -59,6 +59,11 @@ pub(crate) enum TrustError {
     Pki(#[from] PkiError),
     #[error("Secret {KEYS}, entry {KEYS_ENTRY}")]
     Keys(#[from] KeyFileError),
+    #[error(
+        "Secret {KEYS} is missing, but Stream {0} has encrypted records: restore the Secret from your backup. To give \
+         up all encrypted records, create it with a new key in the entry {KEYS_ENTRY}"
+    )]
+    KeysLost(String),
     /// The TLS library refuses the authority's or the operator's certificate.
     #[error("set up TLS")]
     Tls(#[source] rustls::Error),
@@ -70,6 +75,7 @@ pub(crate) enum TrustError {
 pub(crate) struct Material {
     authority: Authority,
     encryption_keys: String,
+    pub(crate) master_keys: MasterKeys,
     /// TLS with the operator's own certificate.
     tls: Arc<ClientConfig>,
     issued: UnixMillis,
@@ -119,29 +125,25 @@ impl Material {
         Arc::clone(&self.tls)
     }
 
-    /// The Secret of a StatefulSet's pods, if it has to be written. Stream pods get a server certificate and the
-    /// master keys, the others a client certificate and the credentials of their bindings.
+    /// The Secret of a StatefulSet's pods, if it has to be written. Stream pods get a server certificate and, as
+    /// `secrets`, a key file. The others get a client certificate and the credentials of their bindings.
     pub(crate) fn node_secret(
         &self,
-        (role, bound_secrets): (PodRole, Option<ByteString>),
+        (role, secrets): (PodRole, ByteString),
         stateful_set: &str,
         namespace: &str,
         owners: Vec<OwnerReference>,
         live: Option<&Value>,
         now: UnixMillis,
     ) -> Result<Option<ObjectChange>, PkiError> {
-        let subject = match role {
-            PodRole::Stream => Subject::Pods { stateful_set, namespace },
+        let (subject, entry) = match role {
+            PodRole::Stream => (Subject::Pods { stateful_set, namespace }, KEYS_ENTRY),
             PodRole::Delivery | PodRole::Analytics | PodRole::Video => {
-                Subject::Delivery { stateful_set, namespace }
+                (Subject::Delivery { stateful_set, namespace }, node_config::BOUND_SECRETS_FILE)
             }
         };
         let mut data = self.certificate(subject, live, now)?;
-        data.extend(bound_secrets.map(|json| (node_config::BOUND_SECRETS_FILE.to_owned(), json)));
-        if role == PodRole::Stream {
-            let keys = ByteString(self.encryption_keys.clone().into_bytes());
-            data.insert(KEYS_ENTRY.to_owned(), keys);
-        }
+        data.insert(entry.to_owned(), secrets);
         let name = secret_name(stateful_set);
         let secret = Secret {
             metadata: ObjectMeta {
@@ -193,6 +195,11 @@ impl Material {
     }
 }
 
+/// The key file in the Secret of a StatefulSet.
+pub(crate) fn key_file_in(secret: &Value) -> Option<String> {
+    text(&serde_json::from_value(secret.clone()).ok()?, KEYS_ENTRY).map(str::to_owned)
+}
+
 async fn refresh(
     client: &Client,
     namespace: &str,
@@ -210,7 +217,8 @@ async fn refresh(
         Some(before) => (before.tls(), before.issued),
         None => (Arc::new(client_tls(&authority, now)?), now),
     };
-    let material = Material { authority, encryption_keys, tls, issued };
+    let master_keys = MasterKeys::parse(&encryption_keys)?;
+    let material = Material { authority, encryption_keys, master_keys, tls, issued };
     keep_gateway(&api, &material, now).await?;
     Ok(material)
 }
@@ -235,7 +243,7 @@ async fn authority(api: &Api<Secret>, now: UnixMillis) -> Result<Authority, Trus
     Ok(Authority::load(entry(CERTIFICATE_ENTRY)?, &entry(KEY_ENTRY)?)?)
 }
 
-/// The master keys. If their Secret was deleted, it is restored from the pods' Secrets, because encrypted
+/// The master keys. If their Secret was deleted, it is restored from memory, because encrypted
 /// records are lost without the keys.
 async fn encryption_keys(
     client: &Client,
@@ -248,34 +256,34 @@ async fn encryption_keys(
         None => {
             let keys = match before {
                 Some(before) => before.encryption_keys.clone(),
-                None => given_out(client).await.map_err(failed)?.unwrap_or_else(|| {
-                    tracing::info!(secret = KEYS, "creating a master key for encryption at rest");
-                    MasterKeys::new_file()
-                }),
+                None => first_keys(client).await?,
             };
             let secret = own_secret(KEYS, entries(&[(KEYS_ENTRY, &keys)]));
             api.create(&post_params(), &secret).await.map_err(failed)?
         }
     };
     let missing = TrustError::NoEntry { secret: KEYS, entry: KEYS_ENTRY };
-    let keys = text(&secret, KEYS_ENTRY).ok_or(missing)?;
-    MasterKeys::parse(keys)?;
-    Ok(keys.to_owned())
+    text(&secret, KEYS_ENTRY).map(str::to_owned).ok_or(missing)
 }
 
-/// The longest file of master keys in the pods' Secrets.
-async fn given_out(client: &Client) -> kube::Result<Option<String>> {
-    let secrets: Api<Secret> = Api::all(client.clone());
-    let secrets = secrets.list(&ListParams::default().labels(MANAGED)).await?;
-    let keys = secrets.iter().filter_map(|secret| text(secret, KEYS_ENTRY));
-    let keys = keys.filter(|keys| MasterKeys::parse(keys).is_ok()).max_by_key(|keys| keys.len());
-    if keys.is_some() {
-        tracing::warn!(
-            secret = KEYS,
-            "the Secret with the master keys was deleted, restoring it from the Secrets of pods"
-        );
+/// A new key file, unless streams depend on an earlier one. Their pods can still decrypt their records, and would lose
+/// their keys.
+async fn first_keys(client: &Client) -> Result<String, TrustError> {
+    let streams: Api<DynamicObject> =
+        Api::all_with(client.clone(), &ApiResource::erase::<Stream>(&()));
+    let streams = match streams.list(&ListParams::default()).await {
+        Ok(streams) => streams.items,
+        // The resource is not defined yet.
+        Err(kube::Error::Api(status)) if status.code == 404 => Vec::new(),
+        Err(error) => return Err(TrustError::Api(KEYS, error)),
+    };
+    if let Some(stream) = streams.iter().find(|it| it.data.pointer("/status/dataKeys/0").is_some())
+    {
+        let namespace = stream.namespace().unwrap_or_default();
+        return Err(TrustError::KeysLost(format!("{namespace}/{}", stream.name_any())));
     }
-    Ok(keys.map(str::to_owned))
+    tracing::info!(secret = KEYS, "creating a master key for encryption at rest");
+    Ok(MasterKeys::new_file())
 }
 
 async fn keep_gateway(
@@ -346,17 +354,18 @@ mod tests {
         let issued = new_authority(now).unwrap();
         let authority = Authority::load(issued.certificate, &issued.key).unwrap();
         let tls = Arc::new(client_tls(&authority, now).unwrap());
-        Material { authority, encryption_keys: MasterKeys::new_file(), tls, issued: now }
+        let (encryption_keys, master_keys) = Default::default();
+        Material { authority, encryption_keys, master_keys, tls, issued: now }
     }
 
     #[test]
     fn a_pods_secret_is_kept_until_its_renewal() {
         let now = UnixMillis(1_700_000_000_000);
         let material = material(now);
-        let change = |material: &Material, live: Option<&Value>, now| {
+        let change = |keys: &str, live: Option<&Value>, now| {
             material
                 .node_secret(
-                    (PodRole::Stream, None),
+                    (PodRole::Stream, ByteString(keys.into())),
                     "clicks-stream",
                     "shop",
                     Vec::new(),
@@ -365,18 +374,17 @@ mod tests {
                 )
                 .unwrap()
         };
-        let made = change(&material, None, now).unwrap();
+        let made = change("keys", None, now).unwrap();
         assert_eq!(made.reason, "Secret clicks-stream-node is created");
         let live = made.object;
-        assert_eq!(change(&material, Some(&live), now), None);
+        assert_eq!(change("keys", Some(&live), now), None);
 
         let later = now.saturating_add(Duration::from_secs(61 * 24 * 60 * 60));
-        let renewed = change(&material, Some(&live), later).unwrap();
+        let renewed = change("keys", Some(&live), later).unwrap();
         assert_eq!(renewed.reason, "Secret clicks-stream-node differs at .data.tls.crt");
         assert_eq!(renewed.object["data"]["encryption.keys"], live["data"]["encryption.keys"]);
 
-        let other = Material { encryption_keys: MasterKeys::new_file(), ..material };
-        let changed = change(&other, Some(&live), now).unwrap();
+        let changed = change("other keys", Some(&live), now).unwrap();
         assert_eq!(changed.reason, "Secret clicks-stream-node differs at .data.encryption.keys");
         assert_eq!(changed.object["data"]["tls.key"], live["data"]["tls.key"]);
     }
@@ -385,7 +393,7 @@ mod tests {
     fn server_tls(material: &Material, stateful_set: &str) -> rustls::ServerConfig {
         let now = SystemClock.now();
         let change = material.node_secret(
-            (PodRole::Stream, None),
+            (PodRole::Stream, ByteString::default()),
             stateful_set,
             "shop",
             Vec::new(),
@@ -449,11 +457,11 @@ mod tests {
         let now = UnixMillis(1_700_000_000_000);
         let (one, other) = (material(now), material(now));
         let made = one
-            .node_secret((PodRole::Stream, None), "a", "b", Vec::new(), None, now)
+            .node_secret((PodRole::Stream, ByteString::default()), "a", "b", Vec::new(), None, now)
             .unwrap()
             .unwrap();
         let replaced = other.node_secret(
-            (PodRole::Stream, None),
+            (PodRole::Stream, ByteString::default()),
             "a",
             "b",
             Vec::new(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use k8s_openapi::ByteString;
 use kube::ResourceExt;
 use kube::runtime::controller::{Action, Config, Controller};
 use kube::runtime::reflector::ObjectRef;
@@ -24,8 +25,10 @@ use crate::events::{self, Note};
 use crate::execute::{self, ExecuteError};
 use crate::memory::ReconcileMemory;
 use crate::metrics::{Outcome, ReconciledKind};
+use crate::namespace_keys;
 use crate::observe::{self, Guarded, Triggers, Watches};
 use crate::pod_requests::{self, StreamLocation};
+use crate::trust::key_file_in;
 use crate::turns::Turns;
 
 const CONCURRENCY: u16 = 32;
@@ -230,6 +233,10 @@ async fn carry_out(
     }
     let mut notes: Vec<Note> = events::of_changes(&applied).into_iter().collect();
     notes.extend(events::of_conditions(before, &status.conditions));
+    let data_keys =
+        namespace_keys::complete_data_keys(stream, &ctx.parts.trust.material().master_keys);
+    let adds_entries = data_keys != status.data_keys;
+    status.data_keys = data_keys;
     let written = execute::set_status(&ctx.parts.client, stream, status).await?;
     let edited = match edit.filter(|_| written.is_none() && refused.is_none()) {
         Some(edit) => Some(execute::edit_spec(&ctx.parts.client, stream, &edit).await?),
@@ -267,7 +274,8 @@ async fn carry_out(
     };
     let pause = until_check.map_or(pause, |until_check| pause.min(until_check));
     let pause = if measured_shards.is_empty() { pause } else { pause.min(ctx.pace.every) };
-    let pause = if applied.is_empty() { pause } else { pause.min(APPLIED_PAUSE) };
+    // The key file of the pods waits for new entries of data keys.
+    let pause = if applied.is_empty() && !adds_entries { pause } else { pause.min(APPLIED_PAUSE) };
     begin_load_request(stream, measured_shards, ctx);
     let outcome = if is_changed { Outcome::Changed } else { Outcome::Unchanged };
     Ok((Action::requeue(pause), outcome))
@@ -284,8 +292,11 @@ fn secret_change(
     let live = ctx.parts.caches.child("Secret", &namespace, &secret_name(&set));
     let owners = owners(stream, observed);
     let material = ctx.parts.trust.material();
+    let current = live.as_ref().and_then(key_file_in);
+    let keys =
+        namespace_keys::key_file(stream, &observed.neighbours, &material.master_keys, current);
     Ok(material.node_secret(
-        (PodRole::Stream, None),
+        (PodRole::Stream, ByteString(keys.into())),
         &set,
         &namespace,
         owners,

@@ -70,7 +70,7 @@ pub(super) async fn reconcile<K: Kind + Workload>(
         // The Secret is applied first, so that the pods find it when they start.
         changes.splice(
             ..0,
-            material.node_secret((K::ROLE, Some(bound)), &set, namespace, owners, live, now)?,
+            material.node_secret((K::ROLE, bound), &set, namespace, owners, live, now)?,
         );
     }
     let before = resource.conditions();

@@ -248,6 +248,10 @@ impl<K: CatalogResource> Entries<K::Entry> for Namespace<K> {
 }
 
 impl Catalog for Namespace<Stream> {
+    fn namespace(&self) -> Option<&str> {
+        Some(&self.namespace)
+    }
+
     fn account(&self) -> Account {
         Account::default()
     }

@@ -51,6 +51,11 @@ pub trait Entries<T>: Send + Sync {
 
 /// The streams and the settings of the account.
 pub trait Catalog: Entries<Stream> {
+    /// The Kubernetes namespace in which changes of streams are stored.
+    fn namespace(&self) -> Option<&str> {
+        None
+    }
+
     fn account(&self) -> Account;
 
     /// Replaces the account's settings if their stored version is that of `account`.

@@ -8,6 +8,9 @@
 //!               and a salt, each time it starts
 //! ```
 //!
+//! On Kubernetes, the key file of a pod has keys that are derived from the master keys for its namespace. Each data key is
+//! wrapped a second time with such a key.
+//!
 //! A nonce must never be used twice with the same key. The nonce is a count of batches, and a batch whose write
 //! failed may be written again with other content. Each start of a shard therefore draws a new salt, which gives it a
 //! batch key of its own to count with.

@@ -21,7 +21,7 @@ const VERSION: u8 = 1;
 /// The keys that encrypt data keys. `Default` has no keys. `Debug` prints only their ids.
 #[derive(Default)]
 pub struct MasterKeys {
-    keys: Vec<(String, LessSafeKey)>,
+    keys: Vec<(String, [u8; KEY_BYTES])>,
     /// From the first key. Other secrets are derived from it.
     seed: [u8; KEY_BYTES],
 }
@@ -64,7 +64,7 @@ impl MasterKeys {
     /// # Errors
     /// See [`KeyFileError`].
     pub fn parse(text: &str) -> Result<MasterKeys, KeyFileError> {
-        let mut keys: Vec<(String, LessSafeKey)> = Vec::new();
+        let mut keys: Vec<(String, [u8; KEY_BYTES])> = Vec::new();
         let mut seed = [0; KEY_BYTES];
         for (line, content) in (1..).zip(text.lines()) {
             let content = content.trim();
@@ -83,7 +83,7 @@ impl MasterKeys {
             if keys.is_empty() {
                 seed = sign(&secret, b"leat: derived secrets");
             }
-            keys.push((id, aes(&secret)));
+            keys.push((id, secret));
         }
         if keys.is_empty() {
             return Err(KeyFileError::Empty);
@@ -101,6 +101,22 @@ impl MasterKeys {
         );
         writeln!(text, "{DEFAULT_ID} {secret}").expect("a string takes all text");
         text
+    }
+
+    /// The keys for the pods of a namespace. They have the same ids, and reveal neither these keys nor those of another
+    /// namespace. Stored data keys depend on this derivation, so it never changes.
+    #[must_use]
+    pub fn of_namespace(&self, namespace: &str) -> MasterKeys {
+        let derive = |key: &[u8]| sign(key, format!("leat: namespace {namespace}").as_bytes());
+        let keys = self.keys.iter().map(|(id, key)| (id.clone(), derive(key))).collect();
+        MasterKeys { keys, seed: derive(&self.seed) }
+    }
+
+    /// The text of a key file with these keys.
+    #[must_use]
+    pub fn to_file(&self) -> String {
+        let encode = |key| base64_simd::STANDARD.encode_to_string(key);
+        self.keys.iter().map(|(id, key)| format!("{id} {}\n", encode(key))).collect()
     }
 
     /// A secret that all processes with this key file have, and nobody else. Different purposes have different secrets.
@@ -164,9 +180,9 @@ impl MasterKeys {
         key.map(DataKey).map_err(|_| refused())
     }
 
-    fn find(&self, key_id: &str) -> Option<&LessSafeKey> {
+    fn find(&self, key_id: &str) -> Option<LessSafeKey> {
         let wanted = bare_id(key_id);
-        self.keys.iter().find(|(id, _)| id == wanted).map(|(_, key)| key)
+        self.keys.iter().find(|(id, _)| id == wanted).map(|(_, key)| aes(key))
     }
 }
 
@@ -200,6 +216,15 @@ mod tests {
         check("", false);
         check("arn:aws:kms", false);
         assert_eq!(format!("{keys:?}"), r#"["alias/a", "1234-5678"]"#);
+    }
+
+    #[test]
+    fn the_keys_of_a_namespace_never_change() {
+        let keys = MasterKeys::parse(&format!("# mine\nalias/a {SECRET}")).unwrap();
+        assert_eq!(
+            keys.of_namespace("shop").to_file(),
+            "alias/a 4H28I4ljCKoVwUHy8OSEXRmB32e4Pk1tET2Cj+bmioY=\n"
+        );
     }
 
     #[test]

@@ -331,7 +331,8 @@ pub struct StreamStatus {
     /// The registered consumers, which receive records by SubscribeToShard.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub consumers: Vec<StreamConsumer>,
-    /// The data keys of the stream, each encrypted under a master key.
+    /// The data keys of the stream. Each has two entries: encrypted under a master key, and under the key that is
+    /// derived from this master key for the namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub data_keys: Vec<StreamDataKey>,
     /// The conditions Accepted, Ready, Progressing and Degraded.

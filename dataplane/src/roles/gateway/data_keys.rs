@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ChangeError, Entries, Stream};
+use catalog::{Catalog, ChangeError, Entries, Stream};
 use catalog_kube::{Namespace, Streams};
 use encryption::MasterKeys;
 use model::StreamUid;
@@ -62,7 +62,7 @@ async fn add_key(
     key_id: &str,
 ) -> Result<(), Failed> {
     let mut changed = stream.clone();
-    streams_api::set_master_key(&mut changed, keys, key_id)?;
+    streams_api::set_master_key(&mut changed, keys, key_id, catalog.namespace())?;
     catalog.replace(changed).await?;
     Ok(())
 }

@@ -125,7 +125,9 @@ fn configure(stream: &mut Stream, spec: &StreamSpec, keys: &MasterKeys) -> Resul
     stream.settings.retention_bytes_per_shard =
         spec.storage.as_ref().and_then(|it| it.retention_bytes_per_shard);
     match &spec.encryption {
-        Some(encryption) => drop(streams_api::set_master_key(stream, keys, &encryption.key_id)?),
+        Some(encryption) => {
+            drop(streams_api::set_master_key(stream, keys, &encryption.key_id, None)?)
+        }
         None => stream.settings.encryption = None,
     }
     Ok(())

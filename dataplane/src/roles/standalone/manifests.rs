@@ -295,7 +295,7 @@ fn configure(
         stream.policy.clone_from(&wanted.policy);
     }
     if let Some(key_id) = &wanted.key_id {
-        streams_api::set_master_key(stream, keys, key_id)?;
+        streams_api::set_master_key(stream, keys, key_id, None)?;
     }
     Ok(())
 }

@@ -22,8 +22,15 @@ pub struct ShardManager {
     shards: Shards,
     directory: PathBuf,
     keys: Arc<MasterKeys>,
-    /// The settings that the running shards of a stream have been given, and their version.
-    configured: Mutex<HashMap<StreamUid, (Settings, u64)>>,
+    configured: Mutex<HashMap<StreamUid, Configured>>,
+}
+
+/// What the running shards of a stream have been given.
+#[derive(Clone)]
+struct Configured {
+    settings: Settings,
+    data_keys: Vec<DataKey>,
+    version: u64,
 }
 
 impl ShardManager {
@@ -60,8 +67,10 @@ impl ShardManager {
     /// placement, and their log can have settings that this pod has never seen, and that have been changed back since.
     pub async fn configure(&self, stream: &Stream) {
         let before = self.lock().get(&stream.uid).cloned();
-        let is_changed = before.as_ref().is_none_or(|(settings, _)| *settings != stream.settings);
-        if !is_changed && before.is_some_and(|(_, version)| version == stream.version) {
+        let is_changed = before
+            .as_ref()
+            .is_none_or(|it| it.settings != stream.settings || it.data_keys != stream.data_keys);
+        if !is_changed && before.is_some_and(|it| it.version == stream.version) {
             return;
         }
         let mut options = None;
@@ -80,7 +89,8 @@ impl ShardManager {
 
     /// Records that the shards of this stream have its current settings.
     pub fn mark_configured(&self, stream: &Stream) {
-        self.lock().insert(stream.uid, (stream.settings.clone(), stream.version));
+        let (settings, data_keys) = (stream.settings.clone(), stream.data_keys.clone());
+        self.lock().insert(stream.uid, Configured { settings, data_keys, version: stream.version });
     }
 
     /// Stops shards and removes their records. Missing shards are ignored.
@@ -110,7 +120,7 @@ impl ShardManager {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<StreamUid, (Settings, u64)>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<StreamUid, Configured>> {
         self.configured.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -147,14 +157,21 @@ fn with_placement(options: ShardOptions, stream: &Stream, shard: ShardId) -> Sha
 /// The data keys that the master keys can decrypt. Reads and writes that need another data key fail.
 fn keyring(stream: &Stream, master_keys: &MasterKeys) -> Keyring {
     let context = stream.key_context();
-    let unwrap = |key: &DataKey| {
-        let unwrapped = master_keys.unwrap(&key.key_id, &context, &key.wrapped);
-        let unwrapped = unwrapped.inspect_err(|error| {
-            tracing::error!(stream = %stream.name, number = key.number, %error, "cannot decrypt a data key of a stream, records encrypted with it cannot be read");
+    // On Kubernetes, a data key has two entries, and a key file decrypts one of them.
+    let unwrap = |entries: &[DataKey]| {
+        let number = entries.first()?.number;
+        let attempts =
+            entries.iter().map(|it| master_keys.unwrap(&it.key_id, &context, &it.wrapped));
+        let unwrapped = attempts.reduce(Result::or)?.inspect_err(|error| {
+            tracing::error!(stream = %stream.name, number, %error, "cannot decrypt a data key of a stream, records encrypted with it cannot be read");
         });
-        Some((key.number, unwrapped.ok()?))
+        Some((number, unwrapped.ok()?))
     };
-    let keys = stream.data_keys.iter().filter_map(unwrap).collect();
+    let keys = stream
+        .data_keys
+        .chunk_by(|one, next| one.number == next.number)
+        .filter_map(unwrap)
+        .collect();
     let mut keyring = Keyring { keys, current: stream.settings.encryption };
     // A change of the master key does not interrupt the writes to an encrypted stream.
     if keyring.current == Some(DataKey::NOT_CREATED)
@@ -171,21 +188,31 @@ mod tests {
 
     use super::*;
 
+    fn clicks() -> Stream {
+        let (name, shards) = ("clicks".parse().unwrap(), Boundaries::uniform(1).unwrap());
+        Stream::new(name, StreamUid(7), UnixMillis(0), shards, Settings::default())
+    }
+
+    #[test]
+    fn only_the_master_keys_and_the_keys_of_its_namespace_decrypt_a_data_key() {
+        let master_keys = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
+        let mut stream = clicks();
+        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis", Some("shop"))
+            .unwrap();
+        let in_pods_of = |namespace| keyring(&stream, &master_keys.of_namespace(namespace));
+        assert_eq!(in_pods_of("shop"), keyring(&stream, &master_keys));
+        assert_eq!((in_pods_of("shop").keys.len(), in_pods_of("bank").keys.len()), (1, 0));
+    }
+
     #[test]
     fn an_earlier_data_key_encrypts_records_until_the_new_one_exists() {
         let master_keys = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
-        let mut stream = Stream::new(
-            "clicks".parse().unwrap(),
-            StreamUid(7),
-            UnixMillis(0),
-            Boundaries::uniform(1).unwrap(),
-            Settings::default(),
-        );
+        let mut stream = clicks();
         assert_eq!(keyring(&stream, &master_keys).current, None);
         stream.settings.encryption = Some(DataKey::NOT_CREATED);
         let missing = Some(DataKey::NOT_CREATED);
         assert_eq!(keyring(&stream, &master_keys).current, missing, "the shards refuse writes");
-        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis").unwrap();
+        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis", None).unwrap();
         assert_eq!(keyring(&stream, &master_keys).current, Some(1));
 
         stream.settings.encryption = Some(DataKey::NOT_CREATED);

@@ -29,10 +29,10 @@ pub(crate) async fn run(
     stream: Arc<Stream>,
     requested: RequestedKey,
 ) -> Result<(), ApiError> {
-    let key_id = requested.key_id;
+    let (key_id, namespace) = (requested.key_id, service.catalog().namespace());
     service
         .change_active(&stream.name, |stream| {
-            let changed = set_master_key(stream, &service.options.keys, &key_id);
+            let changed = set_master_key(stream, &service.options.keys, &key_id, namespace);
             if !changed.map_err(|error| key_error(&error))? {
                 return Ok(false);
             }
