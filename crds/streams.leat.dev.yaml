@@ -480,7 +480,9 @@ spec:
                   type: object
                 type: array
               dataKeys:
-                description: The data keys of the stream, each encrypted under a master key.
+                description: |-
+                  The data keys of the stream. Each has two entries: encrypted under a master key, and under the key that is
+                  derived from this master key for the namespace.
                 items:
                   description: 'A data key: it encrypts records of the stream.'
                   properties:

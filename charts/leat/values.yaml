@@ -114,8 +114,10 @@ operator:
   podAnnotations: {}
 
 gateway:
-  # Serves the web console at /console/. Its users sign in with access keys.
+  # Serves the web console at /console/.
   console: true
+  # Lets people sign in with a token that the Kubernetes API accepts. Their roles then also give access to records.
+  tokenSignIn: true
   # The URL at which producers and players of video streams reach the gateways, for GetDataEndpoint. When empty, the name
   # of the Service, which is known only within the cluster.
   videoEndpoint: ""
@@ -171,7 +173,7 @@ rbac:
   # Adds the ClusterRoles leat-view and leat-edit to Kubernetes' own ClusterRoles view, edit and
   # admin: users who may edit a namespace may then also put records there. The two ClusterRoles
   # exist in any case, because access keys are bound to them. With kubectl, leat-edit equals the
-  # right to create pods, and gives access to the master keys of the whole cluster.
+  # right to create pods, and gives access to the encryption keys of the namespace.
   aggregate: true
 
 networkPolicy:

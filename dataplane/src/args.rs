@@ -380,6 +380,9 @@ pub(crate) struct GatewayArgs {
     /// Do not serve the web console at /console/.
     #[arg(long)]
     pub(crate) no_console: bool,
+    /// Refuse tokens for the Kubernetes API, with which people sign in. Tokens of pods for Leat's audience still work.
+    #[arg(long)]
+    pub(crate) no_token_sign_in: bool,
     /// The region in ARNs.
     #[arg(long, default_value = "us-east-1")]
     pub(crate) region: String,

@@ -38,6 +38,7 @@ use unread_body::IncomingBody;
 use video::VideoEndpoint;
 
 mod body;
+mod caller;
 mod console;
 #[cfg(feature = "kubernetes")]
 mod dashboard;
@@ -47,6 +48,7 @@ mod memory;
 mod response;
 mod revocation;
 mod signaling;
+mod sts;
 mod unread_body;
 mod video;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use aws_service::{Authorizer, Declaration, Identity, Service};
 use catalog::Catalog;
-use companion_api::{ClientMetrics, CloudWatchService, StsService};
+use companion_api::{ClientMetrics, CloudWatchService, sts};
 use consumer_lag::AccountConsumers;
 use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
@@ -63,7 +63,6 @@ const SERVICES: &[(&Declaration, Build)] = &[
         Arc::new(account.applications.service(&analytics_api::DECLARATION_V1, shared, account))
     }),
     (&table_api::DECLARATION, |shared, account, _| Arc::new(lease_tables(shared, account))),
-    (&companion_api::STS, |shared, account, _| Arc::new(StsService(shared.identity(&account.id)))),
     (&companion_api::CLOUDWATCH, |shared, account, _| {
         Arc::new(CloudWatchService {
             identity: shared.identity(&account.id),
@@ -80,9 +79,9 @@ const SERVICES: &[(&Declaration, Build)] = &[
     }),
 ];
 
-/// The protocols of the services.
+/// The protocols of the services, and of STS, which belongs to no account.
 pub(crate) fn declarations() -> Vec<&'static Declaration> {
-    SERVICES.iter().map(|(declaration, _)| *declaration).collect()
+    SERVICES.iter().map(|(declaration, _)| *declaration).chain([&sts::DECLARATION]).collect()
 }
 
 /// The services of one account. Cheap to clone.
@@ -104,7 +103,7 @@ impl Services {
         }
     }
 
-    /// The service of one of the [`declarations`].
+    /// One of the [`SERVICES`].
     pub(crate) fn get(&self, declaration: &'static Declaration) -> &dyn Service {
         let mut services = self.all.iter();
         let found = services.find(|service| std::ptr::eq(service.declaration(), declaration));

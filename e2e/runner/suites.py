@@ -25,6 +25,9 @@ TOOLS = Setup(
 )
 JAVA = Setup("java", "e2e/packages.sh javac:default-jdk-headless mvn:maven")
 GO_AND_NODE = Setup("go-and-node", "e2e/packages.sh go:golang-go node:nodejs npm:npm")
+WEB_IDENTITY = Setup(
+    "web-identity", "cd e2e/clients/sdk/web-identity && mvn -q -B compile dependency:copy-dependencies"
+)
 CHROMIUM = Setup("chromium", "e2e/packages.sh /usr/bin/chromium:chromium")
 CONSOLE_TOOLS = Setup("console-tools", "e2e/npm.sh dataplane/console")
 MEDIAMTX = Setup("mediamtx", "e2e/download.sh mediamtx")
@@ -158,7 +161,7 @@ SUITES = [
             RustTests(
                 "pods",
                 f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}",
-                [*BASE, CLUSTER],
+                [*BASE, JAVA, WEB_IDENTITY, CLUSTER],
                 NODES,
             ),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),

@@ -6,16 +6,15 @@
 use base64_simd::STANDARD as BASE64;
 use encryption::MasterKeys;
 use kube::ResourceExt;
-use resource_rules::names;
-use resources::Stream;
-use resources::stream::StreamDataKey;
+use resource_rules::stream_uid;
+use resources::{Stream, StreamDataKey};
 
 /// The entries for the namespace that data keys of earlier versions lack.
 fn missing_entries(stream: &Stream, master_keys: &MasterKeys) -> Vec<StreamDataKey> {
     let second_entry = |entries: &[StreamDataKey]| {
         let [first] = entries else { return None };
         // The API server chooses the uid, so an entry that was copied from another stream is not decrypted.
-        let context = names::stream_uid(stream)?.to_le_bytes();
+        let context = stream_uid(stream)?.to_le_bytes();
         let wrapped = BASE64.decode_to_vec(&first.wrapped).ok()?;
         let data_key = master_keys.unwrap(&first.key_id, &context, &wrapped).ok()?;
         let namespace_keys = master_keys.of_namespace(&stream.namespace()?);
@@ -42,7 +41,9 @@ pub(crate) fn key_file(
     master_keys: &MasterKeys,
     current: Option<String>,
 ) -> String {
-    let mut streams = neighbours.iter().chain([stream]);
+    // A deleted stream gets no more entries, and the finalizer of another controller can keep it for ever.
+    let mut streams =
+        neighbours.iter().filter(|it| it.metadata.deletion_timestamp.is_none()).chain([stream]);
     let is_incomplete = streams.any(|stream| !missing_entries(stream, master_keys).is_empty());
     let derived = || master_keys.of_namespace(&stream.namespace().unwrap_or_default()).to_file();
     current.filter(|_| is_incomplete).unwrap_or_else(derived)
@@ -88,6 +89,10 @@ mod tests {
             )
         };
         assert_eq!(file(&released), "current");
+        let mut deleted = released.clone();
+        deleted.metadata.deletion_timestamp =
+            serde_json::from_value(json!("2027-01-01T00:00:00Z")).unwrap();
+        assert_ne!(file(&deleted), "current");
 
         let entries = complete_data_keys(&released, &keys);
         assert_eq!(complete_data_keys(&stream(7, &entries), &keys), entries);

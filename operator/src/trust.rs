@@ -60,8 +60,8 @@ pub(crate) enum TrustError {
     #[error("Secret {KEYS}, entry {KEYS_ENTRY}")]
     Keys(#[from] KeyFileError),
     #[error(
-        "Secret {KEYS} is missing, but Stream {0} has encrypted records: restore the Secret from your backup. To give \
-         up all encrypted records, create it with a new key in the entry {KEYS_ENTRY}"
+        "Secret {KEYS} is missing, but Stream {0} has encrypted records: restore the Secret from your backup, \
+         also before a rollback. To give up all encrypted records, create it with a new key in the entry {KEYS_ENTRY}"
     )]
     KeysLost(String),
     /// The TLS library refuses the authority's or the operator's certificate.

@@ -65,6 +65,9 @@ spec:
         {{- if eq (toString .Values.gateway.console) "false" }}
         - --no-console
         {{- end }}
+        {{- if eq (toString .Values.gateway.tokenSignIn) "false" }}
+        - --no-token-sign-in
+        {{- end }}
         - --video-endpoint={{ .Values.gateway.videoEndpoint | default (include "leat.endpoint" .) }}
         {{- range .Values.gateway.turn.servers }}
         - --turn-server={{ . }}

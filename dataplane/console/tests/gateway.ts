@@ -53,3 +53,25 @@ test("the roles of Kubernetes decide what a key sees at a gateway", async ({ pag
   await click(page, "Run");
   await expect(page.getByRole("alert")).toHaveText([/leat:RunQuery/, /leat:GetStreamColumns/]);
 });
+
+test("a person signs in with a token of the cluster, and has the roles of a group", async ({ page }) => {
+  const submit = async (token: string): Promise<void> => {
+    await page.getByLabel("Token").fill(token);
+    await click(page, "Sign in");
+  };
+  await page.goto(`${process.env.LEAT_ENDPOINT}`);
+  await click(page, "Kubernetes token");
+  await page.getByLabel("Namespace").fill(`${process.env.LEAT_NAMESPACE}`);
+  await submit("not a token");
+  await expect(page.getByRole("alert")).toContainText("The token is refused");
+  await submit(`${process.env.LEAT_PERSON_TOKEN}`);
+  await expect(page.locator(".key-id")).toHaveText(`${process.env.LEAT_NAMESPACE}: ann`);
+  await page.reload();
+  await visit(page, "streams/clicks/records");
+  await expect(previews(page).first()).toHaveText("probe:0");
+  await click(page, "Put a record");
+  await page.getByLabel("Partition key", { exact: true }).last().fill("k");
+  await page.getByLabel("Data", { exact: true }).fill("x");
+  await click(page, "Put");
+  await expect(page.getByRole("alert")).toContainText("kinesis:PutRecord");
+});

@@ -9,6 +9,7 @@ fuzz_target!(|text: &str| {
         let caller = Caller {
             account: "111111111111".into(),
             user: "ann".into(),
+            cluster_user: None,
             source_ip: [192, 0, 2, 7].into(),
             is_secure: true,
         };

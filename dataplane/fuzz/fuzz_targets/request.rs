@@ -85,6 +85,7 @@ fuzz_target!(|input: (u8, bool, &[u8])| {
     let caller = Caller {
         account: "000000000000".into(),
         user: "fuzz".into(),
+        cluster_user: None,
         source_ip: [127, 0, 0, 1].into(),
         is_secure: false,
     };

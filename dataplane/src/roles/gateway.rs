@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!  access key     ──► Secret ──► service account (the user) and its namespace (the account)
+//!  token          ──► TokenReview ──► temporary key, which carries its user
 //!  permissions    ──► SubjectAccessReview on streams, streams/records, ...
 //!  signaling      ──► one gateway for each channel, to which the others pass its clients
 //!  subscribers    ──► their positions, of which each gateway has a copy
@@ -33,11 +34,16 @@ use accounts::{AccountsOptions, Namespaces};
 
 mod access_keys;
 mod access_reviews;
+mod account_ids;
 mod accounts;
 mod data_keys;
+mod decisions;
 mod load_report;
 mod signaling;
+mod signing_key;
 mod subscribers;
+mod tokens;
+mod watch;
 
 /// The time between a stop signal and the end of the listener. Kubernetes stops routing clients here within it.
 const LINGER: Duration = Duration::from_secs(5);
@@ -81,8 +87,13 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         None => None,
     };
     let connector = Channels { rooms: rooms.clone(), gateways };
+    let valid_keys = access_keys::ValidKeys::watch(client.clone()).await?;
+    signing_key::start(client.clone(), valid_keys.clone()).await;
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
         caches,
+        valid_keys,
+        account_ids: account_ids::AccountIds::watch(client.clone()).await?,
+        tokens: tokens::Tokens::new(client.clone(), !args.no_token_sign_in),
         replicas: args.default_replicas,
         lacks_flink_bucket: args.no_flink_bucket,
         bindings: args.bindings,
@@ -102,9 +113,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
             load_counters,
             subscribers: positions.clone(),
         },
-        client: client.clone(),
+        client,
     }));
-    access_keys::start(client, Arc::clone(&accounts)).await?;
     let monitored = Arc::clone(&accounts);
     consumer_lag::start_monitor(&mut registry, positions, move || monitored.consumers());
     signaling::disconnect_deleted(channels, rooms, args.region.clone());
@@ -124,6 +134,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
             is_enabled: !args.no_console,
             is_standalone: false,
             needs_key: true,
+            accepts_tokens: !args.no_token_sign_in,
             region: args.region,
         },
         dashboards: Some(dashboards),

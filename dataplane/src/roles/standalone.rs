@@ -386,6 +386,7 @@ pub(crate) async fn serve(
             is_enabled: !args.no_console,
             is_standalone: true,
             needs_key: args.credentials_file.is_some(),
+            accepts_tokens: false,
             region: args.region.clone(),
         },
         #[cfg(feature = "kubernetes")]

@@ -46,6 +46,8 @@ pub(crate) struct Console {
     pub(crate) is_standalone: bool,
     /// False if the server accepts any access key.
     pub(crate) needs_key: bool,
+    /// True if people can sign in with a token of Kubernetes.
+    pub(crate) accepts_tokens: bool,
     pub(crate) region: String,
 }
 
@@ -73,8 +75,13 @@ impl Console {
 
     fn settings(&self) -> String {
         let version = env!("CARGO_PKG_VERSION");
-        serde_json::json!({"needsKey": self.needs_key, "region": self.region, "version": version})
-            .to_string()
+        serde_json::json!({
+            "needsKey": self.needs_key,
+            "acceptsTokens": self.accepts_tokens,
+            "region": self.region,
+            "version": version,
+        })
+        .to_string()
     }
 }
 

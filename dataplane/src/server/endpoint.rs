@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use auth::{Authenticator, Caller, RequestParts, SignedRequest, User, chunks_sha256};
+use auth::{Authenticator, SignedRequest, User, chunks_sha256};
 use aws_protocol::dispatch::{Dispatch, DispatchError, DispatchedCall, dispatch};
 use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream, query};
 use aws_service::{EventStream, MediaReply, Reply, invalid_argument};
 use body_hash::GroupHasher;
 use bytes::Bytes;
-use http::header::HeaderValue;
 use http::request::Parts;
-use http::{HeaderMap, Request, Response, header};
+use http::{HeaderMap, Request, Response};
 use hyper::body::Body;
 use model::{Clock, SystemClock};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
@@ -19,11 +18,12 @@ use super::body::{
     BODY_BYTES_MAX, BODY_READ_MAX, Chunks, READ_BUFFER_BYTES_MAX, UNSIZED_READ_MAX,
     UNSIZED_WAIT_MAX, decompress, is_compressed, read_body, too_large, too_many_unsized,
 };
+use super::caller::{caller_of, signed_headers, signed_request};
 use super::memory::{CHUNKS_BYTES_MAX, RequestMemory};
 use super::response::{ReplyBody, as_error, encoded, error, plain, preflight, typed};
 use super::revocation::{Revoked, UsedKey};
 use super::unread_body::IncomingBody;
-use super::{ClientInfo, Connection};
+use super::{ClientInfo, Connection, sts};
 use crate::accounts::Accounts;
 use crate::services::Services;
 
@@ -45,7 +45,7 @@ pub(super) struct Endpoint {
 
 /// The response to a request, with the memory that is reserved for it.
 enum Outcome {
-    Body(Bytes, OwnedSemaphorePermit),
+    Body(Bytes, Option<OwnedSemaphorePermit>),
     Events(EventStream, Revoked),
     Media(MediaReply, Revoked),
 }
@@ -85,7 +85,7 @@ impl Endpoint {
         };
         match self.call(&parts, call, body, connection.peer).await {
             Ok(Outcome::Body(reply, memory)) => {
-                let mut response = encoded(call.encoding, reply, Some(memory));
+                let mut response = encoded(call.encoding, reply, memory);
                 if let Some(path) = call.service.path_of(call.operation) {
                     *response.status_mut() = path.status;
                 }
@@ -124,16 +124,13 @@ impl Endpoint {
         peer: ClientInfo,
     ) -> Result<Outcome, ApiError> {
         let DispatchedCall { service, operation, encoding } = call;
+        if std::ptr::eq(service, &raw const companion_api::sts::DECLARATION) {
+            return Ok(Outcome::Body(sts::call(&*self.accounts, parts, body, peer).await?, None));
+        }
         let headers = signed_headers(parts);
-        let signed = SignedRequest::parse(RequestParts {
-            method: parts.method.as_str(),
-            path: parts.uri.path(),
-            query: parts.uri.query().unwrap_or_default(),
-            headers: &headers,
-        })?;
-        signed.check_service(service.signing_name)?;
+        let signed = signed_request(parts, &headers, service)?;
         let authenticator = self.accounts.authenticator();
-        authenticator.recognize(&signed)?;
+        authenticator.recognize(&signed, SystemClock.now())?;
         let decodes_chunks =
             encoding == Encoding::Json && service.decodes_chunks.contains(&operation);
         let (user, body, request_memory) = self
@@ -144,10 +141,11 @@ impl Endpoint {
         let body = body.with_parameters(parameters.unwrap_or_default());
         let action = (encoding == Encoding::Query).then(|| query::action(body.bytes()));
         let operation = action.as_deref().unwrap_or(operation);
-        let named_account = || (service.account_of_request)(encoding, &body);
-        let (account, services) = self.accounts.find(&user, &named_account)?;
-        let caller =
-            Caller { account, user: user.name, source_ip: peer.ip, is_secure: peer.is_secure };
+        let caller = caller_of(&*self.accounts, user, peer).await?;
+        let owner = || {
+            (service.account_of_request)(encoding, &body).unwrap_or_else(|| caller.account.clone())
+        };
+        let services = self.accounts.find(&owner)?;
         let reserve = || self.memory.reserve_reply(service, operation);
         let request = aws_service::Request { operation, encoding, caller: &caller, body: &body };
         let (reply, reply_memory) =
@@ -173,7 +171,7 @@ impl Endpoint {
             .unwrap_or(request_memory);
         let needed = reply.len().div_ceil(1024).min(memory.num_permits());
         let needed = memory.split(needed);
-        Ok(Outcome::Body(reply, needed.unwrap_or(memory)))
+        Ok(Outcome::Body(reply, Some(needed.unwrap_or(memory))))
     }
 
     /// Reads a body and verifies the signature. Returns the user, the body and the memory that is reserved for the
@@ -246,18 +244,4 @@ fn revocation(
             aws_service::check_permission(services.get(service), request).await
         }
     }))
-}
-
-/// The headers that can be part of a signature: those with text values. HTTP/2 has `:authority` instead of the Host
-/// header, and clients sign it under either name.
-pub(super) fn signed_headers(parts: &Parts) -> Vec<(&str, &str)> {
-    let text = |(name, value)| -> Option<(&str, &str)> {
-        let (name, value): (&http::HeaderName, &HeaderValue) = (name, value);
-        Some((name.as_str(), value.to_str().ok()?))
-    };
-    let authority = parts.uri.authority().map(http::uri::Authority::as_str);
-    let host = authority.filter(|_| !parts.headers.contains_key(header::HOST));
-    let host = host.map(|host| ("host", host));
-    let authority = authority.map(|authority| (":authority", authority));
-    parts.headers.iter().filter_map(text).chain(host).chain(authority).collect()
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use auth::{Authenticator, Credential, SignedRequest};
 use aws_protocol::{ApiError, ErrorCode};
+use model::{Clock, SystemClock};
 
 use crate::accounts::Accounts;
 
@@ -19,6 +20,7 @@ pub(super) type Revoked = Pin<Box<dyn Future<Output = ()> + Send>>;
 pub(super) struct UsedKey {
     accounts: Arc<dyn Accounts>,
     id: String,
+    token: Option<String>,
     credential: Option<Credential>,
 }
 
@@ -30,14 +32,18 @@ impl UsedKey {
         request: &SignedRequest<'_>,
     ) -> UsedKey {
         let id = request.access_key().to_owned();
-        let credential = authenticator.credential(&id).cloned();
-        UsedKey { accounts: Arc::clone(accounts), id, credential }
+        let token = request.security_token().map(str::to_owned);
+        let credential = authenticator.credential(&id, token.as_deref());
+        UsedKey { accounts: Arc::clone(accounts), id, token, credential }
     }
 
-    /// Waits for the next check. Returns false if the key was deleted, or has another secret or owner.
+    /// Waits for the next check. Returns false if the key has expired or changed, or if it or its owner was deleted.
     async fn stays_valid(&self) -> bool {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        self.accounts.authenticator().credential(&self.id) == self.credential.as_ref()
+        let Some(used) = &self.credential else { return true };
+        self.accounts.authenticator().credential(&self.id, self.token.as_deref()) == self.credential
+            && !used.is_expired(SystemClock.now())
+            && self.accounts.account_of(used.user()).await.is_ok()
     }
 
     /// Completes when the key is no longer valid, or when `authorize` fails for the request.
@@ -48,7 +54,7 @@ impl UsedKey {
         Box::pin(async move {
             let why = loop {
                 if !self.stays_valid().await {
-                    break "the access key was deleted or changed".to_owned();
+                    break "the access key has expired, or was deleted or changed".to_owned();
                 }
                 // The connections of a deleted resource end in their own way.
                 let refusal = authorize().await.err();

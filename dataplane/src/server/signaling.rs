@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use auth::{RequestParts, SignedRequest, body_sha256};
+use auth::body_sha256;
 use aws_protocol::{ApiError, Encoding};
 use http::{HeaderMap, Method, Request, Response, StatusCode, header};
 use hyper_util::rt::TokioIo;
@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 use video_api::{ChannelAccess, DECLARATION, Role};
 
-use super::endpoint::signed_headers;
+use super::caller::{signed_headers, signed_request};
 use super::response::{ReplyBody, error, plain};
 use super::revocation::{Revoked, UsedKey};
 use super::unread_body::IncomingBody;
@@ -126,16 +126,10 @@ impl SignalingEndpoint {
         let (parts, _) = request.into_parts();
         let headers = signed_headers(&parts);
         let query = parts.uri.query().unwrap_or_default();
-        let signed = SignedRequest::parse(RequestParts {
-            method: parts.method.as_str(),
-            path: parts.uri.path(),
-            query,
-            headers: &headers,
-        })?;
-        signed.check_service(DECLARATION.signing_name)?;
+        let signed = signed_request(&parts, &headers, &DECLARATION)?;
         let authenticator = self.accounts.authenticator();
         let user = authenticator.authenticate(&signed, || body_sha256(b""), SystemClock.now())?;
-        let (service, caller) = service_of(&*self.accounts, user, connection.peer)?;
+        let (service, caller) = service_of(&*self.accounts, user, connection.peer).await?;
         let access = service.channel_access(&caller, role, query).await?;
         let request = Arc::new((service, caller, query.to_owned()));
         let revoked = UsedKey::new(&self.accounts, &authenticator, &signed).revoked(move || {

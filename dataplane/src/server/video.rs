@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use auth::{Caller, RequestParts, SignedRequest, User};
+use auth::{Caller, User};
 use aws_protocol::{ApiError, Encoding};
 use bytes::Bytes;
 use futures_util::stream;
@@ -13,7 +13,7 @@ use model::{Clock, SystemClock};
 use tokio::sync::mpsc;
 use video_api::{DECLARATION, Progress, PutMedia, VideoService, session_account};
 
-use super::endpoint::signed_headers;
+use super::caller::{caller_of, signed_headers, signed_request};
 use super::response::{ReplyBody, error, plain, typed};
 use super::revocation::UsedKey;
 use super::unread_body::IncomingBody;
@@ -97,16 +97,10 @@ impl VideoEndpoint {
     ) -> Result<Response<ReplyBody>, ApiError> {
         let (parts, body) = request.into_parts();
         let headers = signed_headers(&parts);
-        let signed = SignedRequest::parse(RequestParts {
-            method: parts.method.as_str(),
-            path: parts.uri.path(),
-            query: parts.uri.query().unwrap_or_default(),
-            headers: &headers,
-        })?;
-        signed.check_service(DECLARATION.signing_name)?;
+        let signed = signed_request(&parts, &headers, &DECLARATION)?;
         let authenticator = self.accounts.authenticator();
         let user = authenticator.authenticate_stream(&signed, SystemClock.now())?;
-        let (service, caller) = service_of(&*self.accounts, user, connection.peer)?;
+        let (service, caller) = service_of(&*self.accounts, user, connection.peer).await?;
         let (acks, received) = mpsc::channel(ACKS_MAX);
         let media = service.put_media(&caller, &parts.headers, acks.clone()).await?;
         let stopped = service.stopped();
@@ -145,13 +139,13 @@ impl VideoEndpoint {
 }
 
 /// The video streams and channels of a user's own account, and the user as their caller.
-pub(super) fn service_of(
+pub(super) async fn service_of(
     accounts: &dyn Accounts,
     user: User,
     peer: ClientInfo,
 ) -> Result<(VideoService, Caller), ApiError> {
-    let (account, services) = accounts.find(&user, &|| None)?;
-    let caller = Caller { account, user: user.name, source_ip: peer.ip, is_secure: peer.is_secure };
+    let caller = caller_of(accounts, user, peer).await?;
+    let services = accounts.find(&|| caller.account.clone())?;
     Ok((services.video, caller))
 }
 

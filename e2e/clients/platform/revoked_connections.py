@@ -79,4 +79,5 @@ def main(endpoint: str, kept_key: str, *revoked_keys: str) -> None:
     assert still_open == list(kept), still_open
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

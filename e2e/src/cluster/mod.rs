@@ -140,6 +140,21 @@ impl Cluster {
         self.state.join("kubeconfig")
     }
 
+    /// The token of the user `ann` in the group `analysts`.
+    ///
+    /// # Errors
+    /// The cluster is one of kind.
+    pub fn token_of_person(&self) -> anyhow::Result<String> {
+        let line = std::fs::read_to_string(self.state.join("pki/people.csv"))?;
+        Ok(line.split(',').take(1).collect())
+    }
+
+    /// The private key that signs the tokens of service accounts, except on kind.
+    #[must_use]
+    pub fn token_signing_key(&self) -> PathBuf {
+        self.state.join("pki/accounts.key")
+    }
+
     /// Loads an image from a docker-archive on every node.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ mod deliveries;
 mod flink;
 mod helm;
 pub(crate) mod installation;
+pub(crate) mod master_keys;
 mod storage;
 
 use std::time::{Duration, Instant};

@@ -46,5 +46,14 @@ async fn roles_decide_what_the_console_shows() {
     browser.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../dataplane/console"));
     browser.env("LEAT_ENDPOINT", &installed().endpoint);
     browser.env("LEAT_EDITOR_KEY", pair(&fixture.key)).env("LEAT_OBSERVER_KEY", pair(&observer));
+    fixture.kubectl(&[
+        "create",
+        "rolebinding",
+        "analysts",
+        "--clusterrole=leat-view",
+        "--group=analysts",
+    ]);
+    browser.env("LEAT_NAMESPACE", fixture.namespace.name());
+    browser.env("LEAT_PERSON_TOKEN", installed().cluster.token_of_person().unwrap());
     succeeds(browser.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
 }

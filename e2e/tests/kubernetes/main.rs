@@ -20,6 +20,7 @@ mod rights;
 mod status;
 mod streams;
 mod tables;
+mod tokens;
 mod video;
 
 use std::sync::OnceLock;

@@ -53,11 +53,19 @@ pub(crate) fn run_with(
     printed
 }
 
-/// The commands that create a key, and forward a port to the gateway.
-fn access(namespace: &Namespace, port: u16) -> Page {
+/// The commands that create the service account `producer`, and the manifest of its pod.
+pub(crate) fn service_account(namespace: &Namespace) -> Page {
     Page::read("docs/kubernetes.md")
         .section("Give clients access")
         .replace("=default:", &format!("={}:", namespace.name()))
+        .replace("::default:", &format!("::{}:", namespace.name()))
+}
+
+/// Creates the service account. Returns the commands that create its key, and forward a port to the gateway.
+fn access(namespace: &Namespace, port: u16) -> Page {
+    run(namespace, "", &[&service_account(namespace)]);
+    Page::read("docs/kubernetes.md")
+        .section("Static keys")
         // A key id is unique in a cluster.
         .replace(
             "AKIDPRODUCER",

@@ -22,6 +22,7 @@ fn every_operation_refuses_strangers_and_other_accounts() {
     let start = start.with(&["--credentials-file", credentials.to_str().unwrap()]);
     let leat = Leat::start(&start).unwrap();
     succeeds(python("platform/permissions.py").arg("standalone").arg(leat.endpoint()));
+    succeeds(python("platform/assume_role.py").arg(leat.endpoint()));
     assert!(leat.log().contains("credentials: line 4: setting ignored"), "{}", leat.log());
     // Signatures protect this server, so any page may call it.
     assert!(

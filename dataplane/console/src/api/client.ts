@@ -3,15 +3,19 @@
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { SignatureV4 } from "@smithy/signature-v4";
+import { elementText } from "./xml";
 
 export interface AccessKey {
   accessKeyId: string;
   secretAccessKey: string;
   sessionToken?: string;
+  /** The namespace and the user, if the key was made from a token. */
+  label?: string;
 }
 
 export interface Server {
   needsKey: boolean;
+  acceptsTokens: boolean;
   region: string;
   version: string;
 }
@@ -86,8 +90,8 @@ export class Client {
     this.#key = key;
   }
 
-  get accessKeyId(): string {
-    return this.#key.accessKeyId;
+  get keyLabel(): string {
+    return this.#key.label ?? this.#key.accessKeyId;
   }
 
   async call<Output>(service: Service, operation: string, input: object, signal?: AbortSignal): Promise<Output> {
@@ -115,13 +119,16 @@ export class Client {
   }
 }
 
-async function send(url: string, options: RequestInit): Promise<Response> {
+export async function send(url: string, options: RequestInit): Promise<Response> {
   const response = await fetch(url, options).catch((error: unknown) => {
     if (options.signal?.aborted) throw error;
     throw new ApiError("NetworkError", "Leat does not answer. Check that it runs, and that you can reach it.");
   });
   clockSkewMillis = Date.parse(response.headers.get("date") ?? "") - Date.now() || 0;
   if (response.ok) return response;
+  if (response.headers.get("content-type")?.includes("xml")) {
+    throw toError(response, elementText(await response.text(), "Message"));
+  }
   const body = await response.json().catch(() => undefined);
   throw toError(response, body?.message || body?.Message);
 }

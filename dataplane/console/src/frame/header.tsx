@@ -36,7 +36,9 @@ export function Header({ onUtcChange, onSignOut }: Props): VNode {
       </label>
       {client.server.needsKey && (
         <>
-          <code class="key-id">{client.accessKeyId}</code>
+          <code class="key-id" title={client.keyLabel}>
+            {client.keyLabel}
+          </code>
           <button type="button" onClick={onSignOut}>
             Sign out
           </button>

@@ -20,6 +20,8 @@ pub struct Declaration {
     /// The encodings of operations without a path of their own. The others are always JSON. With `RestJson`, the service
     /// gets all paths that are signed for it, so that it can refuse them by name.
     pub encodings: &'static [Encoding],
+    /// True for the service that gets the forms without a signature.
+    pub takes_unsigned_forms: bool,
     /// The namespace of responses in XML.
     pub xml_namespace: &'static str,
     /// The text before the code of an error in `__type`.
@@ -90,6 +92,7 @@ impl Declaration {
             signing_name,
             target_prefix,
             encodings: &[Encoding::Json],
+            takes_unsigned_forms: false,
             xml_namespace: "",
             error_prefix: "",
             paths: &[],

@@ -1,7 +1,7 @@
 //! Finds the service, the operation and the encoding of a request.
 //!
 //! Requests to `/` have the service and the operation in the header `X-Amz-Target`. Operations of REST-JSON services
-//! have their own paths, and so have those of RPC v2. A form has its service only in the signature.
+//! have their own paths, and so have those of RPC v2. A form has its service only in the signature, if it has one.
 
 use http::{HeaderMap, Method, StatusCode, header};
 
@@ -114,6 +114,17 @@ fn by_target<'a>(services: &[&'static Declaration], headers: &'a HeaderMap) -> D
         && let Some(call) = by_signature(services, headers, "", Encoding::Query)
     {
         return Dispatch::Call(call);
+    }
+    if encoding == Some(Encoding::Query)
+        && target.is_empty()
+        && !headers.contains_key(header::AUTHORIZATION)
+        && let Some(service) = services.iter().find(|service| service.takes_unsigned_forms)
+    {
+        return Dispatch::Call(DispatchedCall {
+            service,
+            operation: "",
+            encoding: Encoding::Query,
+        });
     }
     let Some(encoding) = encoding.filter(|encoding| *encoding != Encoding::Query) else {
         return match target.split_once('.') {

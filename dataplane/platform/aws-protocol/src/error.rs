@@ -5,6 +5,7 @@ use http::StatusCode;
 /// An AWS error code. Clients decide by it how to react, for example whether to retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ErrorCode {
+    AccessDenied,
     AccessDeniedException,
     ClientLimitExceededException,
     CodeValidationException,
@@ -14,12 +15,14 @@ pub enum ErrorCode {
     ExpiredIteratorException,
     ExpiredNextTokenException,
     ExpiredTokenException,
+    IdpCommunicationError,
     IncompleteSignatureException,
     InternalFailure,
     InternalFailureException,
     InvalidApplicationConfigurationException,
     InvalidArgumentException,
     InvalidCodecPrivateDataException,
+    InvalidIdentityToken,
     InvalidKmsResourceException,
     InvalidMediaFrameException,
     InvalidParameterValue,
@@ -47,6 +50,7 @@ pub enum ErrorCode {
     UnrecognizedClientException,
     UnsupportedOperationException,
     UnsupportedStreamMediaTypeException,
+    ValidationError,
     ValidationException,
     VersionMismatchException,
 }
@@ -68,6 +72,7 @@ impl ErrorCode {
         use ErrorCode as E;
         const BAD: StatusCode = StatusCode::BAD_REQUEST;
         match self {
+            E::AccessDenied => ("AccessDenied", StatusCode::FORBIDDEN),
             E::AccessDeniedException => ("AccessDeniedException", BAD),
             E::ClientLimitExceededException => ("ClientLimitExceededException", BAD),
             E::CodeValidationException => ("CodeValidationException", BAD),
@@ -77,6 +82,7 @@ impl ErrorCode {
             E::ExpiredIteratorException => ("ExpiredIteratorException", BAD),
             E::ExpiredNextTokenException => ("ExpiredNextTokenException", BAD),
             E::ExpiredTokenException => ("ExpiredTokenException", BAD),
+            E::IdpCommunicationError => ("IDPCommunicationError", BAD),
             E::IncompleteSignatureException => ("IncompleteSignatureException", BAD),
             E::InternalFailure => ("InternalFailure", StatusCode::INTERNAL_SERVER_ERROR),
             // The name of the same error in event streams.
@@ -88,6 +94,7 @@ impl ErrorCode {
             }
             E::InvalidArgumentException => ("InvalidArgumentException", BAD),
             E::InvalidCodecPrivateDataException => ("InvalidCodecPrivateDataException", BAD),
+            E::InvalidIdentityToken => ("InvalidIdentityToken", BAD),
             E::InvalidKmsResourceException => ("InvalidKMSResourceException", BAD),
             E::InvalidMediaFrameException => ("InvalidMediaFrameException", BAD),
             E::InvalidParameterValue => ("InvalidParameterValue", BAD),
@@ -124,6 +131,7 @@ impl ErrorCode {
             E::UnrecognizedClientException => ("UnrecognizedClientException", BAD),
             E::UnsupportedOperationException => ("UnsupportedOperationException", BAD),
             E::UnsupportedStreamMediaTypeException => ("UnsupportedStreamMediaTypeException", BAD),
+            E::ValidationError => ("ValidationError", BAD),
             E::ValidationException => ("ValidationException", BAD),
             E::VersionMismatchException => ("VersionMismatchException", BAD),
         }

@@ -81,7 +81,9 @@ pub(crate) fn elements(json: &[u8]) -> String {
     to_xml(&serde_json::from_slice(json).expect("the codec has written it"))
 }
 
-fn to_xml(value: &Value) -> String {
+/// The members of an object as elements.
+#[must_use]
+pub fn to_xml(value: &Value) -> String {
     let element = |name: &str, value| format!("<{name}>{}</{name}>", to_xml(value));
     match value {
         Value::Object(members) => {

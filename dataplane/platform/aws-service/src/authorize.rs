@@ -75,6 +75,7 @@ async fn has_access(
     };
     let request = AccessRequest {
         user: caller.user.clone(),
+        cluster_user: caller.cluster_user.clone(),
         verb: permission.verb,
         resource,
         subresource: permission.subresource,

@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 
 use auth::{Caller, Policy};
 use aws_protocol::ApiError;
@@ -185,6 +186,8 @@ impl AdditionalPermission {
 pub struct AccessRequest {
     /// The name of the user in the account.
     pub user: String,
+    /// `None` outside of Kubernetes.
+    pub cluster_user: Option<Arc<auth::ClusterUser>>,
     /// Such as `get`.
     pub verb: &'static str,
     /// Such as `streams`.

@@ -2,13 +2,17 @@
 //!
 //! `Debug` output never contains secrets.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::fmt;
 
 use model::UnixMillis;
 
 use crate::error::AuthError;
+use crate::session::SessionToken;
 use crate::sigv4::SignedRequest;
+use crate::temporary::{Claims, KeySource, SESSION_TOKEN_BYTES_MAX, SigningKey, TemporaryKey};
+use crate::user::User;
 
 /// The secret of an access key, and the session token that requests must carry with it, if any. `Debug` shows neither.
 #[derive(Clone, PartialEq, Eq)]
@@ -16,15 +20,8 @@ pub struct Credential {
     pub(crate) secret_key: String,
     pub(crate) session_token: Option<String>,
     pub(crate) user: User,
-}
-
-/// The owner of an access key.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct User {
-    /// The account, or `None` for the account that owns the streams.
-    pub account: Option<String>,
-    /// The name of the profile in the credentials file. Without a credentials file, the id of the access key.
-    pub name: String,
+    /// `None` for a static key.
+    pub(crate) expires: Option<UnixMillis>,
 }
 
 impl fmt::Debug for Credential {
@@ -37,6 +34,8 @@ impl fmt::Debug for Credential {
 #[derive(Clone, Debug, Default)]
 pub struct CredentialStore {
     pub(crate) by_access_key: HashMap<String, Credential>,
+    /// For the temporary keys that are made from tokens.
+    pub(crate) signing_key: Option<SigningKey>,
 }
 
 /// An access key and its owner. `Debug` does not show the secret.
@@ -46,10 +45,7 @@ pub struct AccessKey {
     pub secret: String,
     /// The session token that requests must carry.
     pub session_token: Option<String>,
-    /// The account of the user.
-    pub account: String,
-    /// The name of the user in the account.
-    pub user: String,
+    pub user: User,
 }
 
 impl fmt::Debug for AccessKey {
@@ -59,17 +55,18 @@ impl fmt::Debug for AccessKey {
 }
 
 impl CredentialStore {
-    /// Creates a store. If two access keys have the same id, the first is used.
-    #[must_use]
-    pub fn of(keys: impl Iterator<Item = AccessKey>) -> CredentialStore {
-        let mut by_access_key = HashMap::new();
-        for key in keys {
-            let AccessKey { id, secret, session_token, account, user } = key;
-            let user = User { account: Some(account), name: user };
-            let credential = Credential { secret_key: secret, session_token, user };
-            by_access_key.entry(id).or_insert(credential);
+    /// Replaces the static keys. If two have the same id, the first is used.
+    pub fn set_static_keys(&mut self, keys: impl IntoIterator<Item = AccessKey>) {
+        self.by_access_key.clear();
+        for AccessKey { id, secret, session_token, user } in keys {
+            let credential = Credential { secret_key: secret, session_token, user, expires: None };
+            self.by_access_key.entry(id).or_insert(credential);
         }
-        CredentialStore { by_access_key }
+    }
+
+    /// A different signing key ends all temporary keys that were made from tokens.
+    pub fn set_signing_key(&mut self, key: SigningKey) {
+        self.signing_key = Some(key);
     }
 }
 
@@ -89,23 +86,59 @@ impl Authenticator {
         matches!(self, Authenticator::Store(_))
     }
 
-    /// Refuses unknown access keys. It needs no body, so a server can call it before it reads one.
+    /// Refuses unknown and expired access keys. It needs no body, so a server can call it before it reads one.
     ///
     /// # Errors
-    /// `UnrecognizedClient`.
-    pub fn recognize(&self, request: &SignedRequest<'_>) -> Result<(), AuthError> {
+    /// `UnrecognizedClient` or `ExpiredToken`.
+    pub fn recognize(&self, request: &SignedRequest<'_>, now: UnixMillis) -> Result<(), AuthError> {
         match self {
             Authenticator::AnyCredentials => Ok(()),
-            Authenticator::Store(store) => store.find(request).map(drop),
+            Authenticator::Store(store) => store.find(request, now).map(drop),
         }
     }
 
     /// The secret and the owner of an access key. A connection that outlasts its request compares it with a later one.
     #[must_use]
-    pub fn credential(&self, access_key: &str) -> Option<&Credential> {
+    pub fn credential(&self, access_key: &str, token: Option<&str>) -> Option<Credential> {
         match self {
             Authenticator::AnyCredentials => None,
-            Authenticator::Store(store) => store.by_access_key.get(access_key),
+            Authenticator::Store(store) => store.credential(access_key, token).map(Cow::into_owned),
+        }
+    }
+
+    /// Makes a temporary key, whose id is made from `random`. `None` if this server cannot sign for the source.
+    #[must_use]
+    pub fn issue(
+        &self,
+        source: KeySource,
+        expires: UnixMillis,
+        random: u128,
+    ) -> Option<TemporaryKey> {
+        let (id, key) = match (self, &source) {
+            (Authenticator::Store(store), _) => {
+                (format!("ASIA{random:032X}"), store.key_for(&source)?)
+            }
+            // The id is the name of the user, which must not change.
+            (Authenticator::AnyCredentials, KeySource::StaticKey(id)) => {
+                (id.clone(), SigningKey(Vec::new()))
+            }
+            (Authenticator::AnyCredentials, KeySource::Token { .. }) => return None,
+        };
+        Some(Claims { id, source, expires: expires.0 }.sign(&key))
+    }
+
+    /// The source for keys that are made with the key of an authenticated request, and the end of this key, if it has one.
+    #[must_use]
+    pub fn source_of(&self, request: &SignedRequest<'_>) -> (KeySource, Option<UnixMillis>) {
+        let claims = match self {
+            Authenticator::AnyCredentials => None,
+            Authenticator::Store(store) => {
+                store.claims(request.access_key(), request.security_token())
+            }
+        };
+        match claims {
+            Some((claims, _)) => (claims.source, Some(UnixMillis(claims.expires))),
+            None => (KeySource::StaticKey(request.access_key().to_owned()), None),
         }
     }
 
@@ -120,11 +153,13 @@ impl Authenticator {
         now: UnixMillis,
     ) -> Result<User, AuthError> {
         match self {
-            Authenticator::AnyCredentials => {
-                Ok(User { account: None, name: request.access_key().to_owned() })
-            }
+            Authenticator::AnyCredentials => Ok(User {
+                account: None,
+                name: request.access_key().to_owned(),
+                cluster_user: None,
+            }),
             Authenticator::Store(store) => {
-                let credential = store.find(request)?;
+                let credential = store.find(request, now)?;
                 credential.verify(request, body_sha256(), now)?;
                 Ok(credential.user.clone())
             }
@@ -143,7 +178,7 @@ impl Authenticator {
         match self {
             Authenticator::AnyCredentials => self.authenticate(request, || [0; 32], now),
             Authenticator::Store(store) => {
-                let credential = store.find(request)?;
+                let credential = store.find(request, now)?;
                 request.verify_stream(&credential.secret_key, now)?;
                 credential.check_token(request)?;
                 Ok(credential.user.clone())
@@ -153,12 +188,60 @@ impl Authenticator {
 }
 
 impl CredentialStore {
-    fn find(&self, request: &SignedRequest<'_>) -> Result<&Credential, AuthError> {
-        self.by_access_key.get(request.access_key()).ok_or(AuthError::UnrecognizedClient)
+    fn find(
+        &self,
+        request: &SignedRequest<'_>,
+        now: UnixMillis,
+    ) -> Result<Cow<'_, Credential>, AuthError> {
+        match self.credential(request.access_key(), request.security_token()) {
+            Some(credential) if credential.is_expired(now) => Err(AuthError::ExpiredToken),
+            credential => credential.ok_or(AuthError::UnrecognizedClient),
+        }
+    }
+
+    /// A valid token comes first. Otherwise a new static key could take over the id of a temporary key.
+    fn credential(&self, id: &str, token: Option<&str>) -> Option<Cow<'_, Credential>> {
+        let Some((claims, key)) = self.claims(id, token) else {
+            return self.by_access_key.get(id).map(Cow::Borrowed);
+        };
+        Some(Cow::Owned(Credential {
+            secret_key: claims.secret(&key),
+            session_token: token.map(str::to_owned),
+            expires: Some(UnixMillis(claims.expires)),
+            user: match claims.source {
+                KeySource::StaticKey(id) => self.by_access_key.get(&id)?.user.clone(),
+                KeySource::Token { account, user } => user.in_account(account),
+            },
+        }))
+    }
+
+    /// The verified claims of a temporary key, and the key that has signed them.
+    fn claims(&self, id: &str, token: Option<&str>) -> Option<(Claims, SigningKey)> {
+        let token = token.filter(|token| token.len() <= SESSION_TOKEN_BYTES_MAX)?;
+        let token = SessionToken::<Claims>::parse(token)?;
+        let key = self.key_for(&token.settings.source)?;
+        (token.is_signed_with(&key.0) && token.settings.id == id).then_some((token.settings, key))
+    }
+
+    fn key_for(&self, source: &KeySource) -> Option<SigningKey> {
+        let KeySource::StaticKey(id) = source else { return self.signing_key.clone() };
+        let Credential { secret_key, session_token, user, .. } = self.by_access_key.get(id)?;
+        let parts = ("temporary keys", secret_key, session_token, &user.account, &user.name);
+        serde_json::to_vec(&parts).ok().map(SigningKey)
     }
 }
 
 impl Credential {
+    #[must_use]
+    pub fn user(&self) -> &User {
+        &self.user
+    }
+
+    #[must_use]
+    pub fn is_expired(&self, now: UnixMillis) -> bool {
+        self.expires.is_some_and(|expires| expires <= now)
+    }
+
     fn verify(
         &self,
         request: &SignedRequest<'_>,
@@ -180,19 +263,29 @@ impl Credential {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{RequestParts, Signer, body_sha256, timestamp};
+    use crate::{ClusterUser, RequestParts, Signer, body_sha256, timestamp};
 
     const NOW: UnixMillis = UnixMillis(1_440_938_160_000);
 
-    fn store() -> CredentialStore {
-        let key = |id: &str, secret: &str, token: Option<&str>| AccessKey {
+    fn static_key(id: &str, secret: &str, token: Option<&str>) -> AccessKey {
+        let user =
+            ClusterUser::of_service_account("shop", "ann").in_account("111111111111".to_owned());
+        AccessKey {
             id: id.to_owned(),
             secret: secret.to_owned(),
             session_token: token.map(str::to_owned),
-            account: "111111111111".to_owned(),
-            user: "ann".to_owned(),
-        };
-        CredentialStore::of([key("AKID", "se=cret", None), key("AK2", "s2", Some("t"))].into_iter())
+            user,
+        }
+    }
+
+    fn store() -> CredentialStore {
+        let mut store = CredentialStore::default();
+        store.set_static_keys([
+            static_key("AKID", "se=cret", None),
+            static_key("AK2", "s2", Some("t")),
+        ]);
+        store.set_signing_key(SigningKey(b"of gateways".into()));
+        store
     }
 
     #[test]
@@ -254,6 +347,74 @@ mod tests {
         check(&store, ("AK2", "s2", Some("u")), Err("UnrecognizedClientException"));
         check(&store, ("AK2", "s2", None), Err("UnrecognizedClientException"));
         check(&store, ("AK3", "s2", None), Err("UnrecognizedClientException"));
+    }
+
+    const UNRECOGNIZED: Result<(), &str> = Err("UnrecognizedClientException");
+    const LATER: UnixMillis = UnixMillis(NOW.0 + 1);
+
+    fn sources() -> [KeySource; 2] {
+        let user = ClusterUser::of_service_account("shop", "ann");
+        [
+            KeySource::StaticKey("AKID".to_owned()),
+            KeySource::Token { account: "111111111111".to_owned(), user },
+        ]
+    }
+
+    fn parts(key: &TemporaryKey) -> (&str, &str, Option<&str>) {
+        (&key.id, &key.secret, Some(&key.session_token))
+    }
+
+    #[test]
+    fn a_temporary_key_works_until_its_time_and_only_with_its_own_parts() {
+        let server = Authenticator::Store(store());
+        for source in sources() {
+            let valid = server.issue(source.clone(), LATER, 1).unwrap();
+            let expired = server.issue(source, NOW, 2).unwrap();
+            let (id, secret, token) = parts(&valid);
+            check(&server, parts(&valid), Ok(()));
+            assert_eq!(server.credential(id, token).unwrap().user, static_key("", "", None).user);
+            check(&server, parts(&expired), Err("ExpiredTokenException"));
+            check(&server, (id, secret, None), UNRECOGNIZED);
+            check(&server, (&expired.id, &expired.secret, token), UNRECOGNIZED);
+            check(&server, (id, &expired.secret, token), Err("InvalidSignatureException"));
+        }
+    }
+
+    #[test]
+    fn a_temporary_key_ends_with_the_key_that_signed_it() {
+        let [assumed, of_token] =
+            sources().map(|source| Authenticator::Store(store()).issue(source, LATER, 1).unwrap());
+        let mut of_another_user = static_key("AKID", "se=cret", None);
+        of_another_user.user.name = "administrator".to_owned();
+        for keys in [
+            vec![of_another_user],
+            vec![],
+            vec![static_key("AKID", "changed", None)],
+            vec![static_key("AKID", "se=cret", Some("t"))],
+        ] {
+            let mut store = store();
+            store.set_static_keys(keys);
+            check(&Authenticator::Store(store), parts(&assumed), UNRECOGNIZED);
+        }
+        let mut store = store();
+        store.set_signing_key(SigningKey(b"changed".into()));
+        check(&Authenticator::Store(store), parts(&of_token), UNRECOGNIZED);
+    }
+
+    #[test]
+    fn the_owner_of_a_static_key_can_neither_forge_nor_displace_the_keys_of_others() {
+        let own = store().key_for(&KeySource::StaticKey("AK2".to_owned())).unwrap();
+        for source in sources() {
+            let real = Authenticator::Store(store()).issue(source.clone(), LATER, 1).unwrap();
+            let forged = Claims { id: real.id.clone(), source, expires: LATER.0 }.sign(&own);
+            check(&Authenticator::Store(store()), parts(&forged), UNRECOGNIZED);
+            let mut store = store();
+            store.set_static_keys([
+                static_key("AKID", "se=cret", None),
+                static_key(&real.id, "mine", None),
+            ]);
+            check(&Authenticator::Store(store), parts(&real), Ok(()));
+        }
     }
 
     #[test]

@@ -7,8 +7,9 @@
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
-use crate::credentials::{Credential, CredentialStore, User};
+use crate::credentials::{Credential, CredentialStore};
 use crate::ini::{IniLine, ini_lines};
+use crate::user::User;
 
 #[cfg(test)]
 mod tests;
@@ -106,7 +107,10 @@ impl CredentialsFile {
         if by_access_key.is_empty() {
             return Err(CredentialsFileError::Empty);
         }
-        Ok(CredentialsFile { store: CredentialStore { by_access_key }, warnings })
+        Ok(CredentialsFile {
+            store: CredentialStore { by_access_key, signing_key: None },
+            warnings,
+        })
     }
 }
 
@@ -214,7 +218,12 @@ impl<'a> Profile<'a> {
                 let credential = Credential {
                     secret_key: secret_key.to_owned(),
                     session_token: token.map(str::to_owned),
-                    user: User { account: account.map(str::to_owned), name: profile },
+                    user: User {
+                        account: account.map(str::to_owned),
+                        name: profile,
+                        cluster_user: None,
+                    },
+                    expires: None,
                 };
                 return Ok(Some((access_key, credential)));
             }

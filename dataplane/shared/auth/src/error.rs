@@ -15,7 +15,7 @@ pub enum AuthError {
     /// The access key is unknown, or its session token is wrong.
     #[error("The security token included in the request is invalid.")]
     UnrecognizedClient,
-    /// A presigned request has expired.
+    /// A presigned request or a temporary key has expired.
     #[error("The security token included in the request is expired")]
     ExpiredToken,
 }

@@ -22,13 +22,17 @@ mod ini;
 mod policy;
 mod session;
 mod sigv4;
+mod temporary;
 mod time;
+mod user;
 
-pub use credentials::{AccessKey, Authenticator, Credential, CredentialStore, User};
+pub use credentials::{AccessKey, Authenticator, Credential, CredentialStore};
 pub use credentials_file::{CredentialsFile, CredentialsFileError};
 pub use error::AuthError;
 pub use ini::{IniLine, ini_lines};
 pub use policy::{Caller, Policy, PolicyDecision, PolicyError};
 pub use session::SessionToken;
 pub use sigv4::{RequestParts, SignedRequest, Signer, body_sha256, chunks_sha256};
+pub use temporary::{KeySource, SESSION_TOKEN_BYTES_MAX, SigningKey, TemporaryKey};
 pub use time::timestamp;
+pub use user::{ClusterUser, User};

@@ -10,9 +10,12 @@
 mod json;
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::Value;
+
+use crate::user::ClusterUser;
 
 use json::{Members, OneOrMany, PrincipalJson};
 
@@ -26,6 +29,8 @@ pub struct Caller {
     pub account: String,
     /// The name of the user in the account.
     pub user: String,
+    /// `None` outside of Kubernetes.
+    pub cluster_user: Option<Arc<ClusterUser>>,
     /// The IP address of the client.
     pub source_ip: IpAddr,
     /// True for requests over TLS.
@@ -251,6 +256,10 @@ impl Policy {
     #[must_use]
     pub fn evaluate(&self, caller: &Caller, action: &str, resource: &str) -> PolicyDecision {
         let about = self.statements.iter().filter(|s| s.applies_to(caller, action, resource));
+        // Each user of a cluster can sign in to any namespace, and must not get what its account is allowed.
+        let is_member =
+            caller.cluster_user.as_ref().is_none_or(|user| user.member_name().is_some());
+        let about = about.filter(|statement| is_member || !statement.is_allow);
         about.fold(PolicyDecision::NotApplicable, |decision, statement| {
             match (decision, statement.is_allow) {
                 (PolicyDecision::Deny, _) | (_, false) => PolicyDecision::Deny,

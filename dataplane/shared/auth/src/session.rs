@@ -43,7 +43,7 @@ impl<T: Serialize + DeserializeOwned> SessionToken<T> {
     }
 }
 
-fn signer(key: &[u8], signed: &[u8]) -> Hmac<Sha256> {
+pub(crate) fn signer(key: &[u8], signed: &[u8]) -> Hmac<Sha256> {
     let mut signer = Hmac::<Sha256>::new_from_slice(key).expect("any length is a key");
     signer.update(signed);
     signer

@@ -1,21 +1,26 @@
 //! Each namespace is an AWS account with its own streams and users.
 
 use std::collections::HashMap;
+use std::net::IpAddr;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use auth::{Authenticator, CredentialStore, User};
+use auth::{Authenticator, KeySource, User};
 use aws_protocol::{ApiError, ErrorCode};
 use catalog_kube::{HiddenStreams, Namespace, table_streams};
+use companion_api::sts::{RoleRequest, WebIdentity};
 use consumer_lag::AccountConsumers;
 use resource_catalog::{Application, DeliveryStream};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
 use resource_rules::names::account_id;
 use resources::AnalyticsApp;
-use video_api::{ChannelConnector, TurnServer, VideoService};
+use video_api::{ChannelConnector, TurnServer};
 
+use super::access_keys::ValidKeys;
 use super::access_reviews::{AccessReviews, FindResource};
-use crate::accounts::Accounts;
+use super::account_ids::AccountIds;
+use super::tokens::Tokens;
+use crate::accounts::{Accounts, Verification};
 use crate::cluster::secrets;
 use crate::kinds::Caches;
 use crate::services::analytics::SampleReader;
@@ -27,6 +32,9 @@ use crate::services::{
 /// The parts of [`Namespaces`].
 pub(super) struct AccountsOptions {
     pub(super) caches: Arc<Caches>,
+    pub(super) valid_keys: ValidKeys,
+    pub(super) account_ids: AccountIds,
+    pub(super) tokens: Tokens,
     /// The URL that GetDataEndpoint returns.
     pub(super) video_endpoint: String,
     /// The number of replicas of the resources that clients create.
@@ -44,29 +52,12 @@ pub(super) struct AccountsOptions {
 /// The accounts of the cluster.
 pub(super) struct Namespaces {
     options: AccountsOptions,
-    users: RwLock<Users>,
     apis: RwLock<HashMap<String, Services>>,
-}
-
-struct Users {
-    authenticator: Arc<Authenticator>,
-    /// The namespaces that have access keys, by account id.
-    namespaces: HashMap<String, String>,
 }
 
 impl Namespaces {
     pub(super) fn new(options: AccountsOptions) -> Namespaces {
-        let empty = Arc::new(Authenticator::Store(CredentialStore::default()));
-        let users = Users { authenticator: empty, namespaces: HashMap::new() };
-        Namespaces { options, users: RwLock::new(users), apis: RwLock::default() }
-    }
-
-    /// Replaces the valid access keys, and the namespaces that have any.
-    pub(super) fn set(&self, store: CredentialStore, namespaces: impl Iterator<Item = String>) {
-        let namespaces = namespaces.map(|namespace| (account_id(&namespace), namespace)).collect();
-        let authenticator = Arc::new(Authenticator::Store(store));
-        *self.users.write().unwrap_or_else(PoisonError::into_inner) =
-            Users { authenticator, namespaces };
+        Namespaces { options, apis: RwLock::default() }
     }
 
     /// The consumers of each namespace with streams.
@@ -75,18 +66,6 @@ impl Namespaces {
         namespaces
             .map(|namespace| self.services(&account_id(&namespace), &namespace).consumers)
             .collect()
-    }
-
-    /// The namespace of an account. It must have access keys or streams.
-    fn namespace(&self, account: &str) -> Option<String> {
-        let users = self.users.read().unwrap_or_else(PoisonError::into_inner);
-        if let Some(namespace) = users.namespaces.get(account) {
-            return Some(namespace.clone());
-        }
-        drop(users);
-        let namespaces = self.options.caches.streams.namespaces().into_iter();
-        // Two namespaces can have the same account id. `min` always selects the same one.
-        namespaces.filter(|namespace| account_id(namespace) == account).min()
     }
 
     fn services(&self, account: &str, namespace: &str) -> Services {
@@ -213,28 +192,48 @@ impl Namespaces {
 
 impl Accounts for Namespaces {
     fn authenticator(&self) -> Arc<Authenticator> {
-        let users = self.users.read().unwrap_or_else(PoisonError::into_inner);
-        Arc::clone(&users.authenticator)
+        self.options.valid_keys.authenticator()
     }
 
-    fn find(
-        &self,
-        user: &User,
-        named_account: &dyn Fn() -> Option<String>,
-    ) -> Result<(String, Services), ApiError> {
-        let no_account = "The access key has no account.";
-        let account = user
-            .account
-            .clone()
-            .ok_or_else(|| ApiError::new(ErrorCode::UnrecognizedClientException, no_account))?;
-        let owner = named_account().unwrap_or_else(|| account.clone());
-        let namespace = self.namespace(&owner).ok_or_else(|| account_not_found(&owner))?;
-        let services = self.services(&owner, &namespace);
-        Ok((account, services))
+    fn account_of<'a>(&'a self, user: &'a User) -> Verification<'a, String> {
+        Box::pin(async {
+            let user = user.cluster_user.as_ref().ok_or(auth::AuthError::UnrecognizedClient)?;
+            self.options.tokens.check_exists(user).await?;
+            self.options.account_ids.account(&user.namespace)
+        })
     }
 
-    fn video(&self, account: &str) -> Option<VideoService> {
-        Some(self.services(account, &self.namespace(account)?).video)
+    fn resolve(&self, account: &str) -> Option<String> {
+        self.options.account_ids.resolve(account).map(|namespace| account_id(&namespace))
+    }
+
+    fn verify_token<'a>(
+        &'a self,
+        role: &'a RoleRequest,
+        identity: &'a WebIdentity,
+        client: IpAddr,
+    ) -> Verification<'a, (User, KeySource)> {
+        Box::pin(async move {
+            let mut user = self.options.tokens.verify(identity, client).await?;
+            if identity.is_sign_in {
+                user.namespace =
+                    self.options.account_ids.resolve(&role.account).ok_or_else(|| {
+                        ApiError::new(
+                            ErrorCode::AccessDenied,
+                            format!("Namespace {} does not exist.", role.account),
+                        )
+                    })?;
+            }
+            let account = account_id(&user.namespace);
+            Ok((user.clone().in_account(account.clone()), KeySource::Token { account, user }))
+        })
+    }
+
+    fn find(&self, owner: &dyn Fn() -> String) -> Result<Services, ApiError> {
+        let owner = owner();
+        let namespace =
+            self.options.account_ids.namespace(&owner).ok_or_else(|| account_not_found(&owner))?;
+        Ok(self.services(&owner, &namespace))
     }
 
     fn stop(&self) {

@@ -126,7 +126,7 @@ fn configure(stream: &mut Stream, spec: &StreamSpec, keys: &MasterKeys) -> Resul
         spec.storage.as_ref().and_then(|it| it.retention_bytes_per_shard);
     match &spec.encryption {
         Some(encryption) => {
-            drop(streams_api::set_master_key(stream, keys, &encryption.key_id, None)?)
+            streams_api::set_master_key(stream, keys, &encryption.key_id, None)?;
         }
         None => stream.settings.encryption = None,
     }

@@ -1,10 +1,9 @@
-//! The operations of other AWS services that Kinesis clients call by default: GetCallerIdentity of STS, and PutMetricData
-//! of CloudWatch.
+//! The operations of other AWS services that Kinesis clients call by default: identities and temporary keys of STS, and
+//! PutMetricData of CloudWatch.
 
 mod client_metrics;
 mod cloudwatch;
-mod sts;
+pub mod sts;
 
 pub use client_metrics::ClientMetrics;
 pub use cloudwatch::{CLOUDWATCH, CloudWatchService};
-pub use sts::{STS, StsService};

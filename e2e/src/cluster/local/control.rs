@@ -98,6 +98,7 @@ pub(crate) fn api_server(binaries: &Binaries, pki: &Pki) -> Daemon {
         "--service-account-issuer=https://kubernetes.default.svc.cluster.local".to_owned(),
         format!("--service-account-key-file={}", pki.text("accounts.pub")),
         format!("--service-account-signing-key-file={}", pki.text("accounts.key")),
+        format!("--token-auth-file={}", pki.text("people.csv")),
         "--authorization-mode=Node,RBAC".to_owned(),
         "--enable-admission-plugins=NodeRestriction".to_owned(),
         "--allow-privileged=true".to_owned(),

@@ -45,6 +45,13 @@ impl Pki {
             let public = ["rsa", "-in", &key, "-pubout", "-out", &public];
             output_of(Command::new("openssl").args(public))?;
         }
+        // A person, in place of a company's login.
+        if !pki.path("people.csv").exists() {
+            fs::write(
+                pki.path("people.csv"),
+                format!("{:032x},ann,1,analysts\n", rand::random::<u128>()),
+            )?;
+        }
         Ok(pki)
     }
 

@@ -16,7 +16,7 @@ pub(super) fn helm(arguments: &[&str]) -> String {
     installed().cluster.helm(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 
-fn kubectl(arguments: &[&str]) -> String {
+pub(super) fn kubectl(arguments: &[&str]) -> String {
     installed().cluster.kubectl(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 

@@ -6,7 +6,8 @@ use e2e::cluster::{NAMESPACE, leat, wait};
 use e2e::manual::Page;
 
 use crate::alone::installation::{Endpoint, image_tag, install_released, reconnect};
-use crate::load::Load;
+use crate::alone::master_keys::wait_for_isolation;
+use crate::load::{Load, read_all};
 use crate::{Fixture, READY_MAX, installed, manual};
 
 const RELEASED: &str = "2d267fc8";
@@ -46,7 +47,7 @@ async fn no_request_fails_from_the_released_programs_to_replicas_and_back() {
     let mut fixture = Fixture::new("released");
     reconnect(&mut fixture);
     for stream in ["clicks", "single"] {
-        fixture.apply(stream, "{shardCount: 4}");
+        fixture.apply(stream, "{shardCount: 4, encryption: {keyId: alias/aws/kinesis}}");
         fixture.wait_for_condition(&format!("stream/{stream}"), "Ready", &["True"]);
         // Each gateway has to know the access key.
         for _ in 0..10 {
@@ -54,11 +55,25 @@ async fn no_request_fails_from_the_released_programs_to_replicas_and_back() {
         }
     }
     wait_for_image(&fixture, &old);
+    let mut pinned = Fixture::new("pinned");
+    reconnect(&mut pinned);
+    let spec = format!(
+        "{{encryption: {{keyId: alias/aws/kinesis}}, pods: {{image: 'leat.dev/leat:{old}'}}}}"
+    );
+    pinned.apply("clicks", &spec);
+    pinned.wait_for_put("clicks").await;
     let [load, single_load] = ["clicks", "single"].map(|it| Load::start(&fixture.client, it, 4));
 
     let operations = Page::read("docs/operations.md");
     manual::run(&fixture.namespace, "", &[&operations.section("Upgrades").replace("NEW", &new)]);
     wait_for_image(&fixture, &new);
+    wait_for_isolation(&fixture, "single");
+    wait_for_isolation(&pinned, "clicks");
+    // The released program starts with the keys of its namespace.
+    pinned.kubectl(&["delete", "pod", "clicks-stream-0"]);
+    pinned.wait_for_put("clicks").await;
+    assert_eq!(read_all(&pinned.client, "clicks").await, ["probe:0"; 2]);
+    pinned.kubectl(&["delete", "stream/clicks", "--timeout=300s"]);
     // A drain stops a stream with one replica, because its volume stays on the node.
     let upgraded = single_load.finish().await;
     manual::run(&fixture.namespace, "", &[&Page::read("docs/replicas.md").section("Turn it on")]);

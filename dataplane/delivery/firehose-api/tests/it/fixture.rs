@@ -134,7 +134,7 @@ impl Authorizer for ListedAccess {
     }
 
     fn decide(&self, request: AccessRequest) -> Decision<'_> {
-        let AccessRequest { user, verb, resource, subresource, name } = request;
+        let AccessRequest { user, verb, resource, subresource, name, .. } = request;
         let subresource = subresource.map(|part| format!("/{part}")).unwrap_or_default();
         let name = name.map_or("*".to_owned(), |name| name.to_string());
         let text = format!("{verb} {resource}{subresource} {name}");
@@ -172,6 +172,7 @@ impl Fixture {
         let caller = Caller {
             account: ACCOUNT.into(),
             user: "test".into(),
+            cluster_user: None,
             source_ip: [127, 0, 0, 1].into(),
             is_secure: false,
         };

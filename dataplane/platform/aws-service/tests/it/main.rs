@@ -18,6 +18,7 @@ fn caller(user: &str) -> Caller {
     Caller {
         account: "000000000000".into(),
         user: user.into(),
+        cluster_user: None,
         source_ip: [127, 0, 0, 1].into(),
         is_secure: true,
     }

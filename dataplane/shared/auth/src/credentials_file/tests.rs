@@ -9,7 +9,7 @@ fn parsed(text: &str) -> String {
         Ok(file) => file,
         Err(error) => return error.to_string(),
     };
-    let describe = |(id, Credential { secret_key, session_token, user }): (String, _)| {
+    let describe = |(id, Credential { secret_key, session_token, user, .. }): (String, _)| {
         let (token, account) =
             (session_token.unwrap_or_default(), user.account.unwrap_or_default());
         format!("{id}/{secret_key}/{token} {account}:{}", user.name)

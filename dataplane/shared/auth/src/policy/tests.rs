@@ -6,7 +6,13 @@ const STREAM: &str = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
 
 fn caller(account: &str, user: &str) -> Caller {
     let source_ip = IpAddr::from([192, 0, 2, 7]);
-    Caller { account: account.into(), user: user.into(), source_ip, is_secure: false }
+    Caller {
+        account: account.into(),
+        user: user.into(),
+        cluster_user: None,
+        source_ip,
+        is_secure: false,
+    }
 }
 
 fn policy(statement: &str) -> Result<Policy, PolicyError> {
@@ -177,4 +183,22 @@ fn patterns_match_the_whole_text() {
     // Matching takes at most the length of the pattern times the length of the text.
     check(&"a*".repeat(2_000), &"a".repeat(3_000), true);
     check(&format!("{}b", "a*".repeat(2_000)), &"a".repeat(3_000), false);
+}
+
+#[test]
+fn users_who_chose_their_namespace_are_denied_but_never_allowed() {
+    let member = ClusterUser::of_service_account("shop", "ann");
+    let person = ClusterUser { name: "ann".to_owned(), ..member.clone() };
+    let visitor = ClusterUser { namespace: "bank".to_owned(), ..member.clone() };
+    let statement =
+        |effect| format!(r#"{{"Effect":"{effect}","Principal":"*","Action":"*","Resource":"*"}}"#);
+    for (user, want) in [
+        (member, PolicyDecision::Allow),
+        (person, PolicyDecision::NotApplicable),
+        (visitor, PolicyDecision::NotApplicable),
+    ] {
+        let caller = Caller { cluster_user: Some(user.into()), ..caller("111111111111", "ann") };
+        check(&statement("Allow"), &caller, "kinesis:PutRecord", want);
+        check(&statement("Deny"), &caller, "kinesis:PutRecord", PolicyDecision::Deny);
+    }
 }

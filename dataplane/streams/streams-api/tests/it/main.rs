@@ -51,6 +51,7 @@ fn caller() -> Caller {
     Caller {
         account: "000000000000".into(),
         user: "test".into(),
+        cluster_user: None,
         source_ip: [127, 0, 0, 1].into(),
         is_secure: false,
     }

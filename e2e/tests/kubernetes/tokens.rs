@@ -1,0 +1,72 @@
+//! Temporary keys from tokens of Kubernetes.
+
+use std::path::Path;
+
+use e2e::cluster::wait;
+use e2e::manual::Page;
+use serde_json::{Value, json};
+
+use crate::deliveries::{python, succeeds};
+use crate::load::read_all;
+use crate::{Fixture, READY_MAX, installed, manual};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn keys_have_the_permissions_of_their_token_and_end_with_it() {
+    let (fixture, cluster) = (Fixture::with_clicks("tokens", 1, "{}").await, &installed().cluster);
+    let mut script = python(&fixture, "platform/tokens.py");
+    script.env("KUBECONFIG", cluster.kubeconfig()).arg(cluster.kubectl_command().get_program());
+    script.args([fixture.namespace.name(), &cluster.token_of_person().unwrap()]);
+    succeeds(script.arg(cluster.token_signing_key()).spawn().unwrap());
+}
+
+/// The pod of the manual. In place of an image, it has the programs of this machine.
+fn pod(page: &Page, name: &str, command: &[&str], e2e: &str) -> Value {
+    let mut pod: Value = serde_yaml::from_str(page.code("yaml").next().unwrap()).unwrap();
+    pod["metadata"]["name"] = name.into();
+    let spec = &mut pod["spec"];
+    spec["securityContext"] = json!({"runAsUser": 0});
+    let container = &mut spec["containers"][0];
+    container["image"] = "leat.dev/pause:1".into();
+    container["command"] = command.into();
+    container["args"].take();
+    container["workingDir"] = e2e.into();
+    container["env"]
+        .as_array_mut()
+        .unwrap()
+        .push(json!({"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}));
+    let directories = ["/usr", "/lib", "/lib64", "/etc", "/opt", e2e];
+    for (number, path) in directories.iter().filter(|path| Path::new(path).exists()).enumerate() {
+        let name = format!("host-{number}");
+        let mount = json!({"name": name, "mountPath": path, "readOnly": true});
+        spec["containers"][0]["volumeMounts"].as_array_mut().unwrap().push(mount);
+        spec["volumes"]
+            .as_array_mut()
+            .unwrap()
+            .push(json!({"name": name, "hostPath": {"path": path}}));
+    }
+    pod
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pods_with_boto3_and_java_write_with_only_a_projected_token() {
+    let fixture = Fixture::with_clicks("projected", 1, "{}").await;
+    let page = manual::service_account(&fixture.namespace);
+    manual::run(&fixture.namespace, "", &[&page]);
+    let e2e = env!("CARGO_MANIFEST_DIR");
+    let python = format!("{e2e}/.venv/bin/python");
+    let put = "import boto3; boto3.client('kinesis').put_record(StreamName='clicks', PartitionKey='k', Data='boto3')";
+    let classes = "clients/sdk/web-identity/target/classes:clients/sdk/web-identity/target/lib/*";
+    for (name, command) in [
+        ("boto3", &[&python, "-c", put][..]),
+        ("java", &["/usr/bin/java", "-cp", classes, "PutOne"]),
+    ] {
+        fixture.namespace.apply(&pod(&page, name, command, e2e).to_string()).unwrap();
+        let end = wait("the end of the pod", READY_MAX, || {
+            let end = fixture.kubectl(&["get", "pod", name, "-o", "jsonpath={..state.terminated}"]);
+            Ok(Some(end).filter(|end| !end.is_empty()))
+        });
+        let end = end.unwrap();
+        assert!(end.contains("Completed"), "{end}\n{}", fixture.kubectl(&["logs", name]));
+    }
+    assert_eq!(read_all(&fixture.client, "clicks").await, ["probe:0", "boto3", "java"]);
+}
