@@ -88,7 +88,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     };
     let connector = Channels { rooms: rooms.clone(), gateways };
     let valid_keys = access_keys::ValidKeys::watch(client.clone()).await?;
-    signing_key::start(client.clone(), valid_keys.clone()).await;
+    signing_key::start(client.clone(), args.namespace.as_deref(), valid_keys.clone()).await;
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
         caches,
         valid_keys,

@@ -35,6 +35,7 @@ pub(super) enum Chunks {
 pub(super) async fn read_body(
     mut body: impl Body<Data = Bytes> + Unpin,
     chunks: Chunks,
+    bytes_max: usize,
     time: Duration,
 ) -> Result<RequestBody, ApiError> {
     let reading = async {
@@ -42,14 +43,14 @@ pub(super) async fn read_body(
         while let Some(chunk) = next_chunk(&mut body).await? {
             let is_whole = length == 0 && body.is_end_stream();
             length += chunk.len();
-            if BODY_BYTES_MAX < length {
-                return Err(too_large());
+            if bytes_max < length {
+                return Err(too_large(bytes_max));
             }
             if is_whole || chunks == Chunks::KeepLarge && READ_BUFFER_BYTES_MAX / 2 <= chunk.len() {
                 kept.extend([joined.split().freeze(), chunk]);
             } else {
                 let more = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-                joined.reserve(chunk.len() + more.min(BODY_BYTES_MAX - length));
+                joined.reserve(chunk.len() + more.min(bytes_max - length));
                 joined.extend_from_slice(&chunk);
             }
         }
@@ -92,7 +93,7 @@ pub(super) fn decompress(body: &[u8]) -> Result<Bytes, ApiError> {
     let limit = BODY_BYTES_MAX as u64 + 1;
     let read = MultiGzDecoder::new(body).take(limit).read_to_end(&mut whole);
     match read {
-        Ok(length) if BODY_BYTES_MAX < length => Err(too_large()),
+        Ok(length) if BODY_BYTES_MAX < length => Err(too_large(BODY_BYTES_MAX)),
         Ok(_) => Ok(whole.into()),
         Err(_) => Err(ApiError::new(
             ErrorCode::SerializationException,
@@ -101,8 +102,11 @@ pub(super) fn decompress(body: &[u8]) -> Result<Bytes, ApiError> {
     }
 }
 
-pub(super) fn too_large() -> ApiError {
-    let message = format!("The request is larger than {} MiB.", BODY_BYTES_MAX >> 20);
+pub(super) fn too_large(bytes_max: usize) -> ApiError {
+    let message = match bytes_max >> 20 {
+        0 => format!("The request is larger than {} KiB.", bytes_max >> 10),
+        mib => format!("The request is larger than {mib} MiB."),
+    };
     ApiError::new(ErrorCode::RequestEntityTooLarge, message)
 }
 
@@ -141,7 +145,7 @@ mod tests {
         ] {
             let frames = sent.iter().map(|chunk| Ok::<_, Infallible>(Frame::data(chunk.clone())));
             let body = StreamBody::new(futures_util::stream::iter(frames));
-            let body = read_body(body, chunks, BODY_READ_MAX).await.unwrap();
+            let body = read_body(body, chunks, BODY_BYTES_MAX, BODY_READ_MAX).await.unwrap();
             assert_eq!(body.chunks().iter().map(Bytes::len).collect::<Vec<_>>(), want);
             assert!(body.bytes() == sent.concat());
         }

@@ -195,7 +195,7 @@ impl Endpoint {
         };
         let announced = body.size_hint().exact();
         if announced.is_some_and(|bytes| (BODY_BYTES_MAX as u64) < bytes) {
-            return Err(too_large());
+            return Err(too_large(BODY_BYTES_MAX));
         }
         let announced = announced.and_then(|bytes| usize::try_from(bytes).ok());
         match announced.filter(|_| !is_compressed) {
@@ -204,14 +204,14 @@ impl Endpoint {
                 let chunks =
                     if decodes_chunks && is_worthwhile { Chunks::KeepLarge } else { Chunks::Join };
                 let memory = self.memory.reserve_request(bytes, chunks).await;
-                let body = read_body(body, chunks, BODY_READ_MAX).await?;
+                let body = read_body(body, chunks, BODY_BYTES_MAX, BODY_READ_MAX).await?;
                 Ok((authenticate(&body).await?, body, memory))
             }
             None => {
                 // Memory is reserved once the size is known, so requests that wait for their turn hold none.
                 let turn = tokio::time::timeout(UNSIZED_WAIT_MAX, self.unsized_turn.lock());
                 let _turn = turn.await.map_err(|_| too_many_unsized())?;
-                let body = read_body(body, Chunks::Join, UNSIZED_READ_MAX).await?;
+                let body = read_body(body, Chunks::Join, BODY_BYTES_MAX, UNSIZED_READ_MAX).await?;
                 let user = authenticate(&body).await?;
                 let body = if is_compressed { decompress(body.bytes())?.into() } else { body };
                 let memory = self.memory.reserve_request(body.bytes().len(), Chunks::Join).await;

@@ -5,8 +5,6 @@ use aws_protocol::{ApiError, ErrorCode, query};
 use bytes::Bytes;
 use companion_api::sts::{DECLARATION, RoleRequest, StsRequest, identity_result, key_result};
 use http::request::Parts;
-use http_body_util::Limited;
-use hyper::body::Body;
 use model::{Clock, SystemClock, UnixMillis};
 use serde_json::Value;
 
@@ -26,12 +24,7 @@ pub(super) async fn call(
     body: IncomingBody,
     peer: ClientInfo,
 ) -> Result<Bytes, ApiError> {
-    if (FORM_BYTES_MAX as u64) < body.size_hint().lower() {
-        let message = format!("A request to STS has at most {FORM_BYTES_MAX} bytes.");
-        return Err(ApiError::new(ErrorCode::RequestEntityTooLarge, message));
-    }
-    let form =
-        read_body(Limited::new(body, FORM_BYTES_MAX), Chunks::Join, UNSIZED_READ_MAX).await?;
+    let form = read_body(body, Chunks::Join, FORM_BYTES_MAX, UNSIZED_READ_MAX).await?;
     let (form, now) = (form.bytes(), SystemClock.now());
     let operation = query::action(form);
     // One state of the keys checks the caller and signs the new key, even if a static key changes meanwhile.

@@ -46,6 +46,7 @@ def main(endpoint: str) -> None:
     sts = client("sts", partner, endpoint)
     refused("AccessDenied", sts.assume_role, **role("000000000000"))
     refused("InvalidIdentityToken", sts.assume_role_with_web_identity, **role(), WebIdentityToken="any token")
+    assert "32 KiB" in refused("RequestEntityTooLarge", sts.assume_role, **role(), Policy="x" * 40_000)
     wrong = client("sts", owner | {"SecretAccessKey": "wrong"}, endpoint)
     refused("InvalidSignatureException", wrong.assume_role, **role())
 

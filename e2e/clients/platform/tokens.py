@@ -103,6 +103,9 @@ def check_people() -> None:
     ann, visitor = sign_in(PERSON), sign_in(kubectl("create token viewer"), "default")
     for key in (ann, sign_in(PERSON, "default"), visitor):
         assert answers(key) == {"AccessDeniedException"}
+    assert f"no RBAC role in namespace {NAMESPACE}" in refused(
+        "AccessDeniedException", client("kinesis", ann).list_streams
+    )
     OWNER.delete_resource_policy(ResourceARN=STREAM)
     kubectl("create rolebinding analysts --clusterrole=leat-edit --group=analysts")
     wait("the permission of the group", lambda: answers(ann) == {"stored"})

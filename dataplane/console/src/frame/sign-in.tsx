@@ -62,7 +62,7 @@ export function SignIn({ server, rejection, onSignIn }: Props): VNode {
         {isKeyRejected(error) && !usesToken ? (
           <ErrorNotice error={ADVICE[error.code] ?? error} title="Leat does not accept this key" />
         ) : (
-          <ErrorNotice error={error} />
+          <ErrorNotice error={error} title={usesToken ? "You are not signed in" : undefined} />
         )}
         <button type="submit" class="primary">
           Sign in

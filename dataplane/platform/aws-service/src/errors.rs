@@ -35,10 +35,14 @@ pub(crate) fn access_denied(
     arn: &str,
     decision: Option<PolicyDecision>,
 ) -> ApiError {
-    let because = match decision {
-        None => "",
-        Some(PolicyDecision::Deny) => " with an explicit deny in a resource-based policy",
-        Some(_) => " because no resource-based policy allows the action",
+    let is_owner = arn.split(':').nth(4) == Some(&caller.account);
+    let because = match (decision, &caller.cluster_user) {
+        (Some(PolicyDecision::Deny), _) => " with an explicit deny in a resource-based policy",
+        (_, Some(user)) if is_owner => {
+            &format!(" because no RBAC role in namespace {} allows the action", user.namespace)
+        }
+        (Some(_), _) => " because no resource-based policy allows the action",
+        (None, _) => "",
     };
     ApiError::new(
         ErrorCode::AccessDeniedException,

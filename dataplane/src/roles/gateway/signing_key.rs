@@ -20,8 +20,8 @@ const KEY_BYTES: usize = 32;
 const READ_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Reads the key, and starts a background task that follows it. Static keys work without it, so errors are only logged.
-pub(super) async fn start(client: Client, valid_keys: ValidKeys) {
-    let api = Api::default_namespaced(client);
+pub(super) async fn start(client: Client, namespace: Option<&str>, valid_keys: ValidKeys) {
+    let api = Api::namespaced(client.clone(), namespace.unwrap_or(client.default_namespace()));
     refresh(&api, &valid_keys).await;
     tokio::spawn(async move {
         loop {
@@ -47,7 +47,9 @@ async fn read_or_create(api: &Api<Secret>) -> anyhow::Result<SigningKey> {
         None => match api.create(&PostParams::default(), &new_secret()).await {
             // Another gateway was faster.
             Err(kube::Error::Api(status)) if status.code == 409 => api.get(SECRET).await?,
-            created => created?,
+            created => {
+                created.inspect(|_| tracing::info!(secret = SECRET, "created a signing key"))?
+            }
         },
     };
     let key = secret.data.unwrap_or_default().remove(ENTRY).filter(|key| KEY_BYTES <= key.0.len());

@@ -57,8 +57,9 @@ impl Tokens {
         {
             return Ok(user);
         }
-        let cause =
-            |status: TokenReviewStatus| status.error.unwrap_or_else(|| "no cause".to_owned());
+        let cause = |status: TokenReviewStatus| {
+            status.error.unwrap_or_else(|| "not authenticated".to_owned())
+        };
         if !identity.is_sign_in {
             return Err(refusal(&format!(
                 "it must be a valid token of a service account, with the audience {AUDIENCE}. Kubernetes reports: {}",
@@ -66,8 +67,7 @@ impl Tokens {
             )));
         }
         let for_cluster = self.review(&identity.token, None).await?;
-        user_of(&for_cluster)
-            .ok_or_else(|| refusal(&format!("Kubernetes reports: {}", cause(for_cluster))))
+        user_of(&for_cluster).ok_or_else(|| refusal(&cause(for_cluster)))
     }
 
     /// Refuses the user of a temporary key if its service account was deleted.

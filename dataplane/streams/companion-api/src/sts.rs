@@ -151,7 +151,8 @@ impl WebIdentity {
             return Err(ApiError::new(ErrorCode::InvalidIdentityToken, message));
         }
         let stated = || {
-            let seconds = claims?["exp"].as_f64()?;
+            let end = claims.as_ref()?.get("exp")?;
+            let seconds = end.as_f64().or_else(|| end.as_str()?.parse().ok())?;
             Some(UnixMillis(0).saturating_add(Duration::try_from_secs_f64(seconds).ok()?))
         };
         match stated() {
@@ -236,6 +237,7 @@ mod tests {
         for (claims, want) in [
             (r#"{"exp": 1000}"#, None),
             (r#"{"exp": 1001}"#, Some(1_001)),
+            (r#"{"exp": "1002"}"#, Some(1_002)),
             (r#"{"exp": 1.5e3}"#, Some(1_500)),
             (r#"{"exp": 99999}"#, Some(8_200)),
             ("no claims", Some(4_600)),
