@@ -67,10 +67,11 @@ test("a person signs in with a token of the cluster, and has the roles of a grou
   await submit(`${process.env.LEAT_PERSON_TOKEN}`);
   await expect(page.locator(".key-id")).toHaveText(`${process.env.LEAT_NAMESPACE}: ann`);
   await page.reload();
+  await expect(page.locator(".key-id")).toBeVisible();
   await visit(page, "streams/clicks/records");
   await expect(previews(page).first()).toHaveText("probe:0");
   await click(page, "Put a record");
-  await page.getByLabel("Partition key", { exact: true }).last().fill("k");
+  await page.getByRole("dialog").getByLabel("Partition key").fill("k");
   await page.getByLabel("Data", { exact: true }).fill("x");
   await click(page, "Put");
   await expect(page.getByRole("alert")).toContainText("kinesis:PutRecord");
