@@ -45,18 +45,18 @@ pub async fn authorize<T: Target>(
     };
     if !is_allowed {
         let decision = Some(decision).filter(|_| service.declaration().has_resource_policies);
-        return Err(access_denied(caller, action, &target.arn(identity), decision));
+        return Err(access_denied(caller, is_owner, action, &target.arn(identity), decision));
     }
     for additional in target.additional_permissions() {
         let AdditionalPermission { action, permission, resource_type, name } = &additional;
         let (resource, name) = (resource_type.rbac, name.as_ref());
         if !is_owner || !has_access(service, caller, *permission, resource, name).await? {
-            return Err(access_denied(caller, action, &additional.arn(identity), None));
+            return Err(access_denied(caller, is_owner, action, &additional.arn(identity), None));
         }
         if let Some(arn) =
             service.authorizer().and_then(|it| it.denying_resource(caller, &additional))
         {
-            return Err(access_denied(caller, action, &arn, Some(PolicyDecision::Deny)));
+            return Err(access_denied(caller, is_owner, action, &arn, Some(PolicyDecision::Deny)));
         }
     }
     target.found(identity)

@@ -31,11 +31,11 @@ pub fn internal(error: &dyn std::fmt::Display) -> ApiError {
 /// `decision` is `None` for resources that cannot have a policy.
 pub(crate) fn access_denied(
     caller: &Caller,
+    is_owner: bool,
     action: &str,
     arn: &str,
     decision: Option<PolicyDecision>,
 ) -> ApiError {
-    let is_owner = arn.split(':').nth(4) == Some(&caller.account);
     let because = match (decision, &caller.cluster_user) {
         (Some(PolicyDecision::Deny), _) => " with an explicit deny in a resource-based policy",
         (_, Some(user)) if is_owner => {
