@@ -80,29 +80,38 @@ pub fn decode<'de, T: Deserialize<'de>>(
     encoding: Encoding,
     body: &'de [u8],
 ) -> Result<T, ApiError> {
-    let (decoded, name) = match encoding {
-        Encoding::Json | Encoding::Json10 | Encoding::RestJson => {
-            let body = if body.is_empty() { b"{}" } else { body };
-            (json::from_slice(body, VALUES_MAX), "JSON")
-        }
+    match encoding {
+        Encoding::Json | Encoding::Json10 | Encoding::RestJson => decode_json(body),
         // A third deserializer here would add to the code of every shape. See `query::decode`.
         Encoding::Query => {
-            return Err(serialization_error("The operation does not take a form".to_owned()));
+            Err(serialization_error("The operation does not take a form".to_owned()))
         }
         Encoding::Cbor | Encoding::RpcCbor => {
             let body = if body.is_empty() { EMPTY_CBOR_MAP } else { body };
-            (cbor::from_slice(body, VALUES_MAX), "CBOR")
+            cbor::from_slice(body, VALUES_MAX).map_err(|error| refusal(error, "CBOR"))
         }
-    };
-    decoded.map_err(|error| match error {
+    }
+}
+
+/// As [`decode`], without the code for CBOR.
+///
+/// # Errors
+/// `SerializationException`.
+pub fn decode_json<'de, T: Deserialize<'de>>(body: &'de [u8]) -> Result<T, ApiError> {
+    let body = if body.is_empty() { b"{}" } else { body };
+    json::from_slice(body, VALUES_MAX).map_err(|error| refusal(error, "JSON"))
+}
+
+fn refusal(error: BodyError, encoding: &str) -> ApiError {
+    match error {
         BodyError::Malformed => {
-            serialization_error(format!("Could not parse the request body as {name}"))
+            serialization_error(format!("Could not parse the request body as {encoding}"))
         }
         BodyError::TooManyValues => {
             serialization_error(format!("The request holds more than {VALUES_MAX} values"))
         }
         BodyError::Data(what) => wrong_member(&what),
-    })
+    }
 }
 
 /// Encodes the shape of a response.

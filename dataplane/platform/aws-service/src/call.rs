@@ -9,7 +9,9 @@ use crate::permission::{Permission, Target};
 use crate::service::{Request, Service};
 
 /// A request for an operation of the service `S`.
-pub struct Call<'a, S> {
+///
+/// A service whose declaration has CBOR sets `TAKES_CBOR`, which compiles a second decoder for each of its shapes.
+pub struct Call<'a, S, const TAKES_CBOR: bool = false> {
     pub service: &'a S,
     request: Request<'a>,
     /// The name of the operation in policies, such as `kinesis:PutRecord`.
@@ -17,7 +19,7 @@ pub struct Call<'a, S> {
     permission: Permission,
 }
 
-impl<'a, S: Service> Call<'a, S> {
+impl<'a, S: Service, const TAKES_CBOR: bool> Call<'a, S, TAKES_CBOR> {
     /// For [`operations!`](crate::operations).
     #[doc(hidden)]
     pub fn new(
@@ -25,7 +27,7 @@ impl<'a, S: Service> Call<'a, S> {
         request: Request<'a>,
         action: &'static str,
         permission: Permission,
-    ) -> Call<'a, S> {
+    ) -> Self {
         Call { service, request, action, permission }
     }
 
@@ -52,7 +54,15 @@ impl<'a, S: Service> Call<'a, S> {
     /// # Errors
     /// `SerializationException`.
     pub fn decode<T: Deserialize<'a>>(&self) -> Result<T, ApiError> {
-        codec::decode(self.request.encoding, self.request.body.bytes())
+        if TAKES_CBOR {
+            codec::decode(self.encoding(), self.body().bytes())
+        } else {
+            debug_assert!(
+                !matches!(self.encoding(), Encoding::Cbor | Encoding::RpcCbor),
+                "set TAKES_CBOR"
+            );
+            codec::decode_json(self.body().bytes())
+        }
     }
 
     /// The account of the caller, if it does not own the service's resources.

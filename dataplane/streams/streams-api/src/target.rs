@@ -13,7 +13,7 @@ use crate::errors::{STREAM, consumer_not_found, no_such_shard};
 use crate::resource::{Arn, ConsumerId, Resource, stream_resource};
 use crate::service::StreamsService;
 
-pub(crate) type Call<'a> = aws_service::Call<'a, StreamsService>;
+pub(crate) type Call<'a> = aws_service::Call<'a, StreamsService, true>;
 
 /// Tags of a stream or a consumer.
 pub(crate) type Tags = BTreeMap<String, String>;

@@ -72,6 +72,25 @@ impl<'de> Deserializer<'de> {
         })
     }
 
+    /// Reads bytes of indefinite length. Each part costs at least as much work as a value.
+    fn joined_bytes(&mut self) -> Result<Vec<u8>, BodyError> {
+        let mut whole = Vec::new();
+        for part in self.decoder.bytes_iter()? {
+            self.values_left = self.values_left.checked_sub(1).ok_or(BodyError::TooManyValues)?;
+            whole.extend_from_slice(part?);
+        }
+        Ok(whole)
+    }
+
+    fn joined_text(&mut self) -> Result<String, BodyError> {
+        let mut whole = String::new();
+        for part in self.decoder.str_iter()? {
+            self.values_left = self.values_left.checked_sub(1).ok_or(BodyError::TooManyValues)?;
+            whole.push_str(part?);
+        }
+        Ok(whole)
+    }
+
     fn count_value(&mut self) -> Result<(), BodyError> {
         self.values_left = self.values_left.checked_sub(1).ok_or(BodyError::TooManyValues)?;
         Ok(())
@@ -97,28 +116,9 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
             Type::F32 => visitor.visit_f64(f64::from(self.decoder.f32()?)),
             Type::F64 => visitor.visit_f64(self.decoder.f64()?),
             Type::Bytes => visitor.visit_borrowed_bytes(self.decoder.bytes()?),
-            Type::BytesIndef => {
-                let mut whole = Vec::new();
-                let mut left = self.values_left;
-                for part in self.decoder.bytes_iter()? {
-                    // Each part costs at least as much work as a value.
-                    left = left.checked_sub(1).ok_or(BodyError::TooManyValues)?;
-                    whole.extend_from_slice(part?);
-                }
-                self.values_left = left;
-                visitor.visit_byte_buf(whole)
-            }
+            Type::BytesIndef => visitor.visit_byte_buf(self.joined_bytes()?),
             Type::String => visitor.visit_borrowed_str(self.decoder.str()?),
-            Type::StringIndef => {
-                let mut whole = String::new();
-                let mut left = self.values_left;
-                for part in self.decoder.str_iter()? {
-                    left = left.checked_sub(1).ok_or(BodyError::TooManyValues)?;
-                    whole.push_str(part?);
-                }
-                self.values_left = left;
-                visitor.visit_string(whole)
-            }
+            Type::StringIndef => visitor.visit_string(self.joined_text()?),
             Type::Array | Type::ArrayIndef => self.nested(|deserializer| {
                 let left = deserializer.decoder.array()?;
                 visitor.visit_seq(Items { deserializer, left })
@@ -131,7 +131,10 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
         match self.next_type()? {
-            Type::Null | Type::Undefined => self.deserialize_any(visitor),
+            Type::Null | Type::Undefined => {
+                self.decoder.skip()?;
+                visitor.visit_none()
+            }
             _ => visitor.visit_some(self),
         }
     }
@@ -173,7 +176,8 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
     /// Accepts only texts. Serde would accept a number as the index of a member.
     fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, BodyError> {
         match self.next_type()? {
-            Type::String | Type::StringIndef => self.deserialize_any(visitor),
+            Type::String => visitor.visit_borrowed_str(self.decoder.str()?),
+            Type::StringIndef => visitor.visit_string(self.joined_text()?),
             _ => Err(de::Error::custom("the name of a member is not a text")),
         }
     }

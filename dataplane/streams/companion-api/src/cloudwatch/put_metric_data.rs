@@ -65,7 +65,7 @@ impl Double {
 }
 
 pub(super) fn check(
-    call: &Call<'_, CloudWatchService>,
+    call: &Call<'_, CloudWatchService, true>,
 ) -> Result<(ResourceTarget<()>, NamespaceData), ApiError> {
     let invalid = |message: &str| ApiError::new(ErrorCode::InvalidParameterValue, message);
     let input: PutMetricDataInput = match (call.encoding(), call.body().bytes()) {
