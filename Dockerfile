@@ -1,10 +1,5 @@
-# All programs in one image: `docker build -t REGISTRY/leat:0.1.0 .`
-# The operator starts stream pods by arguments alone, so the entry point is the data plane.
-FROM rust:1.95-slim-bookworm AS build
-RUN apt-get update && apt-get install --yes --no-install-recommends protobuf-compiler
-WORKDIR /src
-COPY . .
-RUN cargo build --release --locked --package dataplane --package operator
+# The image from the recipe in packaging/image, for machines that have only Docker:
+# docker build --build-arg LEAT_COMMIT=$(git rev-parse HEAD) -t REGISTRY/leat:TAG .
 
 # The libraries for applications on Apache Flink.
 FROM maven:3-eclipse-temurin-17 AS flink
@@ -12,9 +7,21 @@ WORKDIR /src
 COPY operator/flink .
 RUN mvn --quiet --batch-mode package
 
-# glibc of the same Debian release, certificates, no shell; runs as user 65532.
-FROM gcr.io/distroless/cc-debian12:nonroot
-COPY --from=build /src/target/release/leat /src/target/release/leat-bench /src/target/release/leat-operator /usr/local/bin/
-COPY --from=flink /src/target/leat-flink.jar /src/target/leat-flink-connectors.jar /usr/local/share/leat/
+FROM rust:1.95-slim-bookworm AS build
+# The image gets its glibc and its certificates from this stage.
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates libc6 protobuf-compiler python3
+WORKDIR /src
+COPY . .
+ARG LEAT_COMMIT
+RUN cargo build --release --locked --package dataplane --package operator
+COPY --from=flink /src/target/leat-flink.jar /src/target/leat-flink-connectors.jar /flink/
+RUN packaging/notices.py /flink/*.jar >NOTICES.txt
+RUN cargo run --locked --package container-image -- \
+    --programs target/release --flink /flink --notices NOTICES.txt --unpacked /image
+
+FROM scratch
+COPY --from=build /image /
+ENV PATH=/usr/local/bin
+WORKDIR /home/nonroot
 USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/leat"]

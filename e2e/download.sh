@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts a program or a data set for the tests into target/, unless it is there:
-# download.sh nextest | helm-4 | mediamtx | opentofu | seaweedfs | flights | vega | tweets
+# download.sh nextest | helm-4 | mediamtx | opentofu | promtool | actionlint | seaweedfs | flights | vega | tweets
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -25,6 +25,18 @@ case $1 in
     opentofu)
         [ -x target/opentofu/bin/tofu ] || e2e/conda-forge.sh target/opentofu opentofu=1.11.5 terraform-provider-aws=6.46.0
         ;;
+    promtool)
+        [ -x target/promtool ] && exit
+        # In Debian 12, it is part of the package prometheus, whose installation would start a server.
+        $([ "$(id -u)" = 0 ] || echo sudo) apt-get update -qq
+        folder=$(mktemp -d)
+        trap 'rm -rf "$folder"' EXIT
+        (cd "$folder" && { apt-get download promtool 2>/dev/null || apt-get download prometheus; } && dpkg-deb -x ./*.deb .)
+        install -D "$folder/usr/bin/promtool" target/promtool
+        ;;
+    actionlint)
+        [ -x target/actionlint/bin/actionlint ] || e2e/conda-forge.sh target/actionlint actionlint=1.7.12 shellcheck=0.11.0
+        ;;
     seaweedfs)
         # An S3 server that verifies signatures.
         [ -x target/seaweedfs/bin/weed ] || e2e/conda-forge.sh target/seaweedfs seaweedfs=4.18
@@ -44,7 +56,8 @@ case $1 in
         rm -r target/data/nltk
         ;;
     *)
-        echo "unknown download $1: want nextest, helm-4, mediamtx, opentofu, seaweedfs, flights, vega or tweets" >&2
+        echo "unknown download $1: want nextest, helm-4, mediamtx, opentofu, promtool, actionlint, seaweedfs," \
+            "flights, vega or tweets" >&2
         exit 2
         ;;
 esac

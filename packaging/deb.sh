@@ -4,19 +4,20 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-e2e/packages.sh dpkg-dev debhelper
+e2e/packages.sh dpkg-dev debhelper python3
 if [ $# = 0 ]; then
     e2e/packages.sh protobuf-compiler
     cargo build --release --locked --package dataplane
 fi
 programs=${1:-target/release}
-version=$(sed -n '/^\[workspace.package\]/,/^\[/s/^version = "\(.*\)"/\1/p' Cargo.toml)
+version=$(packaging/version.sh)
 
 source=target/package/deb
 rm -rf "$source"
 mkdir -p "$source"
 cp -r packaging/debian LICENSE "$source"
 cp "$programs"/{leat,leat-bench} "$source"
+packaging/notices.py >"$source/NOTICES.txt"
 cat >"$source/debian/changelog" <<END
 leat ($version) unstable; urgency=medium
 

@@ -8,6 +8,7 @@ e2e/setup.sh python3-venv
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 git clone --quiet . "$folder/clone"
+commit=$(git rev-parse HEAD | cut -c -8)
 # Cargo keeps a checkout of each git URL in its home. This one shares only the settings and the downloaded crates.
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
 mkdir -p "$folder/cargo" "$cargo_home/registry"
@@ -36,4 +37,5 @@ rm -r "$folder/root" "$folder/target"
 install=$(grep '^cargo install' <<<"$commands")
 (cd "$folder" && ${install/--path dataplane/--git file://$folder/clone dataplane})
 rm -rf "$folder/clone" "$folder/target" "$folder/cargo/git"
+leat --version | grep -F "commit $commit"
 paste_in "$folder" "$(grep -v '^cargo install' <<<"$commands")"

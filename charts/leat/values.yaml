@@ -12,6 +12,11 @@ image:
   # of streams run in other namespaces, and use pods.imagePullSecrets.
   pullSecrets: []
 
+crds:
+  # A Job applies the custom resource definitions of the image before each installation and upgrade.
+  # Without the Job, apply them yourself (docs/upgrades.md).
+  upgrade: true
+
 # The number of pods that store each record of the streams, delivery streams and video streams that the
 # AWS API creates: 1, 3 or 5. Existing resources keep their number.
 defaultReplicas: 1
@@ -192,6 +197,11 @@ metrics:
     enabled: false
     interval: 30s
     # The labels by which your Prometheus selects ServiceMonitors.
+    labels: {}
+  # A PrometheusRule with the alerts of files/alerts.yaml.
+  prometheusRule:
+    enabled: false
+    # The labels by which your Prometheus selects rules.
     labels: {}
   # A ConfigMap with a dashboard for Grafana's sidecar.
   dashboard:

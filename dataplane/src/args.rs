@@ -22,7 +22,7 @@ use crate::turn::TurnArgs;
 
 /// Amazon Kinesis on your own machines.
 #[derive(Debug, Parser)]
-#[command(name = "leat", version)]
+#[command(name = "leat", version = version::WITH_COMMIT)]
 pub(crate) struct Args {
     #[command(subcommand)]
     pub(crate) command: Command,

@@ -35,7 +35,7 @@ fn main() -> anyhow::Result<()> {
     refuse_missing_feature()?;
     let args = Args::parse();
     if let Command::Bench { args } = args.command {
-        return load_generator::run(std::iter::once("leat bench".into()).chain(args));
+        return load_generator::run(std::iter::once("leat bench".into()).chain(args).collect());
     }
     // The allocator requests huge pages, and one used byte makes a whole page resident. An idle process would need
     // several times its memory. Older kernels do not support this call, and the error is ignored.

@@ -9,6 +9,7 @@ import time
 from pathlib import Path
 
 from .nextest import Nextest
+from .report import Report
 from .run import Run
 from .suites import CORE, RUST, SUITES, TEST_REQUIREMENTS
 
@@ -29,6 +30,7 @@ def parse_arguments() -> argparse.Namespace:
         "--long", action="store_true", help="more faults and records, and a new seed; without SUITE, all suites"
     )
     parser.add_argument("--seed", type=int, help="repeat the random inputs of an earlier run")
+    parser.add_argument("--strict", action="store_true", help="fail the tests that lack a tool, instead of skipping")
     filters = parser.add_argument_group("selection of Rust tests; without SUITE, from all suites")
     filters.add_argument("-p", "--package", metavar="CRATE", help="the tests of this crate")
     filters.add_argument("-k", "--name", metavar="TEXT", help="the tests whose names contain this text")
@@ -58,7 +60,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
 
     nextest = Nextest(Path(), "long" if is_long else "default")
-    run = Run(nextest, Path("target/test-logs"), RUST, TEST_REQUIREMENTS, selection)
+    run = Run(nextest, Path("target/test-logs"), RUST, TEST_REQUIREMENTS, selection, Report(arguments.strict))
     report, started = run.report, time.monotonic()
     try:
         run.run_suites(suites)

@@ -19,6 +19,7 @@ class Failure:
 
 @dataclass
 class Report:
+    is_strict: bool = False
     passed: int = 0
     failures: list[Failure] = field(default_factory=list)
     skipped: dict[Requirement, list[str]] = field(default_factory=dict)
@@ -32,7 +33,10 @@ class Report:
 
     def skip(self, names: Iterable[str], missing: Requirement) -> None:
         for name in sorted(names):
-            self.skipped.setdefault(missing, []).append(name)
+            if self.is_strict and missing.is_tool:
+                self.record(name, f"not run, because {missing.reason}. Remedy: {missing.remedy}.")
+            else:
+                self.skipped.setdefault(missing, []).append(name)
 
     def lines(self) -> Iterator[str]:
         yield from (f"{seconds:6.0f} s  {name}" for name, seconds in self.durations if seconds >= 1)

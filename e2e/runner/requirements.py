@@ -61,20 +61,28 @@ CGROUPS = Requirement(
     can_create_cgroups,
 )
 MICROMAMBA = Requirement(
-    "servers for S3, RTSP and models come from conda-forge, and micromamba is missing",
+    "the S3 server and other programs come from conda-forge, and micromamba is missing",
     "put micromamba into PATH (https://mamba.readthedocs.io)",
     lambda: shutil.which("micromamba") is not None,
+    is_tool=True,
 )
 KUBERNETES = Requirement(
     "Kubernetes can be neither downloaded nor compiled",
     "install micromamba, or Go 1.21 or later",
     # A Go that knows this variable downloads the version that Kubernetes needs.
     lambda: MICROMAMBA.is_met() or succeeds("go env GOTOOLCHAIN | grep ."),
+    is_tool=True,
 )
 KIND = Requirement(
-    "this user can start neither the test cluster nor a cluster of kind",
-    "install kind, Docker, kubectl and Helm, or run the tests as root with micromamba",
+    "this user cannot start the test cluster, and kind, kubectl or Helm is missing",
+    "install kind, kubectl and Helm, or run the tests as root with micromamba",
     lambda: succeeds("command -v kubectl && command -v helm && timeout 30 kind get clusters"),
+    is_tool=True,
+)
+DOCKER = Requirement(
+    "this user can start neither the test cluster nor containers for kind",
+    "give this user access to Docker, or run the tests as root with micromamba",
+    lambda: succeeds("timeout 30 docker info") or KIND.is_met(),
 )
 FUSE = Requirement(
     "this user cannot mount a FUSE file system",
@@ -95,26 +103,31 @@ NAMED_RUST = Requirement(
     f"lints differ between versions of Rust, and this one is not {RUST_VERSION}",
     f"rustup toolchain install {RUST_VERSION}, then set RUSTUP_TOOLCHAIN={RUST_VERSION}",
     lambda: succeeds(f"rustc --version | grep -F 'rustc {RUST_VERSION}.'"),
+    is_tool=True,
 )
 NIGHTLY_RUST = Requirement(
     "fuzzing needs a nightly Rust",
     "rustup toolchain install nightly",
     lambda: succeeds("RUSTUP_AUTO_INSTALL=0 rustc +nightly --version"),
+    is_tool=True,
 )
 CHROMIUM = Requirement(
     "Chromium is missing, and only Debian has a package for it",
     "install Chromium as /usr/bin/chromium",
     lambda: Path("/usr/bin/chromium").exists() or platform.freedesktop_os_release()["ID"] == "debian",
+    is_tool=True,
 )
 NODE_20 = Requirement(
     "the tools of the console need Node.js 20.19, 22.12 or later",
     "put such a Node.js and npm into PATH (https://nodejs.org)",
     # These are the versions that can require ES modules.
     lambda: succeeds("command -v npm && node --print process.features.require_module | grep -Fx true"),
+    is_tool=True,
 )
 JQ_1_6 = Requirement(
     "jq 1.6 is not installed",
     "install this version; Debian 12 has it",
     lambda: succeeds("jq --version | grep -Fx jq-1.6"),
+    is_tool=True,
 )
 LONG_RUN = Requirement("this is not a long run", "add --long", lambda: "LEAT_TEST_LONG" in os.environ)

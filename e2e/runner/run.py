@@ -13,7 +13,7 @@ from .report import Report
 from .steps import Requirement, RustTests, Script, Setup, Suite
 
 # The longest setups compile Leat or Kubernetes.
-SETUP_MINUTES_MAX = 60
+SETUP_MINUTES_MAX = 120
 
 
 class SetupError(Exception):
@@ -71,7 +71,7 @@ class Run:
                     self.report.record(name, str(error))
 
     def _run_script(self, name: str, script: Script) -> None:
-        if missing := next(filter(is_missing, script.requirements), None):
+        if missing := min(filter(is_missing, script.requirements), key=lambda it: it.is_tool, default=None):
             self.report.skip([name], missing)
             return
         self._set_up(script.setups)
@@ -83,7 +83,9 @@ class Run:
         filterset = f"({step.filterset}) & ({self.selection or 'all()'})"
         tests = self.nextest.list_tests(filterset)
         requirements = [(requirement, "all()") for requirement in step.requirements]
-        for requirement, affected in [*requirements, *self.test_requirements.items()]:
+        requirements += self.test_requirements.items()
+        # Tools come last: a test that this machine cannot run anyway does not fail for lack of a tool.
+        for requirement, affected in sorted(requirements, key=lambda pair: pair[0].is_tool):
             if tests and is_missing(requirement):
                 skipped = self.nextest.list_tests(f"({filterset}) & ({affected})")
                 self.report.skip(skipped, requirement)

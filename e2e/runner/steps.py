@@ -11,6 +11,8 @@ class Requirement:
     reason: str
     remedy: str
     is_met: Callable[[], bool]
+    # Any machine can install a tool, so in a strict run, the tests fail instead.
+    is_tool: bool = False
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,7 @@
 """The suites, with the modules that belong to each and the programs that they need."""
 
 from . import requirements as needs
-from .steps import RustTests, Script, Setup, Suite
+from .steps import Requirement, RustTests, Script, Setup, Suite
 
 
 def modules(binary: str, *names: str) -> str:
@@ -37,12 +37,20 @@ HELM_4 = Setup("helm-4", "! command -v micromamba >/dev/null || e2e/download.sh 
 OPENTOFU = Setup("opentofu", "! command -v micromamba >/dev/null || e2e/download.sh opentofu")
 IPROUTE = Setup("iproute", "e2e/packages.sh ip:iproute2")
 MODEL_SERVER = Setup("model-server", "e2e/destinations/install-model.sh")
-DEBHELPER = Setup("debhelper", "e2e/packages.sh debhelper iproute2 systemd")
+PROMTOOL = Setup("promtool", "e2e/download.sh promtool")
+ACTIONLINT = Setup("actionlint", "e2e/download.sh actionlint")
+# Only a long run waits for the release build.
+RELEASE = Setup(
+    "release",
+    "rm -rf target/test-release && packaging/release.sh target/test-release"
+    + ' $([ -n "${LEAT_TEST_LONG:-}" ] || echo target/debug)',
+)
 # Each suite gets a new cluster, because the operator's tests fail beside an installed Leat.
 CLUSTER = Setup("cluster", "e2e/cluster.sh up", teardown="target/debug/cluster down")
 THREE_NODES = Setup("three-nodes", "e2e/cluster.sh up --nodes 3", teardown=CLUSTER.teardown)
 CHECKER = Setup("checker", "cd e2e/checker && go build -o ../../target/checker .")
 RELEASED = Setup("released", "e2e/released/build.sh 2d267fc8")
+RELEASED_REPLICAS = Setup("released-replicas", "e2e/released/build.sh 4373a800")
 KIND = Setup("kind", "e2e/cluster.sh up --provider kind", teardown=CLUSTER.teardown)
 LAMBDA_EMULATOR = (
     "github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie@v0.0.0-20261030222936-bef5c4ba774d"
@@ -89,6 +97,8 @@ PLANTED = modules("kubernetes", "replication::planted")
 OUTAGES = modules("kubernetes", "replication::outages")
 PRODUCTS = modules("kubernetes", "replication::products")
 UPGRADE = modules("kubernetes", "replication::upgrade")
+PACKAGED = modules("kubernetes", "packaged")
+PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named("deliveries::", "products::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
 SIMULATIONS = f"{SIMULATE} random_faults --seeds 10000 && {SIMULATE} --seeds 200"
@@ -97,8 +107,13 @@ SIMULATIONS = f"{SIMULATE} random_faults --seeds 10000 && {SIMULATE} --seeds 200
 def on_any_cluster(name: str, filterset: str) -> RustTests:
     """Tests that neither inject faults nor connect to pods, so that kind can replace the test cluster."""
     if all(requirement.is_met() for requirement in NODES):
-        return RustTests(name, filterset, [CLUSTER])
-    return RustTests(name, filterset, [KIND], [needs.KIND])
+        return RustTests(name, filterset, [PROMTOOL, CLUSTER])
+    return RustTests(name, filterset, [PROMTOOL, KIND], [needs.DOCKER, needs.KIND])
+
+
+def part_of_release(name: str, *requirements: Requirement) -> Script:
+    command = f"packaging/test.sh target/test-release {name}"
+    return Script(name, command, [*RUST, RELEASE], [needs.MICROMAMBA, *requirements])
 
 
 CORE = Suite(
@@ -107,6 +122,8 @@ CORE = Suite(
     [
         Script("rustfmt", "cargo fmt --check"),
         Script("clippy", "e2e/lint.sh rust", RUST, [needs.NAMED_RUST]),
+        Script("without-default-features", "e2e/lint.sh standalone", [COMPILER], [needs.NAMED_RUST], minutes_max=30),
+        Script("workflows", "e2e/lint.sh workflows", [ACTIONLINT], [needs.MICROMAMBA]),
         Script("ruff-and-mypy", "e2e/lint.sh python", [PYTHON]),
         Script("console", "dataplane/console/check.sh", [CONSOLE_TOOLS], [needs.NODE_20]),
         Script("licences", "e2e/deny.sh", [PYTHON]),
@@ -160,7 +177,8 @@ SUITES = [
             RustTests("nodes", f"binary_id(e2e::test-cluster) - {OPERATOR}", [CLUSTER], NODES),
             RustTests(
                 "pods",
-                f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}",
+                f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}"
+                f" - {PACKAGED}",
                 [*BASE, JAVA, WEB_IDENTITY, CLUSTER],
                 NODES,
             ),
@@ -189,10 +207,20 @@ SUITES = [
     ),
     Suite(
         "packaging",
-        "the Python wheel and the Debian package",
+        "the files of a release: programs, wheel, Debian package, image and chart",
         [
-            Script("wheel", "packaging/test.sh target/debug wheel", [*RUST, PYTHON]),
-            Script("debian", "packaging/test.sh target/debug debian", [*RUST, PYTHON, DEBHELPER], [needs.ROOT]),
+            part_of_release("program"),
+            part_of_release("old-glibc", needs.LONG_RUN),
+            part_of_release("wheel"),
+            part_of_release("debian", needs.ROOT),
+            part_of_release("image", needs.ROOT),
+            RustTests("chart", f"{PACKAGED} - {PACKAGED_UPGRADE}", [RELEASE, THREE_NODES], [needs.MICROMAMBA, *NODES]),
+            RustTests(
+                "upgrade",
+                PACKAGED_UPGRADE,
+                [PYTHON, RELEASE, RELEASED_REPLICAS, HELM_4, THREE_NODES],
+                [needs.LONG_RUN, needs.MICROMAMBA, *NODES],
+            ),
             Script("cargo", "packaging/test-cargo-install.sh", [COMPILER, PYTHON], [needs.LONG_RUN], minutes_max=60),
         ],
     ),

@@ -18,7 +18,7 @@ const EGRESS_VARIABLES: [&str; 3] = ["LEAT_PROXY", "LEAT_NO_PROXY", "LEAT_CA_CER
 
 /// The Kubernetes operator of Leat.
 #[derive(Parser)]
-#[command(version)]
+#[command(name = "leat-operator", version = version::WITH_COMMIT)]
 pub(crate) struct Args {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -28,6 +28,10 @@ pub(crate) struct Args {
 pub(crate) enum Command {
     /// Print the custom resource definitions, for `kubectl apply --server-side -f -`.
     Crds,
+    /// Create or upgrade the custom resource definitions. Those of a later version stay as they are.
+    ///
+    /// `helm install` and `helm upgrade` run this command.
+    ApplyCrds,
     /// Reconcile Leat's resources in all namespaces.
     ///
     /// Several operators can run at the same time: the holder of the Lease is the leader, and the others

@@ -3,6 +3,7 @@
 mod args;
 mod check;
 mod controllers;
+mod definitions;
 mod detach;
 mod events;
 mod execute;
@@ -36,14 +37,9 @@ fn main() -> anyhow::Result<()> {
             }
             Ok(())
         }
-        Command::Check(args) => {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            runtime.block_on(check::check(args, &mut std::io::stdout().lock()))
-        }
-        Command::Detach => {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            runtime.block_on(detach::detach(&mut std::io::stdout().lock()))
-        }
+        Command::ApplyCrds => block_on(definitions::apply(&mut std::io::stdout())),
+        Command::Check(args) => block_on(check::check(args, &mut std::io::stdout())),
+        Command::Detach => block_on(detach::detach(&mut std::io::stdout())),
         Command::Run(args) => {
             let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
             let ended = runtime.block_on(run::run(*args));
@@ -52,4 +48,8 @@ fn main() -> anyhow::Result<()> {
             ended
         }
     }
+}
+
+fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(command)
 }

@@ -8,6 +8,7 @@ import os
 import platform
 import re
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -19,8 +20,7 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 
 class VersionOfWorkspace(MetadataHookInterface):
     def update(self, metadata: dict[str, Any]) -> None:
-        manifest = (REPOSITORY / "Cargo.toml").read_text()
-        metadata["version"] = re.search(r'^version = "(.+)"$', manifest, re.MULTILINE)[1]
+        metadata["version"] = subprocess.check_output([REPOSITORY / "packaging/version.sh"], text=True).strip()
 
 
 class ProgramInWheel(BuildHookInterface):
@@ -32,6 +32,10 @@ class ProgramInWheel(BuildHookInterface):
             programs = REPOSITORY / "target/release"
         for name in ("leat", "leat-bench"):
             build_data["force_include"][f"{programs}/{name}"] = f"leat/bin/{name}"
+        notices = REPOSITORY / "target/package/NOTICES.txt"
+        notices.parent.mkdir(parents=True, exist_ok=True)
+        notices.write_bytes(subprocess.check_output([sys.executable, REPOSITORY / "packaging/notices.py"]))
+        build_data["force_include"][str(notices)] = "leat/NOTICES.txt"
         build_data["pure_python"] = False
         platform_tag = manylinux_tag(Path(programs, "leat").read_bytes())
         build_data["tag"] = f"py3-none-{platform_tag}"

@@ -34,6 +34,8 @@ records() {
 chroot $root dpkg --install /leat.deb
 chroot $root systemd-analyze verify leat.service
 cmp LICENSE $root/usr/share/doc/leat/LICENSE
+grep -q '^tokio ' $root/usr/share/doc/leat/NOTICES.txt
+./demo.sh chroot $root leat
 records write
 chroot $root dpkg --install /leat.deb
 records read

@@ -68,6 +68,21 @@ spec:
     path: /metrics
     interval: {{ .Values.metrics.serviceMonitor.interval }}
 {{- end }}
+{{- if (.Values.metrics.prometheusRule).enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: leat
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "leat.labels" (list . "alerts") | nindent 4 }}
+    {{- with .Values.metrics.prometheusRule.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+{{- end }}
 {{- if .Values.metrics.dashboard.enabled }}
 ---
 apiVersion: v1

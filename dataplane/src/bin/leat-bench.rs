@@ -3,5 +3,5 @@
 use allocator as _;
 
 fn main() -> anyhow::Result<()> {
-    load_generator::run(std::env::args_os())
+    load_generator::run(std::env::args_os().collect())
 }

@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 from e2e.runner.nextest import Nextest
+from e2e.runner.report import Report
 from e2e.runner.run import Run
 from e2e.runner.steps import Requirement, RustTests, Script, Setup, Suite
 
@@ -68,6 +69,19 @@ class RunTest(unittest.TestCase):
         summary = self.summary_of([RustTests("all", "all()")], test_requirements=requirements)
         self.assertIn("there is no disk. Remedy: add one.\n    sample hangs\n    sample returns_an_error\n", summary)
         self.assertRegex(summary, "\n1 passed, 1 failed, 2 skipped$")
+
+    def test_a_strict_run_fails_the_tests_that_lack_only_a_tool(self) -> None:
+        tool = Requirement("there is no linter", "install one", lambda: False, is_tool=True)
+        steps = [
+            Script("lint", "true", [], [tool]),
+            Script("disk", "true", [], [tool, MISSING]),
+            RustTests("all", "all()", [], [tool]),
+        ]
+        self.assertRegex(self.summary_of(steps), "\n0 passed, 0 failed, 6 skipped$")
+        summary = self.summary_of(steps, test_requirements={MISSING: "not test(passes)"}, report=Report(is_strict=True))
+        for name in ["suite/lint", "sample passes"]:
+            self.assertIn(f"FAILED {name}\n    not run, because there is no linter. Remedy: install one.", summary)
+        self.assertRegex(summary, "\n0 passed, 2 failed, 4 skipped$")
 
     def test_skipped_steps_install_nothing(self) -> None:
         setups = [Setup("server", "false")]

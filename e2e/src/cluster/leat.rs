@@ -1,18 +1,16 @@
 //! Installs Leat on the cluster as a user does: an image with both programs, and the chart.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use sha2::{Digest, Sha256};
 
-use super::image::{self, Config, Entry};
+use super::image::{self, leat as recipe};
 use super::local::Local;
 use super::{Cluster, Namespace};
 
 pub use super::NAMESPACE;
 
-const REPOSITORY: &str = "leat.dev/leat";
 /// Includes loading the image, and waiting for the gateways' first certificates from the operator.
 const INSTALL_MAX: &str = "180s";
 
@@ -25,39 +23,22 @@ pub struct AccessKey {
     pub secret: String,
 }
 
-/// Writes an image with the programs in this directory to `target`, like the Dockerfile, but FROM
-/// scratch and with the libraries of the programs. The tag is a hash of the programs, so that an
+/// Writes an image with the programs in this directory to `target`. The tag is a hash of the programs, so that an
 /// upgrade to other programs restarts the pods.
 ///
 /// # Errors
 /// A program or one of its libraries is missing.
 pub fn build_image(directory: &Path, target: &Path) -> anyhow::Result<()> {
-    let programs = ["leat", "leat-bench", "leat-operator"].map(|name| directory.join(name));
+    let programs = recipe::PROGRAMS.map(|name| directory.join(name));
     let jars = flink_libraries();
-    let tag = format!("{REPOSITORY}:{}", digest(&[&programs[..], &jars].concat())?);
-    let config = Config {
-        env: vec!["PATH=/usr/local/bin".to_owned()],
-        ..Config::new(&tag, "/usr/local/bin/leat")
-    };
-    let mut entries: Vec<Entry> = Vec::new();
-    let mut added: BTreeSet<String> = BTreeSet::new();
-    for program in &programs {
-        let name = program.file_name().context("a program has a name")?.to_string_lossy();
-        // The programs need mostly the same libraries.
-        let new = image::with_libraries(program, &format!("/usr/local/bin/{name}"))?;
-        entries.extend(new.into_iter().filter(|entry| added.insert(entry.path().to_owned())));
-    }
-    for jar in &jars {
-        let name = jar.file_name().context("a library has a name")?.to_string_lossy();
-        entries.push(Entry::file(jar, &format!("/usr/local/share/leat/{name}"), 0o644));
-    }
-    image::build(target, &config, &entries)
+    let config = recipe::config(&digest(&[&programs[..], &jars].concat())?);
+    image::build(target, &config, &recipe::entries(directory, &jars, None)?)
 }
 
 /// Leat's libraries for Apache Flink, as far as they are built.
 fn flink_libraries() -> Vec<PathBuf> {
     let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../operator/flink/target");
-    let jars = ["leat-flink.jar", "leat-flink-connectors.jar"].map(|name| built.join(name));
+    let jars = recipe::FLINK_LIBRARIES.map(|name| built.join(name));
     jars.into_iter().filter(|jar| jar.exists()).collect()
 }
 
@@ -70,8 +51,7 @@ fn digest(files: &[PathBuf]) -> anyhow::Result<String> {
             content.with_context(|| format!("{} is missing: build it first", file.display()))?;
         hasher.update(content);
     }
-    let digest: [u8; 32] = hasher.finalize().into();
-    Ok(digest[..6].iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(image::hex(&hasher.finalize()[..6]))
 }
 
 /// Loads the image on every node and installs or upgrades the chart. Returns when its pods are
@@ -87,10 +67,6 @@ pub fn install(
 ) -> anyhow::Result<()> {
     cluster.load(image)?;
     let chart = chart();
-    // Helm does not update existing custom resource definitions.
-    let definitions = chart.join("crds");
-    let definitions = definitions.to_str().context("a path in UTF-8")?;
-    cluster.kubectl(&["apply", "--server-side", "--force-conflicts", "-f", definitions])?;
     let name = image::tag_of(image)?;
     let (repository, tag) = name.rsplit_once(':').context("an image has a tag")?;
     let repository = format!("image.repository={repository}");
@@ -196,45 +172,4 @@ pub fn helm() -> anyhow::Result<PathBuf> {
     all.into_iter()
         .find(|program| program.is_file())
         .context("no helm: e2e/cluster.sh up builds it once")
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs::File;
-
-    use super::*;
-
-    #[test]
-    fn the_image_has_all_programs_and_each_library_once() {
-        let folder = tempfile::tempdir().unwrap();
-        let target = folder.path().join("leat.tar");
-        let programs = ["leat", "leat-bench", "leat-operator"].map(|name| folder.path().join(name));
-        for program in &programs {
-            std::fs::copy(std::env::current_exe().unwrap(), program).unwrap();
-        }
-        build_image(folder.path(), &target).unwrap();
-        let files = [&programs[..], &flink_libraries()].concat();
-        let tag = format!("leat.dev/leat:{}", digest(&files).unwrap());
-        assert_eq!(image::tag_of(&target).unwrap(), tag);
-
-        let mut layer = Vec::new();
-        let mut archive = tar::Archive::new(File::open(&target).unwrap());
-        for entry in archive.entries().unwrap() {
-            let mut entry = entry.unwrap();
-            if entry.path().unwrap().ends_with("layer.tar") {
-                std::io::Read::read_to_end(&mut entry, &mut layer).unwrap();
-            }
-        }
-        let mut archive = tar::Archive::new(&layer[..]);
-        let path = |entry: tar::Entry<'_, _>| entry.path().unwrap().display().to_string();
-        let mut paths: Vec<String> =
-            archive.entries().unwrap().map(|entry| path(entry.unwrap())).collect();
-        for name in ["leat", "leat-bench", "leat-operator"] {
-            assert!(paths.contains(&format!("usr/local/bin/{name}")), "{name}");
-        }
-        paths.sort_unstable();
-        let count = paths.len();
-        paths.dedup();
-        assert_eq!(paths.len(), count);
-    }
 }

@@ -5,7 +5,6 @@
 
 mod command;
 pub mod flink;
-pub mod image;
 mod kind;
 pub mod leat;
 mod local;
@@ -24,6 +23,8 @@ use rustix::process::Signal;
 
 use self::command::{output_of, with_input};
 use self::local::Local;
+
+pub use container_image as image;
 
 pub use self::command::wait;
 pub use self::locks::FileLock;

@@ -3,7 +3,7 @@
 mod bindings;
 mod deliveries;
 mod flink;
-mod helm;
+pub(crate) mod helm;
 pub(crate) mod installation;
 pub(crate) mod master_keys;
 mod storage;

@@ -14,6 +14,7 @@ mod faults;
 mod functions;
 mod load;
 mod manual;
+mod packaged;
 mod replicas;
 mod replication;
 mod rights;

@@ -129,10 +129,12 @@ fn the_commands_for_kubernetes_work_as_pasted() {
     assert!(printed.contains("SequenceNumber"), "{printed}");
 
     // Other tests share the installation, and make such changes for real.
+    let upgrades = Page::read("docs/upgrades.md");
     let operations = Page::read("docs/operations.md");
     let changes = [
         &page.section("Change the number of shards"),
-        &operations.section("Upgrades"),
+        &upgrades.section("Apply the definitions yourself"),
+        &upgrades.section("Kubernetes"),
         &operations.section("io_uring"),
     ];
     let printed = run(&namespace, "--dry-run=server", &changes);

@@ -1,6 +1,8 @@
 //! Tests of the Helm chart with several sets of values. Most of them only render the chart and need
 //! no cluster.
 
+mod alerts;
+
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::process::{Command, Output, Stdio};
@@ -30,6 +32,7 @@ const SETS: [&str; 4] = [
         "networkPolicy": {"enabled": true, "gatewayFrom": [{"namespaceSelector": {}}]},
         "metrics": {
             "serviceMonitor": {"enabled": true, "labels": {"release": "prometheus"}},
+            "prometheusRule": {"enabled": true, "labels": {"release": "prometheus"}},
             "dashboard": {"enabled": true}
         },
         "pods": {"imagePullSecrets": [{"name": "regcred"}], "priorityClassName": "high"},
@@ -114,10 +117,12 @@ fn the_api_server_accepts_the_objects_of_the_chart() {
     let namespace = cluster.namespace("chart").unwrap();
     let label = "pod-security.kubernetes.io/enforce=restricted";
     cluster.kubectl(&["label", "namespace", namespace.name(), label]).unwrap();
-    // The test cluster does not have the first two kinds, which belong to other projects. The
+    // The test cluster does not have the first three kinds, which belong to other projects. The
     // DaemonSet violates the security level of the namespace, as the chart's values explain.
     let is_supported = |object: &Value| {
-        !["ServiceMonitor", "Certificate", "DaemonSet"].iter().any(|kind| object["kind"] == **kind)
+        !["ServiceMonitor", "PrometheusRule", "Certificate", "DaemonSet"]
+            .iter()
+            .any(|kind| object["kind"] == **kind)
     };
     for values in SETS {
         let mut objects: Vec<Value> = rendered(values).into_iter().filter(is_supported).collect();
@@ -268,11 +273,15 @@ fn the_seccomp_profile_allows_io_uring_but_not_to_create_namespaces() {
 }
 
 #[test]
-fn a_value_turns_the_console_off() {
-    // An upgrade with `--reuse-values` has no such value.
+fn values_turn_off_the_console_and_the_upgrade_of_definitions() {
+    // An upgrade with `--reuse-values` has no such values.
     for (value, is_off) in [("true", false), ("null", false), ("false", true)] {
-        let objects = rendered(&format!(r#"{{"gateway": {{"console": {value}}}}}"#));
-        let has_flag = |(_, pod): &(String, &Value)| pod.to_string().contains("--no-console");
-        assert_eq!(pods(&objects).iter().any(has_flag), is_off, "{value}");
+        let objects = rendered(&format!(
+            r#"{{"gateway": {{"console": {value}}}, "crds": {{"upgrade": {value}}}}}"#
+        ));
+        let has = |word| pods(&objects).iter().any(|(_, pod)| pod.to_string().contains(word));
+        assert_eq!((has("--no-console"), has("apply-crds")), (is_off, !is_off), "{value}");
     }
+    let objects = rendered(r#"{"crds": null, "metrics": {"prometheusRule": null}}"#);
+    assert!(pods(&objects).iter().any(|(name, _)| name == "Job leat-crds"));
 }

@@ -21,8 +21,9 @@ const PRODUCTS: [&str; 4] = ["streams", "delivery", "analytics", "video"];
 /// The folders whose crates the crates of a folder may use, besides those of their own.
 fn usable_from(folder: &str) -> &'static [&'static str] {
     match folder {
-        "shared" => &[],
-        "log" | "operator" | "e2e" => &["shared"],
+        "shared" | "packaging" => &[],
+        "log" | "operator" => &["shared"],
+        "e2e" => &["shared", "packaging"],
         "platform" => &["shared", "log"],
         _ if PRODUCTS.contains(&folder) => &["shared", "log", "platform"],
         // The program and its benchmarks.
@@ -83,7 +84,8 @@ fn packages() -> BTreeMap<String, (PathBuf, BTreeSet<String>)> {
 /// All Rust files with their content, except build output and fuzz targets.
 fn sources() -> Vec<(PathBuf, String)> {
     let mut sources = Vec::new();
-    let mut folders = vec![root().join("dataplane"), root().join("operator"), root().join("e2e")];
+    let mut folders =
+        ["dataplane", "operator", "e2e", "packaging"].map(|it| root().join(it)).to_vec();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();

@@ -8,13 +8,13 @@ pub(crate) mod decimal_digits;
 pub(crate) mod digits;
 pub(crate) mod flink;
 pub(crate) mod in_list;
+mod logic;
 pub(crate) mod number;
 pub(crate) mod system_log;
 pub(crate) mod text;
 
 use std::sync::Arc;
 
-use arrow_arith::boolean;
 use arrow_array::cast::AsArray;
 use arrow_array::{Array, ArrayRef, BooleanArray, Datum, UInt32Array};
 use arrow_schema::ArrowError;
@@ -95,11 +95,7 @@ impl Fault {
 
 impl From<ArrowError> for Fault {
     fn from(error: ArrowError) -> Fault {
-        Fault(match error {
-            ArrowError::DivideByZero => "division by zero".to_owned(),
-            ArrowError::ArithmeticOverflow(_) => "the result is too large for its type".to_owned(),
-            other => other.to_string(),
-        })
+        Fault(error.to_string())
     }
 }
 
@@ -195,7 +191,7 @@ impl Expression {
                 let record = record.evaluate(rows)?.into_array(rows.len());
                 // A NULL record has NULL fields.
                 let field = record.as_struct().column(*at);
-                let is_null = boolean::is_null(&record)?;
+                let is_null = logic::is_null(&record);
                 Ok(Value::Array(arrow_select::nullif::nullif(field, &is_null)?))
             }
             Node::Aggregate(_) | Node::Window(_) => unreachable!("the plan replaces them"),
@@ -336,7 +332,7 @@ fn logic(
     rows: &Rows,
     decisive: bool,
 ) -> Result<Value, Fault> {
-    let combine = if decisive { boolean::or_kleene } else { boolean::and_kleene };
+    let combine = if decisive { logic::or } else { logic::and };
     let left = left.evaluate(rows)?.into_booleans(rows.len());
     let all = right.evaluate(rows).map(|right| right.into_booleans(rows.len()));
     let right = all.or_else(|_| {
@@ -354,7 +350,7 @@ fn logic(
         };
         Ok::<BooleanArray, Fault>(is_open.iter().map(result).collect())
     })?;
-    Ok(Value::Array(Arc::new(combine(&left, &right)?)))
+    Ok(Value::Array(Arc::new(combine(&left, &right))))
 }
 
 /// Values that are chosen row by row from several expressions. Each is evaluated only for the rows that still need a value,
@@ -388,7 +384,7 @@ impl Choice {
         let result = self.results.len() - 1;
         let rows = self.open_places.iter().zip(chosen.values()).filter(|(_, chosen)| *chosen);
         rows.zip(0..).for_each(|((row, _), at)| self.places[*row] = (result, at));
-        self.open = self.open.filter(&boolean::not(chosen)?);
+        self.open = self.open.filter(&logic::not(chosen));
         let mut chosen = chosen.values().iter();
         self.open_places.retain(|_| chosen.next() == Some(false));
         Ok(())
@@ -432,7 +428,7 @@ fn coalesce(values: &[Expression], rows: &Rows) -> Result<ArrayRef, Fault> {
             break;
         }
         let found = value.array(&choice.open)?;
-        let is_set = boolean::is_not_null(&found)?;
+        let is_set = logic::is_not_null(&found);
         choice.add(&is_set, |_| Ok(filter(&found, &is_set)?))?;
     }
     choice.finish(last)

@@ -9,7 +9,7 @@ use flink_bucket::Server;
 use futures_util::{StreamExt, TryStreamExt, stream::BoxStream};
 use object_store::aws::{AmazonS3, AwsCredential};
 use object_store::{GetOptions, ObjectStore};
-use reqwest::{Certificate, Client, Url};
+use reqwest::{Certificate, Url};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -144,7 +144,7 @@ type Chunks = BoxStream<'static, anyhow::Result<Vec<u8>>>;
 
 async fn open_url(file: &File) -> anyhow::Result<Chunks> {
     let variable = |name: &String| std::env::var(name).with_context(|| format!("read {name}"));
-    let mut client = Client::builder().connect_timeout(CONNECT_MAX).read_timeout(READ_MAX);
+    let mut client = http_client::builder().connect_timeout(CONNECT_MAX).read_timeout(READ_MAX);
     client = client.danger_accept_invalid_certs(file.insecure);
     if let Some(ca) = &file.ca {
         for certificate in Certificate::from_pem_bundle(variable(ca)?.as_bytes())? {

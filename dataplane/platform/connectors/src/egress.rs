@@ -73,7 +73,9 @@ pub(crate) fn with_proxy(builder: ClientBuilder) -> ClientBuilder {
 /// The options for clients of buckets, with the proxy and the authorities.
 pub(crate) fn store_options() -> ClientOptions {
     let certificates = authorities().iter().flat_map(|it| object_store::Certificate::from_der(it));
-    let options = certificates.fold(ClientOptions::new(), ClientOptions::with_root_certificate);
+    let options =
+        ClientOptions::new().with_no_system_certificates(http_client::prepare().has_no_authorities);
+    let options = certificates.fold(options, ClientOptions::with_root_certificate);
     match EGRESS.get() {
         Some(Egress { proxy: Some((url, _)), no_proxy, .. }) => {
             options.with_proxy_url(url).with_proxy_excludes(no_proxy)

@@ -93,8 +93,12 @@ impl Connector {
         if let Some(built) = built.as_ref().filter(|built| built.authorities == authorities) {
             return Ok(built.client.clone());
         }
-        let client =
-            build(Client::builder(), authorities.as_deref(), *insecure_skip_verify, self.timeout)?;
+        let client = build(
+            http_client::builder(),
+            authorities.as_deref(),
+            *insecure_skip_verify,
+            self.timeout,
+        )?;
         *built = Some(Built { authorities, client: client.clone() });
         Ok(client)
     }
@@ -115,7 +119,7 @@ impl Connector {
         let url = Url::parse(url).map_err(|error| TransferError::Request(error.to_string()))?;
         let authorities =
             self.tls.authorities.as_ref().map(|of| self.secrets.get(of)).transpose()?;
-        let builder = Client::builder().connector_layer(MapResultLayer::new(hang_up));
+        let builder = http_client::builder().connector_layer(MapResultLayer::new(hang_up));
         let client =
             build(builder, authorities.as_deref(), self.tls.insecure_skip_verify, self.timeout)?;
         let origin = url.origin().ascii_serialization();
@@ -168,10 +172,7 @@ fn build(
                 "the Secret contains no PEM certificate".into(),
             ));
         }
-        builder = builder.tls_built_in_root_certs(false);
-        builder = certificates
-            .into_iter()
-            .fold(builder, |builder, authority| builder.add_root_certificate(authority));
+        builder = builder.tls_certs_only(certificates);
     } else {
         for authority in egress::authorities() {
             builder =

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use object_store::StaticCredentialProvider;
-use object_store::aws::{AmazonS3Builder, AwsCredential};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential};
+use object_store::{ClientConfigKey, StaticCredentialProvider};
 
 const DEFAULT_REGION: &str = "us-east-1";
 
@@ -25,6 +25,12 @@ impl Server<'_> {
             .with_bucket_name(bucket)
             .with_region(self.region.unwrap_or(DEFAULT_REGION))
             .with_allow_http(true);
+        if http_client::prepare().has_no_authorities {
+            builder = builder.with_config(
+                AmazonS3ConfigKey::Client(ClientConfigKey::NoSystemCertificates),
+                "true",
+            );
+        }
         if let Some(endpoint) = self.endpoint {
             builder = builder.with_endpoint(endpoint);
         }

@@ -9,16 +9,16 @@ use super::*;
 #[test]
 fn generated_definitions_are_those_in_crds() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-    // Helm installs the copies in the chart.
-    let files = crds().into_iter().flat_map(|(name, yaml)| {
-        ["crds", "charts/leat/crds"]
-            .map(|directory| (root.join(directory).join(&name), yaml.clone()))
-    });
-    for (file, yaml) in files {
+    for (name, yaml) in crds() {
+        // The files are in the chart, which Helm packs. `crds/` has links.
+        let (file, target) = (root.join("crds").join(&name), format!("../charts/leat/crds/{name}"));
         if std::env::var_os("UPDATE_EXPECT").is_some() {
+            if !file.is_symlink() {
+                std::os::unix::fs::symlink(&target, &file).unwrap();
+            }
             std::fs::write(&file, &yaml).unwrap();
         }
-        let stored = std::fs::read_to_string(&file).unwrap_or_default();
+        let stored = std::fs::read_to_string(root.join("crds").join(target)).unwrap_or_default();
         assert!(stored == yaml, "{} is stale: run with UPDATE_EXPECT=1", file.display());
     }
 }

@@ -13,7 +13,7 @@ use clap::Parser;
 ///
 /// # Errors
 /// The endpoint fails, or the records read back differ from the written ones.
-pub fn run(args: impl IntoIterator<Item = OsString>) -> anyhow::Result<()> {
+pub fn run(args: Vec<OsString>) -> anyhow::Result<()> {
     let args = args::Args::parse_from(args);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(measure::run(args))

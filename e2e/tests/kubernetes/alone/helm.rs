@@ -28,7 +28,7 @@ spec:
       - {name: out, stream: {name: results}, format: CSV}
 "#;
 
-pub(super) fn helm_4() -> PathBuf {
+pub(crate) fn helm_4() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/helm-4/bin/helm")
 }
 

@@ -12,11 +12,11 @@ use super::helm::helm_4;
 use crate::load::read_all;
 use crate::{Fixture, READY_MAX, client, config, install, installed, manual};
 
-pub(super) fn helm(arguments: &[&str]) -> String {
+pub(crate) fn helm(arguments: &[&str]) -> String {
     installed().cluster.helm(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 
-pub(super) fn kubectl(arguments: &[&str]) -> String {
+pub(crate) fn kubectl(arguments: &[&str]) -> String {
     installed().cluster.kubectl(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 
@@ -152,11 +152,16 @@ async fn the_api_creates_resources_with_the_default_number_of_replicas() {
     .unwrap();
 }
 
-/// Replaces the installation by the chart of a released version.
-pub(crate) fn install_released(commit: &str, helm_program: &Path, values: &str) {
+/// Removes the resources, the chart and the definitions.
+pub(crate) fn remove_installation() {
     installed().cluster.kubectl(&["delete", "leat", "--all", "--all-namespaces"]).unwrap();
     helm(&["uninstall", "leat", "--wait"]);
     kubectl(&["delete", "-f", leat::chart().join("crds").to_str().unwrap()]);
+}
+
+/// Replaces the installation by the chart of a released version.
+pub(crate) fn install_released(commit: &str, helm_program: &Path, values: &str) {
+    remove_installation();
     let chart = tempfile::tempdir().unwrap();
     let archive = format!("{}/released/{commit}/chart.tar.zst", env!("CARGO_MANIFEST_DIR"));
     let archive = zstd::Decoder::new(std::fs::File::open(archive).unwrap()).unwrap();
@@ -167,6 +172,32 @@ pub(crate) fn install_released(commit: &str, helm_program: &Path, values: &str) 
         .env("KUBECONFIG", installed().cluster.kubeconfig())
         .status();
     assert!(installed.unwrap().success());
+}
+
+/// Loads an image with the programs that `e2e/released/build.sh` has built, and returns its tag.
+pub(crate) fn load_released_image(commit: &str) -> String {
+    let programs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/released").join(commit);
+    let image = programs.join("image.tar");
+    leat::build_image(&programs, &image).unwrap();
+    installed().cluster.load(&image).unwrap();
+    e2e::cluster::image::tag_of(&image).unwrap().rsplit_once(':').unwrap().1.to_owned()
+}
+
+/// Waits until all pods of the installation and of the test are ready, and run this image.
+pub(crate) fn wait_for_image(fixture: &Fixture, tag: &str) {
+    let path = "jsonpath={range .items[*]}{.spec.containers[0].image} {.status.containerStatuses[0].ready},{end}";
+    wait(&format!("pods with the image {tag}"), READY_MAX, || {
+        for namespace in [NAMESPACE, fixture.namespace.name()] {
+            let running = "--field-selector=status.phase!=Succeeded";
+            let pods = installed()
+                .cluster
+                .kubectl(&["get", "pods", running, "-n", namespace, "-o", path])?;
+            let mut states = pods.split_terminator(',');
+            anyhow::ensure!(states.all(|pod| pod.ends_with(&format!(":{tag} true"))), "{pods}");
+        }
+        Ok(Some(()))
+    })
+    .unwrap();
 }
 
 mod releases {
@@ -182,7 +213,7 @@ mod releases {
         let page = Page::read("docs/kubernetes.md")
             .replace("helm uninstall leat", "2>&1 helm uninstall leat");
         let printed = manual::run(&fixture.namespace, "", &[&page.section("Keep the records")
-            .replace("--set image.tag=0.1.0", &format!("--set image.tag={tag} --wait"))
+            .replace("--set image.tag=local", &format!("--set image.tag={tag} --wait"))
             .replace("helm install", &format!(
                 "kubectl get streams -o wide; kubectl delete namespace {} --timeout=120s; helm install",
                 doomed.namespace.name()
@@ -209,8 +240,8 @@ mod releases {
     #[tokio::test(flavor = "multi_thread")]
     async fn the_commands_of_the_manual_upgrade_the_released_charts() {
         let (tag, _endpoint) = (image_tag(), Endpoint::keep());
-        let upgrades = Page::read("docs/operations.md")
-            .section("Upgrades")
+        let upgrades = Page::read("docs/upgrades.md")
+            .section("Kubernetes")
             .replace("NEW", &format!("{tag} --wait"));
         for (commit, program) in [("9501694", leat::helm().unwrap()), ("2d267fc8", helm_4())] {
             install_released(commit, &program, &format!("image.tag={tag},gateway.replicas=1"));

@@ -1,47 +1,21 @@
 //! An upgrade from the programs of a released version, a change to three replicas, and the reverse.
 
-use std::path::Path;
-
-use e2e::cluster::{NAMESPACE, leat, wait};
+use e2e::cluster::leat;
 use e2e::manual::Page;
 
-use crate::alone::installation::{Endpoint, image_tag, install_released, reconnect};
+use crate::alone::installation::{
+    Endpoint, image_tag, install_released, load_released_image, reconnect, wait_for_image,
+};
 use crate::alone::master_keys::wait_for_isolation;
 use crate::load::{Load, read_all};
-use crate::{Fixture, READY_MAX, installed, manual};
+use crate::{Fixture, installed, manual};
 
 const RELEASED: &str = "2d267fc8";
-
-/// Loads an image with the programs that `e2e/released/build.sh` has built, and returns its tag.
-fn load_released_image() -> String {
-    let programs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/released").join(RELEASED);
-    let image = programs.join("image.tar");
-    leat::build_image(&programs, &image).unwrap();
-    installed().cluster.load(&image).unwrap();
-    e2e::cluster::image::tag_of(&image).unwrap().rsplit_once(':').unwrap().1.to_owned()
-}
-
-/// Waits until all pods of the installation and of the test are ready, and run this image.
-fn wait_for_image(fixture: &Fixture, tag: &str) {
-    let path = "jsonpath={range .items[*]}{.spec.containers[0].image} {.status.containerStatuses[0].ready},{end}";
-    wait(&format!("pods with the image {tag}"), READY_MAX, || {
-        for namespace in [NAMESPACE, fixture.namespace.name()] {
-            let running = "--field-selector=status.phase!=Succeeded";
-            let pods = installed()
-                .cluster
-                .kubectl(&["get", "pods", running, "-n", namespace, "-o", path])?;
-            let mut states = pods.split_terminator(',');
-            anyhow::ensure!(states.all(|pod| pod.ends_with(&format!(":{tag} true"))), "{pods}");
-        }
-        Ok(Some(()))
-    })
-    .unwrap();
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_request_fails_from_the_released_programs_to_replicas_and_back() {
     let (cluster, new, _endpoint) = (&installed().cluster, image_tag(), Endpoint::keep());
-    let old = load_released_image();
+    let old = load_released_image(RELEASED);
     let values = format!("image.repository=leat.dev/leat,image.tag={old},image.pullPolicy=Never");
     install_released(RELEASED, &leat::helm().unwrap(), &values);
     let mut fixture = Fixture::new("released");
@@ -64,8 +38,8 @@ async fn no_request_fails_from_the_released_programs_to_replicas_and_back() {
     pinned.wait_for_put("clicks").await;
     let [load, single_load] = ["clicks", "single"].map(|it| Load::start(&fixture.client, it, 4));
 
-    let operations = Page::read("docs/operations.md");
-    manual::run(&fixture.namespace, "", &[&operations.section("Upgrades").replace("NEW", &new)]);
+    let upgrades = Page::read("docs/upgrades.md");
+    manual::run(&fixture.namespace, "", &[&upgrades.section("Kubernetes").replace("NEW", &new)]);
     wait_for_image(&fixture, &new);
     wait_for_isolation(&fixture, "single");
     wait_for_isolation(&pinned, "clicks");
@@ -92,7 +66,7 @@ async fn no_request_fails_from_the_released_programs_to_replicas_and_back() {
 
     fixture.kubectl(&["delete", "stream/clicks", "--timeout=300s"]);
     let single_load = Load::start_writers(&fixture.client, "single", 4..8);
-    manual::run(&fixture.namespace, "", &[&operations.section("Go back to an earlier version")]);
+    manual::run(&fixture.namespace, "", &[&upgrades.section("Go back to an earlier version")]);
     wait_for_image(&fixture, &old);
     fixture.wait_for_put("single").await;
     single_load.finish().await.check(&fixture.client, "single").await;

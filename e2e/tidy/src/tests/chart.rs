@@ -1,4 +1,4 @@
-//! Checks that the chart matches the custom resource definitions, its own values, and the metrics.
+//! Checks that the chart matches the version, its own values, and the metrics.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,31 +12,20 @@ fn chart() -> PathBuf {
     root().join("charts/leat")
 }
 
-fn names(folder: &str) -> BTreeSet<String> {
-    let entries = fs::read_dir(root().join(folder)).unwrap();
-    let names = entries.map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned());
-    names.filter(|name| name.ends_with(".yaml")).collect()
-}
-
 #[test]
-fn the_chart_has_the_definitions_of_crds() {
-    let (generated, copies) = (root().join("crds"), chart().join("crds"));
-    let mut broken = Vec::new();
-    for name in names("crds") {
-        let text = fs::read_to_string(generated.join(&name)).unwrap();
-        if std::env::var_os("UPDATE_EXPECT").is_some() {
-            fs::write(copies.join(&name), &text).unwrap();
-        }
-        if fs::read_to_string(copies.join(&name)).unwrap_or_default() != text {
-            broken.push(format!("charts/leat/crds/{name} is stale: run with UPDATE_EXPECT=1"));
-        }
+fn the_chart_has_the_version_of_the_workspace() {
+    let (file, version) = (chart().join("Chart.yaml"), env!("CARGO_PKG_VERSION"));
+    let stored = fs::read_to_string(&file).unwrap();
+    let with_version = |line: &str| match line.split_once(": ") {
+        Some((key @ ("version" | "appVersion"), _)) => format!("{key}: \"{version}\"\n"),
+        _ => format!("{line}\n"),
+    };
+    let wanted: String = stored.lines().map(with_version).collect();
+    if std::env::var_os("UPDATE_EXPECT").is_some() {
+        fs::write(&file, wanted).unwrap();
+    } else {
+        assert_eq!(stored, wanted, "Chart.yaml is stale: run with UPDATE_EXPECT=1");
     }
-    let gone = &names("charts/leat/crds") - &names("crds");
-    broken.extend(
-        gone.into_iter()
-            .map(|name| format!("crds/{name} does not exist any more, but its copy does")),
-    );
-    report("definitions of the chart", &broken);
 }
 
 /// The text of all templates.

@@ -76,13 +76,17 @@ impl<'a> Arguments<'a> {
     /// Collects the results of a function that is called for each row.
     pub(crate) fn collect<A, T>(
         &self,
-        function: impl FnMut(usize) -> Result<Option<T>, Fault>,
+        mut function: impl FnMut(usize) -> Result<Option<T>, Fault>,
     ) -> Result<ArrayRef, Fault>
     where
         A: Array + FromIterator<Option<T>> + 'static,
     {
-        let results: A = (0..self.rows).map(function).collect::<Result<A, Fault>>()?;
-        Ok(Arc::new(results))
+        // With an iterator, Arrow's builder would be compiled again for each function.
+        let mut results = Vec::with_capacity(self.rows);
+        for row in 0..self.rows {
+            results.push(function(row)?);
+        }
+        Ok(Arc::new(A::from_iter(results)))
     }
 
     pub(crate) fn collect_longs(

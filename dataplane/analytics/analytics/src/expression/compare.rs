@@ -1,41 +1,40 @@
 //! Comparisons and conditions.
 
-use arrow_arith::boolean;
 use arrow_array::types::Float64Type;
 use arrow_array::{Array, ArrayRef, BooleanArray, Datum, cast::AsArray};
-use arrow_ord::cmp;
-use arrow_schema::{ArrowError, DataType};
+use arrow_buffer::{BooleanBuffer, NullBuffer};
+use arrow_cmp::make_comparator;
+use arrow_schema::{DataType, SortOptions};
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use super::arguments::{Arguments, Patterns};
-use super::{Fault, Function, Value};
+use super::{Fault, Function, Value, logic};
 
 macro_rules! comparisons {
-    ($($constant:ident $name:literal $kernel:ident;)*) => {$(
+    ($($constant:ident $name:literal $compare:ident $test:ident;)*) => {$(
         pub(crate) static $constant: Function =
-            Function { name: $name, run: |arguments| compare(arguments, cmp::$kernel) };
+            Function { name: $name, run: |arguments| Ok(Arc::new($compare(arguments, Ordering::$test)?)) };
     )*};
 }
 
 comparisons! {
-    EQUAL "=" eq;
-    NOT_EQUAL "<>" neq;
-    LESS "<" lt;
-    LESS_OR_EQUAL "<=" lt_eq;
-    GREATER ">" gt;
-    GREATER_OR_EQUAL ">=" gt_eq;
-    DISTINCT "IS DISTINCT FROM" distinct;
-    NOT_DISTINCT "IS NOT DISTINCT FROM" not_distinct;
+    EQUAL "=" compare is_eq;
+    NOT_EQUAL "<>" compare is_ne;
+    LESS "<" compare is_lt;
+    LESS_OR_EQUAL "<=" compare is_le;
+    GREATER ">" compare is_gt;
+    GREATER_OR_EQUAL ">=" compare is_ge;
+    DISTINCT "IS DISTINCT FROM" compare_with_nulls is_ne;
+    NOT_DISTINCT "IS NOT DISTINCT FROM" compare_with_nulls is_eq;
 }
 
 pub(crate) static NOT: Function = Function {
     name: "NOT",
-    run: |arguments| Ok(Arc::new(boolean::not(arguments.array(0).as_boolean())?)),
+    run: |arguments| Ok(Arc::new(logic::not(arguments.array(0).as_boolean()))),
 };
-pub(crate) static IS_NULL: Function = Function {
-    name: "IS NULL",
-    run: |arguments| Ok(Arc::new(boolean::is_null(arguments.array(0))?)),
-};
+pub(crate) static IS_NULL: Function =
+    Function { name: "IS NULL", run: |arguments| Ok(Arc::new(logic::is_null(arguments.array(0)))) };
 pub(crate) static IS_TRUE: Function = Function {
     name: "IS TRUE",
     run: |arguments| {
@@ -87,11 +86,38 @@ pub(crate) static SIMILAR: Function = Function {
     },
 };
 
-type Kernel = fn(&dyn Datum, &dyn Datum) -> Result<BooleanArray, ArrowError>;
+/// The result is NULL where a side is NULL.
+fn compare(
+    arguments: &Arguments<'_>,
+    test: impl Fn(Ordering) -> bool,
+) -> Result<BooleanArray, Fault> {
+    let nulls = |side: usize| match &arguments.values[side] {
+        Value::Array(array) => array.nulls().cloned(),
+        Value::Constant(one) => one.is_null(0).then(|| NullBuffer::new_null(arguments.rows)),
+    };
+    let (results, _) = compare_with_nulls(arguments, test)?.into_parts();
+    Ok(BooleanArray::new(results, NullBuffer::union(nulls(0).as_ref(), nulls(1).as_ref())))
+}
 
-fn compare(arguments: &Arguments<'_>, kernel: Kernel) -> Result<ArrayRef, Fault> {
-    let [left, right] = arguments.values else { unreachable!("a comparison has two sides") };
-    Ok(Arc::new(kernel(&comparable(left), &comparable(right))?))
+/// NULL counts as a value, which equals only itself.
+fn compare_with_nulls(
+    arguments: &Arguments<'_>,
+    test: impl Fn(Ordering) -> bool,
+) -> Result<BooleanArray, Fault> {
+    let sides = [0, 1].map(|side| comparable(&arguments.values[side]));
+    let [(left, is_left_constant), (right, is_right_constant)] = sides.each_ref().map(Datum::get);
+    // The comparator would ignore the scales of decimals.
+    if left.data_type() != right.data_type() {
+        return Err(Fault::new(format!(
+            "cannot compare {} with {}",
+            left.data_type(),
+            right.data_type()
+        )));
+    }
+    let order = make_comparator(left, right, SortOptions::default())?;
+    let at = |row, is_constant| if is_constant { 0 } else { row };
+    let result = |row| test(order(at(row, is_left_constant), at(row, is_right_constant)));
+    Ok(BooleanBuffer::collect_bool(arguments.rows, result).into())
 }
 
 fn comparable(value: &Value) -> Value {

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use arrow_arith::numeric;
-use arrow_array::types::{Float64Type, Int64Type};
-use arrow_array::{Array, ArrayRef, Decimal128Array, Float64Array, Int64Array, cast::AsArray};
+use arrow_array::{Array, ArrayRef, Decimal128Array, Float64Array, Int64Array};
 use arrow_buffer::i256;
 use arrow_schema::DataType;
 
@@ -14,6 +12,9 @@ use super::{Fault, Function};
 use crate::rows::Scalar;
 use crate::time::time_of_day;
 use crate::types::Type;
+
+const DIVISION_BY_ZERO: &str = "division by zero";
+const OVERFLOW: &str = "the result is too large for its type";
 
 pub(crate) static ADD: Function =
     Function { name: "+", run: |arguments| arithmetic(arguments, Operation::Add) };
@@ -26,14 +27,20 @@ pub(crate) static DIVIDE: Function =
 /// The remainder of integers. It has the sign of the first one.
 pub(crate) static MOD: Function = Function {
     name: "MOD",
-    run: |arguments| Ok(numeric::rem(&arguments.values[0], &arguments.values[1])?),
+    run: |arguments| {
+        let (numbers, divisors) = (arguments.longs(0), arguments.longs(1));
+        arguments.collect_longs(|row| match numbers.get(row).zip(divisors.get(row)) {
+            Some((_, 0)) => Err(Fault::new(DIVISION_BY_ZERO)),
+            pair => Ok(pair.map(|(number, divisor)| number.wrapping_rem(divisor))),
+        })
+    },
 };
 pub(crate) static NEGATE: Function = Function {
     name: "NEGATE",
-    run: |arguments| {
-        let result = numeric::neg(arguments.array(0))?;
-        check_range(&result, arguments.kind)?;
-        Ok(result)
+    run: |arguments| match arguments.kind {
+        Type::Decimal { .. } => decimals(arguments, 0, |digits, _| digits.checked_neg()),
+        Type::Real | Type::Double => doubles(arguments, |number| Ok(-number)),
+        _ => longs(arguments, |number| number.checked_neg().ok_or_else(|| Fault::new(OVERFLOW))),
     },
 };
 pub(crate) static ABS: Function = Function {
@@ -41,14 +48,7 @@ pub(crate) static ABS: Function = Function {
     run: |arguments| match arguments.kind {
         Type::Decimal { .. } => decimals(arguments, 0, |digits, _| Some(digits.abs())),
         Type::Real | Type::Double => doubles(arguments, |number| Ok(number.abs())),
-        kind => {
-            let numbers = arguments.longs(0);
-            let abs = |number: i64| number.checked_abs().ok_or_else(|| too_large(kind));
-            let result =
-                arguments.collect::<Int64Array, _>(|row| numbers.get(row).map(abs).transpose())?;
-            check_range(&result, kind)?;
-            Ok(result)
-        }
+        kind => longs(arguments, |number| number.checked_abs().ok_or_else(|| too_large(kind))),
     },
 };
 pub(crate) static FLOOR: Function = Function {
@@ -111,55 +111,53 @@ enum Operation {
     Divide,
 }
 
+impl Operation {
+    fn of_doubles(self, left: f64, right: f64) -> Result<f64, Fault> {
+        Ok(match self {
+            Operation::Add => left + right,
+            Operation::Subtract => left - right,
+            Operation::Multiply => left * right,
+            Operation::Divide if right == 0.0 => return Err(Fault::new(DIVISION_BY_ZERO)),
+            Operation::Divide => left / right,
+        })
+    }
+
+    fn of_longs(self, left: i64, right: i64, kind: &Type) -> Result<i64, Fault> {
+        let result = match self {
+            Operation::Add => left.checked_add(right),
+            Operation::Subtract => left.checked_sub(right),
+            Operation::Multiply => left.checked_mul(right),
+            Operation::Divide if right == 0 => return Err(Fault::new(DIVISION_BY_ZERO)),
+            Operation::Divide => left.checked_div(right),
+        };
+        let result = result.ok_or_else(|| Fault::new(OVERFLOW))?;
+        match kind {
+            // A day has 24 hours, and a date has no hours.
+            Type::Time => Ok(time_of_day(result)),
+            Type::Date => result.checked_sub(time_of_day(result)).ok_or_else(|| too_large(kind)),
+            _ => Ok(result),
+        }
+    }
+}
+
 fn arithmetic(arguments: &Arguments<'_>, operation: Operation) -> Result<ArrayRef, Fault> {
-    let kernel = match operation {
-        Operation::Add => numeric::add,
-        Operation::Subtract => numeric::sub,
-        Operation::Multiply => numeric::mul,
-        Operation::Divide => numeric::div,
-    };
     match arguments.kind {
         Type::Decimal { precision, scale } => {
             decimal_arithmetic(arguments, operation, *precision, *scale)
         }
-        Type::Real | Type::Double if operation == Operation::Divide => {
-            let (numbers, divisors) = (arguments.doubles(0), arguments.doubles(1));
+        kind @ (Type::Real | Type::Double) => {
+            let (left, right) = (arguments.doubles(0), arguments.doubles(1));
+            let result = |(left, right)| real(operation.of_doubles(left, right)?, kind);
             arguments.collect::<Float64Array, _>(|row| {
-                match (numbers.get(row), divisors.get(row)) {
-                    (Some(_), Some(0.0)) => Err(Fault::new("division by zero")),
-                    (Some(number), Some(divisor)) => {
-                        real(number / divisor, arguments.kind).map(Some)
-                    }
-                    _ => Ok(None),
-                }
+                left.get(row).zip(right.get(row)).map(result).transpose()
             })
         }
         kind => {
-            let result = kernel(&arguments.values[0], &arguments.values[1])?;
-            match kind {
-                Type::Real | Type::Double => {
-                    let results = result.as_primitive::<Float64Type>();
-                    let results = results.iter().map(|number| number.map(|it| real(it, kind)));
-                    Ok(Arc::new(
-                        results.map(Option::transpose).collect::<Result<Float64Array, _>>()?,
-                    ))
-                }
-                // A day has 24 hours, and a date has no hours.
-                Type::Time => Ok(Arc::new(
-                    result.as_primitive::<Int64Type>().unary::<_, Int64Type>(time_of_day),
-                )),
-                Type::Date => {
-                    let day = |time: i64| time.checked_sub(time_of_day(time));
-                    let days = result.as_primitive::<Int64Type>().iter().map(|time| {
-                        time.map(|time| day(time).ok_or_else(|| too_large(kind))).transpose()
-                    });
-                    Ok(Arc::new(days.collect::<Result<Int64Array, Fault>>()?))
-                }
-                kind => {
-                    check_range(&result, kind)?;
-                    Ok(result)
-                }
-            }
+            let (left, right) = (arguments.longs(0), arguments.longs(1));
+            let result = |(left, right)| operation.of_longs(left, right, kind);
+            let results = arguments
+                .collect_longs(|row| left.get(row).zip(right.get(row)).map(result).transpose())?;
+            check_range(&results, kind).map(|()| results)
         }
     }
 }
@@ -219,7 +217,7 @@ fn decimal_arithmetic(
     };
     let kind = arguments.kind;
     let results = (0..arguments.rows).map(|row| match (left.get(row), right.get(row)) {
-        (Some(_), Some(0)) if operation == Operation::Divide => Err(Fault::new("division by zero")),
+        (Some(_), Some(0)) if operation == Operation::Divide => Err(Fault::new(DIVISION_BY_ZERO)),
         (Some(left), Some(right)) => {
             let result = calculate(left, right).filter(|digits| fits(*digits, precision));
             result.map(Some).ok_or_else(|| too_large(kind))
@@ -257,6 +255,15 @@ fn decimals(
     });
     let results = results.collect::<Result<Decimal128Array, Fault>>()?;
     Ok(Arc::new(results.with_data_type(arguments.kind.arrow())))
+}
+
+fn longs(
+    arguments: &Arguments<'_>,
+    function: impl Fn(i64) -> Result<i64, Fault>,
+) -> Result<ArrayRef, Fault> {
+    let numbers = arguments.longs(0);
+    let results = arguments.collect_longs(|row| numbers.get(row).map(&function).transpose())?;
+    check_range(&results, arguments.kind).map(|()| results)
 }
 
 fn doubles(

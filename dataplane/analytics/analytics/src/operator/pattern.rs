@@ -7,10 +7,9 @@ mod automaton;
 mod capture;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use arrow_array::UInt32Array;
-use arrow_ord::sort::{SortColumn, lexsort_to_indices};
+use arrow_cmp::make_comparator;
 use arrow_schema::SortOptions;
 use serde::{Deserialize, Serialize};
 
@@ -135,14 +134,19 @@ impl Search {
         if self.pattern.order.is_empty() {
             return rows;
         }
-        let mut columns = vec![SortColumn { values: Arc::new(rows.times.clone()), options: None }];
-        columns.extend(self.pattern.order.iter().map(|(at, options)| SortColumn {
-            values: Arc::clone(&rows.columns[*at]),
-            options: Some(*options),
-        }));
-        let arrival = UInt32Array::from_iter_values(0..rows.len() as u32);
-        columns.push(SortColumn { values: Arc::new(arrival), options: None });
-        rows.take(&lexsort_to_indices(&columns, None).expect("all types can be compared"))
+        let comparators = self.pattern.order.iter().map(|(at, options)| {
+            make_comparator(&rows.columns[*at], &rows.columns[*at], *options)
+                .expect("all types can be compared")
+        });
+        let comparators: Vec<_> = comparators.collect();
+        let mut order: Vec<usize> = (0..rows.len()).collect();
+        order.sort_by(|&left, &right| {
+            let by_time = rows.times.value(left).cmp(&rows.times.value(right));
+            comparators
+                .iter()
+                .fold(by_time, |order, by_column| order.then_with(|| by_column(left, right)))
+        });
+        rows.take(&UInt32Array::from_iter_values(order.into_iter().map(|row| row as u32)))
     }
 
     /// Returns the size of the partial matches that include the row.

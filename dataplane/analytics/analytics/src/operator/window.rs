@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use arrow_array::{ArrayRef, Int64Array};
-use arrow_ord::partition::partition;
+use arrow_cmp::make_comparator;
+use arrow_schema::SortOptions;
 use serde::{Deserialize, Serialize};
 
 use crate::expression::{Expression, Node};
@@ -54,7 +55,12 @@ impl Window {
 
 /// The consecutive rows with the same value.
 pub(super) fn equal_ranges(values: &ArrayRef) -> Vec<Range<usize>> {
-    partition(std::slice::from_ref(values)).expect("times can be compared").ranges()
+    let order =
+        make_comparator(values, values, SortOptions::default()).expect("times can be compared");
+    let ends =
+        (1..=values.len()).filter(|end| *end == values.len() || order(end - 1, *end).is_ne());
+    let mut start = 0;
+    ends.map(|end| std::mem::replace(&mut start, end)..end).collect()
 }
 
 /// The first time at which the expression has another value than at `time`.

@@ -15,16 +15,13 @@ use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::path::Path;
 use object_store::{
-    Attribute, Attributes, CopyOptions, Error, GetOptions, GetResult, GetResultPayload, ListResult,
-    MultipartUpload, ObjectMeta, ObjectStore, PutMode, PutMultipartOptions, PutOptions, PutPayload,
-    PutResult, Result, UploadPart,
+    Attribute, Attributes, CopyOptions, Error, Extensions, GetOptions, GetResult, GetResultPayload,
+    ListResult, MultipartUpload, ObjectMeta, ObjectStore, PutMode, PutMultipartOptions, PutOptions,
+    PutPayload, PutResult, Result, UploadPart,
 };
 
 use crate::store::MARK;
 use files::{Files, NewFile};
-
-/// Files have no versions.
-const STORED: PutResult = PutResult { e_tag: None, version: None };
 
 #[derive(Debug)]
 pub(super) struct Directory(Arc<Files>);
@@ -99,7 +96,7 @@ impl ObjectStore for Directory {
         let payload = GetResultPayload::Stream(stream::once(content).boxed());
         let attributes =
             mark.map(|mark| (Attribute::Metadata(MARK.into()), mark)).into_iter().collect();
-        Ok(GetResult { payload, meta, range, attributes })
+        Ok(GetResult { payload, meta, range, attributes, extensions: Extensions::new() })
     }
 
     fn delete_stream(
@@ -159,7 +156,9 @@ impl MultipartUpload for Upload {
 
     async fn complete(&mut self) -> Result<PutResult> {
         let file = Arc::clone(&self.file);
-        blocking(&self.files, &self.key, move |files| files.publish(&file).map(|()| STORED)).await
+        blocking(&self.files, &self.key, move |files| files.publish(&file)).await?;
+        // Files have no versions.
+        Ok(PutResult { e_tag: None, version: None, extensions: Extensions::new() })
     }
 
     /// The file is removed when the upload is dropped.

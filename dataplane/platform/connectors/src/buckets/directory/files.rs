@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::sync::Once;
 
 use object_store::path::Path;
-use object_store::{Attribute, Attributes, ListResult, ObjectMeta};
+use object_store::{Attribute, Attributes, Extensions, ListResult, ObjectMeta};
 use rustix::fs::{XattrFlags, fgetxattr, fsetxattr};
 use rustix::io::Errno;
 use storage::crashsafe;
@@ -98,7 +98,11 @@ impl Files {
 
     /// The files and the folders in a folder, sorted. Links, and names that no key can have, are left out.
     pub(super) fn list(&self, folder: &Path) -> io::Result<ListResult> {
-        let mut listed = ListResult { common_prefixes: Vec::new(), objects: Vec::new() };
+        let mut listed = ListResult {
+            common_prefixes: Vec::new(),
+            objects: Vec::new(),
+            extensions: Extensions::new(),
+        };
         let entries = match fs::read_dir(self.path_of(folder)) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(listed),
             entries => entries?,

@@ -1,22 +1,21 @@
-//! Builds container images without a registry and a daemon: a docker-archive tar with one layer,
-//! FROM scratch, from files of this machine. The same files result in the same bytes.
+//! Writes an image with one layer as a tar file. The same files result in the same bytes.
 //!
-//! Base images are not supported, and nothing runs inside the image. A dynamically linked program
-//! needs its libraries in the image ([`with_libraries`]).
+//! The file is an OCI image layout, plus the `manifest.json` that `docker load` reads.
 
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use anyhow::{Context, bail, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tar::{Builder, EntryType, Header};
 
 /// The default user id of images: `nonroot` in distroless images.
 pub const NON_ROOT: u32 = 65532;
+/// The working directory, as in distroless images.
+pub(crate) const HOME: &str = "/home/nonroot";
 
 /// A file or directory in an image.
 #[derive(Clone, Debug)]
@@ -87,94 +86,84 @@ impl Config {
     }
 }
 
-/// Writes the image as a docker-archive to `target`, whose directory must exist.
+/// Writes the image to `target`, whose directory must exist.
 ///
 /// # Errors
 /// A file cannot be read or written, or the tag has no host.
 pub fn build(target: &Path, config: &Config, entries: &[Entry]) -> anyhow::Result<()> {
     let host = config.tag.split('/').next().unwrap_or_default();
     ensure!(host.contains('.') && config.tag.contains('/'), "{}: a tag needs a host", config.tag);
-    let layer = layer(entries)?;
-    let layer_digest = hex(&Sha256::digest(&layer));
+    let (_, version) = config.tag.rsplit_once(':').context("a tag needs a version")?;
+    let file = File::create(target).with_context(|| format!("create {}", target.display()))?;
+    let mut archive = Builder::new(file);
+    append_directory(&mut archive, "blobs", 0o755)?;
+    append_directory(&mut archive, "blobs/sha256", 0o755)?;
+    let (layer_path, layer) = append_blob(&mut archive, "layer.v1.tar", &layer(entries)?)?;
     let image = json!({
         "architecture": architecture()?,
         "os": "linux",
         "config": {
             "Entrypoint": config.entrypoint,
             "Env": config.env,
-            "User": config.user.to_string(),
-            "WorkingDir": "/",
+            "User": format!("{0}:{0}", config.user),
+            "WorkingDir": if entries.iter().any(|entry| entry.path == HOME) { HOME } else { "/" },
         },
-        "rootfs": { "type": "layers", "diff_ids": [format!("sha256:{layer_digest}")] },
-        "history": [{ "created": "1970-01-01T00:00:00Z", "created_by": "leat e2e" }],
+        "rootfs": { "type": "layers", "diff_ids": [layer["digest"]] },
+        "history": [{ "created": "1970-01-01T00:00:00Z", "created_by": "packaging/image" }],
     });
-    let image = serde_json::to_vec(&image)?;
-    let image_name = format!("{}.json", hex(&Sha256::digest(&image)));
-    let layer_name = format!("{layer_digest}/layer.tar");
-    let manifest =
-        json!([{ "Config": image_name, "RepoTags": [config.tag], "Layers": [layer_name] }]);
-
-    let file = File::create(target).with_context(|| format!("create {}", target.display()))?;
-    let mut archive = Builder::new(file);
-    append(&mut archive, &image_name, 0o644, &image)?;
-    append(&mut archive, &layer_name, 0o644, &layer)?;
-    append(&mut archive, "manifest.json", 0o644, &serde_json::to_vec(&manifest)?)?;
+    let (image_path, image) =
+        append_blob(&mut archive, "config.v1+json", &serde_json::to_vec(&image)?)?;
+    let manifest = json!({
+        "schemaVersion": 2,
+        "mediaType": "application/vnd.oci.image.manifest.v1+json",
+        "config": image,
+        "layers": [layer],
+    });
+    let (_, mut manifest) =
+        append_blob(&mut archive, "manifest.v1+json", &serde_json::to_vec(&manifest)?)?;
+    manifest["annotations"] = json!({
+        "io.containerd.image.name": config.tag,
+        "org.opencontainers.image.ref.name": version,
+    });
+    let for_docker =
+        json!([{ "Config": image_path, "RepoTags": [config.tag], "Layers": [layer_path] }]);
+    for (path, content) in [
+        ("oci-layout", json!({ "imageLayoutVersion": "1.0.0" })),
+        ("index.json", json!({ "schemaVersion": 2, "manifests": [manifest] })),
+        ("manifest.json", for_docker),
+    ] {
+        append(&mut archive, path, 0o644, &serde_json::to_vec(&content)?)?;
+    }
     archive.into_inner()?.flush()?;
     Ok(())
 }
 
-/// The entries for `program` at `path`, with everything that glibc needs to run it and to resolve
-/// names: libraries, loader, name service, users, and a writable /tmp.
+/// Writes the entries into a directory.
 ///
 /// # Errors
-/// `ldd` cannot read the program, or names a missing library.
-pub fn with_libraries(program: &Path, path: &str) -> anyhow::Result<Vec<Entry>> {
-    let mut entries = vec![
-        Entry::file(program, path, 0o755),
-        Entry::bytes(
-            format!("root:x:0:0::/:/\nnonroot:x:{NON_ROOT}:{NON_ROOT}::/tmp:/\n").as_bytes(),
-            "/etc/passwd",
-            0o644,
-        ),
-        Entry::bytes(format!("root:x:0:\nnonroot:x:{NON_ROOT}:\n").as_bytes(), "/etc/group", 0o644),
-        Entry::bytes(b"hosts: files dns\n", "/etc/nsswitch.conf", 0o644),
-        Entry::directory("/tmp", 0o1777),
-    ];
-    let libraries = libraries(program)?;
-    entries.extend(
-        libraries.iter().map(|library| Entry::file(library, &library.to_string_lossy(), 0o755)),
-    );
-    Ok(entries)
+/// A file cannot be read or written.
+pub fn unpack(target: &Path, entries: &[Entry]) -> anyhow::Result<()> {
+    let layer = layer(entries)?;
+    let mut archive = tar::Archive::new(&layer[..]);
+    archive.set_preserve_permissions(true);
+    archive.unpack(target).with_context(|| format!("write {}", target.display()))
 }
 
-/// The libraries of `program`, with the paths at which the loader looks for them. Empty for a
-/// static program.
-fn libraries(program: &Path) -> anyhow::Result<BTreeSet<PathBuf>> {
-    let output = Command::new("ldd").arg(program).output().context("run ldd (package libc-bin)")?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    let errors = String::from_utf8_lossy(&output.stderr);
-    if errors.contains("not a dynamic executable") || text.contains("statically linked") {
-        return Ok(BTreeSet::new());
-    }
-    ensure!(output.status.success(), "ldd {}: {errors}", program.display());
-    let mut libraries = BTreeSet::new();
-    for line in text.lines() {
-        // A line is "libm.so.6 => /lib/.../libm.so.6 (0x...)". The loader has no arrow, and the
-        // vdso has no path.
-        if line.contains("not found") {
-            bail!("{} needs a library that is not here: {}", program.display(), line.trim());
-        }
-        libraries
-            .extend(line.split_whitespace().find(|word| word.starts_with('/')).map(PathBuf::from));
-    }
-    // glibc loads these libraries when a program first resolves a host name, so `ldd` does not list
-    // them.
-    let libc = libraries.iter().find(|path| path.ends_with("libc.so.6")).context("no libc.so.6")?;
-    let folder = libc.parent().context("libc in no folder")?.to_owned();
-    let by_name = ["libnss_dns.so.2", "libnss_files.so.2", "libresolv.so.2"];
-    let present = by_name.iter().map(|name| folder.join(name)).filter(|path| path.exists());
-    libraries.extend(present);
-    Ok(libraries)
+/// Returns the path of the blob in the archive, and its OCI descriptor.
+fn append_blob(
+    archive: &mut Builder<File>,
+    kind: &str,
+    bytes: &[u8],
+) -> anyhow::Result<(String, Value)> {
+    let digest = hex(&Sha256::digest(bytes));
+    let path = format!("blobs/sha256/{digest}");
+    append(archive, &path, 0o644, bytes)?;
+    let descriptor = json!({
+        "mediaType": format!("application/vnd.oci.image.{kind}"),
+        "digest": format!("sha256:{digest}"),
+        "size": bytes.len(),
+    });
+    Ok((path, descriptor))
 }
 
 /// The entries as a tar. Each directory precedes its files.
@@ -240,7 +229,7 @@ fn header(kind: EntryType, mode: u32) -> Header {
     header
 }
 
-fn architecture() -> anyhow::Result<&'static str> {
+pub(crate) fn architecture() -> anyhow::Result<&'static str> {
     match std::env::consts::ARCH {
         "x86_64" => Ok("amd64"),
         "aarch64" => Ok("arm64"),
@@ -248,7 +237,9 @@ fn architecture() -> anyhow::Result<&'static str> {
     }
 }
 
-pub(crate) fn hex(bytes: &[u8]) -> String {
+/// A digest in hexadecimal digits.
+#[must_use]
+pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -261,7 +252,7 @@ pub fn tag_of(archive: &Path) -> anyhow::Result<String> {
     for entry in tar::Archive::new(file).entries()? {
         let entry = entry?;
         if entry.path()?.as_ref() == Path::new("manifest.json") {
-            let manifest: serde_json::Value = serde_json::from_reader(entry)?;
+            let manifest: Value = serde_json::from_reader(entry)?;
             let tag = manifest[0]["RepoTags"][0].as_str().context("no tag in manifest.json")?;
             return Ok(tag.to_owned());
         }
@@ -311,13 +302,5 @@ mod tests {
     fn a_tag_without_a_host_is_refused() {
         let config = Config::new("probe:1", "/bin/probe");
         assert!(build(Path::new("/nowhere"), &config, &[]).is_err());
-    }
-
-    #[test]
-    fn the_entries_of_a_dynamic_program_include_loader_and_name_service() {
-        let program = std::env::current_exe().unwrap();
-        let entries = with_libraries(&program, "/bin/test").unwrap();
-        let has = |part: &str| entries.iter().any(|entry| entry.path.contains(part));
-        assert!(has("libc.so.6") && has("/ld-linux") && has("libresolv.so.2"));
     }
 }
