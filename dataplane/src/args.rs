@@ -47,7 +47,7 @@ pub(crate) enum Command {
     /// A write is acknowledged once it is durable. SIGTERM and SIGINT stop the server cleanly, and no
     /// acknowledged record is lost if it is killed.
     #[command(verbatim_doc_comment)]
-    Standalone(StandaloneArgs),
+    Standalone(Box<StandaloneArgs>),
     /// Write the lines of a file or of standard input to a stream.
     ///
     ///   echo hello | leat put clicks --create

@@ -66,7 +66,7 @@ fn main() -> anyhow::Result<()> {
     let result = runtime.block_on(async {
         match args.command {
             Command::Standalone(args) => {
-                standalone = Some(Box::pin(roles::standalone::run(args)).await?);
+                standalone = Some(Box::pin(roles::standalone::run(*args)).await?);
                 Ok(())
             }
             Command::Demo(args) => Box::pin(commands::demo::run(args, &mut standalone)).await,
