@@ -23,7 +23,7 @@ pub(super) fn open(
         builder = builder.with_base_url(endpoint.trim_end_matches('/'));
         if gcs.service_account.is_none() {
             // The pod's own token gives access to all of its Google resources, so no other server may receive
-            // it. (The builder's option to skip signatures fetches and sends the token nevertheless.)
+            // it. With an empty token, requests have no Authorization header.
             let no_token = GcpCredential { bearer: String::new() };
             builder = builder.with_credentials(Arc::new(StaticCredentialProvider::new(no_token)));
         }

@@ -85,7 +85,7 @@ async fn the_pods_own_token_is_sent_to_no_custom_endpoint() {
     assert_eq!((authorizations(&azure), last), (vec!["none"], Ok(())));
     let (google, last) =
         put(&[200], |url, _| json!({"gcs": {"bucket": "logs", "endpoint": url}})).await;
-    assert_eq!((authorizations(&google), last), (vec!["Bearer"], Ok(())));
+    assert_eq!((authorizations(&google), last), (vec!["none"], Ok(())));
     assert_eq!(google[0].target, "/logs/a%2Fb%20c%2Fd");
     assert_eq!(google[0].header("x-goog-meta-leat"), Some("mark"));
     // Google would decompress the object for readers that do not accept this encoding.
