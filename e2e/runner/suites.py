@@ -81,10 +81,23 @@ OFFLINE = modules("standalone", "tables::offline")
 CAMERAS = modules("standalone", "camera")
 BROWSERS = modules("standalone", "browsers")
 VIDEO_SDKS = modules("standalone", "video::java")
-STANDALONE = f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS})"
+AWS_CLI = f"(binary_id(e2e::standalone) & {named('^clients::the_aws_cli_')})"
+ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^video::cameras_with_faults_')})"
+STANDALONE = (
+    f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
+    f" - {ODD_MEDIA})"
+)
 MODEL = modules("delivery", "video::model")
-TO_S3 = f"({modules('delivery', 'smoke', 's3', 'stream', 'video')} - {MODEL})"
-OPERATOR = modules("test-cluster", "chart", "operator")
+VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
+DELIVERY_SMOKE = modules("delivery", "smoke")
+DESTINATIONS = f"(binary_id(e2e::delivery) - {DELIVERY_SMOKE} - {VIDEO_TO_S3} - {MODEL})"
+# The tests of crates that keep a processor busy for long.
+JQ_LIMITS = f"(package(jq) & {named('^tests::hostile::')})"
+FULL_STATUS = f"(binary_id(operator-core::it) & {named('full_(the_)?status', 'not_fit_into_the_status')})"
+SIMULATOR_SEEDS = f"(binary_id(simulator::it) & {named('^groups_survive_', '^all_planted_bugs_')})"
+CRATES = f"(all() - (package(e2e) & kind(test)) - {JQ_LIMITS} - {FULL_STATUS} - {SIMULATOR_SEEDS})"
+CHART = modules("test-cluster", "chart")
+OPERATOR = modules("test-cluster", "operator")
 SMOKE = modules("kubernetes", "smoke")
 CONSOLE = modules("kubernetes", "console")
 ALONE = modules("kubernetes", "alone")
@@ -128,10 +141,10 @@ CORE = Suite(
         Script("console", "dataplane/console/check.sh", [CONSOLE_TOOLS], [needs.NODE_20]),
         Script("licences", "e2e/deny.sh", [PYTHON]),
         Script("runner", "/usr/bin/python3 -m unittest e2e/runner/tests/test_*.py", RUST),
-        RustTests("crates", "not (package(e2e) & kind(test))"),
+        RustTests("crates", CRATES),
         Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=90),
-        RustTests("standalone", f"{STANDALONE} | {TO_S3}", BASE),
-        on_any_cluster("operator", OPERATOR),
+        RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", BASE),
+        on_any_cluster("chart", CHART),
         RustTests("pods", SMOKE, [*BASE, CLUSTER], NODES),
     ],
 )
@@ -139,8 +152,9 @@ SUITES = [
     CORE,
     Suite(
         "clients",
-        "the SDKs for Java, Go and JavaScript, KCL, KPL, Flink's connector, OpenTofu, DynamoDB Local, and a soak test",
+        "the aws CLI, more SDKs, KCL, KPL, Flink's connector, OpenTofu, DynamoDB Local, and a soak test",
         [
+            RustTests("aws-cli", AWS_CLI, BASE),
             RustTests("libraries", LIBRARIES, [*CLIENTS, CHECKER]),
             RustTests("offline", OFFLINE, [*CLIENTS, OPENTOFU, IPROUTE], [needs.ROOT], threads=1),
             Script("soak", "e2e/.venv/bin/python e2e/soak.py 45 target/debug/leat", [*RUST, PYTHON]),
@@ -148,13 +162,17 @@ SUITES = [
     ),
     Suite(
         "delivery",
-        "every destination, with kills and faults",
-        [RustTests("destinations", f"binary_id(e2e::delivery) - {TO_S3} - {MODEL}", SERVERS)],
+        "every destination, with kills and faults, and the limits of jq",
+        [
+            RustTests("destinations", DESTINATIONS, SERVERS),
+            RustTests("jq", JQ_LIMITS),
+        ],
     ),
     Suite(
         "video",
-        "cameras, browsers, the video SDKs for Java, and a model server",
+        "unusual media, warm storage, cameras, browsers, the video SDKs for Java, and a model server",
         [
+            RustTests("media", f"{ODD_MEDIA} | {VIDEO_TO_S3}", BASE),
             RustTests("cameras", CAMERAS, [*BASE, MEDIAMTX], [needs.MICROMAMBA]),
             RustTests("browsers", BROWSERS, [*CLIENTS, CHROMIUM], [needs.CHROMIUM]),
             RustTests("java", VIDEO_SDKS, CLIENTS),
@@ -174,7 +192,9 @@ SUITES = [
         "scaling, upgrades, permissions, and faults of pods, nodes and the API server",
         [
             Script("killed-cluster", "e2e/kubernetes/test-replacement.sh", [*RUST, CLUSTER], [needs.LONG_RUN, *NODES]),
-            RustTests("nodes", f"binary_id(e2e::test-cluster) - {OPERATOR}", [CLUSTER], NODES),
+            RustTests("status", FULL_STATUS),
+            on_any_cluster("operator", OPERATOR),
+            RustTests("nodes", f"binary_id(e2e::test-cluster) - {CHART} - {OPERATOR}", [CLUSTER], NODES),
             RustTests(
                 "pods",
                 f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}"
@@ -188,8 +208,9 @@ SUITES = [
     ),
     Suite(
         "replication",
-        "faults of replicas on three nodes, with a check of the histories",
+        "faults of replicas in the simulator and on three nodes, with a check of the histories",
         [
+            RustTests("seeds", SIMULATOR_SEEDS),
             RustTests("faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {UPGRADE}", HISTORIES, DISKS),
             RustTests("planted", PLANTED, HISTORIES, DISKS),
             RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),

@@ -77,7 +77,8 @@ async fn crash_once(seed: u64, history: &[LogOperation], crash_at: u64, faults: 
 #[test]
 fn durable_records_survive_a_power_failure_at_any_operation() {
     let history = history();
-    for seed in 0..4 {
+    let seeds = if std::env::var_os("LEAT_TEST_LONG").is_some() { 8 } else { 2 };
+    for seed in 0..seeds {
         let mut crash_at = 0;
         while on_log_thread(crash_once(seed, &history, crash_at, Faults::default())) {
             crash_at += 1;
