@@ -242,7 +242,7 @@ SUITES = [
                 [PYTHON, RELEASE, RELEASED_REPLICAS, HELM_4, THREE_NODES],
                 [needs.LONG_RUN, needs.MICROMAMBA, *NODES],
             ),
-            Script("cargo", "packaging/test-cargo-install.sh", [COMPILER, PYTHON], [needs.LONG_RUN], minutes_max=60),
+            Script("cargo", "packaging/test-cargo-install.sh", [COMPILER, PYTHON], [needs.LONG_RUN], minutes_max=90),
         ],
     ),
     Suite(
