@@ -73,6 +73,15 @@ impl Storage for BlockingStorage {
         unblock(move || std::fs::rename(source, target)).await
     }
 
+    async fn shorten(&self, path: &Path, size_bytes: u64) -> io::Result<()> {
+        let path = path.to_owned();
+        unblock(move || {
+            let file = File::options().write(true).open(path)?;
+            file.set_len(size_bytes.min(file.metadata()?.len()))
+        })
+        .await
+    }
+
     async fn remove(&self, path: &Path) -> io::Result<()> {
         let path = path.to_owned();
         unblock(move || std::fs::remove_file(path)).await

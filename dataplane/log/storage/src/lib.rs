@@ -3,7 +3,7 @@
 //! conformance tests.
 //!
 //! An operation takes its buffer by value and returns it with the result, because the kernel may use the buffer
-//! until the operation completes, even if the caller no longer waits. Files have a fixed size. Positions,
+//! until the operation completes, even if the caller no longer waits. Writes never extend a file. Positions,
 //! lengths and addresses are multiples of [`BLOCK_BYTES`], so that files can be opened with O_DIRECT.
 //!
 //! This crate contains all `unsafe` code of the project, and is the only one that uses tokio-uring. Small files
@@ -131,6 +131,12 @@ pub trait Storage: Clone + 'static {
     /// # Errors
     /// As the operating system's.
     async fn rename(&self, source: &Path, target: &Path) -> io::Result<()>;
+
+    /// Frees the blocks of a file from `size_bytes` on. Open handles keep their size, and must not write there.
+    ///
+    /// # Errors
+    /// As the operating system's.
+    async fn shorten(&self, path: &Path, size_bytes: u64) -> io::Result<()>;
 
     /// Removes a file's name. Open handles can still access the file.
     ///

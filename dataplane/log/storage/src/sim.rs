@@ -279,6 +279,17 @@ impl Storage for SimStorage {
         Ok(())
     }
 
+    async fn shorten(&self, path: &Path, size_bytes: u64) -> io::Result<()> {
+        let mut disk = self.operation().await?;
+        let inode = disk.find(path).ok_or(io::ErrorKind::NotFound)?;
+        let Inode { durable, visible, pending, .. } = &mut disk.inodes[inode];
+        let length = usize::try_from(size_bytes).expect("a test's file fits memory");
+        durable.truncate(length);
+        visible.truncate(length);
+        pending.retain(|(position, bytes)| position + bytes.len() <= length);
+        Ok(())
+    }
+
     async fn remove(&self, path: &Path) -> io::Result<()> {
         let mut disk = self.operation().await?;
         disk.fail_name_change()?;

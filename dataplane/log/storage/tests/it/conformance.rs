@@ -17,6 +17,7 @@ async fn suite<S: Storage>(storage: S, directory: PathBuf) {
         written_data_can_be_read(&storage, &directory, extents).await;
     }
     the_size_of_a_file_is_fixed(&storage, &directory).await;
+    files_are_shortened(&storage, &directory).await;
     files_are_renamed_and_removed(&storage, &directory).await;
     concurrent_writes_do_not_interfere(&storage, &directory).await;
     large_transfers_are_complete(&storage, &directory).await;
@@ -70,6 +71,18 @@ async fn written_data_can_be_read<S: Storage>(storage: &S, directory: &Path, ext
     want[30..50].fill(7);
     want[61..].fill(3);
     assert_eq!(blocks, want);
+}
+
+async fn files_are_shortened<S: Storage>(storage: &S, directory: &Path) {
+    let path = directory.join("shortened");
+    let file = storage.create(&path, 4 * BLOCK, Extents::Unwritten).await.unwrap();
+    file.write_durable_at(vec![block(1, 3)], 0).await.0.unwrap();
+    for size_bytes in [2 * BLOCK, 3 * BLOCK] {
+        storage.shorten(&path, size_bytes).await.unwrap();
+        assert_eq!(storage.open(&path).await.unwrap().size_bytes(), 2 * BLOCK);
+        assert_eq!(read(&file, 0, 4).await, vec![1; 2 * BLOCK_BYTES]);
+    }
+    storage.remove(&path).await.unwrap();
 }
 
 async fn the_size_of_a_file_is_fixed<S: Storage>(storage: &S, directory: &Path) {
