@@ -17,6 +17,7 @@ use crate::commands::put::PutArgs;
 use crate::commands::seek::SeekArgs;
 use crate::commands::sql::QueryArgs;
 use crate::commands::tail::TailArgs;
+use crate::data_dir::FormatLevel;
 use crate::server::host_name;
 use crate::turn::TurnArgs;
 
@@ -184,6 +185,10 @@ pub(crate) struct StandaloneArgs {
     /// Store all data in this directory. Created if it does not exist.
     #[arg(long, value_name = "DIR", default_value = "leat-data")]
     pub(crate) data_dir: PathBuf,
+    /// Raise the format level of --data-dir. Level 2 compresses older records. The level cannot be lowered, and
+    /// earlier versions of Leat no longer open the directory.
+    #[arg(long, value_name = "LEVEL")]
+    pub(crate) format_level: Option<FormatLevel>,
     /// The base directory for relative `directory` paths in resources. `leat apply` accepts only paths inside it.
     /// Default: the folder "files" in --data-dir.
     #[arg(long, value_name = "DIR")]

@@ -12,6 +12,7 @@ mod budgets;
 #[cfg(feature = "kubernetes")]
 mod cluster;
 mod commands;
+mod data_dir;
 mod host;
 mod kinds;
 mod roles;

@@ -254,7 +254,9 @@ SUITES = [
 
 # Requirements of single tests, in addition to those of their steps.
 TEST_REQUIREMENTS = {
-    needs.LONG_RUN: modules("kubernetes", "flink::tables", "installation::releases"),
+    needs.LONG_RUN: (
+        modules("kubernetes", "flink::tables", "installation::releases") + f" | {named('the_same_after_packing')}"
+    ),
     needs.MICROMAMBA: (
         f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}"
         f" | {named('opentofu_')}"

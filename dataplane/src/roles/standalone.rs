@@ -1,7 +1,7 @@
 //! All of Leat in one process on a local directory.
 //!
 //! ```text
-//!  data-dir/lock                            one process at a time
+//!  data-dir/lock                            one process at a time, and the format level
 //!  data-dir/clock.json                      the time by which records expire
 //!  data-dir/inventory.json                  after a clean stop: the files that the next start expects
 //!  data-dir/encryption.keys                 master keys, without --encryption-key-file
@@ -21,7 +21,6 @@
 //!  data-dir/shards/UID/SHARD/*.segment      the records of all these streams
 //! ```
 
-use std::fs::File;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -48,6 +47,7 @@ use telemetry::Readiness;
 use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
+use crate::data_dir::{DataDirLock, FormatLevel};
 use crate::host;
 use crate::kinds::Catalogs;
 use crate::server::{
@@ -82,7 +82,7 @@ const DRAIN_MAX: Duration = Duration::from_secs(10);
 /// The data directory of a server that has stopped. It is still locked.
 pub(crate) struct StoppedServer {
     data_dir: PathBuf,
-    _lock: File,
+    _lock: DataDirLock,
 }
 
 impl StoppedServer {
@@ -126,9 +126,12 @@ pub(crate) async fn serve(
     let wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
     wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
-    let lock = host::lock(&args.data_dir)?;
+    let mut lock = DataDirLock::acquire(&args.data_dir)?;
     let files_dir = applier::files_dir(&args)?;
     inventory::check(&args.data_dir)?;
+    if let Some(level) = args.format_level {
+        lock.raise(&args.data_dir, level)?;
+    }
 
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(&args.data_dir), &mut registry);
@@ -144,6 +147,7 @@ pub(crate) async fn serve(
             tail_mib: args.memory_tail.unwrap_or(Budgets::of_standalone().tail),
             reads_mib: args.memory_reads.unwrap_or(Budgets::of_standalone().reads),
             replication: None,
+            is_packing: FormatLevel::Packs <= lock.level,
         },
         &clock,
         &mut registry,

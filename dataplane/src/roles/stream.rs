@@ -34,6 +34,7 @@ use tokio_rustls::LazyConfigAcceptor;
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
 use crate::cluster::connect::PodConnectors;
+use crate::data_dir::{DataDirLock, FormatLevel};
 use crate::tls::{NodeTls, is_named};
 use crate::{admin, host};
 
@@ -51,7 +52,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let config = args.pod.read_config()?;
     let data_dir = Path::new(&config.data_dir);
     host::raise_open_files_limit();
-    let _lock = host::lock(data_dir)?;
+    let lock = DataDirLock::acquire(data_dir)?;
     let tls = Arc::new(NodeTls::open(Path::new(&config.tls_dir))?);
     let keys = read_keys(Path::new(&config.encryption_key_file))?;
 
@@ -70,6 +71,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
         tail_mib: budgets.tail,
         reads_mib: budgets.reads,
         replication: Some(Arc::clone(&replication)),
+        is_packing: FormatLevel::Packs <= lock.level,
     };
     let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;
     let readiness = Readiness::default();

@@ -11,7 +11,7 @@ use encryption::MasterKeys;
 use model::{Clock, ShardId, UnixMillis};
 use prometheus_client::registry::Registry;
 use shard::peers::{Host as _, LinkServer, ServeOptions, serve};
-use shard::{Engine, EngineOptions, Metrics, Progress, Replication, ShardHandle, Shards};
+use shard::{Engine, EngineOptions, Metrics, Packing, Progress, Replication, ShardHandle, Shards};
 use shard_manager::{Node, NodeOptions, ShardManager};
 use storage::Backend;
 use storage::sim::{Faults, Sim};
@@ -29,6 +29,7 @@ pub(crate) const LOG_OPTIONS: shard_log::Options = shard_log::Options {
     segment_bytes_min: 32 << 10,
     segment_bytes_max: 64 << 10,
     tail_bytes_max: 0,
+    idle_before_seal: None,
 };
 
 pub(crate) fn healthy_disk() -> Faults {
@@ -150,8 +151,17 @@ impl Pod {
             threads: 1,
             tail_bytes_max: pick(&[0, 64 << 10, 4 << 20]),
             read_bytes_max: 0,
-            log: LOG_OPTIONS,
+            log: match self.setup.pack_delay {
+                // Only a log with larger segments than its smallest one is ever sealed.
+                Some(delay) => shard_log::Options {
+                    segment_bytes_min: 8 << 10,
+                    idle_before_seal: Some(delay),
+                    ..LOG_OPTIONS
+                },
+                None => LOG_OPTIONS,
+            },
             replication: Some(Arc::clone(&replication)),
+            packing: self.setup.pack_delay.map(Packing::on_log_thread),
             data_dir: Some(SHARDS_DIRECTORY.into()),
         };
         let (storage, clock) = (self.disk().storage(), Arc::clone(&self.clock) as Arc<dyn Clock>);

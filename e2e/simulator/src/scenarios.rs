@@ -45,8 +45,10 @@ scenarios! {
     random::random_replica_counts;
     random::random_idle_faults;
     random::single_replica;
+    random::random_packing;
     disks::power_cuts finds AcknowledgeBeforeSync;
     disks::damaged_replica finds IgnoreWitness;
+    disks::later_format;
     disks::interrupted_creation;
     disks::wiped_volume finds ReuseMemberId;
     disks::old_volume finds IgnoreLostEntries;

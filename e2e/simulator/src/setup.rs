@@ -25,6 +25,8 @@ pub(crate) struct Setup {
     /// The memory budget of each end of these connections.
     pub(crate) link_bytes_max: usize,
     pub(crate) pacing: Pacing,
+    /// The age at which segments are packed, if they are.
+    pub(crate) pack_delay: Option<Duration>,
 }
 
 impl Setup {
@@ -41,6 +43,7 @@ impl Setup {
             uses_links: false,
             link_bytes_max: 64 << 20,
             pacing: Pacing::default(),
+            pack_delay: None,
         }
     }
 

@@ -4,7 +4,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
+use e2e::cluster::wait;
 use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server};
 use e2e::{Leat, Start, faketime, program};
 
@@ -77,7 +79,12 @@ fn resources_of_a_released_version_mean_the_same() {
 
 /// Starts Leat on the data of a version, with its clock at `time`, because the records are kept for at most a year.
 /// Also returns the S3 server of its deliveries, and the file with the replies of that version.
-fn start_on_data(directory: &Path, version: &str, time: &str) -> (Leat, Server, PathBuf) {
+fn start_on_data(
+    directory: &Path,
+    version: &str,
+    time: &str,
+    flags: &[&str],
+) -> (Leat, Server, PathBuf) {
     let (data, expected) = (directory.join("data"), directory.join("expected.json"));
     let unpacked = |name: &str| {
         zstd::Decoder::new(std::fs::File::open(released(version).join(name)).unwrap()).unwrap()
@@ -89,7 +96,7 @@ fn start_on_data(directory: &Path, version: &str, time: &str) -> (Leat, Server, 
     // Moto accepts signatures with any date.
     let s3 = Server::moto(&directory.join("moto"), "127.0.0.1").unwrap();
     s3.create_bucket("compat");
-    let leat = Leat::start(&Start::on(&data).with_environment(&[
+    let leat = Leat::start(&Start::on(&data).with(flags).with_environment(&[
         ("LD_PRELOAD", faketime().to_str().unwrap()),
         ("FAKETIME", &format!("@{time}")),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
@@ -104,16 +111,44 @@ fn start_on_data(directory: &Path, version: &str, time: &str) -> (Leat, Server, 
 #[test]
 fn data_of_a_released_version_is_whole_and_is_delivered() {
     let directory = tempfile::tempdir().unwrap();
-    let (leat, s3, expected) = start_on_data(directory.path(), "9501694", "2026-12-18 15:10:00");
+    let (leat, s3, expected) =
+        start_on_data(directory.path(), "9501694", "2026-12-18 15:10:00", &[]);
     compare(&leat, &expected);
     // A delivery stream in the data has 1,000 undelivered records.
     run_python(&leat, "platform/released.py", &["delivered", &s3.endpoint(), "compat"]);
 }
 
+/// Waits until at least one segment is packed, and no other one is due.
+fn wait_for_packs(leat: &Leat) {
+    let mut before = String::new();
+    let has_settled = || {
+        std::thread::sleep(Duration::from_millis(300));
+        let metrics = leat.get("/metrics")?;
+        let now =
+            Vec::from_iter(metrics.lines().filter(|it| it.starts_with("leat_pack_"))).join("\n");
+        let is_idle = now.contains("leat_pack_waiting_shards 0") && now == before;
+        before = now;
+        Ok((is_idle && !before.contains("leat_pack_segments_total 0")).then_some(()))
+    };
+    wait("packs", Duration::from_secs(60), has_settled).unwrap();
+    assert!(before.contains("leat_pack_errors_total 0"), "{}", leat.log());
+}
+
 #[test]
 fn video_and_sql_state_of_a_released_version_are_whole_and_continue() {
+    check_services(&[], |_| {});
+}
+
+#[test]
+fn data_of_a_released_version_is_the_same_after_packing() {
+    check_services(&["--format-level", "2"], wait_for_packs);
+}
+
+fn check_services(flags: &[&str], prepare: impl FnOnce(&Leat)) {
     let directory = tempfile::tempdir().unwrap();
-    let (leat, s3, expected) = start_on_data(directory.path(), "2d267fc8", "2026-12-27 09:20:00");
+    let (leat, s3, expected) =
+        start_on_data(directory.path(), "2d267fc8", "2026-12-27 09:20:00", flags);
+    prepare(&leat);
     let arguments = [&leat.endpoint(), &s3.endpoint(), expected.to_str().unwrap()];
     run_python(&leat, "platform/released_services.py", &arguments);
     let log = leat.stop().unwrap();

@@ -78,6 +78,12 @@ pub enum Bug {
     IgnoreRestore,
     /// The entries between pods have no memory budget.
     UnlimitedQueues,
+    /// A pack replaces its segment before it is durable.
+    RenameBeforeSync,
+    /// A reader uses the positions of a segment in its pack.
+    KeepPositions,
+    /// A pack is put in place although its segment has been trimmed or truncated.
+    PackTrimmedSegment,
 }
 
 thread_local! {

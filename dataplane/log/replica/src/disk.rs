@@ -23,8 +23,6 @@ pub(crate) const SLOW_MIN: Duration = Duration::from_secs(1);
 /// A replica whose changes wait this long stops to lead and to answer.
 const STALL_MIN: Duration = Duration::from_secs(10);
 const DISK_FULL_PAUSE: Duration = Duration::from_secs(1);
-/// After this time without changes, a durable mark is written.
-const IDLE_BEFORE_MARK: Duration = Duration::from_secs(5);
 
 /// The limits of retention, as for [`Writer::trim_before`] and [`Writer::trim_to_size`].
 #[derive(Clone, Copy, Debug)]
@@ -109,10 +107,10 @@ impl<S: Storage> Disk<S> {
         self.saving_since.is_some() || self.unsaved.is_some()
     }
 
-    /// The time from which [`start`](Self::start) writes a durable mark, if the log lacks one.
-    pub(crate) fn mark_due(&self) -> Option<Instant> {
+    /// The time from which [`start`](Self::start) does the idle work of the log, if there is any.
+    pub(crate) fn idle_work_due(&self) -> Option<Instant> {
         let writer = self.writer.as_ref().filter(|_| self.unsaved.is_none())?;
-        (!writer.is_marked()).then(|| self.last_write + IDLE_BEFORE_MARK)
+        Some(self.last_write + writer.idle_work_delay()?)
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -154,7 +152,7 @@ impl<S: Storage> Disk<S> {
 
     /// Starts the next operation, if one is due and none is running.
     pub(crate) fn start(&mut self) {
-        let mark_due = self.mark_due();
+        let idle_work_due = self.idle_work_due();
         let Some(mut writer) = self.writer.take() else { return };
         if let Some(bytes_max) = self.tail_bytes_max.take() {
             writer.set_tail_bytes_max(bytes_max);
@@ -175,11 +173,11 @@ impl<S: Storage> Disk<S> {
                 let saved = save(&mut writer, &mut changes).await;
                 (writer, (Some(changes), saved))
             }));
-        } else if mark_due.is_some_and(|due| due <= now) {
+        } else if idle_work_due.is_some_and(|due| due <= now) {
             self.last_write = now;
             self.operation = Some(Box::pin(async move {
-                let marked = writer.mark_durable().await;
-                (writer, (None, marked.map_err(TruncateError::Append)))
+                let done = writer.do_idle_work().await;
+                (writer, (None, done.map_err(TruncateError::Append)))
             }));
         } else {
             self.writer = Some(writer);

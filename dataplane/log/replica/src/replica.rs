@@ -336,7 +336,7 @@ impl<S: Storage> Replica<S> {
         if mem::replace(&mut self.was_asleep, is_asleep) && !is_asleep {
             self.ticks.reset_after(self.pod.time_below(TICK));
         }
-        let mark_due = self.disk.mark_due().filter(|_| is_asleep);
+        let idle_work_due = self.disk.idle_work_due().filter(|_| is_asleep);
         let request_due = self.leadership_request_due();
         tokio::select! {
             finished = self.disk.finish() => match finished {
@@ -349,7 +349,7 @@ impl<S: Storage> Replica<S> {
             is_silent = self.watches.ended() => self.on_watch_ended(is_silent),
             damage = self.repair.damage() => self.on_damage(&damage),
             () = until(request_due) => self.request_leadership(),
-            () = until(mark_due) => {}
+            () = until(idle_work_due) => {}
         }
     }
 

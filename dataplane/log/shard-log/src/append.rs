@@ -250,7 +250,7 @@ impl<S: Storage> Writer<S> {
         self.state().tail.set_bytes_max(bytes_max);
     }
 
-    /// The size of all segments.
+    /// The size of all segments before packing.
     #[must_use]
     pub fn size_bytes(&self) -> u64 {
         self.state().size_bytes()
@@ -294,6 +294,9 @@ impl<S: Storage> Writer<S> {
     pub async fn abandon(mut self) {
         // If a segment was being prepared, recovery removes it.
         self.preparer.wait_until_idle().await;
+        self.shared.close();
+        // A pack that is being created or renamed is the last one.
+        drop(self.shared.files.write().await);
     }
 
     /// Writes the witness if the log has changed. A failure does not stop the log, because an older witness only
@@ -491,6 +494,12 @@ impl<S: Storage> Writer<S> {
             timestamp: new.timestamp.max(end.timestamp),
             durable_end: self.durable_position,
         }
+    }
+}
+
+impl<S: Storage> Drop for Writer<S> {
+    fn drop(&mut self) {
+        self.shared.close();
     }
 }
 

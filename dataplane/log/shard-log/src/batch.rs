@@ -38,9 +38,11 @@ impl Batch {
 
     /// Creates a batch that was just encoded at the start of `bytes` with this header.
     pub(crate) fn from_encoded(header: BatchHeader, bytes: &Bytes) -> Batch {
-        let is_sealed = header.kind == BatchKind::SealedRecords;
-        let payload = bytes.slice(HEADER_BYTES..header.length as usize);
-        Batch { header, payload, is_sealed }
+        Batch::new(header, bytes.slice(HEADER_BYTES..header.length as usize))
+    }
+
+    pub(crate) fn new(header: BatchHeader, payload: Bytes) -> Batch {
+        Batch { header, payload, is_sealed: header.kind == BatchKind::SealedRecords }
     }
 
     /// Creates a batch that another process read and verified. It has only the fields that readers need.

@@ -71,10 +71,6 @@ impl<F: LogFile> Cursor<F> {
         self.position
     }
 
-    pub(crate) fn end_position(&self) -> u64 {
-        self.end_position
-    }
-
     /// Returns the next batch, or `None` at the end position.
     pub(crate) async fn next(&mut self) -> Result<Option<Batch>, CursorError> {
         if self.end_position <= self.position {

@@ -40,6 +40,9 @@ pub enum OpenError {
     /// A replica without its oldest records would hide them from readers when it becomes the leader.
     #[error("{}: the oldest segment of a replica is missing; restore this file", path.display())]
     StartLost { path: PathBuf },
+    /// An intact batch has an unknown format. This is no damage, so a replica must not be deleted.
+    #[error("{}: a later version of Leat wrote the data at byte {position}; run that version again", path.display())]
+    LaterFormat { path: PathBuf, position: u64 },
     /// An I/O error. Recovery may be incomplete, and continues when the log is opened again.
     #[error("{action} in {}", directory.display())]
     Io { action: &'static str, directory: PathBuf, source: io::Error },
@@ -79,6 +82,17 @@ pub enum ReadError {
     Io(#[source] io::Error),
     #[error(transparent)]
     Corrupt(#[from] Corruption),
+}
+
+/// Why packing failed. The log has the same entries as before, and remains usable.
+#[derive(Debug, thiserror::Error)]
+pub enum PackError {
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error("{action}")]
+    Io { action: &'static str, source: io::Error },
+    #[error("the disk returned other data than was written, from byte {position} on")]
+    Differs { position: u64 },
 }
 
 /// Why trimming failed. Segments that were removed remain removed, and the next trimming continues.

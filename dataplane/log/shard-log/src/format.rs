@@ -10,7 +10,7 @@
 //!   8       4      length             header and payload, without the padding
 //!  12       4      record_count
 //!  16       1      kind               1 head, 2 records, 3 command, 4 hard state, 5 durable mark,
-//!                                  6 sealed records
+//!                                  6 sealed records, 7 head of a pack, 8 bundle
 //!  17       3      zero
 //!  20       4      previous_checksum  of the previous batch, also across segments; 0 for the first batch
 //!  24       8      log_id             random, chosen when the log is created
@@ -30,6 +30,11 @@
 //!
 //! A head's payload is a [`SegmentHead`]. This crate does not interpret the payloads of commands and hard
 //! states.
+//!
+//! A pack consists of its head and of [bundles](crate::bundle). The payload of its head is a [`PackLayout`], followed by the
+//! payload of the head that the segment had before.
+//!
+//! Later formats must keep the first three fields, by which this version tells their batches from damage.
 //!
 //! Decoding never panics, and it checks each length against a limit before it uses it.
 
@@ -55,8 +60,7 @@ const MAGIC: [u8; 4] = *b"LtB1";
 /// The checksum covers the bytes from here to the end of the batch.
 const CHECKSUM_START: usize = 8;
 const INDEX_ENTRY_BYTES: usize = 32;
-/// The largest number of index entries of a segment. Entries are at least one interval apart, and a segment ends
-/// after its largest batch.
+/// The largest number of index entries of a segment. A segment of 64 MiB has 256, and its pack fewer than 700.
 const INDEX_ENTRIES_MAX: usize = 4096;
 
 /// Distinguishes the batches of different logs. A random number that is chosen when the log is created.
@@ -77,10 +81,13 @@ pub enum BatchKind {
     DurableMark = 5,
     /// An entry with encrypted user records.
     SealedRecords = 6,
+    PackHead = 7,
+    /// Several entries of a pack.
+    Bundle = 8,
 }
 
 impl BatchKind {
-    fn decode(byte: u8) -> Option<BatchKind> {
+    pub(crate) fn decode(byte: u8) -> Option<BatchKind> {
         match byte {
             1 => Some(BatchKind::Head),
             2 => Some(BatchKind::Records),
@@ -88,8 +95,14 @@ impl BatchKind {
             4 => Some(BatchKind::HardState),
             5 => Some(BatchKind::DurableMark),
             6 => Some(BatchKind::SealedRecords),
+            7 => Some(BatchKind::PackHead),
+            8 => Some(BatchKind::Bundle),
             _ => None,
         }
+    }
+
+    pub(crate) fn is_in_pack(self) -> bool {
+        matches!(self, BatchKind::PackHead | BatchKind::Bundle)
     }
 
     /// True for entries, which have their own index.
@@ -135,6 +148,11 @@ impl BatchHeader {
     pub fn padded_bytes(&self) -> usize {
         padded(self.length as usize)
     }
+
+    pub(crate) fn index_entry(&self, position: u64) -> IndexEntry {
+        let BatchHeader { base_offset: offset, index, timestamp, .. } = *self;
+        IndexEntry { position, offset, index, timestamp }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -151,6 +169,12 @@ pub enum DecodeError {
     /// The data does not match the checksum.
     #[error("checksum {found:#010x}, want {want:#010x}")]
     Checksum { found: u32, want: u32 },
+    /// The checksum is correct, but this format does not define the header.
+    #[error("a later version of Leat wrote this batch")]
+    LaterFormat,
+    /// The checksum is correct, but the payload is not that of a bundle.
+    #[error("invalid bundle")]
+    Bundle,
 }
 
 /// Rounds `length` up to whole blocks.
@@ -227,19 +251,19 @@ pub(crate) fn encode_in_place(
 /// # Errors
 /// See [`DecodeError`]; `Incomplete` means that more input could help. All other errors are final.
 pub fn decode_batch(bytes: &[u8]) -> Result<BatchHeader, DecodeError> {
-    let header = decode_header(bytes)?;
-    let length = header.length as usize;
+    let (want, length) = decode_frame(bytes)?;
     let Some(batch) = bytes.get(..length) else {
         return Err(DecodeError::Incomplete { needed: length, found: bytes.len() });
     };
     let found = crc_fast::crc32_iscsi(&batch[CHECKSUM_START..]);
-    if found != header.checksum {
-        return Err(DecodeError::Checksum { found, want: header.checksum });
+    if found != want {
+        return Err(DecodeError::Checksum { found, want });
     }
-    Ok(header)
+    decode_header(bytes).ok_or(DecodeError::LaterFormat)
 }
 
-fn decode_header(bytes: &[u8]) -> Result<BatchHeader, DecodeError> {
+/// Returns the checksum and the length, which all formats have in common.
+fn decode_frame(bytes: &[u8]) -> Result<(u32, usize), DecodeError> {
     let Some(fixed) = bytes.first_chunk::<HEADER_BYTES>() else {
         return Err(DecodeError::Incomplete { needed: HEADER_BYTES, found: bytes.len() });
     };
@@ -247,20 +271,27 @@ fn decode_header(bytes: &[u8]) -> Result<BatchHeader, DecodeError> {
     if fields.array() != Some(MAGIC) {
         return Err(DecodeError::NotABatch);
     }
-    fields.header().ok_or(DecodeError::Implausible)
+    let frame = fields.u32().zip(fields.u32().map(|length| length as usize));
+    let is_possible = |(_, length): &_| (HEADER_BYTES..=BATCH_BYTES_MAX).contains(length);
+    frame.filter(is_possible).ok_or(DecodeError::Implausible)
+}
+
+fn decode_header(bytes: &[u8]) -> Option<BatchHeader> {
+    decode_frame(bytes).ok()?;
+    Fields { bytes: &bytes[MAGIC.len()..] }.header()
 }
 
 /// True when `bytes` begin with neither zeros nor a header of this format. An interrupted write cannot cause that at
 /// the start of a segment, because a header lies within one sector.
 pub(crate) fn is_unknown_head(bytes: &[u8]) -> bool {
-    bytes.iter().take(HEADER_BYTES).any(|byte| *byte != 0) && decode_header(bytes).is_err()
+    bytes.iter().take(HEADER_BYTES).any(|byte| *byte != 0) && decode_header(bytes).is_none()
 }
 
 /// True when `bytes` begin with a header that names this segment, but that this format does not define. Old content
 /// of a recycled file names other segments.
 pub(crate) fn is_unknown_batch(bytes: &[u8], log_id: LogId, segment: u64) -> bool {
     let names = [log_id.0, segment].map(u64::to_le_bytes);
-    bytes.get(24..40) == Some(names.as_flattened()) && decode_header(bytes).is_err()
+    bytes.get(24..40) == Some(names.as_flattened()) && decode_header(bytes).is_none()
 }
 
 /// The payload of a segment's first batch.
@@ -283,7 +314,7 @@ pub struct SegmentHead {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PreviousSegment {
     pub number: u64,
-    /// The end of the last batch. Data after it is not part of the log.
+    /// The end of the last batch, before any packing. Data after it is not part of the log.
     pub end_position: u64,
     pub index: Vec<IndexEntry>,
 }
@@ -298,13 +329,7 @@ impl SegmentHead {
                 bytes.push(1);
                 bytes.extend(previous.number.to_le_bytes());
                 bytes.extend(previous.end_position.to_le_bytes());
-                put_length(&mut bytes, previous.index.len());
-                for entry in &previous.index {
-                    bytes.extend(entry.position.to_le_bytes());
-                    bytes.extend(entry.offset.0.to_le_bytes());
-                    bytes.extend(entry.index.to_le_bytes());
-                    bytes.extend(entry.timestamp.0.to_le_bytes());
-                }
+                put_index(&mut bytes, &previous.index);
             }
         }
         put_length(&mut bytes, self.hard_state.len());
@@ -328,6 +353,56 @@ impl SegmentHead {
         let image_index = fields.u64()?;
         let image = fields.bytes_up_to(IMAGE_BYTES_MAX)?.to_vec();
         fields.bytes.is_empty().then_some(SegmentHead { previous, hard_state, image_index, image })
+    }
+}
+
+/// Describes the file of a pack. It replaces the position and the index that the next head has for this segment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PackLayout {
+    pub sizes: PackedSizes,
+    /// The end of the last bundle.
+    pub end_position: u64,
+    pub index: Vec<IndexEntry>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PackedSizes {
+    /// The end position of the segment before packing.
+    pub unpacked_bytes: u64,
+    /// The payloads of the entries with records.
+    pub record_bytes: u64,
+}
+
+impl PackLayout {
+    /// The size of a pack's head with its padding.
+    pub(crate) fn head_bytes(bundles: usize, segment_head_bytes: usize) -> usize {
+        let fixed = 3 * size_of::<u64>() + size_of::<u32>();
+        padded(HEADER_BYTES + fixed + bundles * INDEX_ENTRY_BYTES + segment_head_bytes)
+    }
+
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        let fields = [self.sizes.unpacked_bytes, self.sizes.record_bytes, self.end_position];
+        let mut bytes = fields.map(u64::to_le_bytes).concat();
+        put_index(&mut bytes, &self.index);
+        bytes
+    }
+
+    /// Decodes the layout at the start of a payload, and also returns the remaining bytes.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<(PackLayout, &[u8])> {
+        let mut fields = Fields { bytes };
+        let sizes = PackedSizes { unpacked_bytes: fields.u64()?, record_bytes: fields.u64()? };
+        let layout = PackLayout { sizes, end_position: fields.u64()?, index: fields.index()? };
+        Some((layout, fields.bytes))
+    }
+}
+
+fn put_index(bytes: &mut Vec<u8>, index: &[IndexEntry]) {
+    put_length(bytes, index.len());
+    for entry in index {
+        let fields = [entry.position, entry.offset.0, entry.index, entry.timestamp.0];
+        bytes.extend(fields.map(u64::to_le_bytes).as_flattened());
     }
 }
 
@@ -421,20 +496,24 @@ impl<'a> Fields<'a> {
             timestamp: UnixMillis(self.u64()?),
             durable_end: self.u64()?,
         };
-        let length_fits = (HEADER_BYTES..=BATCH_BYTES_MAX).contains(&(length as usize));
         let count_fits = kind.has_records() == (record_count != 0);
-        (length_fits && count_fits && zero == [0; 3]).then_some(header)
+        (count_fits && zero == [0; 3]).then_some(header)
     }
 
     fn previous_segment(&mut self) -> Option<PreviousSegment> {
-        let number = self.u64()?;
-        let end_position = self.u64()?;
+        Some(PreviousSegment {
+            number: self.u64()?,
+            end_position: self.u64()?,
+            index: self.index()?,
+        })
+    }
+
+    fn index(&mut self) -> Option<Vec<IndexEntry>> {
         let count = self.u32()? as usize;
         if INDEX_ENTRIES_MAX < count || self.bytes.len() < count * INDEX_ENTRY_BYTES {
             return None;
         }
-        let index = (0..count).map(|_| self.index_entry()).collect::<Option<Vec<_>>>()?;
-        Some(PreviousSegment { number, end_position, index })
+        (0..count).map(|_| self.index_entry()).collect()
     }
 
     fn index_entry(&mut self) -> Option<IndexEntry> {

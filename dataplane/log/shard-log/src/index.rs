@@ -2,7 +2,8 @@
 //! scan.
 //!
 //! There is one entry for about [`INTERVAL_BYTES`] of the segment. The index is in memory. It is rebuilt when
-//! the active segment is scanned, and written into the next segment's head when the segment is sealed.
+//! the active segment is scanned, and written into the next segment's head when the segment is sealed. A pack
+//! has one entry for each bundle, in its own head.
 
 use model::{Offset, UnixMillis};
 
@@ -42,9 +43,9 @@ impl SparseIndex {
         }
     }
 
-    /// Removes the entries at or after `position`.
-    pub(crate) fn truncate(&mut self, position: u64) {
-        self.entries.retain(|entry| entry.position < position);
+    /// Removes the entries of batches after the log entry `index`.
+    pub(crate) fn truncate(&mut self, index: u64) {
+        self.entries.retain(|entry| entry.index <= index);
     }
 
     /// The last entry that starts at or before `offset`.

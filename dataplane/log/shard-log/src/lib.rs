@@ -16,6 +16,8 @@
 //!   gets the written bytes from memory.
 //! - A log with a hard state is a *replica*. Its entries are also read by index, its end can be truncated, and it can
 //!   be reset to continue at the *base* of another replica: the position before that log's first entry.
+//! - A [`Packer`] replaces sealed segments by *packs*, which are compressed and have almost no padding. Readers get the
+//!   same entries from both.
 //! - After a failed write or sync the writer is *fenced*: the end of the log is unknown until the log has
 //!   been dropped and opened again. A write that fails because the disk is full does not fence it.
 //!
@@ -23,12 +25,17 @@
 //!
 //! [`Storage`]: storage::Storage
 
+use std::time::Duration;
+
 mod append;
 mod batch;
+pub mod bundle;
 mod cursor;
 mod error;
 pub mod format;
+mod idle;
 mod index;
+mod pack;
 mod position;
 mod prepare;
 mod read;
@@ -37,6 +44,7 @@ mod recover;
 mod roll;
 mod scan;
 mod segment;
+mod segment_cursor;
 mod state;
 mod tail;
 mod terms;
@@ -45,8 +53,9 @@ mod witness;
 
 pub use append::{AppendedEntry, Entry, EntryKind, Writer, is_full};
 pub use batch::{Batch, Record, Records};
-pub use error::{Corruption, LogAppendError, OpenError, ReadError, TrimError};
+pub use error::{Corruption, LogAppendError, OpenError, PackError, ReadError, TrimError};
 pub use format::{LogId, Payload};
+pub use pack::{PackCandidate, PackOutcome, Packer};
 pub use position::Position;
 pub use read::{ReadRequest, Reader};
 pub use record_buffer::RecordBuffer;
@@ -64,6 +73,8 @@ pub struct Options {
     pub segment_bytes_max: u64,
     /// The memory limit of the tail. A larger batch is not part of the tail.
     pub tail_bytes_max: usize,
+    /// The time without writes after which a large active segment is sealed. Only a log that is packed gains from that.
+    pub idle_before_seal: Option<Duration>,
 }
 
 impl Options {
@@ -75,6 +86,7 @@ impl Options {
             segment_bytes_min: 256 << 10,
             segment_bytes_max: 64 << 20,
             tail_bytes_max: 4 << 20,
+            idle_before_seal: None,
         }
     }
 }

@@ -93,17 +93,35 @@ impl<S: Storage> Preparer<S> {
         new: NewSegment,
         bytes_min: u64,
     ) -> io::Result<Prepared<S::File>> {
-        self.wait_until_idle().await;
-        if let Some(Job::Done(Ok(prepared))) = self.job.take() {
-            if prepared.number == new.number && bytes_min <= prepared.size_bytes {
-                return Ok(prepared);
-            }
-            drop(prepared.file);
-            self.storage.remove(&segment::path(&self.directory, prepared.number)).await?;
+        match self.take_prepared().await {
+            Some(it) if it.number == new.number && bytes_min <= it.size_bytes => return Ok(it),
+            Some(unsuitable) => self.remove(unsuitable).await?,
+            None => {}
         }
         let (storage, directory) = (self.storage.clone(), self.directory.clone());
         let size_bytes_min = new.size_bytes_min.max(bytes_min);
         create(storage, directory, NewSegment { size_bytes_min, ..new }).await
+    }
+
+    /// Removes the prepared segment, if there is one.
+    pub(crate) async fn discard(&mut self) -> io::Result<()> {
+        match self.take_prepared().await {
+            Some(prepared) => self.remove(prepared).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn take_prepared(&mut self) -> Option<Prepared<S::File>> {
+        self.wait_until_idle().await;
+        match self.job.take()? {
+            Job::Done(prepared) => prepared.ok(),
+            Job::Running(_) => unreachable!("the job has ended"),
+        }
+    }
+
+    async fn remove(&self, prepared: Prepared<S::File>) -> io::Result<()> {
+        drop(prepared.file);
+        self.storage.remove(&segment::path(&self.directory, prepared.number)).await
     }
 
     /// Waits until no task changes the directory.
@@ -131,14 +149,7 @@ async fn create<S: Storage>(
     let share_bytes = (free_bytes / FREE_SPACE_DIVISOR).next_multiple_of(BLOCK_BYTES as u64);
     let size_bytes = size_bytes.min(share_bytes).max(size_bytes_min);
     let path = segment::path(&directory, number);
-    let file = match storage.create(&path, size_bytes, extents).await {
-        // The file is left over from an interrupted attempt, and never was part of the log.
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-            storage.remove(&path).await?;
-            storage.create(&path, size_bytes, extents).await?
-        }
-        created => created?,
-    };
+    let file = segment::create(&storage, &path, size_bytes, extents).await?;
     storage.sync_dir(&directory).await?;
     Ok(Prepared { file, number, size_bytes, extents })
 }

@@ -5,14 +5,15 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use model::{Offset, UnixMillis};
+use planted::{Bug, is_planted};
 use storage::Storage;
 
 use crate::batch::Batch;
-use crate::cursor::Cursor;
 use crate::error::ReadError;
-use crate::index::INTERVAL_BYTES;
+use crate::index::{INTERVAL_BYTES, IndexEntry};
 use crate::position::Position;
 use crate::scan::{CHUNK_BYTES_MAX, ReadAhead, SegmentScan};
+use crate::segment::Segment;
 use crate::state::Shared;
 
 /// The smallest disk read.
@@ -101,7 +102,7 @@ impl<S: Storage> Reader<S> {
         self.shared.state.borrow().written().timestamp
     }
 
-    /// The size of the log, without the free space in its segments.
+    /// The size of the log before packing, without the free space in its segments.
     #[must_use]
     pub fn size_bytes(&self) -> u64 {
         self.shared.state.borrow().size_bytes()
@@ -115,7 +116,7 @@ impl<S: Storage> Reader<S> {
             return 0;
         }
         let behind = state.segments.iter().filter(|segment| request.from < segment.end.offset);
-        let bytes = behind.map(|segment| segment.end_position).sum::<u64>();
+        let bytes = behind.map(Segment::unpacked_bytes).sum::<u64>();
         usize::try_from(bytes).unwrap_or(usize::MAX).min(request.bytes_max + CHUNK_BYTES_MAX)
     }
 
@@ -186,17 +187,18 @@ impl<S: Storage> Reader<S> {
             entries.push(batch.clone());
             bytes_max <= bytes
         };
-        let point = {
+        let (segment, expected_bytes) = {
             let state = self.shared.state.borrow();
             if let Some(mut tail) = state.tail.starting_at_entry(index) {
                 tail.any(fill);
                 return Ok(entries);
             }
             let Some(segment) = state.segment_of_entry(index) else { return Ok(entries) };
-            let position = segment.index.before_index(index).map_or(0, |entry| entry.position);
-            ResumePoint { offset: segment.start.offset, segment: segment.number, position }
+            let savings = (segment.unpacked_bytes() / segment.end_position).max(1);
+            (segment.number, bytes_max / usize::try_from(savings).unwrap_or(usize::MAX))
         };
-        let Some(mut scan) = self.scan_segment(point, bytes_max).await? else {
+        let start = |segment: &Segment<_>| position_of(segment.index.before_index(index));
+        let Some(mut scan) = self.scan_segment(segment, start, expected_bytes).await? else {
             return Ok(entries);
         };
         while let Some((batch, _)) = scan.next().await? {
@@ -216,7 +218,7 @@ impl<S: Storage> Reader<S> {
     /// # Cancel safety
     /// Dropping the future changes nothing.
     pub async fn offset_at(&self, timestamp: UnixMillis) -> Result<Offset, ReadError> {
-        let point = {
+        let (segment, mut offset) = {
             let state = self.shared.state.borrow();
             let Some(segment) = state.reaching(timestamp) else {
                 return Ok(state.written().offset);
@@ -224,15 +226,13 @@ impl<S: Storage> Reader<S> {
             if timestamp <= segment.start.timestamp {
                 return Ok(segment.start.offset);
             }
-            let entry = segment.index.before_timestamp(timestamp);
-            let (offset, position) =
-                entry.map_or((segment.start.offset, 0), |entry| (entry.offset, entry.position));
-            ResumePoint { offset, segment: segment.number, position }
+            (segment.number, segment.start.offset)
         };
-        let Some(mut batches) = self.scan_segment(point, INTERVAL_BYTES as usize).await? else {
+        let start = |segment: &Segment<_>| position_of(segment.index.before_timestamp(timestamp));
+        let Some(mut batches) = self.scan_segment(segment, start, INTERVAL_BYTES as usize).await?
+        else {
             return Err(ReadError::Trimmed { start: self.start_offset() });
         };
-        let mut offset = point.offset;
         while let Some((batch, _)) = batches.next().await? {
             offset = batch.header().base_offset;
             if timestamp <= batch.header().timestamp {
@@ -274,8 +274,7 @@ impl<S: Storage> Reader<S> {
         segment: u64,
         mut pace: impl AsyncFnMut(usize),
     ) -> Result<(), ReadError> {
-        let start = ResumePoint { offset: Offset::FIRST, segment, position: 0 };
-        if let Some(mut scan) = self.scan_segment(start, CHUNK_BYTES_MAX).await? {
+        if let Some(mut scan) = self.scan_segment(segment, |_| 0, CHUNK_BYTES_MAX).await? {
             while let Some((batch, _)) = scan.next().await? {
                 pace(batch.header().padded_bytes()).await;
             }
@@ -305,8 +304,9 @@ impl<S: Storage> Reader<S> {
         partial: &mut PartialRead,
         expected_bytes: usize,
     ) -> Result<Option<ReadAhead<S>>, ReadError> {
-        let point = self.resume_point(partial.next);
-        let Some(scan) = self.scan_segment(point, expected_bytes).await? else {
+        let segment = self.segment_of_record(partial.next);
+        let start = |segment: &Segment<_>| self.resume_position(segment, partial.next);
+        let Some(scan) = self.scan_segment(segment, start, expected_bytes).await? else {
             return Err(ReadError::Trimmed { start: self.start_offset() });
         };
         let ahead = self.take_from_scan(partial, scan).await?;
@@ -344,20 +344,15 @@ impl<S: Storage> Reader<S> {
     }
 
     /// Returns the last known position of a batch at or before the one that contains `offset`.
-    fn resume_point(&self, offset: Offset) -> ResumePoint {
-        let state = self.shared.state.borrow();
-        let segment = state.segment_of(offset);
-        let entry = segment.index.at_offset(offset);
-        let (indexed_offset, position) =
-            entry.map_or((segment.start.offset, 0), |entry| (entry.offset, entry.position));
-        let indexed = ResumePoint { offset: indexed_offset, segment: segment.number, position };
+    fn resume_position(&self, segment: &Segment<S::File>, offset: Offset) -> u64 {
+        let indexed = position_of(segment.index.at_offset(offset));
+        // The index of a pack has all bundles, and a cached position may be from before packing.
+        if segment.pack.is_some() && !is_planted(Bug::KeepPositions) {
+            return indexed;
+        }
         let resume = self.resume.borrow();
-        let candidates = resume.iter().filter(|point| {
-            point.segment == indexed.segment
-                && point.offset <= offset
-                && indexed.position < point.position
-        });
-        candidates.max_by_key(|point| point.position).copied().unwrap_or(indexed)
+        let cached = resume.iter().filter(|it| it.segment == segment.number && it.offset <= offset);
+        cached.map(|point| point.position).fold(indexed, u64::max)
     }
 
     fn remember(&self, point: ResumePoint) {
@@ -374,26 +369,27 @@ impl<S: Storage> Reader<S> {
         resume.push_back(point);
     }
 
-    /// Scans the batches of a segment from `point` on, of which about `expected_bytes` are needed. Returns `None` if
-    /// the segment was trimmed in the meantime.
+    /// Scans the batches of a segment, of which about `expected_bytes` are needed. Returns `None` if the segment was trimmed
+    /// in the meantime. `start` is called once the file is open, because packing changes positions.
     async fn scan_segment(
         &self,
-        point: ResumePoint,
+        number: u64,
+        start: impl FnOnce(&Segment<S::File>) -> u64,
         expected_bytes: usize,
     ) -> Result<Option<SegmentScan<S>>, ReadError> {
-        let Some(file) = self.shared.file(point.segment).await.map_err(ReadError::Io)? else {
+        let Some(file) = self.shared.file(number).await.map_err(ReadError::Io)? else {
             return Ok(None);
         };
-        let Some(end_position) =
-            self.shared.state.borrow_mut().by_number(point.segment).map(|s| s.end_position)
-        else {
-            return Ok(None);
-        };
+        let position = self.shared.state.borrow_mut().by_number(number).map_or(0, |it| start(it));
         let chunk_bytes = expected_bytes.clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
-        let cursor = Cursor::new(file, point.position, end_position, chunk_bytes)
-            .with_read_ahead(expected_bytes);
-        Ok(Some(SegmentScan::new(Rc::clone(&self.shared), point.segment, cursor)))
+        let scan = SegmentScan::new(&self.shared, number, file, position, chunk_bytes);
+        Ok(Some(scan.with_read_ahead(expected_bytes)))
     }
+}
+
+/// Without an index entry, a scan begins at the head.
+fn position_of(entry: Option<&IndexEntry>) -> u64 {
+    entry.map_or(0, |entry| entry.position)
 }
 
 /// The batches of an unfinished read, and the rest of its limits.

@@ -17,7 +17,7 @@
 //! Batches after the last sync are synced before they can be read, because a record that was read must not be
 //! lost in the next crash.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -25,6 +25,7 @@ use std::rc::Rc;
 
 use planted::{Bug, is_planted};
 use storage::{BLOCK_BYTES, Extents, LogFile, Storage};
+use tokio::sync::{Notify, RwLock};
 
 use crate::Options;
 use crate::append::Writer;
@@ -32,14 +33,16 @@ use crate::batch::Batch;
 use crate::cursor::{Cursor, CursorError};
 use crate::error::{Corruption, OpenError};
 use crate::format::{
-    BatchHeader, BatchKind, DecodeError, IMAGE_BYTES_MAX, LogId, PreviousSegment, SegmentHead,
-    encode_batch, is_unknown_batch, is_unknown_head,
+    BatchHeader, BatchKind, DecodeError, IMAGE_BYTES_MAX, LogId, PackLayout, PreviousSegment,
+    SegmentHead, encode_batch, is_unknown_batch, is_unknown_head,
 };
 use crate::index::SparseIndex;
+use crate::pack::{PACKING_FILE, temporary_path};
 use crate::position::Position;
 use crate::prepare::{NewSegment, PendingRemoval, Preparer};
 use crate::read::Reader;
 use crate::segment::{self, End, Segment};
+use crate::segment_cursor::SegmentCursor;
 use crate::state::{Shared, State};
 use crate::tail::Tail;
 use crate::terms::Terms;
@@ -106,7 +109,9 @@ pub async fn open_with<S: Storage>(
     options: Options,
     first_head: FirstHead,
 ) -> Result<Opened<S>, OpenError> {
-    let recovery = Recovery { storage, directory: directory.to_owned(), options };
+    let directory_path = directory.to_owned();
+    let mut recovery =
+        Recovery { storage, directory: directory_path, options, has_unfinished_pack: false };
     if let OpenMode::Create(_) = mode {
         recovery
             .storage
@@ -138,6 +143,7 @@ struct Recovery<S> {
     storage: S,
     directory: PathBuf,
     options: Options,
+    has_unfinished_pack: bool,
 }
 
 impl<S: Storage> Recovery<S> {
@@ -151,11 +157,16 @@ impl<S: Storage> Recovery<S> {
         Corruption { path, position, what: what.to_owned() }.into()
     }
 
-    async fn read_heads(&self) -> Result<Vec<FoundSegment<S::File>>, OpenError> {
+    fn later_format(&self, segment: u64, position: u64) -> OpenError {
+        OpenError::LaterFormat { path: segment::path(&self.directory, segment), position }
+    }
+
+    async fn read_heads(&mut self) -> Result<Vec<FoundSegment<S::File>>, OpenError> {
         let entries = match self.storage.list(&self.directory).await {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             listed => listed.map_err(self.io("listing the directory failed"))?,
         };
+        self.has_unfinished_pack = entries.iter().any(|entry| entry.name == PACKING_FILE);
         let mut numbers: Vec<u64> =
             entries.iter().filter_map(|entry| segment::parse_file_name(&entry.name)).collect();
         numbers.sort_unstable();
@@ -182,12 +193,19 @@ impl<S: Storage> Recovery<S> {
         let size_bytes = file.size_bytes();
         let mut cursor = Cursor::new(Rc::clone(&file), 0, size_bytes, HEAD_CHUNK_BYTES);
         let first = cursor.peek_bytes().await;
-        if is_unknown_head(first.map_err(self.io("reading a segment's head failed"))?) {
-            return Err(self.corrupt(number, 0, UNKNOWN_FORMAT));
-        }
+        let is_unknown =
+            is_unknown_head(first.map_err(self.io("reading a segment's head failed"))?);
         let head = match cursor.next().await {
-            Ok(Some(batch)) => decode_head(number, &batch),
-            Ok(None) | Err(CursorError::Bad(_)) => None,
+            Err(CursorError::Bad(DecodeError::LaterFormat)) => {
+                return Err(self.later_format(number, 0));
+            }
+            Err(CursorError::Bad(_)) if is_unknown => {
+                return Err(self.corrupt(number, 0, UNKNOWN_FORMAT));
+            }
+            Ok(Some(batch)) if is_head_of(number, batch.header()) => {
+                Some(decode_head(&batch).ok_or_else(|| self.later_format(number, 0))?)
+            }
+            Ok(_) | Err(CursorError::Bad(_)) => None,
             Err(CursorError::Io(error)) => {
                 return Err(self.io("reading a segment's head failed")(error));
             }
@@ -220,8 +238,10 @@ impl<S: Storage> Recovery<S> {
     /// Also makes earlier removals durable. The process may have been killed after it removed an incomplete segment.
     /// If that came back after a power cut, it would end the log before batches that are written from now on.
     async fn remove_leftovers(&self, numbers: &[u64]) -> Result<(), OpenError> {
-        for number in numbers {
-            let removed = self.storage.remove(&segment::path(&self.directory, *number)).await;
+        let segments = numbers.iter().map(|number| segment::path(&self.directory, *number));
+        let pack = self.has_unfinished_pack.then(|| temporary_path(&self.directory));
+        for path in segments.chain(pack) {
+            let removed = self.storage.remove(&path).await;
             removed.map_err(self.io("removing an unused segment failed"))?;
         }
         let synced = self.storage.sync_dir(&self.directory).await;
@@ -263,7 +283,10 @@ impl<S: Storage> Recovery<S> {
         let (mut segments, log_id, mut recovered) = link(members);
         self.replay_sealed(&segments, &mut recovered).await?;
         let active = segments.back_mut().expect("the chain is not empty");
-        let is_marked = self.scan(log_id, active, &mut recovered).await?;
+        let is_marked = match active.pack {
+            Some(_) => self.scan_pack(active, &mut recovered).await.map(|()| false)?,
+            None => self.scan(log_id, active, &mut recovered).await?,
+        };
         let active = segments.back().expect("the chain is not empty");
         let found = Witness::new(log_id, &segments[0], active, &active.end);
         if let Some(witness) = &witness {
@@ -329,7 +352,10 @@ impl<S: Storage> Recovery<S> {
         let position = cursor.position();
         let bytes = cursor.peek_bytes().await.map_err(self.io("scanning a segment failed"))?;
         if is_unknown_batch(bytes, log_id, active.number) {
-            return Err(self.corrupt(active.number, position, UNKNOWN_FORMAT));
+            return Err(match stop {
+                DecodeError::LaterFormat => self.later_format(active.number, position),
+                _ => self.corrupt(active.number, position, UNKNOWN_FORMAT),
+            });
         }
         if stop != DecodeError::NotABatch {
             recovered.cut = Some(Cut { segment: active.number, position });
@@ -380,23 +406,46 @@ impl<S: Storage> Recovery<S> {
             let file =
                 self.storage.open(&path).await.map_err(self.io("opening a segment failed"))?;
             let start = segment.index.before_index(index + 1).map_or(0, |entry| entry.position);
-            let mut cursor =
-                Cursor::new(Rc::new(file), start, segment.end_position, SCAN_CHUNK_BYTES);
-            loop {
-                let position = cursor.position();
-                match cursor.next().await {
-                    Ok(None) => break,
-                    Ok(Some(batch)) => recovered.replay(&batch),
-                    Err(CursorError::Io(error)) => {
-                        return Err(self.io("reading a segment failed")(error));
-                    }
-                    Err(CursorError::Bad(error)) => {
-                        return Err(Corruption { path, position, what: error.to_string() }.into());
-                    }
+            let cursor = SegmentCursor::new(Rc::new(file), segment, start, SCAN_CHUNK_BYTES);
+            self.read_to_end(segment.number, cursor, |batch| recovered.replay(batch)).await?;
+        }
+        Ok(())
+    }
+
+    /// Reads a pack that is the newest segment, because the later ones are lost. The next write starts a new segment.
+    async fn scan_pack(
+        &self,
+        pack: &mut Segment<S::File>,
+        recovered: &mut Recovered,
+    ) -> Result<(), OpenError> {
+        let file = Rc::clone(pack.file.as_ref().expect("just opened"));
+        let cursor = SegmentCursor::new(file, pack, 0, SCAN_CHUNK_BYTES).without_last_index();
+        let number = pack.number;
+        let replay = |batch: &Batch| {
+            pack.advance_end(batch.header());
+            recovered.replay(batch);
+        };
+        self.read_to_end(number, cursor, replay).await
+    }
+
+    async fn read_to_end(
+        &self,
+        segment: u64,
+        mut cursor: SegmentCursor<S::File>,
+        mut visit: impl FnMut(&Batch),
+    ) -> Result<(), OpenError> {
+        loop {
+            match cursor.next().await {
+                Ok(None) => return Ok(()),
+                Ok(Some(batch)) => visit(&batch),
+                Err(CursorError::Io(error)) => {
+                    return Err(self.io("reading a segment failed")(error));
+                }
+                Err(CursorError::Bad(error)) => {
+                    return Err(self.corrupt(segment, cursor.position(), &error.to_string()));
                 }
             }
         }
-        Ok(())
     }
 
     fn assemble(
@@ -410,10 +459,18 @@ impl<S: Storage> Recovery<S> {
         let (end, end_position) = (active.end, active.end_position);
         let recovered = Recovered { last_term: end.term, last_index: end.index, ..recovered };
         let tail = Tail::new(self.options.tail_bytes_max);
-        let state = RefCell::new(State { segments, tail, durable: end });
+        let state = RefCell::new(State { segments, tail, durable: end, last_pack_attempt: 0 });
         let preparer = Preparer::new(self.storage.clone(), self.directory.clone());
-        let shared =
-            Rc::new(Shared { storage: self.storage, directory: self.directory, log_id, state });
+        let shared = Rc::new(Shared {
+            storage: self.storage,
+            directory: self.directory,
+            log_id,
+            state,
+            files: RwLock::new(()),
+            replacing: Cell::new(None),
+            is_closed: Cell::new(false),
+            changed: Notify::new(),
+        });
         let writer = Writer {
             shared: Rc::clone(&shared),
             options: self.options,
@@ -436,13 +493,20 @@ impl<S: Storage> Recovery<S> {
     }
 }
 
-fn decode_head(number: u64, batch: &Batch) -> Option<Head> {
+fn is_head_of(segment: u64, header: &BatchHeader) -> bool {
+    matches!(header.kind, BatchKind::Head | BatchKind::PackHead) && header.segment == segment
+}
+
+fn decode_head(batch: &Batch) -> Option<Head> {
     let header = *batch.header();
-    if header.kind != BatchKind::Head || header.segment != number {
-        return None;
-    }
-    let payload = SegmentHead::decode(batch.payload())?;
-    Terms::decode(&payload.hard_state).is_some().then_some(Head { header, payload })
+    let (pack, payload) = match header.kind {
+        BatchKind::PackHead => {
+            PackLayout::decode(batch.payload()).map(|(layout, rest)| (Some(layout), rest))?
+        }
+        _ => (None, &batch.payload()[..]),
+    };
+    let payload = SegmentHead::decode(payload)?;
+    Terms::decode(&payload.hard_state).is_some().then_some(Head { header, payload, pack })
 }
 
 fn first_head(log_id: LogId, segment: u64) -> BatchHeader {
@@ -467,6 +531,7 @@ fn continues(header: &BatchHeader, log_id: LogId, segment: u64, end: &End) -> bo
     header.log_id == log_id
         && header.segment == segment
         && header.kind != BatchKind::Head
+        && !header.kind.is_in_pack()
         && header.previous_checksum == end.checksum
         && header.base_offset == end.offset
         && header.index == end.index + u64::from(header.kind.is_entry())
@@ -481,14 +546,19 @@ fn link<F: LogFile>(
     let mut segments: VecDeque<Segment<F>> = VecDeque::new();
     let (mut log_id, mut recovered) = (LogId(0), Recovered::default());
     for member in members {
-        let Head { header, payload } = member.head.expect("every member of the chain has a head");
+        let Head { header, payload, pack } =
+            member.head.expect("every member of the chain has a head");
         let (terms, hard_state) = Terms::decode(&payload.hard_state).expect("the head is valid");
         let size_bytes = member.file.size_bytes();
         if let (Some(sealed), Some(previous)) = (segments.back_mut(), &payload.previous) {
             seal(sealed, previous, &header);
             sealed.terms = terms;
         }
-        segments.push_back(Segment::new(member.file, size_bytes, &header));
+        let mut segment = Segment::new(member.file, size_bytes, &header);
+        if let Some(layout) = pack {
+            segment.set_layout(layout);
+        }
+        segments.push_back(segment);
         log_id = header.log_id;
         recovered = Recovered {
             hard_state: hard_state.to_vec(),
@@ -503,8 +573,12 @@ fn link<F: LogFile>(
 
 fn seal<F>(sealed: &mut Segment<F>, previous: &PreviousSegment, next: &BatchHeader) {
     sealed.file = None;
-    sealed.end_position = previous.end_position;
-    sealed.index = SparseIndex::from_entries(previous.index.clone());
+    if sealed.pack.is_some() {
+        sealed.index.truncate(next.index);
+    } else {
+        sealed.end_position = previous.end_position;
+        sealed.index = SparseIndex::from_entries(previous.index.clone());
+    }
     sealed.end = End {
         offset: next.base_offset,
         index: next.index,

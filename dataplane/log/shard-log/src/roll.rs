@@ -19,22 +19,14 @@ impl<S: Storage> Writer<S> {
     pub(crate) async fn roll(&mut self, bytes: usize) -> Result<(), LogAppendError> {
         // The next head contains the end of this segment, which must be correct after any crash.
         self.sync().await?;
-        let (previous, end) = {
-            let state = self.state();
-            let active = state.active();
-            let previous = PreviousSegment {
-                number: active.number,
-                end_position: active.end_position,
-                index: active.index.entries().to_vec(),
-            };
-            ((previous, active.terms.clone()), active.end)
-        };
+        let previous = self.state().active().as_previous();
+        let end = self.state().written();
         self.start_segment(Some(previous), end, self.next_segment(), bytes).await?;
         self.update_witness().await;
         Ok(())
     }
 
-    /// Starts a segment that does not continue the active one. It is small, because the disk may be nearly full.
+    /// Starts a segment of the smallest size, because the disk may be nearly full, or the log idle.
     pub(crate) async fn continue_at(
         &mut self,
         previous: Option<(PreviousSegment, Terms)>,
@@ -101,6 +93,7 @@ impl<S: Storage> Writer<S> {
         };
         self.head_image_index = self.image_index;
         self.state().segments.push_back(segment);
+        self.shared.changed.notify_waiters();
         Ok(())
     }
 
@@ -126,10 +119,15 @@ impl<S: Storage> Writer<S> {
     }
 
     pub(crate) fn next_size_bytes(&self) -> u64 {
-        segment_size_bytes(&self.options, self.state().size_bytes())
+        let state = self.state();
+        let grown = state.active().size_bytes.next_power_of_two().saturating_mul(GROWTH_FACTOR_MAX);
+        let size_bytes = segment_size_bytes(&self.options, state.size_bytes());
+        size_bytes.min(grown).max(self.options.segment_bytes_min)
     }
 }
 
+/// After an idle log was sealed, a few writes must not allocate a large segment again.
+const GROWTH_FACTOR_MAX: u64 = 8;
 /// Up to this size, a new segment has half the size of the log. Creating a segment slows appends down for a few
 /// milliseconds, so a growing log should soon need few new segments.
 const HALF_UNTIL_BYTES: u64 = 4 << 20;
@@ -184,6 +182,7 @@ mod tests {
                 end_position,
                 index: SparseIndex::default(),
                 terms: Terms::default(),
+                pack: None,
             };
             assert_eq!(next_extents(&segment), want, "{entries} in {end_position}");
         }

@@ -6,9 +6,10 @@ use model::Offset;
 use storage::Storage;
 
 use crate::batch::Batch;
-use crate::cursor::{Cursor, CursorError, READS_MAX};
+use crate::cursor::{CursorError, READS_MAX};
 use crate::error::{Corruption, ReadError};
 use crate::segment;
+use crate::segment_cursor::SegmentCursor;
 use crate::state::Shared;
 
 /// The largest disk read, except for a larger batch.
@@ -20,7 +21,7 @@ pub const READ_AHEAD_BYTES_MAX: usize = (READS_MAX + 2) * CHUNK_BYTES_MAX;
 pub(crate) struct SegmentScan<S: Storage> {
     shared: Rc<Shared<S>>,
     segment: u64,
-    cursor: Cursor<S::File>,
+    cursor: SegmentCursor<S::File>,
     /// A batch to return before those of the cursor, and its position.
     repeated: Option<(Batch, u64)>,
 }
@@ -29,8 +30,22 @@ pub(crate) struct SegmentScan<S: Storage> {
 pub struct ReadAhead<S: Storage>(SegmentScan<S>);
 
 impl<S: Storage> SegmentScan<S> {
-    pub(crate) fn new(shared: Rc<Shared<S>>, segment: u64, cursor: Cursor<S::File>) -> Self {
-        SegmentScan { shared, segment, cursor, repeated: None }
+    /// Begins at `position` in the file that [`Shared::file`] has just returned.
+    pub(crate) fn new(
+        shared: &Rc<Shared<S>>,
+        segment: u64,
+        file: Rc<S::File>,
+        position: u64,
+        chunk_bytes: usize,
+    ) -> Self {
+        let mut state = shared.state.borrow_mut();
+        let scanned = state.by_number(segment).expect("the segment has a file");
+        let cursor = SegmentCursor::new(file, scanned, position, chunk_bytes);
+        SegmentScan { shared: Rc::clone(shared), segment, cursor, repeated: None }
+    }
+
+    pub(crate) fn with_read_ahead(self, bytes: usize) -> Self {
+        SegmentScan { cursor: self.cursor.with_read_ahead(bytes), ..self }
     }
 
     pub(crate) fn segment(&self) -> u64 {
@@ -42,8 +57,9 @@ impl<S: Storage> SegmentScan<S> {
         if let Some(repeated) = self.repeated.take() {
             return Ok(Some(repeated));
         }
+        let next = self.cursor.next().await;
         let position = self.cursor.position();
-        let what = match self.cursor.next().await {
+        let what = match next {
             Ok(None) => return Ok(None),
             Ok(Some(batch)) => {
                 let header = batch.header();
@@ -76,11 +92,9 @@ impl<S: Storage> ReadAhead<S> {
     pub(crate) fn resume(self, shared: &Rc<Shared<S>>, from: Offset) -> Option<SegmentScan<S>> {
         let ReadAhead(scan) = self;
         let last = scan.repeated.as_ref()?.0.header();
-        let end_position = shared.state.borrow_mut().by_number(scan.segment)?.end_position;
-        let is_valid =
-            Rc::ptr_eq(shared, &scan.shared) && scan.cursor.end_position() <= end_position;
+        let last_index = shared.state.borrow_mut().by_number(scan.segment)?.end.index;
+        let is_valid = Rc::ptr_eq(shared, &scan.shared) && scan.cursor.last_index() <= last_index;
         let is_next = (last.base_offset..=last.end_offset()).contains(&from);
-        (is_valid && is_next)
-            .then(|| SegmentScan { cursor: scan.cursor.with_read_ahead(usize::MAX), ..scan })
+        (is_valid && is_next).then(|| scan.with_read_ahead(usize::MAX))
     }
 }

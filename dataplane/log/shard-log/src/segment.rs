@@ -1,12 +1,14 @@
 //! One segment as the log keeps it in memory, and the names of segment files.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use model::{Offset, UnixMillis};
+use storage::{Extents, Storage};
 
-use crate::format::BatchHeader;
-use crate::index::{IndexEntry, SparseIndex};
+use crate::format::{BatchHeader, PackLayout, PackedSizes, PreviousSegment};
+use crate::index::SparseIndex;
 use crate::position::Position;
 use crate::terms::Terms;
 
@@ -26,6 +28,22 @@ pub(crate) fn parse_file_name(name: &str) -> Option<u64> {
 
 pub(crate) fn path(directory: &Path, number: u64) -> PathBuf {
     directory.join(file_name(number))
+}
+
+/// Creates a file. It replaces one that an interrupted attempt has left, which never was part of the log.
+pub(crate) async fn create<S: Storage>(
+    storage: &S,
+    path: &Path,
+    size_bytes: u64,
+    extents: Extents,
+) -> io::Result<S::File> {
+    match storage.create(path, size_bytes, extents).await {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+            storage.remove(path).await?;
+            storage.create(path, size_bytes, extents).await
+        }
+        created => created,
+    }
 }
 
 /// The end of the log at some point. The next batch's header is derived from these fields.
@@ -74,6 +92,8 @@ pub(crate) struct Segment<F> {
     pub(crate) end_position: u64,
     pub(crate) index: SparseIndex,
     pub(crate) terms: Terms,
+    /// `Some` if the file is a pack. `end_position` and `index` then refer to the pack.
+    pub(crate) pack: Option<PackedSizes>,
 }
 
 impl<F> Segment<F> {
@@ -88,26 +108,52 @@ impl<F> Segment<F> {
             end_position: head.padded_bytes() as u64,
             index: SparseIndex::default(),
             terms: Terms::default(),
+            pack: None,
         }
     }
 
     /// Adds a batch that was written at the end of the segment.
     pub(crate) fn push(&mut self, header: &BatchHeader) {
-        self.index.add(IndexEntry {
-            position: self.end_position,
-            offset: header.base_offset,
-            index: header.index,
-            timestamp: header.timestamp,
-        });
+        self.index.add(header.index_entry(self.end_position));
+        self.end_position += header.padded_bytes() as u64;
+        self.advance_end(header);
+    }
+
+    pub(crate) fn advance_end(&mut self, header: &BatchHeader) {
         if header.term != self.end.term {
             self.terms.begin(header.index, header.term);
         }
-        self.end_position += header.padded_bytes() as u64;
         self.end = End::after(header);
     }
 
+    pub(crate) fn set_layout(&mut self, layout: PackLayout) {
+        self.pack = Some(layout.sizes);
+        self.end_position = layout.end_position;
+        self.index = SparseIndex::from_entries(layout.index);
+    }
+
+    /// The size of the batches before any packing.
+    pub(crate) fn unpacked_bytes(&self) -> u64 {
+        self.pack.map_or(self.end_position, |sizes| sizes.unpacked_bytes)
+    }
+
+    /// Describes the segment for the next head.
+    pub(crate) fn as_previous(&self) -> (PreviousSegment, Terms) {
+        let index = if self.pack.is_some() { Vec::new() } else { self.index.entries().to_vec() };
+        let end_position = self.unpacked_bytes();
+        (PreviousSegment { number: self.number, end_position, index }, self.terms.clone())
+    }
+
+    /// Returns the segment without the entries after `end`, and without its file.
+    pub(crate) fn truncated(&self, end: End, end_position: u64) -> Segment<F> {
+        let (mut index, mut terms) = (self.index.clone(), self.terms.clone());
+        index.truncate(end.index);
+        terms.truncate(end.index);
+        Segment { file: None, end, end_position, index, terms, ..*self }
+    }
+
     pub(crate) fn free_bytes(&self) -> u64 {
-        self.size_bytes - self.end_position
+        if self.pack.is_some() { 0 } else { self.size_bytes - self.end_position }
     }
 }
 

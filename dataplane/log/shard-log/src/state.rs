@@ -1,13 +1,14 @@
 //! The state that the writer and the readers of one log share. All of them are on one thread, so a `RefCell`
 //! guards it. No borrow is held across an await.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::rc::Rc;
 
 use model::{Offset, UnixMillis};
 use storage::Storage;
+use tokio::sync::{Notify, RwLock};
 
 use crate::format::LogId;
 use crate::segment::{self, End, Segment};
@@ -21,6 +22,15 @@ pub(crate) struct Shared<S: Storage> {
     pub(crate) directory: PathBuf,
     pub(crate) log_id: LogId,
     pub(crate) state: RefCell<State<S::File>>,
+    /// Keeps the packer from changing a segment's file while the writer trims or truncates. Only that change needs the
+    /// exclusive lock.
+    pub(crate) files: RwLock<()>,
+    /// The segment over which a pack is being renamed. Its name can refer to either file.
+    pub(crate) replacing: Cell<Option<u64>>,
+    /// True once the writer is gone. The directory may then belong to the next opening of the log.
+    pub(crate) is_closed: Cell<bool>,
+    /// Notified when a segment has been sealed or replaced, and when the log has been closed.
+    pub(crate) changed: Notify,
 }
 
 /// Invariants: there is at least one segment, and their numbers increase. Each segment starts at the end of the
@@ -30,6 +40,8 @@ pub(crate) struct State<F> {
     pub(crate) segments: VecDeque<Segment<F>>,
     pub(crate) tail: Tail,
     pub(crate) durable: End,
+    /// The number of the last segment that was packed, or that cannot be packed.
+    pub(crate) last_pack_attempt: u64,
 }
 
 impl<F> State<F> {
@@ -54,7 +66,7 @@ impl<F> State<F> {
     }
 
     pub(crate) fn size_bytes(&self) -> u64 {
-        self.segments.iter().map(|segment| segment.end_position).sum()
+        self.segments.iter().map(Segment::unpacked_bytes).sum()
     }
 
     pub(crate) fn by_number(&mut self, number: u64) -> Option<&mut Segment<F>> {
@@ -93,24 +105,32 @@ impl<F> State<F> {
 }
 
 impl<S: Storage> Shared<S> {
+    pub(crate) fn close(&self) {
+        self.is_closed.set(true);
+        self.changed.notify_waiters();
+    }
+
     /// Returns the file of segment `number`, and opens it if necessary. `None` if the segment was trimmed in the
-    /// meantime.
+    /// meantime. The file matches the segment's positions until the caller's next await.
     pub(crate) async fn file(&self, number: u64) -> std::io::Result<Option<Rc<S::File>>> {
-        match self.state.borrow_mut().by_number(number) {
-            None => return Ok(None),
-            Some(Segment { file: Some(file), .. }) => return Ok(Some(Rc::clone(file))),
-            Some(Segment { file: None, .. }) => {}
+        // Readers take no lock, because one that its task does not poll would stop the writer.
+        loop {
+            while self.replacing.get() == Some(number) {
+                self.changed.notified().await;
+            }
+            let was_packed = match self.state.borrow_mut().by_number(number) {
+                None => return Ok(None),
+                Some(Segment { file: Some(file), .. }) => return Ok(Some(Rc::clone(file))),
+                Some(segment) => segment.pack.is_some(),
+            };
+            let opened = self.storage.open(&segment::path(&self.directory, number)).await;
+            let mut state = self.state.borrow_mut();
+            let Some(segment) = state.by_number(number) else { return Ok(None) };
+            if self.replacing.get() != Some(number) && segment.pack.is_some() == was_packed {
+                let file = Rc::clone(segment.file.insert(Rc::new(opened?)));
+                state.close_idle_files(number);
+                return Ok(Some(file));
+            }
         }
-        let opened = self.storage.open(&segment::path(&self.directory, number)).await;
-        let mut state = self.state.borrow_mut();
-        if state.by_number(number).is_none() {
-            return Ok(None);
-        }
-        let file = Rc::new(opened?);
-        state.close_idle_files(number);
-        if let Some(segment) = state.by_number(number) {
-            segment.file = Some(Rc::clone(&file));
-        }
-        Ok(Some(file))
     }
 }

@@ -12,11 +12,12 @@ use model::{Offset, UnixMillis};
 use storage::Storage;
 
 use crate::append::{Writer, fenced};
-use crate::cursor::{Cursor, CursorError};
+use crate::cursor::CursorError;
 use crate::error::{Corruption, LogAppendError, ReadError, TrimError};
-use crate::format::PreviousSegment;
 use crate::position::Position;
-use crate::segment::{self, End};
+use crate::scan::CHUNK_BYTES_MAX;
+use crate::segment::{self, End, Segment};
+use crate::segment_cursor::SegmentCursor;
 use crate::state::Shared;
 
 impl<S: Storage> Writer<S> {
@@ -78,24 +79,14 @@ impl<S: Storage> Writer<S> {
         }
         // The next head refers to the new end of the log, which must be correct after any crash.
         self.sync().await?;
-        let (number, end_position, end) = self.end_of_entry(index).await?;
-        let previous = {
-            let mut state = self.state();
-            let kept = state.by_number(number).expect("only the writer removes segments");
-            let mut sparse = kept.index.clone();
-            sparse.truncate(end_position);
-            let mut terms = kept.terms.clone();
-            terms.truncate(index);
-            (PreviousSegment { number, end_position, index: sparse.entries().to_vec() }, terms)
-        };
-        self.continue_at(Some(previous), end).await?;
+        let shared = Rc::clone(&self.shared);
+        let _files = shared.files.read().await;
+        let kept = self.segment_up_to(index).await?;
+        let (number, end) = (kept.number, kept.end);
+        self.continue_at(Some(kept.as_previous()), end).await?;
         {
             let mut state = self.state();
-            let kept = state.by_number(number).expect("only the writer removes segments");
-            kept.end_position = end_position;
-            kept.end = end;
-            kept.index.truncate(end_position);
-            kept.terms.truncate(index);
+            *state.by_number(number).expect("only the writer removes segments") = kept;
             state.tail.truncate(index);
         }
         self.remove_after(number, end).await
@@ -116,6 +107,8 @@ impl<S: Storage> Writer<S> {
         image: Vec<u8>,
     ) -> Result<(), TruncateError> {
         self.check_fence()?;
+        let shared = Rc::clone(&self.shared);
+        let _files = shared.files.read().await;
         let next = self.state().active().number + 1;
         self.announce_start(next, base.offset).await.map_err(fenced("write the witness"))?;
         let before = (self.image_index, mem::take(&mut self.image));
@@ -143,13 +136,16 @@ impl<S: Storage> Writer<S> {
         if self.is_replica() {
             self.announce_start(next, start).await.map_err(failed("writing the witness failed"))?;
         }
-        let removed = self.state().segments.pop_front().expect("just seen");
+        let removed = {
+            let _files = self.shared.files.read().await;
+            self.state().segments.pop_front().expect("just seen")
+        };
         self.pending_removal.set(Some(removed.number));
         // Recovery reports segments that disappear while the witness still names them.
         self.update_witness().await;
         let is_read = removed.file.is_some_and(|file| 1 < Rc::strong_count(&file));
         let is_large_enough = self.next_size_bytes() <= removed.size_bytes;
-        if is_large_enough && !is_read && self.preparer.is_idle() {
+        if is_large_enough && removed.pack.is_none() && !is_read && self.preparer.is_idle() {
             let next = self.state().active().number + 1;
             self.preparer.recycle(removed.number, next, &self.pending_removal);
         } else {
@@ -183,30 +179,33 @@ impl<S: Storage> Writer<S> {
         storage.sync_dir(directory).await.map_err(failed("syncing the log's directory failed"))
     }
 
-    /// Returns the end of entry `index`: its segment, the position after it and the state of the log there.
-    async fn end_of_entry(&self, index: u64) -> Result<(u64, u64, End), ReadError> {
-        let (number, end_position, mut end, mut position) = {
+    /// Returns the segment with the entry `index` as it will be without later entries.
+    async fn segment_up_to(&self, index: u64) -> Result<Segment<S::File>, ReadError> {
+        let segment = {
             let state = self.state();
             let holding = state.segments.iter().rfind(|segment| segment.start.index <= index);
             let segment = holding.expect("an entry before the log's start is never dropped");
-            if segment.end.index <= index {
-                return Ok((segment.number, segment.end_position, segment.end));
-            }
-            (segment.number, segment.end_position, segment.start, 0)
+            segment.truncated(segment.end, segment.end_position)
         };
-        let file = self.shared.file(number).await.map_err(ReadError::Io)?;
-        let file = file.expect("only the writer removes segments");
-        let mut batches = Cursor::new(file, 0, end_position, 1 << 20);
+        if segment.end.index <= index {
+            return Ok(segment);
+        }
+        let path = segment::path(&self.shared.directory, segment.number);
+        let file = Rc::new(self.shared.storage.open(&path).await.map_err(ReadError::Io)?);
+        let mut batches = SegmentCursor::new(file, &segment, 0, CHUNK_BYTES_MAX);
+        let mut end = segment.start;
         loop {
             match batches.next().await {
                 Ok(Some(batch)) if batch.header().index <= index => {
-                    end = End::after(batch.header());
-                    position = batches.position();
+                    end = End::after(batch.header())
                 }
-                Ok(_) => return Ok((number, position, end)),
+                // A pack keeps its bundles, because the end can be within one.
+                Ok(_) if segment.pack.is_some() => {
+                    return Ok(segment.truncated(end, segment.end_position));
+                }
+                Ok(_) => return Ok(segment.truncated(end, batches.position())),
                 Err(CursorError::Io(error)) => return Err(ReadError::Io(error)),
                 Err(CursorError::Bad(error)) => {
-                    let path = segment::path(&self.shared.directory, number);
                     let position = batches.position();
                     return Err(Corruption { path, position, what: error.to_string() }.into());
                 }

@@ -42,8 +42,6 @@ pub(crate) use open::LogLocation;
 use open::{Failure, ReopenError};
 
 const MESSAGES_MAX: usize = 4_096;
-/// After this time without appends, a durable mark is written to the log.
-const IDLE_BEFORE_MARK: Duration = Duration::from_secs(5);
 /// The time for which appends are refused after the disk was full.
 const DISK_FULL_PAUSE: Duration = Duration::from_secs(1);
 /// The pause after a trim that removed nothing.
@@ -264,18 +262,21 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    /// Returns the time of the next maintenance: reopening, marking or trimming the log.
+    /// Returns the time of the next maintenance: reopening, marking, sealing or trimming the log.
     fn next_wake(&self) -> Instant {
         if let Some(failure) = &self.failure {
             return failure.next_attempt;
         }
         let far = Instant::now() + Duration::from_secs(24 * 3600);
-        let mark = match &self.writer {
-            Some(writer) if !writer.is_marked() => self.last_append + IDLE_BEFORE_MARK,
-            _ => far,
-        };
         let trim = self.state.reader.borrow().as_ref().and_then(|reader| self.trim_due(reader));
-        [trim, self.founding_due()].into_iter().flatten().fold(mark, Instant::min)
+        [trim, self.founding_due(), self.idle_work_due()]
+            .into_iter()
+            .flatten()
+            .fold(far, Instant::min)
+    }
+
+    fn idle_work_due(&self) -> Option<Instant> {
+        Some(self.last_append + self.writer.as_ref()?.idle_work_delay()?)
     }
 
     /// Returns the time at which the oldest sealed segment can be deleted, because of its age or the size of the
@@ -296,16 +297,14 @@ impl<S: Storage> Actor<S> {
             return self.reopen().await;
         }
         self.trim().await;
-        let idle = IDLE_BEFORE_MARK <= self.last_append.elapsed();
-        if let Some(writer) = &mut self.writer
-            && idle
-            && !writer.is_marked()
+        if self.idle_work_due().is_some_and(|due| due <= Instant::now())
+            && let Some(writer) = &mut self.writer
         {
-            let marked = writer.mark_durable().await;
+            let done = writer.do_idle_work().await;
             self.last_append = Instant::now();
             // `check_result` handles the failure.
             // A mark is small: it can fit into the segment although there is no space for the next one.
-            if self.check_result(marked).is_ok()
+            if self.check_result(done).is_ok()
                 && self.disk_full.take_if(|full| !full.needs_segment).is_some()
             {
                 self.publish(None);

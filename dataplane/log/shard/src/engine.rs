@@ -20,6 +20,7 @@ use crate::disk_reserve::DiskReserve;
 use crate::error::Unavailable;
 use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
+use crate::packing::Packing;
 use crate::read_ahead::ReadAheadSlot;
 use crate::reads::{self, Confirmations, ReadFailure, SharedShard};
 use crate::remove::remove_log;
@@ -50,6 +51,8 @@ pub struct EngineOptions {
     pub log: shard_log::Options,
     /// Without it, replicated shards refuse requests.
     pub replication: Option<Arc<Replication>>,
+    /// Without it, no packs are written. They can be read in any case.
+    pub packing: Option<Arc<Packing>>,
     /// A directory on the file system of the logs. Without it, records may fill the whole disk.
     pub data_dir: Option<PathBuf>,
 }
@@ -204,6 +207,7 @@ struct Context {
     tail_bytes_max: usize,
     read_memory: Arc<Semaphore>,
     replication: Option<Arc<Replication>>,
+    packing: Option<Arc<Packing>>,
     disk_reserve: Arc<DiskReserve>,
     /// Only the first thread monitors the disk.
     monitored_dir: Option<PathBuf>,
@@ -224,6 +228,7 @@ impl Context {
             tail_bytes_max: options.tail_bytes_max / threads,
             read_memory: Arc::new(Semaphore::new(read_bytes / 1024)),
             replication: options.replication.clone(),
+            packing: options.packing.clone(),
             disk_reserve: Arc::default(),
             monitored_dir: options.data_dir.clone(),
         }
@@ -361,6 +366,7 @@ impl<S: Storage> Thread<S> {
             directory,
             mode,
             replication: replication.clone(),
+            packing: self.context.packing.clone(),
             log_options: shard_log::Options { tail_bytes_max: self.tail_share, ..log.clone() },
         };
         let actor = Actor::open(location, Rc::clone(&state), mailbox).await;

@@ -37,6 +37,7 @@ mod handle;
 mod leases;
 mod machine;
 mod metrics;
+mod packing;
 pub mod peers;
 mod read_ahead;
 mod reads;
@@ -54,6 +55,7 @@ pub use handle::{
 pub use leases::{Claim, Lease};
 pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, StateMachine};
 pub use metrics::Metrics;
+pub use packing::Packing;
 #[cfg(feature = "replication")]
 pub use replica::Pacing;
 pub use replication::{Replication, Transport};

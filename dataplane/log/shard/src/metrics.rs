@@ -6,6 +6,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
+use shard_log::{PackCandidate, PackOutcome};
 
 /// Clones share their values.
 #[derive(Clone, Debug)]
@@ -23,6 +24,7 @@ pub struct Metrics {
     pub(crate) reads: Counter,
     pub(crate) read_errors: Counter,
     pub(crate) expired_segments_errors: Counter,
+    pub(crate) packs: PackMetrics,
     pub(crate) replicas: ReplicaMetrics,
 }
 
@@ -50,7 +52,7 @@ pub(crate) struct UnwritableLabels {
 }
 
 impl Metrics {
-    /// Creates the metrics and registers them under `leat_shard_` and `leat_replica_`.
+    /// Creates the metrics and registers them under `leat_shard_`, `leat_pack_` and `leat_replica_`.
     #[must_use]
     pub fn register(registry: &mut Registry) -> Metrics {
         let metrics = Metrics {
@@ -67,6 +69,7 @@ impl Metrics {
             reads: Counter::default(),
             read_errors: Counter::default(),
             expired_segments_errors: Counter::default(),
+            packs: PackMetrics::register(registry),
             replicas: ReplicaMetrics::register(registry),
         };
         let registry = registry.sub_registry_with_prefix("leat_shard");
@@ -153,6 +156,39 @@ impl ReplicaMetrics {
         let help = "Time from a proposal until a majority has it on disk";
         registry.register_with_unit("commit", help, Unit::Seconds, commit_seconds);
         metrics
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PackMetrics {
+    packed: Counter,
+    skipped: Counter,
+    saved_bytes: Counter,
+    pub(crate) errors: Counter,
+    pub(crate) waiting: Gauge,
+}
+
+impl PackMetrics {
+    fn register(registry: &mut Registry) -> PackMetrics {
+        let metrics = PackMetrics::default();
+        let PackMetrics { packed, skipped, saved_bytes, errors, waiting } = metrics.clone();
+        let registry = registry.sub_registry_with_prefix("leat_pack");
+        registry.register("segments", "Segments that were packed", packed);
+        registry.register("skipped_segments", "Segments that were not worth packing", skipped);
+        registry.register_with_unit("saved", "Disk space that was freed", Unit::Bytes, saved_bytes);
+        registry.register("errors", "Attempts to pack a segment that failed", errors);
+        registry.register("waiting_shards", "Shards that wait for their turn to pack", waiting);
+        metrics
+    }
+
+    pub(crate) fn count(&self, candidate: PackCandidate, outcome: PackOutcome) {
+        let (segments, file_bytes) = match outcome {
+            PackOutcome::Packed { file_bytes } => (&self.packed, file_bytes),
+            PackOutcome::Skipped { file_bytes } => (&self.skipped, file_bytes),
+            PackOutcome::Obsolete => return,
+        };
+        segments.inc();
+        self.saved_bytes.inc_by(candidate.file_bytes - file_bytes);
     }
 }
 

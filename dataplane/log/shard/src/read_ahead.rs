@@ -66,8 +66,12 @@ mod tests {
     use super::*;
 
     async fn read_ahead() -> ReadAhead<SimStorage> {
-        let options =
-            Options { segment_bytes_min: 4 << 20, segment_bytes_max: 4 << 20, tail_bytes_max: 0 };
+        let options = Options {
+            segment_bytes_min: 4 << 20,
+            segment_bytes_max: 4 << 20,
+            tail_bytes_max: 0,
+            idle_before_seal: None,
+        };
         let log = shard_log::open(
             Sim::new(1).storage(),
             Path::new("/log"),

@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
 use crate::budgets::available_bytes;
-use crate::host;
+use crate::data_dir::DataDirLock;
 use crate::services::own_streams::OwnStreams;
 use crate::services::tables::object;
 
@@ -42,7 +42,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let (started, config) = (Instant::now(), args.pod.read_config()?);
     // After a forced deletion, the last pod can still be writing its checkpoints.
     let _lock = loop {
-        match host::lock(Path::new(&config.data_dir)) {
+        match DataDirLock::acquire(Path::new(&config.data_dir)) {
             Err(_) if started.elapsed() < LOCK_WAIT_MAX => tokio::time::sleep(LOCK_PAUSE).await,
             locked => break locked?,
         }

@@ -2,12 +2,17 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::Clock;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use shard::{Engine, EngineOptions, Replication};
+use shard::{Engine, EngineOptions, Packing, Replication};
 use storage::Backend;
+
+/// Consumers that keep up read a segment before it is packed.
+const PACK_DELAY: Duration = Duration::from_secs(2 * 60);
+const IDLE_BEFORE_SEAL: Duration = Duration::from_secs(10 * 60);
 
 pub struct EngineSettings {
     pub data_dir: PathBuf,
@@ -20,6 +25,8 @@ pub struct EngineSettings {
     /// Memory for concurrent reads of older records from disk.
     pub reads_mib: usize,
     pub replication: Option<Arc<Replication>>,
+    /// True when the format level of the directory allows packs.
+    pub is_packing: bool,
 }
 
 /// Starts the log threads. The flag is true if io_uring is unavailable, and blocking calls replace it.
@@ -38,8 +45,12 @@ pub fn start_engine(
         threads: settings.log_threads.unwrap_or(processors.div_ceil(2).max(2)),
         tail_bytes_max: settings.tail_mib << 20,
         read_bytes_max: settings.reads_mib << 20,
-        log: shard_log::Options::standard(),
+        log: shard_log::Options {
+            idle_before_seal: settings.is_packing.then_some(IDLE_BEFORE_SEAL),
+            ..shard_log::Options::standard()
+        },
         replication: settings.replication.clone(),
+        packing: settings.is_packing.then(|| Packing::start(PACK_DELAY)).transpose()?,
         data_dir: Some(settings.data_dir.clone()),
     };
     let metrics = shard::Metrics::register(registry);

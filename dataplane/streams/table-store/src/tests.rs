@@ -36,6 +36,7 @@ impl TableShard {
                 ..shard_log::Options::standard()
             },
             replication: None,
+            packing: None,
             data_dir: None,
         };
         let metrics = Metrics::register(&mut Registry::default());

@@ -1,6 +1,6 @@
 //! Disks that lose power, data or speed.
 
-use shard_log::format::decode_batch;
+use shard_log::format::{decode_batch, encode_batch};
 use storage::BLOCK_BYTES;
 use storage::sim::{Faults, Sim};
 use tokio::time::sleep;
@@ -60,6 +60,23 @@ fn damage(disk: &Sim) {
         1 => disk.replace(&path, &content[..position]),
         _ => disk.lose(&path),
     }
+}
+
+/// After a rollback, a pod finds data of a later version. Its group works, but the replica is no loss to repair.
+pub(super) async fn later_format() {
+    let cluster = Cluster::start(Setup::busy(3)).await;
+    let [_, rolled_back, _] = cluster.roles().await;
+    rolled_back.stop().await;
+    let (disk, directory) = (rolled_back.disk(), log_directory(SHARD));
+    let (path, content) = disk.files(&directory).pop_first().expect("the replica has a segment");
+    let head = decode_batch(&content).expect("a segment begins with its head");
+    disk.replace(&path, &encode_batch(&head, &[b"a later payload"]).1);
+    let files = disk.files(&directory);
+    rolled_back.start();
+    sleep(seconds(8)).await;
+    ensure!(disk.files(&directory) == files, "a replica of a later format was changed");
+    disk.replace(&path, &content);
+    cluster.verify().await;
 }
 
 /// NATS lost a whole stream after crashes. Here they interrupt the creation of replicas.

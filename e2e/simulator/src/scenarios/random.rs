@@ -22,7 +22,7 @@ pub(super) const YEAR: Duration = seconds(365 * 24 * 3600);
 
 /// Groups of three and five. Afterwards, writes must resume while a minority stays down.
 pub(super) async fn random_faults() {
-    let cluster = run_faults(three_or_five()).await;
+    let cluster = run_faults(Setup::busy(three_or_five())).await;
     cluster.until_placed().await;
     let minority = cluster.others(below(cluster.pods.len()));
     minority[..cluster.pods.len() / 2].iter().for_each(|pod| cluster.pods[*pod].cut_power());
@@ -48,7 +48,23 @@ pub(super) async fn random_idle_faults() {
 }
 
 pub(super) async fn single_replica() {
-    run_faults(1).await.verify().await;
+    run_faults(Setup::busy(1)).await.verify().await;
+}
+
+/// The same faults, while all pods pack their segments. Afterwards, a replica catches up from packs.
+pub(super) async fn random_packing() {
+    let (replicas, pack_delay) = (pick(&[1, 3]), Some(pick(&[Duration::ZERO, millis(700)])));
+    let cluster = run_faults(Setup { pack_delay, ..Setup::busy(replicas) }).await;
+    let has_packed = || cluster.pods.iter().any(|pod| 0 < pod.metric("leat_pack_segments_total"));
+    run::until(RECOVERY_MAX * 2, "a pack", has_packed).await;
+    if 1 < replicas {
+        cluster.until_settled().await;
+        cluster.until_placed().await;
+        let pod = &cluster.pods[below(replicas)];
+        pod.replace_disk(Sim::new(run::number()));
+        pod.start();
+    }
+    cluster.verify().await;
 }
 
 /// The same faults, while the replicas move among five pods, their number changes, and volumes are lost.
@@ -132,8 +148,8 @@ async fn start(setup: Setup) -> Rc<Cluster> {
     cluster
 }
 
-async fn run_faults(replicas: usize) -> Rc<Cluster> {
-    let cluster = start(Setup::busy(replicas)).await;
+async fn run_faults(setup: Setup) -> Rc<Cluster> {
+    let cluster = start(setup).await;
     cluster.reshard_and_change_key(seconds(4));
     cluster.reshard_and_change_key(seconds(8));
     inject_all(cluster.clone()).await;

@@ -21,7 +21,7 @@ use std::collections::VecDeque;
 use std::path::Path;
 
 use crate::error::{Corruption, OpenError};
-use crate::format::{BatchHeader, SegmentHead};
+use crate::format::{BatchHeader, PackLayout, SegmentHead};
 use crate::segment;
 
 /// The file of a segment, and its head if that is valid.
@@ -36,6 +36,7 @@ pub(super) struct FoundSegment<F> {
 pub(super) struct Head {
     pub(super) header: BatchHeader,
     pub(super) payload: SegmentHead,
+    pub(super) pack: Option<PackLayout>,
 }
 
 /// The numbers of the segments that belong to the log, the oldest first, and of the files to be removed.

@@ -3,6 +3,7 @@
 use model::Offset;
 use proptest::prelude::*;
 use proptest::sample::Index;
+use shard_log::format::decode_batch;
 use shard_log::{OpenMode, ReadRequest};
 use storage::sim::{Faults, Sim};
 
@@ -110,6 +111,30 @@ fn data_of_an_unknown_format_is_refused_and_kept() {
             let error = refusal(&run.sim).await;
             let want = format!("{number}.segment: corrupt at byte {position}: unknown format");
             assert!(error.contains(&want), "{error}");
+        });
+    }
+}
+
+#[test]
+fn an_intact_batch_of_a_later_format_is_not_reported_as_damage() {
+    // An unknown batch kind in a head and after the last known batch, and a head with an unknown payload.
+    for (position, field) in [(0, 16), (12_288, 16), (0, 80)] {
+        on_log_thread(async {
+            let run = two_segments().await;
+            run.sim.restart();
+            let mut content = run.sim.files(&directory())[&segment_path(2)].clone();
+            content.copy_within(..4_096, position);
+            let batch = &mut content[position..];
+            let length = decode_batch(batch).unwrap().length as usize;
+            batch[field] = 99;
+            let checksum = crc_fast::crc32_iscsi(&batch[8..length]);
+            batch[4..8].copy_from_slice(&checksum.to_le_bytes());
+            run.sim.replace(&segment_path(2), &content);
+            let want = format!(
+                "{}: a later version of Leat wrote the data at byte {position}; run that version again",
+                segment_path(2).display()
+            );
+            assert_eq!(refusal(&run.sim).await, want);
         });
     }
 }

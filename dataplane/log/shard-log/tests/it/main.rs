@@ -7,6 +7,7 @@ mod damage;
 mod full_disk;
 mod lost_files;
 mod model_test;
+mod packs;
 mod read_ahead;
 mod replica;
 mod run;

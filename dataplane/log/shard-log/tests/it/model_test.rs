@@ -19,6 +19,9 @@ pub(crate) fn steps() -> impl Strategy<Value = Vec<LogOperation>> {
         2 => (0..12_u64).prop_map(LogOperation::Trim),
         2 => (0..4_u64).prop_map(LogOperation::Truncate),
         1 => Just(LogOperation::Reopen),
+        3 => Just(LogOperation::Idle),
+        1 => Just(LogOperation::Pack),
+        2 => Just(LogOperation::StartPack),
     ];
     prop::collection::vec(step, 1..40)
 }

@@ -27,8 +27,12 @@ impl Consumer {
     /// Writes a log of three segments.
     async fn new() -> Consumer {
         let sim = Sim::new(1);
-        let options =
-            Options { segment_bytes_min: 8 << 20, segment_bytes_max: 8 << 20, tail_bytes_max: 0 };
+        let options = Options {
+            segment_bytes_min: 8 << 20,
+            segment_bytes_max: 8 << 20,
+            tail_bytes_max: 0,
+            idle_before_seal: None,
+        };
         let log =
             shard_log::open(sim.storage(), &directory(), OpenMode::Create(LOG_ID), options).await;
         let mut consumer = Consumer { sim, log: log.unwrap(), ahead: None };

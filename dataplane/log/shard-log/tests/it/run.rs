@@ -4,17 +4,24 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use model::{Offset, UnixMillis};
+use shard_log::bundle::BundleEntries;
 use shard_log::{
-    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, Payload, ReadRequest,
-    RecordBuffer,
+    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, PackError, Packer, Payload,
+    ReadError, ReadRequest, Reader, RecordBuffer,
 };
 use storage::sim::{Faults, Sim, SimStorage};
+use tokio::task::{JoinHandle, spawn_local, yield_now};
 
 pub(crate) const LOG_ID: LogId = LogId(0xfeed);
 
 /// Small segments, so that a few batches fill them.
 pub(crate) fn options() -> Options {
-    Options { segment_bytes_min: 16 << 10, segment_bytes_max: 64 << 10, tail_bytes_max: 24 << 10 }
+    Options {
+        segment_bytes_min: 16 << 10,
+        segment_bytes_max: 64 << 10,
+        tail_bytes_max: 24 << 10,
+        idle_before_seal: None,
+    }
 }
 
 pub(crate) fn directory() -> PathBuf {
@@ -32,6 +39,8 @@ pub(crate) enum LogOperation {
     HardState(u8),
     Sync,
     Mark,
+    /// Writes a durable mark, or seals the active segment if it has one.
+    Idle,
     /// Sets an image of all commands so far.
     Image,
     /// Trims the entries that are older than the last one by more than this number of milliseconds.
@@ -40,6 +49,14 @@ pub(crate) enum LogOperation {
     Truncate(u64),
     /// Closes the log, and opens it again.
     Reopen,
+    /// Packs all sealed segments.
+    Pack,
+    /// The same, beside the next operations.
+    StartPack,
+    /// Lets other tasks run this number of times.
+    Wait(u32),
+    /// Reads all records.
+    Read,
 }
 
 /// An entry in the model.
@@ -69,6 +86,7 @@ pub(crate) struct Run {
     pub(crate) log: Option<Opened<SimStorage>>,
     /// Trimming continues if the witness cannot be written, so recovery can report expired records as lost.
     has_disk_errors: bool,
+    packing: Option<JoinHandle<Result<(), PackError>>>,
 }
 
 /// Runs a future on a single thread, as log threads do.
@@ -82,13 +100,21 @@ pub(crate) async fn open(sim: &Sim, mode: OpenMode) -> Result<Opened<SimStorage>
     shard_log::open(sim.storage(), &directory(), mode, options()).await
 }
 
+pub(crate) async fn pack_all(reader: Reader<SimStorage>) -> Result<(), PackError> {
+    let packer = Packer::new(&reader);
+    while let Some(candidate) = packer.candidate(UnixMillis(0)) {
+        packer.pack(candidate, async |entries: BundleEntries| entries.encode()).await?;
+    }
+    Ok(())
+}
+
 impl Run {
     pub(crate) async fn new(seed: u64, faults: Faults) -> Run {
         let sim = Sim::new(seed);
         let log = open(&sim, OpenMode::Create(LOG_ID)).await.unwrap();
         sim.set_faults(faults);
         let has_disk_errors = 0 < faults.write_errors_per_mille + faults.sync_errors_per_mille;
-        Run { sim, model: Model::new(), log: Some(log), has_disk_errors }
+        Run { sim, model: Model::new(), log: Some(log), has_disk_errors, packing: None }
     }
 
     /// Applies an operation. Returns false when the log failed and has to be opened again.
@@ -180,6 +206,7 @@ impl Run {
                 }
                 marked
             }
+            LogOperation::Idle => writer.do_idle_work().await.is_ok(),
             LogOperation::Image => {
                 model.image_index = model.last_index;
                 writer.set_image(model.last_index, model.commands_to(model.last_index));
@@ -201,6 +228,34 @@ impl Run {
                 }
                 closed && self.reopen().await
             }
+            LogOperation::Pack | LogOperation::StartPack => {
+                let reader = log.reader.clone();
+                self.finish_packing().await;
+                self.packing = Some(spawn_local(pack_all(reader)));
+                if let LogOperation::Pack = step {
+                    self.finish_packing().await;
+                }
+                true
+            }
+            LogOperation::Wait(count) => {
+                for _ in 0..*count {
+                    yield_now().await;
+                }
+                true
+            }
+            LogOperation::Read => {
+                self.check_reads().await;
+                true
+            }
+        }
+    }
+
+    /// A disk error ends packing, and does not affect the log.
+    async fn finish_packing(&mut self) {
+        let Some(packing) = self.packing.take() else { return };
+        match packing.await.unwrap() {
+            Ok(()) | Err(PackError::Io { .. } | PackError::Read(ReadError::Io(_))) => {}
+            Err(error) => panic!("{error}"),
         }
     }
 
@@ -277,7 +332,10 @@ impl Run {
             while next < end.0 {
                 let request =
                     ReadRequest { from: Offset(next), end, bytes_max, records_max: usize::MAX };
-                let Ok(batches) = reader.read(&request).await else { return };
+                let batches = match reader.read(&request).await {
+                    Err(ReadError::Io(_)) => return,
+                    read => read.unwrap(),
+                };
                 assert!(!batches.is_empty(), "nothing at {next} of {end}");
                 let from = Offset(next);
                 for record in batches.iter().flat_map(|batch| batch.records_from(from)) {

@@ -2,19 +2,22 @@
 
 use std::error::Error;
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use model::Offset;
 use planted::{Bug, is_planted};
-use shard_log::{FirstHead, LostRecords, OpenMode, Opened, Reader};
+use shard_log::{FirstHead, LostRecords, OpenMode, Opened, Packer, Reader};
 use storage::Storage;
 use tokio::time::Instant;
 
 use super::Actor;
+use crate::abort::or_abort;
 use crate::error::{OpenError, Unavailable, chain};
 use crate::machine::StateMachine;
 use crate::metrics::{Cause, UnwritableGuard};
+use crate::packing::Packing;
 use crate::replication::Replication;
 
 /// The first pause between attempts to reopen a failed log. The pause doubles each time.
@@ -28,6 +31,7 @@ pub(crate) struct LogLocation<S> {
     /// `Create` until the log has been open once.
     pub(crate) mode: OpenMode,
     pub(crate) replication: Option<Arc<Replication>>,
+    pub(crate) packing: Option<Arc<Packing>>,
     pub(crate) log_options: shard_log::Options,
 }
 
@@ -143,6 +147,10 @@ impl<S: Storage> Actor<S> {
 
     /// Begins to use an open log, by itself or as a replica.
     pub(super) fn install(&mut self, opened: Opened<S>) -> Result<(), ReopenError> {
+        if let Some(packing) = self.location.packing.clone() {
+            let task = packing.run(Packer::new(&opened.reader), Rc::clone(&self.state));
+            tokio::task::spawn_local(or_abort(task));
+        }
         if !opened.recovered.hard_state.is_empty() {
             self.is_unreplicated = false;
             self.state.reader.replace(None);

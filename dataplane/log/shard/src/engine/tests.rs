@@ -16,6 +16,7 @@ use crate::handle::{ReadReply, ReadRequest, Retention, Throughput};
 use crate::leases::Lease;
 
 const HOUR: Duration = Duration::from_secs(3600);
+const PACK_DELAY: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
 struct TestClock(AtomicU64);
@@ -92,8 +93,10 @@ fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
             segment_bytes_min: 64 << 10,
             segment_bytes_max: 64 << 10,
             tail_bytes_max: 0,
+            idle_before_seal: None,
         },
         replication: None,
+        packing: Some(Packing::on_log_thread(PACK_DELAY)),
         data_dir: None,
     };
     let (clock, metrics) = (Arc::clone(clock) as Arc<dyn Clock>, Metrics::register(registry));
@@ -411,6 +414,45 @@ fn held_records_stay_in_a_log_above_its_maximum_size() {
         handle.forget_consumer(&lease.consumer).await.unwrap();
         tokio::time::sleep(Duration::from_secs(5)).await;
         assert!(Offset(45) < handle.start_offset().await.unwrap());
+    });
+}
+
+#[test]
+fn segments_are_packed_when_they_are_old_enough_unless_they_expire_soon() {
+    test(async {
+        let fixture = Fixture::new();
+        let retention = Retention { age: 3 * PACK_DELAY, bytes_max: None };
+        let expiring = fixture.open_with("a", ShardOptions { retention, ..options() }).await;
+        let handle = fixture.open("b").await;
+        for _ in 0..7 {
+            expiring.append(big()).await.unwrap();
+            handle.append(big()).await.unwrap();
+        }
+        for (pause, packed) in [(PACK_DELAY / 2, 0), (PACK_DELAY, 2)] {
+            fixture.clock.advance(pause);
+            tokio::time::sleep(pause).await;
+            assert!(fixture.metric(&format!("leat_pack_segments_total {packed}")));
+        }
+        assert!(fixture.metric(&format!("leat_pack_saved_bytes_total {}", 2 * (56 << 10))));
+        assert_eq!(read(&handle, 0).await.unwrap().records().count(), 7);
+    });
+}
+
+#[test]
+fn packing_continues_after_a_full_disk() {
+    test(async {
+        let fixture = Fixture::new();
+        let handle = fixture.open("a").await;
+        for _ in 0..4 {
+            handle.append(big()).await.unwrap();
+        }
+        fixture.sim.set_space(fixture.sim.used_bytes());
+        fixture.clock.advance(PACK_DELAY);
+        tokio::time::sleep(PACK_DELAY + Duration::from_secs(1)).await;
+        assert!(fixture.metric("leat_pack_errors_total 1"));
+        fixture.sim.set_space(u64::MAX);
+        tokio::time::sleep(PACK_DELAY).await;
+        assert!(fixture.metric("leat_pack_segments_total 1"));
     });
 }
 

@@ -74,6 +74,7 @@ fn found(text: &str) -> Vec<FoundSegment<()>> {
         let head = Head {
             header: first_head(LogId(1), number_parsed),
             payload: SegmentHead { previous, ..SegmentHead::default() },
+            pack: None,
         };
         FoundSegment {
             number: number_parsed,

@@ -1,0 +1,312 @@
+//! Replaces a sealed segment by a *pack*: a file of the same name with the same entries in [bundles](crate::bundle).
+//!
+//! The pack is built in memory, written to a temporary file, synced, read back, and renamed over the segment. After any
+//! crash, the name refers to one of two complete files. Running reads continue in the old file. The writer takes no part,
+//! and appends meanwhile.
+
+use std::io;
+use std::mem;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use model::UnixMillis;
+use planted::{Bug, is_planted};
+use storage::{AlignedBuffer, Extents, LogFile, Storage};
+
+use crate::batch::Batch;
+use crate::bundle::{BundleEntries, EncodedBundle};
+use crate::error::{PackError, ReadError};
+use crate::format::{BatchHeader, BatchKind, PackLayout, PackedSizes, encode_batch};
+use crate::read::Reader;
+use crate::scan::{CHUNK_BYTES_MAX, SegmentScan};
+use crate::segment;
+use crate::state::Shared;
+
+/// The temporary file. Recovery removes it.
+pub(crate) const PACKING_FILE: &str = "packing";
+/// A pack may have this part of the segment's size. Smaller savings are not worth a second write.
+const SIZE_PERCENT_MAX: u64 = 75;
+/// From this position in the segment on, the size of the pack is projected, so that most data that does not compress is
+/// not even read.
+const SAMPLE_BYTES: u64 = 1 << 20;
+
+/// Packs the sealed segments of a log, the oldest first. A log may have one running [`pack`](Self::pack) at a time.
+pub struct Packer<S: Storage> {
+    shared: Rc<Shared<S>>,
+}
+
+/// A sealed segment that [`Packer::pack`] has not decided on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PackCandidate {
+    pub segment: u64,
+    pub last_timestamp: UnixMillis,
+    pub file_bytes: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PackOutcome {
+    Packed {
+        file_bytes: u64,
+    },
+    /// The pack would save too little, and was not written. A segment that was sealed early has lost its free space.
+    Skipped {
+        file_bytes: u64,
+    },
+    /// The segment was trimmed or truncated, or the log was closed.
+    Obsolete,
+}
+
+/// A pack in memory.
+struct Pack {
+    /// The head and the bundles.
+    buffers: Vec<AlignedBuffer>,
+    layout: PackLayout,
+}
+
+impl<S: Storage> Packer<S> {
+    #[must_use]
+    pub fn new(reader: &Reader<S>) -> Packer<S> {
+        Packer { shared: Rc::clone(&reader.shared) }
+    }
+
+    #[must_use]
+    pub fn directory(&self) -> &Path {
+        &self.shared.directory
+    }
+
+    /// Completes at the latest when the next segment is sealed, or when the log is closed.
+    pub async fn next_change(&self) {
+        self.shared.changed.notified().await;
+    }
+
+    pub async fn closed(&self) {
+        while !self.shared.is_closed.get() {
+            self.next_change().await;
+        }
+    }
+
+    /// Returns the oldest candidate with a record of `timestamp` or later.
+    #[must_use]
+    pub fn candidate(&self, timestamp: UnixMillis) -> Option<PackCandidate> {
+        let state = self.shared.state.borrow();
+        let first = state.segments.partition_point(|segment| {
+            segment.number <= state.last_pack_attempt || segment.end.timestamp < timestamp
+        });
+        let sealed = state.segments.iter().take(state.segments.len() - 1);
+        let segment = sealed.skip(first).find(|segment| segment.pack.is_none())?;
+        (!self.shared.is_closed.get()).then_some(PackCandidate {
+            segment: segment.number,
+            last_timestamp: segment.end.timestamp,
+            file_bytes: segment.size_bytes,
+        })
+    }
+
+    /// Packs a segment if that saves a quarter of its size. The pack is in memory until the call returns.
+    ///
+    /// `encode` returns the result of [`BundleEntries::encode`]. It can use another thread, and can limit the rate.
+    ///
+    /// # Errors
+    /// See [`PackError`]. The segment remains a candidate unless it is damaged.
+    ///
+    /// # Cancel safety
+    /// Drop the future only together with the log. That is like a crash.
+    pub async fn pack(
+        &self,
+        candidate: PackCandidate,
+        encode: impl AsyncFnMut(BundleEntries) -> Option<EncodedBundle>,
+    ) -> Result<PackOutcome, PackError> {
+        let outcome = match self.try_pack(candidate, encode).await {
+            Err(PackError::Read(ReadError::Trimmed { .. })) => Ok(PackOutcome::Obsolete),
+            outcome => outcome,
+        };
+        if let Ok(PackOutcome::Packed { .. } | PackOutcome::Skipped { .. })
+        | Err(PackError::Read(ReadError::Corrupt(_))) = outcome
+        {
+            self.shared.state.borrow_mut().last_pack_attempt = candidate.segment;
+        }
+        outcome
+    }
+
+    async fn try_pack(
+        &self,
+        candidate: PackCandidate,
+        encode: impl AsyncFnMut(BundleEntries) -> Option<EncodedBundle>,
+    ) -> Result<PackOutcome, PackError> {
+        let number = candidate.segment;
+        let Some(file) = self.shared.file(number).await.map_err(ReadError::Io)? else {
+            return Ok(PackOutcome::Obsolete);
+        };
+        let Some(source_bytes) = self.unpacked_end_position(number) else {
+            return Ok(PackOutcome::Obsolete);
+        };
+        let scan = SegmentScan::new(&self.shared, number, file, 0, CHUNK_BYTES_MAX);
+        let bytes_max = source_bytes * SIZE_PERCENT_MAX / 100;
+        let Some(pack) = build(scan, source_bytes, bytes_max, encode).await? else {
+            return self.shorten(candidate, source_bytes).await;
+        };
+        let outcome = self.store(number, pack).await;
+        if !matches!(outcome, Ok(PackOutcome::Packed { .. })) {
+            let _files = self.shared.files.read().await;
+            if !self.shared.is_closed.get() {
+                // After a failure, the next pack or recovery removes the file.
+                let _ = self.shared.storage.remove(&temporary_path(&self.shared.directory)).await;
+            }
+        }
+        outcome
+    }
+
+    /// Returns `None` unless the segment is in an open log and is not packed.
+    fn unpacked_end_position(&self, number: u64) -> Option<u64> {
+        let mut state = self.shared.state.borrow_mut();
+        let segment = state.by_number(number)?;
+        (segment.pack.is_none() && !self.shared.is_closed.get()).then_some(segment.end_position)
+    }
+
+    /// Frees the end of a file that is far from full. Other files keep their size, because they can be recycled.
+    async fn shorten(
+        &self,
+        candidate: PackCandidate,
+        used_bytes: u64,
+    ) -> Result<PackOutcome, PackError> {
+        let PackCandidate { segment: number, file_bytes, .. } = candidate;
+        if file_bytes * SIZE_PERCENT_MAX / 100 < used_bytes {
+            return Ok(PackOutcome::Skipped { file_bytes });
+        }
+        let _files = self.shared.files.write().await;
+        if self.unpacked_end_position(number) != Some(used_bytes) {
+            return Ok(PackOutcome::Obsolete);
+        }
+        let path = segment::path(&self.shared.directory, number);
+        let shortened = self.shared.storage.shorten(&path, used_bytes).await;
+        shortened.map_err(failed("shortening the file failed"))?;
+        if let Some(segment) = self.shared.state.borrow_mut().by_number(number) {
+            segment.size_bytes = used_bytes;
+        }
+        Ok(PackOutcome::Skipped { file_bytes: used_bytes })
+    }
+
+    async fn store(&self, number: u64, pack: Pack) -> Result<PackOutcome, PackError> {
+        let Shared { storage, directory, .. } = &*self.shared;
+        let Pack { buffers, layout } = pack;
+        let (temporary, pack_bytes) = (temporary_path(directory), layout.end_position);
+        // A truncation changes the end position.
+        let is_current = || self.unpacked_end_position(number) == Some(layout.sizes.unpacked_bytes);
+        let file = {
+            let _files = self.shared.files.read().await;
+            if !is_current() {
+                return Ok(PackOutcome::Obsolete);
+            }
+            let created =
+                segment::create(storage, &temporary, pack_bytes, Extents::Unwritten).await;
+            created.map_err(failed("creating the file failed"))?
+        };
+        write_verified(&file, buffers).await?;
+        {
+            let _files = self.shared.files.write().await;
+            if !is_current() && !is_planted(Bug::PackTrimmedSegment) {
+                return Ok(PackOutcome::Obsolete);
+            }
+            self.replace(number, layout).await.map_err(failed("renaming the file failed"))?;
+        }
+        storage.sync_dir(directory).await.map_err(failed("syncing the directory failed"))?;
+        Ok(PackOutcome::Packed { file_bytes: pack_bytes })
+    }
+
+    async fn replace(&self, number: u64, layout: PackLayout) -> io::Result<()> {
+        let Shared { storage, directory, state, replacing, changed, .. } = &*self.shared;
+        replacing.set(Some(number));
+        // Closing the old file after the renaming would free its blocks on the log's thread.
+        if let Some(segment) = state.borrow_mut().by_number(number) {
+            segment.file = None;
+        }
+        let renamed =
+            storage.rename(&temporary_path(directory), &segment::path(directory, number)).await;
+        if let (Ok(()), Some(segment)) = (&renamed, state.borrow_mut().by_number(number)) {
+            segment.size_bytes = layout.end_position;
+            segment.set_layout(layout);
+        }
+        replacing.set(None);
+        changed.notify_waiters();
+        renamed
+    }
+}
+
+pub(crate) fn temporary_path(directory: &Path) -> PathBuf {
+    directory.join(PACKING_FILE)
+}
+
+/// Returns the pack of the segment that `scan` reads, or `None` if it would have more than `bytes_max`.
+async fn build<S: Storage>(
+    mut scan: SegmentScan<S>,
+    source_bytes: u64,
+    bytes_max: u64,
+    mut encode: impl AsyncFnMut(BundleEntries) -> Option<EncodedBundle>,
+) -> Result<Option<Pack>, ReadError> {
+    let Some((head, _)) = scan.next().await? else { return Ok(None) };
+    let mut sizes = PackedSizes { unpacked_bytes: source_bytes, record_bytes: 0 };
+    let (mut bundles, mut bundles_bytes) = (Vec::new(), 0);
+    let mut entries = BundleEntries::default();
+    loop {
+        let next = scan.next().await?;
+        let position = next.as_ref().map_or(source_bytes, |(_, position)| *position);
+        let next = match next {
+            // The next head has the hard state, and only an active segment needs durable marks.
+            Some((batch, _)) if !batch.header().kind.is_entry() => continue,
+            next => next.map(|(entry, _)| entry),
+        };
+        if !entries.is_empty() && next.as_ref().is_none_or(|next| !entries.accepts(next.header())) {
+            let Some(bundle) = encode(mem::take(&mut entries)).await else { return Ok(None) };
+            bundles_bytes += bundle.buffer.len() as u64;
+            if SAMPLE_BYTES <= position && bytes_max < bundles_bytes * source_bytes / position {
+                return Ok(None);
+            }
+            bundles.push(bundle);
+        }
+        let Some(entry) = next else { break };
+        if entry.header().kind.has_records() {
+            sizes.record_bytes += entry.payload().len() as u64;
+        }
+        entries.push(entry);
+    }
+    Ok(Some(assemble(&head, bundles, sizes)).filter(|pack| pack.layout.end_position <= bytes_max))
+}
+
+fn assemble(head: &Batch, bundles: Vec<EncodedBundle>, sizes: PackedSizes) -> Pack {
+    let mut end_position = PackLayout::head_bytes(bundles.len(), head.payload().len()) as u64;
+    let mut index = Vec::with_capacity(bundles.len());
+    for bundle in &bundles {
+        index.push(bundle.header.index_entry(end_position));
+        end_position += bundle.buffer.len() as u64;
+    }
+    let layout = PackLayout { sizes, end_position, index };
+    let header = BatchHeader { kind: BatchKind::PackHead, ..*head.header() };
+    let (_, head) = encode_batch(&header, &[&layout.encode(), head.payload()]);
+    let buffers = [head].into_iter().chain(bundles.into_iter().map(|it| it.buffer)).collect();
+    Pack { buffers, layout }
+}
+
+/// Writes and syncs a pack, and reads it back, because it is about to become the only copy of its entries on this disk.
+async fn write_verified(file: &impl LogFile, buffers: Vec<AlignedBuffer>) -> Result<(), PackError> {
+    let (mut written, mut end_position) = (Vec::with_capacity(buffers.len()), 0);
+    for buffer in buffers {
+        let (result, buffer) = file.write_at(buffer, end_position).await;
+        result.map_err(failed("writing the file failed"))?;
+        let position = end_position;
+        end_position += buffer.len() as u64;
+        written.push((position, buffer));
+    }
+    if !is_planted(Bug::RenameBeforeSync) {
+        file.sync().await.map_err(failed("syncing the file failed"))?;
+    }
+    for (position, buffer) in written {
+        let (read, found) = file.read_at(AlignedBuffer::zeroed(buffer.len()), position).await;
+        if found[..read.map_err(failed("reading the file failed"))?] != *buffer {
+            return Err(PackError::Differs { position });
+        }
+    }
+    Ok(())
+}
+
+fn failed(action: &'static str) -> impl FnOnce(io::Error) -> PackError {
+    move |source| PackError::Io { action, source }
+}

@@ -1,0 +1,186 @@
+//! The lock of a data directory, and its *format level*: the newest format that Leat may write there.
+//!
+//! At level 1, `lock` is a file. From level 2 on it is a directory, which versions without levels fail to open, before they
+//! touch any data. They would take newer formats for damage, and delete replicas. Versions with levels refuse a higher one.
+
+use std::fmt;
+use std::fs::{self, File};
+use std::path::Path;
+use std::str::FromStr;
+
+use anyhow::{Context, bail};
+use rustix::fs::{FlockOperation, flock};
+use storage::crashsafe;
+
+const LOCK: &str = "lock";
+const NEW_LOCK: &str = "lock.new";
+const LEVEL_FILE: &str = "format-level";
+const EXPLANATION: &str = "\
+Do not remove this directory. It keeps earlier versions of Leat from opening data that they cannot read, and would delete.
+";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum FormatLevel {
+    First = 1,
+    /// Sealed segments are packed.
+    Packs = 2,
+}
+
+impl FormatLevel {
+    const NEWEST: FormatLevel = FormatLevel::Packs;
+}
+
+impl fmt::Display for FormatLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (*self as u8).fmt(f)
+    }
+}
+
+impl FromStr for FormatLevel {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<FormatLevel, String> {
+        match text {
+            "1" => Ok(FormatLevel::First),
+            "2" => Ok(FormatLevel::Packs),
+            _ => Err(format!("this version has the format levels 1 to {}", FormatLevel::NEWEST)),
+        }
+    }
+}
+
+/// Keeps other processes out of a data directory until it is dropped.
+#[derive(Debug)]
+pub(crate) struct DataDirLock {
+    pub(crate) level: FormatLevel,
+    /// After a raise, the file of level 1 stays locked too, because another process may have opened it.
+    files: Vec<File>,
+}
+
+impl DataDirLock {
+    /// Creates the directory if necessary.
+    pub(crate) fn acquire(data_dir: &Path) -> anyhow::Result<DataDirLock> {
+        crashsafe::create_dir_all(data_dir)
+            .with_context(|| format!("create {}", data_dir.display()))?;
+        let path = data_dir.join(LOCK);
+        if !path.is_dir() {
+            return Ok(DataDirLock {
+                level: FormatLevel::First,
+                files: vec![lock(&path, data_dir)?],
+            });
+        }
+        let files = vec![lock(&path.join(LOCK), data_dir)?];
+        // The process that raised the level may have been killed before its sync.
+        crashsafe::sync_dir(data_dir).with_context(|| format!("sync {}", data_dir.display()))?;
+        Ok(DataDirLock { level: read_level(&path.join(LEVEL_FILE))?, files })
+    }
+
+    /// Raises the level durably. After a crash, the directory has the old level or the new one.
+    pub(crate) fn raise(&mut self, data_dir: &Path, level: FormatLevel) -> anyhow::Result<()> {
+        if level < self.level {
+            bail!(
+                "--format-level {level}: {} has level {}, which cannot be lowered; remove the flag, or restore a backup",
+                data_dir.display(),
+                self.level
+            );
+        }
+        if level == self.level {
+            return Ok(());
+        }
+        self.replace_lock_file(data_dir, level)
+            .with_context(|| format!("raise the format level of {}", data_dir.display()))?;
+        self.level = level;
+        tracing::info!(
+            "raised the format level of {} to {level}; earlier versions of Leat no longer open it",
+            data_dir.display()
+        );
+        Ok(())
+    }
+
+    fn replace_lock_file(&mut self, data_dir: &Path, level: FormatLevel) -> anyhow::Result<()> {
+        let (new, path) = (data_dir.join(NEW_LOCK), data_dir.join(LOCK));
+        crashsafe::create_dir_all(&new)?;
+        self.files.push(lock(&new.join(LOCK), data_dir)?);
+        crashsafe::write_file(&new.join("README"), EXPLANATION.as_bytes())?;
+        crashsafe::write_file(&new.join(LEVEL_FILE), format!("{level}\n").as_bytes())?;
+        // If another process creates the file again in between, the renaming fails, and only that process runs.
+        fs::remove_file(&path)?;
+        fs::rename(&new, &path)?;
+        Ok(crashsafe::sync_dir(data_dir)?)
+    }
+}
+
+fn lock(path: &Path, data_dir: &Path) -> anyhow::Result<File> {
+    let file = File::options().create(true).truncate(false).write(true).open(path);
+    let file = file.with_context(|| format!("open {}", path.display()))?;
+    match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+        Ok(()) => Ok(file),
+        Err(rustix::io::Errno::WOULDBLOCK) => bail!(
+            "{} is in use by another leat; stop that process or choose another --data-dir",
+            data_dir.display()
+        ),
+        Err(error) => Err(error).with_context(|| format!("lock {}", path.display())),
+    }
+}
+
+fn read_level(path: &Path) -> anyhow::Result<FormatLevel> {
+    let text = fs::read_to_string(path).with_context(|| format!("read {}", path.display()))?;
+    match (text.trim().parse(), text.trim().parse::<u32>()) {
+        (Ok(level), _) if FormatLevel::First < level => Ok(level),
+        (Err(known), Ok(later @ 1..)) => bail!(
+            "{}: the data has format level {later}, and {known}; run a later version of Leat",
+            path.display()
+        ),
+        _ => bail!(
+            "{}: the file has no valid format level; restore it from a backup",
+            path.display()
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn refusal(data_dir: &Path) -> String {
+        format!("{:#}", DataDirLock::acquire(data_dir).unwrap_err())
+    }
+
+    #[test]
+    fn a_raised_level_stays_and_the_directory_is_locked_throughout() {
+        let directory = tempfile::tempdir().unwrap();
+        let data_dir = directory.path();
+        // A crash during an earlier attempt left this.
+        fs::create_dir(data_dir.join(NEW_LOCK)).unwrap();
+        let mut lock = DataDirLock::acquire(data_dir).unwrap();
+        for level in [FormatLevel::First, FormatLevel::Packs, FormatLevel::Packs] {
+            lock.raise(data_dir, level).unwrap();
+            assert!(refusal(data_dir).contains("is in use by another leat"));
+            assert_eq!(data_dir.join(LOCK).is_dir(), level == FormatLevel::Packs);
+        }
+        drop(lock);
+        let mut lock = DataDirLock::acquire(data_dir).unwrap();
+        assert_eq!(lock.level, FormatLevel::Packs);
+        let error = lock.raise(data_dir, FormatLevel::First).unwrap_err().to_string();
+        assert!(error.contains("has level 2, which cannot be lowered"), "{error}");
+    }
+
+    #[test]
+    fn a_later_or_invalid_level_is_refused() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join(LOCK).join(LEVEL_FILE);
+        fs::create_dir(path.parent().unwrap()).unwrap();
+        assert!(refusal(directory.path()).contains("lock/format-level: No such file"));
+        for (content, want) in [
+            (
+                "3\n",
+                "has format level 3, and this version has the format levels 1 to 2; run a later",
+            ),
+            ("", "no valid format level"),
+            ("0", "no valid format level"),
+            ("1", "no valid format level"),
+        ] {
+            fs::write(&path, content).unwrap();
+            assert!(refusal(directory.path()).contains(want), "{content:?}");
+        }
+    }
+}
