@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 use wire::{Call, Progress, Refusal, Reply, ShardRef};
@@ -22,6 +22,8 @@ use crate::connection::{Connect, next_reply};
 use crate::greeting::OpenConnection;
 
 const CALLS_MAX: usize = 256;
+/// Smaller calls that wait at the same time share a write, and a record of TLS.
+const WRITE_BYTES: usize = 16 << 10;
 /// The time limit of a call, from its start to the reply. TCP's timeouts are not enough, because the kernel of a frozen
 /// process still acknowledges data and keepalive probes.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -273,7 +275,8 @@ impl Queue {
         let OpenConnection { connection, buffer, version } = open;
         // The node has answered the greeting.
         self.health.note_reply();
-        let (mut input, mut output) = tokio::io::split(connection);
+        let (mut input, output) = tokio::io::split(connection);
+        let mut output = BufWriter::with_capacity(WRITE_BYTES, output);
         let pending = PendingCalls::new(Arc::clone(&self.name), Arc::clone(&self.health));
         // Sends and receives at the same time: a node whose replies are not read stops reading calls.
         tokio::select! {
