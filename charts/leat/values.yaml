@@ -21,6 +21,11 @@ crds:
 # AWS API creates: 1, 3 or 5. Existing resources keep their number.
 defaultReplicas: 1
 
+# Raises the format level of all volumes with records, and restarts their pods. Level 2 compresses older records.
+# The level cannot be lowered, and earlier versions no longer open the volumes (docs/disk-space.md).
+# With 0, an existing installation keeps its level, and a new one gets the highest.
+formatLevel: 0
+
 # Defaults for the pods of all resources, also of those that the AWS API creates. The same field in
 # spec.pods of a resource replaces its default. A change restarts the pods.
 pods:

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
+use model::FormatLevel;
 use resource_rules::bindings::{self, Bindings, ClusterBindings};
 use storage::Backend;
 use telemetry::LogFormat;
@@ -17,7 +18,6 @@ use crate::commands::put::PutArgs;
 use crate::commands::seek::SeekArgs;
 use crate::commands::sql::QueryArgs;
 use crate::commands::tail::TailArgs;
-use crate::data_dir::FormatLevel;
 use crate::server::host_name;
 use crate::turn::TurnArgs;
 
@@ -186,7 +186,7 @@ pub(crate) struct StandaloneArgs {
     #[arg(long, value_name = "DIR", default_value = "leat-data")]
     pub(crate) data_dir: PathBuf,
     /// Raise the format level of --data-dir. Level 2 compresses older records. The level cannot be lowered, and
-    /// earlier versions of Leat no longer open the directory.
+    /// earlier versions of Leat no longer open the directory. Default: the current level, or 2 for a new directory.
     #[arg(long, value_name = "LEVEL")]
     pub(crate) format_level: Option<FormatLevel>,
     /// The base directory for relative `directory` paths in resources. `leat apply` accepts only paths inside it.
@@ -308,6 +308,9 @@ impl PodArgs {
 pub(crate) struct StreamArgs {
     #[command(flatten)]
     pub(crate) pod: PodArgs,
+    /// Raise the format level of the volume to this one, or to the highest below it that this version has.
+    #[arg(long, env = FormatLevel::VARIABLE, value_name = "LEVEL", default_value_t = 1)]
+    pub(crate) format_level: u32,
     /// How shard logs are written: uring or blocking. Default: uring if the pod's seccomp profile allows it.
     #[arg(long)]
     pub(crate) backend: Option<Backend>,

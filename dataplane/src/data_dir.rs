@@ -1,14 +1,14 @@
-//! The lock of a data directory, and its *format level*: the newest format that Leat may write there.
+//! The lock of a data directory, and its [`FormatLevel`].
 //!
 //! At level 1, `lock` is a file. From level 2 on it is a directory, which versions without levels fail to open, before they
 //! touch any data. They would take newer formats for damage, and delete replicas. Versions with levels refuse a higher one.
 
-use std::fmt;
 use std::fs::{self, File};
 use std::path::Path;
-use std::str::FromStr;
 
 use anyhow::{Context, bail};
+use model::FormatLevel;
+use planted::{Bug, is_planted};
 use rustix::fs::{FlockOperation, flock};
 use storage::crashsafe;
 
@@ -18,35 +18,6 @@ const LEVEL_FILE: &str = "format-level";
 const EXPLANATION: &str = "\
 Do not remove this directory. It keeps earlier versions of Leat from opening data that they cannot read, and would delete.
 ";
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum FormatLevel {
-    First = 1,
-    /// Sealed segments are packed.
-    Packs = 2,
-}
-
-impl FormatLevel {
-    const NEWEST: FormatLevel = FormatLevel::Packs;
-}
-
-impl fmt::Display for FormatLevel {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (*self as u8).fmt(f)
-    }
-}
-
-impl FromStr for FormatLevel {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<FormatLevel, String> {
-        match text {
-            "1" => Ok(FormatLevel::First),
-            "2" => Ok(FormatLevel::Packs),
-            _ => Err(format!("this version has the format levels 1 to {}", FormatLevel::NEWEST)),
-        }
-    }
-}
 
 /// Keeps other processes out of a data directory until it is dropped.
 #[derive(Debug)]
@@ -83,16 +54,19 @@ impl DataDirLock {
                 self.level
             );
         }
-        if level == self.level {
+        if level == self.level || is_planted(Bug::FormatBeforeLock) {
+            self.level = level;
             return Ok(());
         }
         self.replace_lock_file(data_dir, level)
             .with_context(|| format!("raise the format level of {}", data_dir.display()))?;
         self.level = level;
-        tracing::info!(
-            "raised the format level of {} to {level}; earlier versions of Leat no longer open it",
-            data_dir.display()
-        );
+        if !is_new(data_dir) {
+            tracing::info!(
+                "raised the format level of {} to {level}; earlier versions of Leat no longer open it",
+                data_dir.display()
+            );
+        }
         Ok(())
     }
 
@@ -107,6 +81,11 @@ impl DataDirLock {
         fs::rename(&new, &path)?;
         Ok(crashsafe::sync_dir(data_dir)?)
     }
+}
+
+/// True if no version of Leat has served from this directory.
+pub(crate) fn is_new(data_dir: &Path) -> bool {
+    ["catalog", "shards"].iter().all(|name| matches!(data_dir.join(name).try_exists(), Ok(false)))
 }
 
 fn lock(path: &Path, data_dir: &Path) -> anyhow::Result<File> {

@@ -83,9 +83,10 @@ BROWSERS = modules("standalone", "browsers")
 VIDEO_SDKS = modules("standalone", "video::java")
 AWS_CLI = f"(binary_id(e2e::standalone) & {named('^clients::the_aws_cli_')})"
 ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^video::cameras_with_faults_')})"
+DOWNGRADE = modules("standalone", "packs::downgrade")
 STANDALONE = (
     f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
-    f" - {ODD_MEDIA})"
+    f" - {ODD_MEDIA} - {DOWNGRADE})"
 )
 MODEL = modules("delivery", "video::model")
 VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
@@ -114,7 +115,7 @@ PACKAGED = modules("kubernetes", "packaged")
 PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named("deliveries::", "products::", "in_warm_storage", "read_a_delivery_stream", "flink::")
 SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
-SIMULATIONS = f"{SIMULATE} random_faults --seeds 10000 && {SIMULATE} --seeds 200"
+SIMULATIONS = f"{SIMULATE} random_faults random_packing --seeds 10000 && {SIMULATE} --seeds 200"
 
 
 def on_any_cluster(name: str, filterset: str) -> RustTests:
@@ -242,6 +243,7 @@ SUITES = [
                 [PYTHON, RELEASE, RELEASED_REPLICAS, HELM_4, THREE_NODES],
                 [needs.LONG_RUN, needs.MICROMAMBA, *NODES],
             ),
+            RustTests("downgrade", DOWNGRADE, [RELEASED_REPLICAS], [needs.LONG_RUN]),
             Script("cargo", "packaging/test-cargo-install.sh", [COMPILER, PYTHON], [needs.LONG_RUN], minutes_max=90),
         ],
     ),
@@ -261,7 +263,7 @@ TEST_REQUIREMENTS = {
         f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}"
         f" | {named('opentofu_')}"
     ),
-    needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync"),
+    needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync", "packs::.*power_cut"),
     needs.IO_URING: named(
         "_on_io_uring",
         "io_uring_conforms",
@@ -270,7 +272,9 @@ TEST_REQUIREMENTS = {
         "process::a_clean_stop",
     ),
     # These tests fill a disk.
-    needs.ROOT: named("faults::own_disk::", "faults::(buckets|tables)::.*_to_(s3|google|iceberg)"),
+    needs.ROOT: named(
+        "packs::packing_on_a_full_disk", "faults::own_disk::", "faults::(buckets|tables)::.*_to_(s3|google|iceberg)"
+    ),
     needs.external_files("../shared/cases/jq"): named("those_of_the_installed_jq"),
     needs.JQ_1_6: named("those_of_the_installed_jq"),
 }

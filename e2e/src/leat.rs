@@ -75,6 +75,16 @@ impl Leat {
     /// # Errors
     /// The process ended or did not start in time. The error contains its log.
     pub fn start(start: &Start) -> anyhow::Result<Leat> {
+        let mut leat = Leat::spawn(start)?;
+        leat.address = leat.wait_until_serving()?;
+        Ok(leat)
+    }
+
+    /// Starts the process without waiting, so its address is unknown.
+    ///
+    /// # Errors
+    /// The program cannot be run.
+    pub fn spawn(start: &Start) -> anyhow::Result<Leat> {
         let free_port: &[&str] = match start.args.iter().any(|arg| arg == "--listen") {
             true => &[],
             false => &["--listen", "127.0.0.1:0"],
@@ -105,9 +115,7 @@ impl Leat {
                 sink.lock().unwrap_or_else(PoisonError::into_inner).push(line);
             }
         });
-        let mut leat = Leat { child, address: String::new(), log, reader: Some(reader) };
-        leat.address = leat.wait_until_serving()?;
-        Ok(leat)
+        Ok(Leat { child, address: String::new(), log, reader: Some(reader) })
     }
 
     /// `127.0.0.1:PORT`

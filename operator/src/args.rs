@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Parser, Subcommand};
+use model::FormatLevel;
 use operator_core::manifests::{FlinkStorage, Settings, scheduling_error};
 use resource_rules::bindings::{self, ClusterBindings};
 use resources::analytics_app::S3Location;
@@ -83,6 +84,11 @@ pub(crate) struct RunArgs {
     /// The servers and credentials for the names of AWS, in the form of the chart's value `bindings`.
     #[arg(long, env = bindings::VARIABLE, default_value = "[]", value_name = "JSON")]
     bindings: ClusterBindings,
+
+    /// Raise the format level of all volumes with records. Level 2 compresses older records. The level cannot be lowered,
+    /// and earlier versions of Leat no longer open the volumes. Default: the current level, or 2 for a new installation.
+    #[arg(long, value_name = "LEVEL")]
+    pub(crate) format_level: Option<FormatLevel>,
 
     /// The default seccomp profile of pods that store shards, as in Localhost/leat.json.
     #[arg(long, value_name = "PROFILE")]
@@ -201,8 +207,9 @@ impl RunArgs {
         }
     }
 
-    pub(crate) fn settings(&self) -> Settings {
+    pub(crate) fn settings(&self, format_level: FormatLevel) -> Settings {
         Settings {
+            format_level,
             image: self.image.clone(),
             image_pull_policy: self.image_pull_policy.clone(),
             pod_defaults: self.pod_defaults.clone(),

@@ -7,6 +7,7 @@ mod definitions;
 mod detach;
 mod events;
 mod execute;
+mod format_level;
 mod job_manager;
 mod lease;
 mod memory;

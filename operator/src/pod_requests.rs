@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::{Clock, ShardId, ShardLoad, SystemClock};
+use model::{Clock, FormatLevel, LogSizes, ShardId, ShardLoad, SystemClock};
 use node_config::{WIRE_PORT, pod_host};
 use operator_core::{PodAnswer, PodCheck, PodReply, ShardAction, ShardRequest, failure_reason};
 use peer::{Connect, Connection, Peer, Pending};
@@ -107,6 +107,14 @@ impl<'a> Peers<'a> {
         let answers = self.call(pods, &[Call::Follow(self.shard(shard))]).await;
         pods.iter().cloned().zip(answers).collect()
     }
+
+    async fn sizes(&self, shard: ShardId, pods: &[String]) -> Option<LogSizes> {
+        let answers = self.call(pods, &[Call::GetSizes(self.shard(shard))]).await;
+        answers.into_iter().find_map(|answer| match answer {
+            Ok(Reply::Sizes(sizes)) => Some(sizes),
+            _ => None,
+        })
+    }
 }
 
 /// Sends all requests at once. A pod that does not reply in time counts as failed.
@@ -140,10 +148,11 @@ pub(crate) async fn send_requests(
     join_all(requests.iter().map(send)).await.into_iter().collect()
 }
 
-/// Asks the pods whether these shards would take records, and whether io_uring is denied.
+/// Asks the pods whether these shards would take records, whether io_uring is denied, and what a higher level would save.
 pub(crate) async fn check(
     shards: Vec<(ShardId, Vec<String>)>,
     location: &StreamLocation,
+    level: FormatLevel,
     tls: Arc<ClientConfig>,
 ) -> PodCheck {
     let peers = Peers::connect(location, shards.iter().flat_map(|(_, pods)| pods), &tls);
@@ -158,9 +167,13 @@ pub(crate) async fn check(
         peers.progress(*shard, pods).await
     };
     let pods: Vec<String> = peers.by_pod.keys().copied().cloned().collect();
-    let (nodes, answers) =
-        tokio::join!(peers.call(&pods, &[Call::GetNodeInfo]), join_all(shards.iter().map(ask)));
-    let mut check = PodCheck::default();
+    let measured = if level < FormatLevel::NEWEST { &shards[..] } else { &[] };
+    let (nodes, answers, sizes) = tokio::join!(
+        peers.call(&pods, &[Call::GetNodeInfo]),
+        join_all(shards.iter().map(ask)),
+        join_all(measured.iter().map(|(shard, pods)| peers.sizes(*shard, pods))),
+    );
+    let mut check = PodCheck { sizes: sizes.into_iter().flatten().sum(), ..PodCheck::default() };
     shards.iter().zip(answers).for_each(|((shard, _), answers)| check.add(*shard, &answers));
     let is_refused = |node: &PodAnswer| *node == Ok(Reply::Node { is_io_uring_refused: true });
     let refused = pods.into_iter().zip(nodes).filter(|(_, node)| is_refused(node));

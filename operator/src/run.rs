@@ -18,9 +18,9 @@ use crate::controllers::{
 };
 use crate::lease::Lease;
 use crate::metrics::Metrics;
-use crate::observe;
 use crate::server::{Served, serve};
 use crate::trust::Trust;
+use crate::{format_level, observe};
 
 const CONNECT_MAX: Duration = Duration::from_secs(10);
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
@@ -75,23 +75,32 @@ async fn lead(
 }
 
 async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
-    let trust = loop {
-        match Trust::start(client.clone(), &args.namespace).await {
-            Ok(trust) => break Arc::new(trust),
-            Err(error) => {
-                let error = anyhow::Error::from(error);
-                tracing::warn!("cannot create certificates and keys, will retry: {error:#}");
-                tokio::time::sleep(RETRY_PAUSE).await;
-            }
+    let prepare = async || {
+        let level = format_level::resolve(&client, &args.namespace, args.format_level).await;
+        let level = level.context("cannot determine the format level")?;
+        let trust = Trust::start(client.clone(), &args.namespace).await;
+        anyhow::Ok((level, Arc::new(trust.context("cannot create certificates and keys")?)))
+    };
+    let (level, trust) = loop {
+        match prepare().await {
+            Ok(prepared) => break prepared,
+            Err(error) => tracing::warn!("the operator cannot start, will retry: {error:#}"),
         }
+        tokio::time::sleep(RETRY_PAUSE).await;
     };
     let reporter =
         Reporter { controller: FIELD_MANAGER.to_owned(), instance: Some(args.identity.clone()) };
     let recorder = Recorder::new(client.clone(), reporter);
     let (caches, watches) = observe::start(&client);
     metrics.replicas.follow(&caches.streams);
-    let parts =
-        ControllerParts { client, caches, settings: args.settings(), trust, metrics, recorder };
+    let parts = ControllerParts {
+        client,
+        caches,
+        settings: args.settings(level),
+        trust,
+        metrics,
+        recorder,
+    };
     tokio::select! {
         () = parts.trust.keep() => {}
         () = stream::run(parts.clone(), watches, args.pace()) => {}

@@ -37,7 +37,7 @@ use crate::pki::{Authority, PkiError, Subject, is_current, new_authority};
 
 const AUTHORITY: &str = "leat-ca";
 const KEYS: &str = "leat-encryption-keys";
-const GATEWAY: &str = "leat-gateway-tls";
+pub(crate) const GATEWAY: &str = "leat-gateway-tls";
 
 const CERTIFICATE_ENTRY: &str = "tls.crt";
 const KEY_ENTRY: &str = "tls.key";

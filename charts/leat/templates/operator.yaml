@@ -58,6 +58,9 @@ spec:
         {{- with $defaults }}
         - {{ printf "--pod-defaults=%s" (toJson .) | quote }}
         {{- end }}
+        {{- with .Values.formatLevel }}
+        - --format-level={{ . }}
+        {{- end }}
         {{- if .Values.seccomp.installer.enabled }}
         - --log-seccomp-profile=Localhost/leat.json
         {{- end }}

@@ -2,3 +2,9 @@
 {{- if not (and .Values.flink .Values.gateway.turn) }}
 {{- fail "the values lack defaults of this version: use --reset-then-reuse-values instead of --reuse-values" }}
 {{- end }}
+{{- with .Values.formatLevel }}
+{{- $current := dig "data" "level" "1" (lookup "v1" "ConfigMap" $.Release.Namespace "leat-format") }}
+{{- if lt (int .) (int $current) }}
+{{- fail (printf "formatLevel: the installation has level %s, which cannot be lowered" $current) }}
+{{- end }}
+{{- end }}

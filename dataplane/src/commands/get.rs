@@ -7,6 +7,7 @@ use clap::ValueEnum;
 use clap::builder::PossibleValue;
 use consumer_lag::ConsumerType;
 use futures_util::{StreamExt, stream};
+use indicatif::HumanBytes;
 use kinesis_client::{CallError, Client, ClientArgs, Service};
 use model::{Clock, SystemClock};
 use serde_json::{Value, json};
@@ -103,7 +104,7 @@ pub(crate) async fn run(args: &GetArgs) -> anyhow::Result<()> {
     for kind in kinds {
         let Listing { noun, service, columns, .. } = kind.listing();
         let client = Client::new(&args.client, service)?;
-        match kind.rows(&client, &leat).await {
+        match kind.rows(&client, &Client::new(&args.client, kind.own_service())?).await {
             Ok(rows) if rows.is_empty() => {}
             Ok(rows) => tables.push(table(columns, &rows)),
             // A user can lack the permission for one kind.
@@ -142,6 +143,14 @@ impl ResourceKind {
         self.listing().service
     }
 
+    /// The service with the details that only Leat has.
+    fn own_service(self) -> Service {
+        match self {
+            ResourceKind::Streams => Service::LEAT_STREAMS,
+            _ => Service::LEAT_RESOURCES,
+        }
+    }
+
     fn listing(self) -> Listing {
         match self {
             ResourceKind::Streams => Listing {
@@ -150,7 +159,7 @@ impl ResourceKind {
                 operation: "ListStreams",
                 items: "StreamNames",
                 after: Some("ExclusiveStartStreamName"),
-                columns: &["STREAM", "STATE", "SHARDS", "MODE", "RETENTION"],
+                columns: &["STREAM", "STATE", "SHARDS", "MODE", "RETENTION", "DATA", "ON DISK"],
             },
             ResourceKind::Deliveries => Listing {
                 noun: "deliveries",
@@ -183,7 +192,7 @@ impl ResourceKind {
         let items = self.listing().items(client).await?;
         let leat = Some(leat).filter(|_| client.is_leat());
         let describe = async |item| match self {
-            ResourceKind::Streams => describe_stream(client, item).await,
+            ResourceKind::Streams => describe_stream(client, leat, item).await,
             ResourceKind::Deliveries => describe_delivery(client, leat, item).await,
             ResourceKind::Applications => describe_application(client, leat, item).await,
             ResourceKind::Cameras => Ok(describe_camera(client, item).await),
@@ -210,16 +219,35 @@ impl Listing {
     }
 }
 
-async fn describe_stream(client: &Client, name: &Value) -> Result<Row, CallError> {
+async fn describe_stream(
+    client: &Client,
+    leat: Option<&Client>,
+    name: &Value,
+) -> Result<Row, CallError> {
     let reply: Value = client.call("DescribeStreamSummary", &json!({"StreamName": name})).await?;
     let stream = &reply["StreamDescriptionSummary"];
+    let [data, on_disk] =
+        size_cells(leat, name).await.unwrap_or_else(|| ["-"; 2].map(str::to_owned));
     Ok(vec![
         cell(name),
         cell(&stream["StreamStatus"]),
         cell(&stream["OpenShardCount"]),
         cell(&stream["StreamModeDetails"]["StreamMode"]),
         cell(&stream["RetentionPeriodHours"]) + "h",
+        data,
+        on_disk,
     ])
+}
+
+/// Returns `None` for AWS, for versions of Leat without sizes, and while a shard is unavailable.
+async fn size_cells(leat: Option<&Client>, name: &Value) -> Option<[String; 2]> {
+    let sizes: Value = leat?.call("GetStreamSizes", &json!({"StreamName": name})).await.ok()?;
+    let bytes = |member: &str| sizes[member].as_u64().map(HumanBytes);
+    let on_disk = match (bytes("DiskBytes")?, bytes("ReclaimableBytes")?) {
+        (disk, HumanBytes(0)) => disk.to_string(),
+        (disk, reclaimable) => format!("{disk} (format level 2 would free {reclaimable})"),
+    };
+    (sizes["UnavailableShards"] == 0).then_some([bytes("RecordBytes")?.to_string(), on_disk])
 }
 
 async fn describe_delivery(

@@ -32,7 +32,7 @@ use anyhow::{Context, bail};
 use auth::{Authenticator, CredentialsFile};
 use catalog::{Catalog, Entries, LocalCatalog};
 use encryption::MasterKeys;
-use model::Clock;
+use model::{Clock, FormatLevel};
 use prometheus_client::registry::Registry;
 use resource_rules::bindings::{self, Bindings};
 use shard::Shards;
@@ -47,7 +47,7 @@ use telemetry::Readiness;
 use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
-use crate::data_dir::{DataDirLock, FormatLevel};
+use crate::data_dir::{self, DataDirLock};
 use crate::host;
 use crate::kinds::Catalogs;
 use crate::server::{
@@ -129,8 +129,12 @@ pub(crate) async fn serve(
     let mut lock = DataDirLock::acquire(&args.data_dir)?;
     let files_dir = applier::files_dir(&args)?;
     inventory::check(&args.data_dir)?;
-    if let Some(level) = args.format_level {
-        lock.raise(&args.data_dir, level)?;
+    match args.format_level.or(data_dir::is_new(&args.data_dir).then_some(FormatLevel::NEWEST)) {
+        Some(level) => lock.raise(&args.data_dir, level)?,
+        None if lock.level < FormatLevel::Packs => tracing::info!(
+            "records are not compressed at format level 1; `leat get streams` shows what --format-level 2 would save"
+        ),
+        None => {}
     }
 
     let mut registry = Registry::default();
@@ -147,7 +151,8 @@ pub(crate) async fn serve(
             tail_mib: args.memory_tail.unwrap_or(Budgets::of_standalone().tail),
             reads_mib: args.memory_reads.unwrap_or(Budgets::of_standalone().reads),
             replication: None,
-            is_packing: FormatLevel::Packs <= lock.level,
+            pack_mib: Budgets::of_standalone().pack,
+            format_level: lock.level,
         },
         &clock,
         &mut registry,

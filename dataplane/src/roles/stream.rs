@@ -2,7 +2,7 @@
 //! the operator. Its replicas exchange messages with those on the other pods of its StatefulSet.
 //!
 //! ```text
-//!  data-dir/lock               one process at a time
+//!  data-dir/lock               one process at a time, and the format level
 //!  data-dir/clock.json         the time by which records expire
 //!  data-dir/catalog.json       a copy of the catalog, for a start without the API server
 //!  data-dir/shards/...         records
@@ -16,7 +16,7 @@ use anyhow::Context;
 use catalog::Stream;
 use catalog_kube::{ShardPlacement, Streams};
 use encryption::MasterKeys;
-use model::{Clock, ShardId};
+use model::{Clock, FormatLevel, ShardId};
 use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host};
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
@@ -34,7 +34,7 @@ use tokio_rustls::LazyConfigAcceptor;
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
 use crate::cluster::connect::PodConnectors;
-use crate::data_dir::{DataDirLock, FormatLevel};
+use crate::data_dir::DataDirLock;
 use crate::tls::{NodeTls, is_named};
 use crate::{admin, host};
 
@@ -52,7 +52,8 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let config = args.pod.read_config()?;
     let data_dir = Path::new(&config.data_dir);
     host::raise_open_files_limit();
-    let lock = DataDirLock::acquire(data_dir)?;
+    let mut lock = DataDirLock::acquire(data_dir)?;
+    lock.raise(data_dir, FormatLevel::at_most(args.format_level).max(lock.level))?;
     let tls = Arc::new(NodeTls::open(Path::new(&config.tls_dir))?);
     let keys = read_keys(Path::new(&config.encryption_key_file))?;
 
@@ -71,7 +72,8 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
         tail_mib: budgets.tail,
         reads_mib: budgets.reads,
         replication: Some(Arc::clone(&replication)),
-        is_packing: FormatLevel::Packs <= lock.level,
+        pack_mib: budgets.pack,
+        format_level: lock.level,
     };
     let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;
     let readiness = Readiness::default();

@@ -161,7 +161,10 @@ impl Pod {
                 None => LOG_OPTIONS,
             },
             replication: Some(Arc::clone(&replication)),
-            packing: self.setup.pack_delay.map(Packing::on_log_thread),
+            packing: self
+                .setup
+                .pack_delay
+                .map(|delay| Packing::on_log_thread(delay, self.setup.bundle_time)),
             data_dir: Some(SHARDS_DIRECTORY.into()),
         };
         let (storage, clock) = (self.disk().storage(), Arc::clone(&self.clock) as Arc<dyn Clock>);

@@ -79,6 +79,7 @@ scenarios! {
     capacity::full_disks;
     capacity::filling_disks finds NoDiskReserve;
     capacity::one_full_disk finds NoDiskReserve;
+    capacity::catch_up_from_packs finds OutrunPacking;
     capacity::stalled_receiver finds UnlimitedQueues;
     members::growing_and_shrinking finds ForgetMembers;
     members::unnoticed_changes finds ForgetLeasesAtFounding;

@@ -27,6 +27,8 @@ pub(crate) struct Setup {
     pub(crate) pacing: Pacing,
     /// The age at which segments are packed, if they are.
     pub(crate) pack_delay: Option<Duration>,
+    /// The time to compress one bundle.
+    pub(crate) bundle_time: Duration,
 }
 
 impl Setup {
@@ -44,6 +46,7 @@ impl Setup {
             link_bytes_max: 64 << 20,
             pacing: Pacing::default(),
             pack_delay: None,
+            bundle_time: Duration::ZERO,
         }
     }
 

@@ -3,6 +3,7 @@
 mod bindings;
 mod deliveries;
 mod flink;
+mod format_level;
 pub(crate) mod helm;
 pub(crate) mod installation;
 pub(crate) mod master_keys;

@@ -115,6 +115,16 @@ impl Fixture {
         self.kubectl(&["delete", "pod", pod]);
     }
 
+    fn metrics(&self, pod: &str) -> anyhow::Result<String> {
+        let address =
+            self.namespace.kubectl(&["get", "pod", pod, "-o", "jsonpath={.status.podIP}"])?;
+        let url = format!("http://{}:8080/metrics", address.parse::<std::net::Ipv4Addr>()?);
+        let output = std::process::Command::new("curl")
+            .args(["--silent", "--max-time", "5", "--noproxy", "*", &url])
+            .output()?;
+        Ok(String::from_utf8(output.stdout)?)
+    }
+
     fn apply(&self, name: &str, spec: &str) {
         self.namespace.apply(&stream(name, spec)).unwrap();
     }

@@ -12,6 +12,7 @@ use e2e::{Leat, Start};
 use rand::RngExt;
 
 use crate::clients::rust_sdk;
+use crate::packs::{count_packs, wait_for_metric};
 use crate::process::{read_all, try_read_all};
 
 const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -178,6 +179,7 @@ async fn the_loss_of_any_file_leaves_all_records_or_is_reported_with_its_name() 
         if round == 2 {
             split(&client, "plain").await;
             put(&client, "plain", 9, 100).await;
+            wait_for_metric(&leat, "leat_pack_segments_total");
         }
         wait_for_counts(&client, 3 * round).await;
         records = read_streams(&leat).await.unwrap();
@@ -187,6 +189,7 @@ async fn the_loss_of_any_file_leaves_all_records_or_is_reported_with_its_name() 
     }
     let (older, whole) = (&backups[0], &backups[1]);
     assert_eq!(count_undelivered(whole), 2);
+    assert!(0 < count_packs(&data));
 
     let (mut random, mut reported, mut cases) = (e2e::seeded_rng(53), 0, 0);
     for (file, content) in whole {

@@ -17,6 +17,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use model::FormatLevel;
 use node_config::{ADMIN_PORT, WIRE_PORT};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
@@ -38,6 +39,8 @@ pub struct Settings {
     pub image_pull_policy: String,
     /// The pull secrets and the scheduling of pods whose resource has none.
     pub pod_defaults: PodSettings,
+    /// The level to which stream pods raise their volumes.
+    pub format_level: FormatLevel,
     /// The seccomp profile of pods with logs whose resource names none.
     pub log_seccomp_profile: Option<String>,
     /// True if pods name no user and no group, as OpenShift requires.

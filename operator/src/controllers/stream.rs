@@ -381,8 +381,8 @@ fn begin_check(
     }
     let (stream, ctx) = (stream.clone(), Arc::clone(ctx));
     tokio::spawn(async move {
-        let check =
-            pod_requests::check(checked_shards, &shards, ctx.parts.trust.material().tls()).await;
+        let (level, tls) = (ctx.parts.settings.format_level, ctx.parts.trust.material().tls());
+        let check = pod_requests::check(checked_shards, &shards, level, tls).await;
         ctx.memory.end_check(&stream, &incarnation, check, std::time::Instant::now());
         trigger_reconcile(&stream, &ctx).await;
     });

@@ -171,4 +171,14 @@ ErrorMessage: string | null, WorkerCount: number, ShardCount: number,
  */
 Shards: Array<ShardLag>, };
 
+export type StreamSizes = { RecordBytes: number, DiskBytes: number,
+/**
+ * The disk space that a higher format level would free.
+ */
+ReclaimableBytes: number,
+/**
+ * The shards that the sizes do not include.
+ */
+UnavailableShards: number, };
+
 export type VideoStatus = { ErrorMessage: string | null, Inputs: Array<Link>, Outputs: Array<Link>, RetentionHours: number, Timestamp: number, LastFragment: LastFragment | null, BehindSeconds: number, LeftOut: Array<string>, Detectors: Array<DetectorShapes>, };

@@ -2,7 +2,7 @@
 
 import { type Client, hasCode, type Service, targetOf } from "./client";
 import { allPages } from "./pages";
-import type { RecordCountsPage, SearchProgress } from "./replies";
+import type { RecordCountsPage, SearchProgress, StreamSizes } from "./replies";
 
 const KINESIS: Service = { signingName: "kinesis", targetPrefix: "Kinesis_20131202" };
 const INSPECTION: Service = { signingName: "kinesis", targetPrefix: "LeatStreams_v1" };
@@ -153,6 +153,10 @@ export class StreamApi {
       end = page.EndTimestamp;
       if (!page.HasMoreShards) return { EndTimestamp: end, Shards: shards };
     }
+  }
+
+  getSizes(): Promise<StreamSizes> {
+    return this.#call(INSPECTION, "GetStreamSizes");
   }
 
   async getIterator(ShardId: string, position: Position): Promise<string> {

@@ -1,11 +1,12 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import type { StreamSizes } from "../api/replies";
 import type { StreamApi, StreamSummary, Tag } from "../api/streams";
 import { link } from "../frame/route";
 import { DeleteButton } from "../manifests/delete-button";
 import { PutDialog } from "../records/put-dialog";
 import { RecordsTab } from "../records/records-tab";
-import { formatConstant, formatHours } from "../ui/format";
+import { formatBytes, formatConstant, formatHours } from "../ui/format";
 import { HealthBadge } from "../ui/health";
 import { REFRESH_MILLIS } from "../ui/use-query";
 import { useStreamQuery } from "../ui/use-stream";
@@ -26,6 +27,10 @@ function describe(stream: StreamApi): Promise<StreamSummary> {
   return stream.describe();
 }
 
+function getSizes(stream: StreamApi): Promise<StreamSizes> {
+  return stream.getSizes();
+}
+
 function listTags(stream: StreamApi): Promise<Tag[]> {
   return stream.listTags();
 }
@@ -34,6 +39,7 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
   useTitle(name);
   // The tabs report errors. A key can have their permissions without these.
   const { data: summary } = useStreamQuery(name, describe, REFRESH_MILLIS);
+  const { data: sizes } = useStreamQuery(name, getSizes, REFRESH_MILLIS);
   const { data: tags = [] } = useStreamQuery(name, listTags);
   const [isPutting, setPutting] = useState(false);
   return (
@@ -43,7 +49,7 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
           <h1>
             {summary?.StreamName ?? name} {summary && <HealthBadge health={healthOfStream(summary.StreamStatus)} />}
           </h1>
-          <ul class="facts">{summary && facts(summary).map((fact) => <li key={fact}>{fact}</li>)}</ul>
+          <ul class="facts">{summary && facts(summary, sizes).map((fact) => <li key={fact}>{fact}</li>)}</ul>
           {tags.length > 0 && (
             <ul class="tags" aria-label="Tags">
               {tags.map(({ Key, Value }) => (
@@ -90,10 +96,16 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
   );
 }
 
-function facts(summary: StreamSummary): string[] {
+function describeSizes({ RecordBytes, DiskBytes, ReclaimableBytes }: StreamSizes): string {
+  const advice = ReclaimableBytes > 0 ? ` (format level 2 would free ${formatBytes(ReclaimableBytes)})` : "";
+  return `${formatBytes(RecordBytes)} of data, ${formatBytes(DiskBytes)} on disk${advice}`;
+}
+
+function facts(summary: StreamSummary, sizes?: StreamSizes): string[] {
   return [
     formatConstant(summary.StreamModeDetails.StreamMode),
     `Keeps records for ${formatHours(summary.RetentionPeriodHours)}`,
+    ...(sizes?.UnavailableShards === 0 ? [describeSizes(sizes)] : []),
     summary.KeyId ? `Encrypted with ${summary.KeyId}` : "Not encrypted",
     summary.StreamARN,
   ];

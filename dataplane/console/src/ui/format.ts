@@ -21,7 +21,8 @@ export function formatShare(share: number): string {
 
 export function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${Math.round(bytes)} B`;
-  return bytes < 1024 ** 2 ? `${formatRate(bytes / 1024)} KiB` : `${formatRate(bytes / 1024 ** 2)} MiB`;
+  const power = Math.min(Math.floor(Math.log2(bytes) / 10), 4);
+  return `${formatRate(bytes / 1024 ** power)} ${"KMGT"[power - 1]}iB`;
 }
 
 export function formatHours(hours: number): string {

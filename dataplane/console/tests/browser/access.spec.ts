@@ -41,6 +41,7 @@ test("the secret key is not sent, and only the console of this tab has it after 
   await expect(page.getByRole("alert")).toContainText("Leat does not accept this key");
   await signIn(page, OWNER);
   await expect(page.getByText("Stored records")).toBeVisible();
+  await expect(page.getByText(/B of data, [\d.]+ [KM]iB on disk$/)).toBeVisible();
   expect(sent.join()).toContain(OWNER.accessKeyId);
   expect(sent.join()).not.toContain(OWNER.secretAccessKey);
   expect(await page.context().storageState({ indexedDB: true })).toEqual({ cookies: [], origins: [] });

@@ -141,6 +141,8 @@ pub(crate) struct HeartbeatExtras {
     pub(crate) is_suspect: bool,
     /// True when only the reserve of the sender's disk is free.
     pub(crate) is_reserve_reached: bool,
+    /// True when the sender has to pack segments before it takes more old entries.
+    pub(crate) is_catch_up_paused: bool,
     /// The library limits `commit` to the entries that the receiver has. Earlier versions send 0 here.
     pub(crate) leader_commit: u64,
 }
@@ -156,6 +158,7 @@ impl HeartbeatExtras {
                 are_others_in_sync: message.log_term & 1 != 0,
                 is_suspect: message.log_term & 2 != 0,
                 is_reserve_reached: message.log_term & 4 != 0,
+                is_catch_up_paused: message.log_term & 8 != 0,
                 leader_commit: message.log_term >> 8,
             },
             _ => HeartbeatExtras::default(),
@@ -167,6 +170,7 @@ impl HeartbeatExtras {
         message.log_term = u64::from(self.are_others_in_sync)
             | u64::from(self.is_suspect) << 1
             | u64::from(self.is_reserve_reached) << 2
+            | u64::from(self.is_catch_up_paused) << 3
             | self.leader_commit << 8;
     }
 }

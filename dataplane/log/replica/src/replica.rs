@@ -293,6 +293,7 @@ impl<S: Storage> Replica<S> {
             self.set_suspect(sender, extras.is_suspect);
             if self.is_leader() && self.members().get(sender).is_some() {
                 self.reserves.followers.insert(sender, extras.is_reserve_reached);
+                self.fetches.paused_followers.insert(sender, extras.is_catch_up_paused);
             }
         }
         if self.stays_absent(kind, extras) {
@@ -449,6 +450,7 @@ impl<S: Storage> Replica<S> {
         if ready.ss().is_some() {
             self.changes.forget_introductions();
             self.reserves.followers.clear();
+            self.fetches.paused_followers.clear();
         }
         ready.take_messages().into_iter().for_each(|message| self.send(message));
         for state in ready.take_read_states() {

@@ -431,6 +431,7 @@ impl<S: Storage> Writer<S> {
         if header.kind.is_entry() {
             self.state().tail.push(Batch::from_encoded(header, &Bytes::from_owner(buffer)));
         }
+        self.shared.resized.notify_one();
         self.prepare_next();
     }
 

@@ -149,6 +149,11 @@ impl BatchHeader {
         padded(self.length as usize)
     }
 
+    /// The size of the payload if it has records, and otherwise 0.
+    pub(crate) fn record_payload_bytes(&self) -> u64 {
+        if self.kind.has_records() { u64::from(self.length) - HEADER_BYTES as u64 } else { 0 }
+    }
+
     pub(crate) fn index_entry(&self, position: u64) -> IndexEntry {
         let BatchHeader { base_offset: offset, index, timestamp, .. } = *self;
         IndexEntry { position, offset, index, timestamp }

@@ -33,6 +33,17 @@ const SAMPLE_BYTES: u64 = 1 << 20;
 /// Packs the sealed segments of a log, the oldest first. A log may have one running [`pack`](Self::pack) at a time.
 pub struct Packer<S: Storage> {
     shared: Rc<Shared<S>>,
+    mode: PackMode,
+    /// The segment that was active when the packer was created.
+    first_new_segment: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PackMode {
+    /// Change no file, and estimate the savings for [`Reader::sizes`].
+    Estimate,
+    /// Write packs of up to this size, which is also the memory that they need.
+    Write { bytes_max: u64 },
 }
 
 /// A sealed segment that [`Packer::pack`] has not decided on.
@@ -41,6 +52,10 @@ pub struct PackCandidate {
     pub segment: u64,
     pub last_timestamp: UnixMillis,
     pub file_bytes: u64,
+    /// The sealed segments after this one.
+    pub later_segments: usize,
+    /// True if the segment was sealed before the packer was created.
+    pub is_preexisting: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +67,8 @@ pub enum PackOutcome {
     Skipped {
         file_bytes: u64,
     },
+    /// The result of [`PackMode::Estimate`].
+    Estimated,
     /// The segment was trimmed or truncated, or the log was closed.
     Obsolete,
 }
@@ -63,10 +80,23 @@ struct Pack {
     layout: PackLayout,
 }
 
+/// The sizes of a whole segment, from the part that was read.
+struct Projection {
+    payload_bytes: u64,
+    pack_bytes: u64,
+}
+
+enum BuildOutcome {
+    Complete(Pack),
+    TooLarge(Projection),
+    NotEncoded,
+}
+
 impl<S: Storage> Packer<S> {
     #[must_use]
-    pub fn new(reader: &Reader<S>) -> Packer<S> {
-        Packer { shared: Rc::clone(&reader.shared) }
+    pub fn new(reader: &Reader<S>, mode: PackMode) -> Packer<S> {
+        let first_new_segment = reader.shared.state.borrow().active().number;
+        Packer { shared: Rc::clone(&reader.shared), mode, first_new_segment }
     }
 
     #[must_use]
@@ -80,9 +110,7 @@ impl<S: Storage> Packer<S> {
     }
 
     pub async fn closed(&self) {
-        while !self.shared.is_closed.get() {
-            self.next_change().await;
-        }
+        self.shared.closed().await;
     }
 
     /// Returns the oldest candidate with a record of `timestamp` or later.
@@ -92,12 +120,14 @@ impl<S: Storage> Packer<S> {
         let first = state.segments.partition_point(|segment| {
             segment.number <= state.last_pack_attempt || segment.end.timestamp < timestamp
         });
-        let sealed = state.segments.iter().take(state.segments.len() - 1);
-        let segment = sealed.skip(first).find(|segment| segment.pack.is_none())?;
+        let mut sealed = state.segments.iter().take(state.segments.len() - 1).skip(first);
+        let segment = sealed.find(|segment| segment.pack.is_none())?;
         (!self.shared.is_closed.get()).then_some(PackCandidate {
             segment: segment.number,
             last_timestamp: segment.end.timestamp,
             file_bytes: segment.size_bytes,
+            later_segments: sealed.len(),
+            is_preexisting: segment.number < self.first_new_segment,
         })
     }
 
@@ -119,10 +149,13 @@ impl<S: Storage> Packer<S> {
             Err(PackError::Read(ReadError::Trimmed { .. })) => Ok(PackOutcome::Obsolete),
             outcome => outcome,
         };
-        if let Ok(PackOutcome::Packed { .. } | PackOutcome::Skipped { .. })
+        if let Ok(
+            PackOutcome::Packed { .. } | PackOutcome::Skipped { .. } | PackOutcome::Estimated,
+        )
         | Err(PackError::Read(ReadError::Corrupt(_))) = outcome
         {
             self.shared.state.borrow_mut().last_pack_attempt = candidate.segment;
+            self.shared.resized.notify_one();
         }
         outcome
     }
@@ -140,9 +173,17 @@ impl<S: Storage> Packer<S> {
             return Ok(PackOutcome::Obsolete);
         };
         let scan = SegmentScan::new(&self.shared, number, file, 0, CHUNK_BYTES_MAX);
-        let bytes_max = source_bytes * SIZE_PERCENT_MAX / 100;
-        let Some(pack) = build(scan, source_bytes, bytes_max, encode).await? else {
-            return self.shorten(candidate, source_bytes).await;
+        let bytes_max = match self.mode {
+            PackMode::Estimate => 0,
+            PackMode::Write { bytes_max } => bytes_max.min(worthwhile_bytes_max(source_bytes)),
+        };
+        let pack = match build(scan, source_bytes, bytes_max, encode).await? {
+            BuildOutcome::Complete(pack) => pack,
+            BuildOutcome::TooLarge(projection) => {
+                self.record_projection(number, &projection);
+                return self.skip(candidate, source_bytes).await;
+            }
+            BuildOutcome::NotEncoded => return self.skip(candidate, source_bytes).await,
         };
         let outcome = self.store(number, pack).await;
         if !matches!(outcome, Ok(PackOutcome::Packed { .. })) {
@@ -155,6 +196,17 @@ impl<S: Storage> Packer<S> {
         outcome
     }
 
+    fn record_projection(&self, number: u64, projection: &Projection) {
+        let mut state = self.shared.state.borrow_mut();
+        let Some(segment) = state.by_number(number) else { return };
+        segment.payload_bytes.get_or_insert(projection.payload_bytes);
+        if self.mode == PackMode::Estimate
+            && projection.pack_bytes <= worthwhile_bytes_max(segment.end_position)
+        {
+            segment.reclaimable_bytes = segment.size_bytes.saturating_sub(projection.pack_bytes);
+        }
+    }
+
     /// Returns `None` unless the segment is in an open log and is not packed.
     fn unpacked_end_position(&self, number: u64) -> Option<u64> {
         let mut state = self.shared.state.borrow_mut();
@@ -163,13 +215,16 @@ impl<S: Storage> Packer<S> {
     }
 
     /// Frees the end of a file that is far from full. Other files keep their size, because they can be recycled.
-    async fn shorten(
+    async fn skip(
         &self,
         candidate: PackCandidate,
         used_bytes: u64,
     ) -> Result<PackOutcome, PackError> {
         let PackCandidate { segment: number, file_bytes, .. } = candidate;
-        if file_bytes * SIZE_PERCENT_MAX / 100 < used_bytes {
+        if self.mode == PackMode::Estimate {
+            return Ok(PackOutcome::Estimated);
+        }
+        if worthwhile_bytes_max(file_bytes) < used_bytes {
             return Ok(PackOutcome::Skipped { file_bytes });
         }
         let _files = self.shared.files.write().await;
@@ -235,14 +290,18 @@ pub(crate) fn temporary_path(directory: &Path) -> PathBuf {
     directory.join(PACKING_FILE)
 }
 
-/// Returns the pack of the segment that `scan` reads, or `None` if it would have more than `bytes_max`.
+fn worthwhile_bytes_max(source_bytes: u64) -> u64 {
+    source_bytes * SIZE_PERCENT_MAX / 100
+}
+
+/// Builds the pack of the segment that `scan` reads, unless it would have more than `bytes_max`.
 async fn build<S: Storage>(
     mut scan: SegmentScan<S>,
     source_bytes: u64,
     bytes_max: u64,
     mut encode: impl AsyncFnMut(BundleEntries) -> Option<EncodedBundle>,
-) -> Result<Option<Pack>, ReadError> {
-    let Some((head, _)) = scan.next().await? else { return Ok(None) };
+) -> Result<BuildOutcome, ReadError> {
+    let Some((head, _)) = scan.next().await? else { return Ok(BuildOutcome::NotEncoded) };
     let mut sizes = PackedSizes { unpacked_bytes: source_bytes, record_bytes: 0 };
     let (mut bundles, mut bundles_bytes) = (Vec::new(), 0);
     let mut entries = BundleEntries::default();
@@ -255,20 +314,27 @@ async fn build<S: Storage>(
             next => next.map(|(entry, _)| entry),
         };
         if !entries.is_empty() && next.as_ref().is_none_or(|next| !entries.accepts(next.header())) {
-            let Some(bundle) = encode(mem::take(&mut entries)).await else { return Ok(None) };
+            let Some(bundle) = encode(mem::take(&mut entries)).await else {
+                return Ok(BuildOutcome::NotEncoded);
+            };
             bundles_bytes += bundle.buffer.len() as u64;
-            if SAMPLE_BYTES <= position && bytes_max < bundles_bytes * source_bytes / position {
-                return Ok(None);
+            let [payload_bytes, pack_bytes] =
+                [sizes.record_bytes, bundles_bytes].map(|bytes| bytes * source_bytes / position);
+            if SAMPLE_BYTES <= position && bytes_max < pack_bytes {
+                return Ok(BuildOutcome::TooLarge(Projection { payload_bytes, pack_bytes }));
             }
             bundles.push(bundle);
         }
         let Some(entry) = next else { break };
-        if entry.header().kind.has_records() {
-            sizes.record_bytes += entry.payload().len() as u64;
-        }
+        sizes.record_bytes += entry.header().record_payload_bytes();
         entries.push(entry);
     }
-    Ok(Some(assemble(&head, bundles, sizes)).filter(|pack| pack.layout.end_position <= bytes_max))
+    let pack = assemble(&head, bundles, sizes);
+    let (payload_bytes, pack_bytes) = (sizes.record_bytes, pack.layout.end_position);
+    Ok(match pack_bytes <= bytes_max {
+        true => BuildOutcome::Complete(pack),
+        false => BuildOutcome::TooLarge(Projection { payload_bytes, pack_bytes }),
+    })
 }
 
 fn assemble(head: &Batch, bundles: Vec<EncodedBundle>, sizes: PackedSizes) -> Pack {

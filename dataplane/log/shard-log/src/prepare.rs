@@ -42,6 +42,7 @@ pub(crate) struct Preparer<S: Storage> {
     storage: S,
     directory: PathBuf,
     job: Option<Job<S>>,
+    pub(crate) prepared_bytes: Rc<Cell<u64>>,
 }
 
 enum Job<S: Storage> {
@@ -51,7 +52,7 @@ enum Job<S: Storage> {
 
 impl<S: Storage> Preparer<S> {
     pub(crate) fn new(storage: S, directory: PathBuf) -> Preparer<S> {
-        Preparer { storage, directory, job: None }
+        Preparer { storage, directory, job: None, prepared_bytes: Rc::default() }
     }
 
     /// True when no segment is prepared or in preparation.
@@ -62,8 +63,7 @@ impl<S: Storage> Preparer<S> {
     /// Starts to create a new file in the background, unless a segment is prepared or in preparation.
     pub(crate) fn start(&mut self, new: NewSegment) {
         if self.is_idle() {
-            let work = create(self.storage.clone(), self.directory.clone(), new);
-            self.job = Some(Job::Running(tokio::task::spawn_local(work)));
+            self.spawn(create(self.storage.clone(), self.directory.clone(), new));
         }
     }
 
@@ -81,6 +81,12 @@ impl<S: Storage> Preparer<S> {
             let size_bytes = file.size_bytes();
             Ok(Prepared { file, number, size_bytes, extents: Extents::Written })
         };
+        self.spawn(work);
+    }
+
+    fn spawn(&mut self, work: impl Future<Output = io::Result<Prepared<S::File>>> + 'static) {
+        let prepared_bytes = Rc::clone(&self.prepared_bytes);
+        let work = async move { work.await.inspect(|it| prepared_bytes.set(it.size_bytes)) };
         self.job = Some(Job::Running(tokio::task::spawn_local(work)));
     }
 
@@ -113,6 +119,7 @@ impl<S: Storage> Preparer<S> {
 
     async fn take_prepared(&mut self) -> Option<Prepared<S::File>> {
         self.wait_until_idle().await;
+        self.prepared_bytes.set(0);
         match self.job.take()? {
             Job::Done(prepared) => prepared.ok(),
             Job::Running(_) => unreachable!("the job has ended"),

@@ -337,7 +337,7 @@ impl<S: Storage> Reader<S> {
     fn expected_bytes(&self, partial: &PartialRead) -> usize {
         let state = self.shared.state.borrow();
         let segment = state.segment_of(partial.next);
-        let records = (segment.end.offset.0 - segment.start.offset.0).max(1);
+        let records = segment.record_count().max(1);
         let record_bytes = segment.end_position.div_ceil(records);
         let bytes = record_bytes.saturating_mul(partial.records_left);
         usize::try_from(bytes).unwrap_or(usize::MAX).min(partial.bytes_left)

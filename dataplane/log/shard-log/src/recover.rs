@@ -470,6 +470,8 @@ impl<S: Storage> Recovery<S> {
             replacing: Cell::new(None),
             is_closed: Cell::new(false),
             changed: Notify::new(),
+            resized: Notify::new(),
+            prepared_bytes: Rc::clone(&preparer.prepared_bytes),
         });
         let writer = Writer {
             shared: Rc::clone(&shared),
@@ -577,6 +579,7 @@ fn seal<F>(sealed: &mut Segment<F>, previous: &PreviousSegment, next: &BatchHead
         sealed.index.truncate(next.index);
     } else {
         sealed.end_position = previous.end_position;
+        sealed.payload_bytes = None;
         sealed.index = SparseIndex::from_entries(previous.index.clone());
     }
     sealed.end = End {

@@ -94,6 +94,7 @@ impl<S: Storage> Writer<S> {
         self.head_image_index = self.image_index;
         self.state().segments.push_back(segment);
         self.shared.changed.notify_waiters();
+        self.shared.resized.notify_one();
         Ok(())
     }
 
@@ -103,7 +104,7 @@ impl<S: Storage> Writer<S> {
             let state = self.state();
             state.active().size_bytes <= state.active().end_position * 2
         };
-        if half_full {
+        if half_full && self.preparer.is_idle() {
             let next = self.next_segment();
             self.preparer.start(next);
         }
@@ -183,6 +184,8 @@ mod tests {
                 index: SparseIndex::default(),
                 terms: Terms::default(),
                 pack: None,
+                payload_bytes: None,
+                reclaimable_bytes: 0,
             };
             assert_eq!(next_extents(&segment), want, "{entries} in {end_position}");
         }

@@ -94,6 +94,11 @@ pub(crate) struct Segment<F> {
     pub(crate) terms: Terms,
     /// `Some` if the file is a pack. `end_position` and `index` then refer to the pack.
     pub(crate) pack: Option<PackedSizes>,
+    /// The payloads of the entries with records. Only packs store this size, so recovery leaves other sealed segments
+    /// without it.
+    pub(crate) payload_bytes: Option<u64>,
+    /// The estimated savings of a pack that the format level does not allow.
+    pub(crate) reclaimable_bytes: u64,
 }
 
 impl<F> Segment<F> {
@@ -109,6 +114,8 @@ impl<F> Segment<F> {
             index: SparseIndex::default(),
             terms: Terms::default(),
             pack: None,
+            payload_bytes: Some(0),
+            reclaimable_bytes: 0,
         }
     }
 
@@ -116,6 +123,7 @@ impl<F> Segment<F> {
     pub(crate) fn push(&mut self, header: &BatchHeader) {
         self.index.add(header.index_entry(self.end_position));
         self.end_position += header.padded_bytes() as u64;
+        self.payload_bytes = self.payload_bytes.map(|bytes| bytes + header.record_payload_bytes());
         self.advance_end(header);
     }
 
@@ -128,8 +136,13 @@ impl<F> Segment<F> {
 
     pub(crate) fn set_layout(&mut self, layout: PackLayout) {
         self.pack = Some(layout.sizes);
+        self.payload_bytes = Some(layout.sizes.record_bytes);
         self.end_position = layout.end_position;
         self.index = SparseIndex::from_entries(layout.index);
+    }
+
+    pub(crate) fn record_count(&self) -> u64 {
+        self.end.offset.0 - self.start.offset.0
     }
 
     /// The size of the batches before any packing.
@@ -149,7 +162,8 @@ impl<F> Segment<F> {
         let (mut index, mut terms) = (self.index.clone(), self.terms.clone());
         index.truncate(end.index);
         terms.truncate(end.index);
-        Segment { file: None, end, end_position, index, terms, ..*self }
+        let payload_bytes = self.payload_bytes.filter(|_| end.offset == self.end.offset);
+        Segment { file: None, end, end_position, index, terms, payload_bytes, ..*self }
     }
 
     pub(crate) fn free_bytes(&self) -> u64 {

@@ -31,6 +31,10 @@ pub(crate) struct Shared<S: Storage> {
     pub(crate) is_closed: Cell<bool>,
     /// Notified when a segment has been sealed or replaced, and when the log has been closed.
     pub(crate) changed: Notify,
+    /// Notifies one waiter when the sizes of the log are changing.
+    pub(crate) resized: Notify,
+    /// The size of the prepared segment.
+    pub(crate) prepared_bytes: Rc<Cell<u64>>,
 }
 
 /// Invariants: there is at least one segment, and their numbers increase. Each segment starts at the end of the
@@ -108,6 +112,12 @@ impl<S: Storage> Shared<S> {
     pub(crate) fn close(&self) {
         self.is_closed.set(true);
         self.changed.notify_waiters();
+    }
+
+    pub(crate) async fn closed(&self) {
+        while !self.is_closed.get() {
+            self.changed.notified().await;
+        }
     }
 
     /// Returns the file of segment `number`, and opens it if necessary. `None` if the segment was trimmed in the

@@ -141,6 +141,7 @@ impl<S: Storage> Writer<S> {
             self.state().segments.pop_front().expect("just seen")
         };
         self.pending_removal.set(Some(removed.number));
+        self.shared.resized.notify_one();
         // Recovery reports segments that disappear while the witness still names them.
         self.update_witness().await;
         let is_read = removed.file.is_some_and(|file| 1 < Rc::strong_count(&file));

@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use planted::{Bug, is_planted};
@@ -11,11 +12,14 @@ use tokio::sync::{Notify, watch};
 
 const RESERVE_PERCENT: u64 = 5;
 const RESERVE_BYTES_MAX: u64 = 512 << 20;
+/// With less free space, packing takes precedence. The alert for volumes begins at 15 %.
+const LOW_PERCENT: u64 = 25;
 const CHECK_PAUSE: Duration = Duration::from_millis(50);
 
 #[derive(Default)]
 pub(crate) struct DiskReserve {
     is_reached: watch::Sender<bool>,
+    is_space_low: AtomicBool,
     written: Notify,
 }
 
@@ -23,6 +27,11 @@ impl DiskReserve {
     /// The value is true while only the reserve is free.
     pub(crate) fn subscribe(&self) -> watch::Receiver<bool> {
         self.is_reached.subscribe()
+    }
+
+    /// True if less than a quarter of the disk was free at the last check.
+    pub(crate) fn is_space_low(&self) -> bool {
+        self.is_space_low.load(Ordering::Relaxed)
     }
 
     /// Requests a check of the free space. An idle process makes none.
@@ -35,11 +44,13 @@ impl DiskReserve {
         loop {
             let was_reached = *self.is_reached.borrow();
             let space = storage.space(&directory).await.filter(|_| !is_planted(Bug::NoDiskReserve));
-            let low = space.filter(|it| it.free_bytes < free_bytes_min(*it, was_reached));
-            if low.is_some() != was_reached {
-                self.is_reached.send_replace(low.is_some());
+            let is_low = space.is_some_and(|it| it.free_bytes < it.total_bytes / 100 * LOW_PERCENT);
+            self.is_space_low.store(is_low, Ordering::Relaxed);
+            let reached = space.filter(|it| it.free_bytes < free_bytes_min(*it, was_reached));
+            if reached.is_some() != was_reached {
+                self.is_reached.send_replace(reached.is_some());
                 let directory = directory.display();
-                match low {
+                match reached {
                     Some(space) => tracing::error!(
                         %directory,
                         "the disk is full, its shards take no records until {} MiB are free; reads and checkpoints continue",
@@ -49,7 +60,7 @@ impl DiskReserve {
                 }
             }
             tokio::time::sleep(CHECK_PAUSE).await;
-            if low.is_none() {
+            if reached.is_none() {
                 self.written.notified().await;
             }
         }

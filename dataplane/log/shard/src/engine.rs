@@ -1,6 +1,6 @@
 //! The engine: the log threads, and the assignment of shards to them.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -358,6 +358,7 @@ impl<S: Storage> Thread<S> {
             read_failure: ReadFailure::default(),
             confirmations: Confirmations::default(),
             disk_reserve: Arc::clone(&self.context.disk_reserve),
+            is_pack_due: Cell::default(),
             clock: Arc::clone(clock),
             metrics: metrics.clone(),
         });

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use encryption::Keyring;
 use membership::Placement;
-use model::{Offset, UnixMillis};
+use model::{LogSizes, Offset, UnixMillis};
 use planted::{Bug, is_planted};
 use shard_log::{Batch, LogId, Record, RecordBuffer};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
@@ -253,6 +253,7 @@ pub(crate) enum Write {
 pub(crate) enum Read {
     Records { request: ReadRequest, reply: oneshot::Sender<Result<ReadReply, ReadError>> },
     OffsetAt { timestamp: UnixMillis, reply: oneshot::Sender<Result<Offset, ReadError>> },
+    Sizes { reply: oneshot::Sender<Result<LogSizes, ReadError>> },
     Start { reply: oneshot::Sender<Result<Offset, ReadError>> },
 }
 
@@ -402,6 +403,14 @@ impl ShardHandle {
     /// See [`ReadError`].
     pub async fn start_offset(&self) -> Result<Offset, ReadError> {
         self.ask_read(|reply| Read::Start { reply }).await
+    }
+
+    /// Returns the sizes of the log. Those of a replicated shard are its leader's.
+    ///
+    /// # Errors
+    /// `Unavailable`, also if the shard's pod runs a version without this call.
+    pub async fn sizes(&self) -> Result<LogSizes, ReadError> {
+        self.ask_read(|reply| Read::Sizes { reply }).await
     }
 
     /// Returns the current progress. For a shard on another node, this is the progress that was received last.

@@ -43,6 +43,7 @@ mod read_ahead;
 mod reads;
 mod remove;
 mod replication;
+mod size_metrics;
 mod throttle;
 
 pub use by_shard::{ByShard, ShardKey, Shards};

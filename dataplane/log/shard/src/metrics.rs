@@ -8,6 +8,8 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
 use shard_log::{PackCandidate, PackOutcome};
 
+use crate::size_metrics::SizeMetrics;
+
 /// Clones share their values.
 #[derive(Clone, Debug)]
 pub struct Metrics {
@@ -24,6 +26,7 @@ pub struct Metrics {
     pub(crate) reads: Counter,
     pub(crate) read_errors: Counter,
     pub(crate) expired_segments_errors: Counter,
+    pub(crate) sizes: SizeMetrics,
     pub(crate) packs: PackMetrics,
     pub(crate) replicas: ReplicaMetrics,
 }
@@ -69,6 +72,7 @@ impl Metrics {
             reads: Counter::default(),
             read_errors: Counter::default(),
             expired_segments_errors: Counter::default(),
+            sizes: SizeMetrics::register(registry),
             packs: PackMetrics::register(registry),
             replicas: ReplicaMetrics::register(registry),
         };
@@ -185,7 +189,7 @@ impl PackMetrics {
         let (segments, file_bytes) = match outcome {
             PackOutcome::Packed { file_bytes } => (&self.packed, file_bytes),
             PackOutcome::Skipped { file_bytes } => (&self.skipped, file_bytes),
-            PackOutcome::Obsolete => return,
+            PackOutcome::Estimated | PackOutcome::Obsolete => return,
         };
         segments.inc();
         self.saved_bytes.inc_by(candidate.file_bytes - file_bytes);

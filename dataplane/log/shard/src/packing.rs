@@ -1,4 +1,4 @@
-//! Decides when segments are packed. Each open log has a task, and the tasks of a process take turns.
+//! Decides when segments are packed, and how fast. Each open log has a task, and the tasks of a process take turns.
 
 use std::rc::Rc;
 use std::sync::{Arc, mpsc};
@@ -7,10 +7,10 @@ use std::{io, thread};
 
 use prometheus_client::metrics::gauge::Gauge;
 use shard_log::bundle::{BundleEntries, EncodedBundle};
-use shard_log::{PackCandidate, Packer};
+use shard_log::{PackCandidate, PackMode, Packer};
 use storage::Storage;
 use tokio::sync::{Mutex, oneshot};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::error::chain;
 use crate::reads::SharedShard;
@@ -18,42 +18,62 @@ use crate::reads::SharedShard;
 /// A segment that expires sooner is not worth packing.
 const LIFETIME_MIN: Duration = Duration::from_secs(10 * 60);
 const RETRY_PAUSE: Duration = Duration::from_secs(60);
-/// The niceness of the thread that compresses. Requests get the processors first.
+/// The niceness with which requests get the processors first.
 const NICENESS: i32 = 19;
-
-type CompressionJob = (BundleEntries, oneshot::Sender<Option<EncodedBundle>>);
+/// Packing has fallen behind the writes if this number of sealed segments follow the one to pack.
+const BEHIND_SEGMENTS_MIN: usize = 3;
+/// At the slow pace, a pause follows each bundle. It is this many times as long as the work.
+const SLOW_PAUSE_FACTOR: u32 = 3;
+const SLOW_PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// What the logs of a process share for packing.
 pub struct Packing {
-    /// The age of a segment's last record at which it is packed.
+    pub(crate) mode: PackMode,
+    /// The age of a segment's last record at which it is packed at the latest.
     delay: Duration,
     /// One pack is built at a time, which limits memory and the load on the disk.
     turn: Mutex<()>,
-    /// Without a thread, the log's thread compresses.
-    compressor: Option<mpsc::SyncSender<CompressionJob>>,
+    compression: Compression,
+}
+
+enum Compression {
+    /// Two threads, because a thread cannot raise its priority again.
+    Threads {
+        background: Compressor,
+        urgent: Compressor,
+    },
+    Simulated {
+        bundle_time: Duration,
+    },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pace {
+    /// For segments from before the start. There can be terabytes of them, and writes need the disk too.
+    Slow,
+    /// Without pauses, on idle processors.
+    Normal,
+    /// Competes with requests for the processors.
+    Urgent,
 }
 
 impl Packing {
-    /// Starts the thread that compresses.
+    /// Starts the threads that compress.
     ///
     /// # Errors
     /// The operating system cannot start a thread.
-    pub fn start(delay: Duration) -> io::Result<Arc<Packing>> {
-        let (sender, jobs) = mpsc::sync_channel::<CompressionJob>(1);
-        thread::Builder::new().name("pack".to_owned()).spawn(move || {
-            // On Linux, a priority belongs to a thread.
-            let _ = rustix::process::setpriority_process(None, NICENESS);
-            for (entries, reply) in jobs {
-                let _ = reply.send(entries.encode());
-            }
-        })?;
-        Ok(Arc::new(Packing { delay, turn: Mutex::default(), compressor: Some(sender) }))
+    pub fn start(mode: PackMode, delay: Duration) -> io::Result<Arc<Packing>> {
+        let (background, urgent) = (Compressor::start(NICENESS)?, Compressor::start(0)?);
+        let compression = Compression::Threads { background, urgent };
+        Ok(Arc::new(Packing { mode, delay, turn: Mutex::default(), compression }))
     }
 
-    /// Packs without another thread, as a simulation needs it.
+    /// Packs without another thread, as a simulation needs it. Each bundle takes `bundle_time`.
     #[must_use]
-    pub fn on_log_thread(delay: Duration) -> Arc<Packing> {
-        Arc::new(Packing { delay, turn: Mutex::default(), compressor: None })
+    pub fn on_log_thread(delay: Duration, bundle_time: Duration) -> Arc<Packing> {
+        let compression = Compression::Simulated { bundle_time };
+        let mode = PackMode::Write { bytes_max: u64::MAX };
+        Arc::new(Packing { mode, delay, turn: Mutex::default(), compression })
     }
 
     /// Packs the segments of a log until the log is closed.
@@ -66,8 +86,10 @@ impl Packing {
             let turn = async {
                 self.wait_for_candidate(&packer, &shard).await;
                 let _waiting = WaitingGuard::new(&shard.metrics.packs.waiting);
+                shard.is_pack_due.set(self.mode != PackMode::Estimate);
                 self.turn.lock().await
             };
+            shard.is_pack_due.set(false);
             let turn = tokio::select! {
                 turn = turn => turn,
                 () = packer.closed() => return,
@@ -76,11 +98,25 @@ impl Packing {
             let Some((candidate, Duration::ZERO)) = self.candidate(&packer, &shard) else {
                 continue;
             };
-            let outcome = Box::pin(packer.pack(candidate, async |it| self.encode(it).await)).await;
+            let mut work_start = Instant::now();
+            let encode = async |entries| {
+                // The log goes on sealing segments meanwhile.
+                let current = packer.candidate(candidate.last_timestamp).unwrap_or(candidate);
+                let pace = self.pace(current, &shard);
+                let bundle = self.encode(entries, pace).await;
+                if pace == Pace::Slow {
+                    sleep(SLOW_PAUSE_MAX.min(work_start.elapsed() * SLOW_PAUSE_FACTOR)).await;
+                }
+                work_start = Instant::now();
+                bundle
+            };
+            let outcome = Box::pin(packer.pack(candidate, encode)).await;
             drop(turn);
+            shard.disk_reserve.report_write();
             match outcome {
                 Ok(outcome) => shard.metrics.packs.count(candidate, outcome),
                 Err(error) => {
+                    shard.is_pack_due.set(false);
                     shard.metrics.packs.errors.inc();
                     tracing::warn!(
                         directory = %packer.directory().display(),
@@ -101,13 +137,13 @@ impl Packing {
         loop {
             match self.candidate(packer, shard) {
                 Some((_, Duration::ZERO)) => return,
-                Some((_, left)) => sleep(left).await,
+                Some((_, left)) => drop(timeout(left, packer.next_change()).await),
                 None => packer.next_change().await,
             }
         }
     }
 
-    /// Returns the next segment to pack, and the time until it is old enough.
+    /// Returns the next segment to pack, and the time until it is due.
     fn candidate<S: Storage>(
         &self,
         packer: &Packer<S>,
@@ -117,15 +153,59 @@ impl Packing {
         let now = shard.clock.now();
         // The age of a timestamp in the future is unknown.
         let is_ahead = now.saturating_add(self.delay) < candidate.last_timestamp;
+        // The delay must not let segments pile up. A log with a size limit cannot, and may trim them within seconds.
+        let has_size_limit = shard.options.borrow().retention.bytes_max.is_some();
+        let is_piling_up = 0 < candidate.later_segments && !has_size_limit;
+        let is_due = is_ahead || is_piling_up || shard.disk_reserve.is_space_low();
         let left = self.delay.saturating_sub(now.since(candidate.last_timestamp));
-        Some((candidate, if is_ahead { Duration::ZERO } else { left }))
+        Some((candidate, if is_due { Duration::ZERO } else { left }))
+    }
+
+    fn pace<S: Storage>(&self, candidate: PackCandidate, shard: &SharedShard<S>) -> Pace {
+        match self.mode {
+            PackMode::Estimate => Pace::Slow,
+            _ if shard.disk_reserve.is_space_low() => Pace::Urgent,
+            _ if candidate.is_preexisting => Pace::Slow,
+            _ if BEHIND_SEGMENTS_MIN <= candidate.later_segments => Pace::Urgent,
+            _ => Pace::Normal,
+        }
+    }
+
+    async fn encode(&self, entries: BundleEntries, pace: Pace) -> Option<EncodedBundle> {
+        match &self.compression {
+            Compression::Simulated { bundle_time } => {
+                sleep(*bundle_time).await;
+                entries.encode()
+            }
+            Compression::Threads { urgent, .. } if pace == Pace::Urgent => {
+                urgent.encode(entries).await
+            }
+            Compression::Threads { background, .. } => background.encode(entries).await,
+        }
+    }
+}
+
+/// A thread that encodes bundles.
+struct Compressor(mpsc::SyncSender<(BundleEntries, oneshot::Sender<Option<EncodedBundle>>)>);
+
+impl Compressor {
+    fn start(niceness: i32) -> io::Result<Compressor> {
+        let (sender, jobs) = mpsc::sync_channel(1);
+        let compressor = Compressor(sender);
+        thread::Builder::new().name("pack".to_owned()).spawn(move || {
+            // On Linux, a priority belongs to a thread.
+            let _ = rustix::process::nice(niceness);
+            for (entries, reply) in jobs {
+                let _ = reply.send(entries.encode());
+            }
+        })?;
+        Ok(compressor)
     }
 
     async fn encode(&self, entries: BundleEntries) -> Option<EncodedBundle> {
-        let Some(compressor) = &self.compressor else { return entries.encode() };
         let (reply, encoded) = oneshot::channel();
         // This never blocks, because only the holder of the turn sends.
-        compressor.send((entries, reply)).ok()?;
+        self.0.send((entries, reply)).ok()?;
         encoded.await.ok()?
     }
 }

@@ -36,6 +36,8 @@ pub(crate) struct SharedShard<S: Storage> {
     pub(crate) read_failure: ReadFailure,
     pub(crate) confirmations: Confirmations,
     pub(crate) disk_reserve: Arc<DiskReserve>,
+    /// True while a segment waits for its turn to be packed, or is being packed.
+    pub(crate) is_pack_due: Cell<bool>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) metrics: Metrics,
 }
@@ -85,6 +87,9 @@ async fn serve<S: Storage>(
         }
         Read::OffsetAt { timestamp, reply } => {
             let _ = reply.send(state.offset_at(timestamp).await);
+        }
+        Read::Sizes { reply } => {
+            let _ = reply.send(state.reader().map(|reader| reader.sizes()));
         }
         Read::Start { reply } => {
             let _ = reply.send(state.offset_at(UnixMillis(0)).await);

@@ -10,9 +10,11 @@ mod clock_jump;
 pub mod date_pattern;
 mod delivery;
 mod digits;
+mod format_level;
 pub mod guid;
 mod hash_key;
 pub mod limits;
+mod log_sizes;
 mod names;
 mod offset;
 mod parallel_md5;
@@ -27,7 +29,9 @@ mod time;
 pub use boundaries::{Boundaries, BoundariesError};
 pub use clock_jump::{JUMP_DELAY, JumpFilter, PendingJump};
 pub use delivery::{DeliveryRecord, Origin};
+pub use format_level::FormatLevel;
 pub use hash_key::{HashKey, HashKeyRange, ParseHashKeyError};
+pub use log_sizes::LogSizes;
 pub use names::{
     ConsumerName, NameError, ParseShardIdError, ShardId, StreamName, StreamUid, has_name_characters,
 };

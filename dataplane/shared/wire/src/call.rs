@@ -10,7 +10,7 @@ use crate::body::{
     POD_BYTES_MAX, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text, get_u8,
     get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
-use crate::{DecodeError, REPLICATION_VERSION, begin, end};
+use crate::{DecodeError, REPLICATION_VERSION, SIZES_VERSION, begin, end};
 
 const CONSUMER_BYTES_MAX: usize = 128;
 
@@ -96,6 +96,8 @@ pub enum Call {
     },
     /// Get the id of the shard's log, and the members that this replica has applied.
     GetLogInfo(ShardRef),
+    /// Get the sizes of the shard's log. Among replicas, only the leader answers.
+    GetSizes(ShardRef),
     /// Pass a message from the replica on the calling pod to the replica of the same log.
     Deliver {
         from: String,
@@ -138,6 +140,7 @@ mod kind {
     pub(super) const CHECKPOINT: u8 = 17;
     pub(super) const GET_LOG_INFO: u8 = 18;
     pub(super) const DELIVER: u8 = 19;
+    pub(super) const GET_SIZES: u8 = 20;
 }
 
 const BODY_BYTES: usize = 64;
@@ -149,6 +152,7 @@ impl Call {
     pub fn version(&self) -> u16 {
         match self {
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
+            Call::GetSizes(_) => SIZES_VERSION,
             _ => 1,
         }
     }
@@ -247,6 +251,7 @@ impl Call {
                 body
             }
             Call::GetLogInfo(shard) => of(kind::GET_LOG_INFO, shard),
+            Call::GetSizes(shard) => of(kind::GET_SIZES, shard),
             Call::Deliver { from, log, message } => {
                 let mut body = frame(kind::DELIVER);
                 put_bytes(&mut body, from.as_bytes());
@@ -262,7 +267,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::DELIVER).contains(&kind) {
+    if !(kind::HELLO..=kind::GET_SIZES).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -326,6 +331,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         }
         kind::CHECKPOINT => Call::Checkpoint { shard, name: get_text(body, CONSUMER_BYTES_MAX)? },
         kind::GET_LOG_INFO => Call::GetLogInfo(shard),
+        kind::GET_SIZES => Call::GetSizes(shard),
         _ => return None,
     })
 }

@@ -2,7 +2,7 @@
 
 use bytes::{BufMut, Bytes};
 use membership::{MemberId, Members};
-use model::{Offset, ShardLoad, UnixMillis};
+use model::{LogSizes, Offset, ShardLoad, UnixMillis};
 
 use crate::body::{
     Progress, ReceivedBatch, Refusal, get_bytes, get_hash_key, get_offset, get_progress,
@@ -49,6 +49,8 @@ pub enum Reply {
     Checkpoint(Option<Offset>),
     /// To `GetLogInfo`.
     Log(LogInfo),
+    /// To `GetSizes`.
+    Sizes(LogSizes),
     Done,
     Refused(Refusal),
 }
@@ -118,6 +120,7 @@ mod kind {
     pub(super) const CLAIMED: u8 = 139;
     pub(super) const CHECKPOINT: u8 = 140;
     pub(super) const LOG: u8 = 141;
+    pub(super) const SIZES: u8 = 142;
 }
 
 const BODY_BYTES: usize = 64;
@@ -216,6 +219,13 @@ impl Reply {
                 encode_replica(&mut body, *replica);
                 body
             }
+            Reply::Sizes(sizes) => {
+                let mut body = frame(kind::SIZES);
+                body.put_u64_le(sizes.record_bytes);
+                body.put_u64_le(sizes.disk_bytes);
+                body.put_u64_le(sizes.reclaimable_bytes);
+                body
+            }
             Reply::Done => frame(kind::DONE),
             Reply::Refused(refusal) => {
                 let mut body = frame(kind::REFUSED);
@@ -257,7 +267,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::LOG).contains(&kind) {
+    if !(kind::HELLO..=kind::SIZES).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -280,6 +290,11 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
             let replica = decode_replica(body)?;
             Reply::Log(LogInfo { id, members: serde_json::from_slice(&json).ok()?, replica })
         }
+        kind::SIZES => Reply::Sizes(LogSizes {
+            record_bytes: get_u64(body)?,
+            disk_bytes: get_u64(body)?,
+            reclaimable_bytes: get_u64(body)?,
+        }),
         kind::DONE => Reply::Done,
         kind::NODE => Reply::Node { is_io_uring_refused: get_u8(body)? != 0 },
         kind::REFUSED => Reply::Refused(get_refusal(body)?),

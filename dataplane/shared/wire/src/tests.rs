@@ -54,6 +54,7 @@ fn call() -> impl Strategy<Value = Call> {
         shard().prop_map(Call::Remove),
         Just(Call::GetNodeInfo),
         shard().prop_map(Call::GetLogInfo),
+        shard().prop_map(Call::GetSizes),
         (text, any::<u64>(), bytes()).prop_map(|(from, log, message)| Call::Deliver {
             from,
             log,
@@ -142,6 +143,9 @@ fn reply() -> impl Strategy<Value = Reply> {
         offset().prop_map(Reply::Offset),
         progress().prop_map(Reply::Progress),
         (offset(), any::<u64>()).prop_map(|(end, at)| Reply::Closed { end, at: UnixMillis(at) }),
+        any::<[u64; 3]>().prop_map(|[record_bytes, disk_bytes, reclaimable_bytes]| {
+            Reply::Sizes(model::LogSizes { record_bytes, disk_bytes, reclaimable_bytes })
+        }),
         Just(Reply::Done),
         (any::<(u64, Option<u64>)>(), replica()).prop_map(|((id, founder), replica)| {
             let members = founder.map(|founder| Members::founded_by(founder, "pod".into()));

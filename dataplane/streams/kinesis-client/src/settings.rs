@@ -52,6 +52,7 @@ impl Service {
     /// The operations that only Leat has.
     pub const LEAT: Service = Service::json("leat", "leat", "Leat_v1");
     pub const LEAT_RESOURCES: Service = Service::json("leat", "leat", "LeatResources_v1");
+    pub const LEAT_STREAMS: Service = Service::json("kinesis", "kinesis", "LeatStreams_v1");
 
     const fn json(id: &'static str, signing_name: &'static str, target: &'static str) -> Service {
         Service { id, signing_name, target: Some(target) }

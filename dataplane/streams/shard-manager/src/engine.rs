@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::Clock;
-use prometheus_client::metrics::gauge::Gauge;
+use model::{Clock, FormatLevel};
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 use shard::{Engine, EngineOptions, Packing, Replication};
+use shard_log::PackMode;
 use storage::Backend;
 
 /// Consumers that keep up read a segment before it is packed.
@@ -25,8 +26,9 @@ pub struct EngineSettings {
     /// Memory for concurrent reads of older records from disk.
     pub reads_mib: usize,
     pub replication: Option<Arc<Replication>>,
-    /// True when the format level of the directory allows packs.
-    pub is_packing: bool,
+    /// Memory for the pack that is being built.
+    pub pack_mib: usize,
+    pub format_level: FormatLevel,
 }
 
 /// Starts the log threads. The flag is true if io_uring is unavailable, and blocking calls replace it.
@@ -40,21 +42,33 @@ pub fn start_engine(
 ) -> anyhow::Result<(Engine, bool)> {
     let (backend, is_refused) = backend(settings.backend, registry)?;
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    let level = ConstGauge::new(settings.format_level as i64);
+    registry.register("leat_format_level", "The format level of the data directory", level);
+    let (log, pack_mode) = log_options(settings);
     let options = EngineOptions {
         backend,
         threads: settings.log_threads.unwrap_or(processors.div_ceil(2).max(2)),
         tail_bytes_max: settings.tail_mib << 20,
         read_bytes_max: settings.reads_mib << 20,
-        log: shard_log::Options {
-            idle_before_seal: settings.is_packing.then_some(IDLE_BEFORE_SEAL),
-            ..shard_log::Options::standard()
-        },
+        log,
         replication: settings.replication.clone(),
-        packing: settings.is_packing.then(|| Packing::start(PACK_DELAY)).transpose()?,
+        packing: Some(Packing::start(pack_mode, PACK_DELAY)?),
         data_dir: Some(settings.data_dir.clone()),
     };
     let metrics = shard::Metrics::register(registry);
     Ok((Engine::start(&options, clock, &metrics)?, is_refused))
+}
+
+fn log_options(settings: &EngineSettings) -> (shard_log::Options, PackMode) {
+    let mut options = shard_log::Options::standard();
+    if settings.format_level < FormatLevel::Packs {
+        return (options, PackMode::Estimate);
+    }
+    let bytes_max = (settings.pack_mib as u64) << 20;
+    // The pack of each new segment fits into the memory.
+    options.segment_bytes_max = options.segment_bytes_max.min(bytes_max);
+    options.idle_before_seal = Some(IDLE_BEFORE_SEAL);
+    (options, PackMode::Write { bytes_max })
 }
 
 /// Selects the backend. The flag is true if io_uring would be the default but is unavailable.

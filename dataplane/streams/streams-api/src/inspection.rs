@@ -12,11 +12,13 @@ use crate::service::StreamsService;
 
 mod get_recent_shard_iterator;
 mod get_record_counts;
+mod get_stream_sizes;
 mod search_records;
 
 /// Visits the types of the replies, from which those of the console are generated.
 pub fn visit_replies(visitor: &mut impl ts_rs::TypeVisitor) {
     visitor.visit::<get_record_counts::Output>();
+    visitor.visit::<get_stream_sizes::StreamSizes>();
     visitor.visit::<search_records::Output<'static>>();
 }
 
@@ -33,6 +35,7 @@ operations! {
     StreamsService signed "kinesis"
     GetRecentShardIterator as GetShardIterator => get_recent_shard_iterator,
     GetRecordCounts as ListShards => get_record_counts,
+    GetStreamSizes as DescribeStreamSummary => get_stream_sizes,
     SearchRecords as GetRecords => search_records,
 }
 

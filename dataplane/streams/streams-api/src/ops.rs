@@ -17,7 +17,7 @@ mod describe_account_settings;
 mod describe_limits;
 mod describe_stream;
 mod describe_stream_consumer;
-mod describe_stream_summary;
+pub(crate) mod describe_stream_summary;
 mod disable_enhanced_monitoring;
 mod enable_enhanced_monitoring;
 pub(crate) mod get_records;

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::Offset;
-use shard::{Lease, Unavailable};
+use shard::{Lease, Pacing, Unavailable};
+use storage::Storage;
+use storage::sim::Sim;
 use tokio::time::sleep;
 
 use crate::cluster::{Cluster, FAILOVER_MAX, RECOVERY_MAX, SHARD};
@@ -22,7 +24,10 @@ fn is_full(pod: &Pod) -> bool {
 
 /// Gives a disk room for some records beyond its reserve. Another file takes the rest, which saves the time to fill it.
 fn limit_space(pod: &Pod) {
-    let (disk, free_bytes) = (pod.disk(), (1 << 20) + below(300 << 10) as u64);
+    leave_free(&pod.disk(), (1 << 20) + below(300 << 10) as u64);
+}
+
+fn leave_free(disk: &Sim, free_bytes: u64) {
     disk.set_space(DISK_BYTES);
     disk.replace(
         "/other".as_ref(),
@@ -120,6 +125,33 @@ pub(super) async fn one_full_disk() {
     full.start();
     let node = run::poll(|| full.node()).await;
     within(FAILOVER_MAX, "the readiness of the full pod", node.until_caught_up()).await;
+    cluster.verify().await;
+}
+
+/// A new volume has room for the packs of a log, but not for its segments. Other shards on it must not meet a full disk.
+pub(super) async fn catch_up_from_packs() {
+    const FREE_BYTES: usize = 4 << 20;
+    let cluster = Cluster::start(Setup {
+        pack_delay: Some(seconds(120)),
+        bundle_time: millis(100),
+        pacing: Pacing { catch_up_bytes_per_second: 2 << 20, ..Pacing::default() },
+        ..Setup::idle(3)
+    })
+    .await;
+    cluster.fill(FREE_BYTES).await;
+    // The leader must read the entries from its disk.
+    for pod in cluster.pods.iter() {
+        pod.stop().await;
+        pod.start();
+    }
+    let [_, wiped, _] = cluster.roles().await;
+    wiped.replace_disk(Sim::new(run::number()));
+    wiped.disk().storage().create_dir_all("/".as_ref()).await.expect("the disk works");
+    leave_free(&wiped.disk(), FREE_BYTES as u64);
+    wiped.start();
+    let has_ended = || is_full(wiped) || wiped.progress(SHARD).is_some_and(|it| it.has_caught_up);
+    until(RECOVERY_MAX * 2, "the new replica", has_ended).await;
+    ensure!(!is_full(wiped), "catching up has filled the disk");
     cluster.verify().await;
 }
 

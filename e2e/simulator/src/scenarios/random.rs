@@ -54,7 +54,8 @@ pub(super) async fn single_replica() {
 /// The same faults, while all pods pack their segments. Afterwards, a replica catches up from packs.
 pub(super) async fn random_packing() {
     let (replicas, pack_delay) = (pick(&[1, 3]), Some(pick(&[Duration::ZERO, millis(700)])));
-    let cluster = run_faults(Setup { pack_delay, ..Setup::busy(replicas) }).await;
+    let bundle_time = millis(pick(&[0, 100]));
+    let cluster = run_faults(Setup { pack_delay, bundle_time, ..Setup::busy(replicas) }).await;
     let has_packed = || cluster.pods.iter().any(|pod| 0 < pod.metric("leat_pack_segments_total"));
     run::until(RECOVERY_MAX * 2, "a pack", has_packed).await;
     if 1 < replicas {

@@ -162,6 +162,7 @@ pub(crate) fn remove_installation() {
 /// Replaces the installation by the chart of a released version.
 pub(crate) fn install_released(commit: &str, helm_program: &Path, values: &str) {
     remove_installation();
+    kubectl(&["delete", "configmap/leat-format", "--ignore-not-found"]);
     let chart = tempfile::tempdir().unwrap();
     let archive = format!("{}/released/{commit}/chart.tar.zst", env!("CARGO_MANIFEST_DIR"));
     let archive = zstd::Decoder::new(std::fs::File::open(archive).unwrap()).unwrap();

@@ -107,9 +107,9 @@ fn get_shows_all_kinds_with_their_state() {
     let rows = (10..22)
         .map(|number| format!("d{number}        ACTIVE   stream/orders   directory     -\n"));
     let want = format!(
-        "STREAM   STATE    SHARDS   MODE          RETENTION
-orders   ACTIVE   1        PROVISIONED   24h
-priced   ACTIVE   1        PROVISIONED   24h
+        "STREAM   STATE    SHARDS   MODE          RETENTION   DATA   ON DISK
+orders   ACTIVE   1        PROVISIONED   24h         0 B    256.00 KiB
+priced   ACTIVE   1        PROVISIONED   24h         0 B    256.00 KiB
 
 DELIVERY   STATE    SOURCE          DESTINATION   ERROR
 {}

@@ -20,6 +20,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use model::FormatLevel;
 use node_config::{ADMIN_PORT, FILE};
 use resource_rules::bindings::{self, Bindings};
 use serde_json::json;
@@ -245,6 +246,9 @@ fn environment(set: &NodeSet, settings: &Settings) -> Vec<EnvVar> {
         }
         PodRole::Delivery | PodRole::Analytics | PodRole::Video => settings.egress.clone(),
     };
+    if set.role == PodRole::Stream && FormatLevel::First < settings.format_level {
+        values.push((FormatLevel::VARIABLE.to_owned(), settings.format_level.to_string()));
+    }
     // Not in the ConfigMap, which programs on Apache Flink may change.
     let own = Some(settings.bindings_of(set)).filter(|it| *it != Bindings::default());
     values.extend(own.map(|it| (bindings::VARIABLE.to_owned(), json!([it]).to_string())));

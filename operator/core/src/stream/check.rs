@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ShardId;
+use model::{LogSizes, ShardId};
 use wire::{FOLLOWER_BEHIND, FOLLOWER_DAMAGED, Refusal, Reply};
 
 use super::requests::{PodAnswer, UNEXPECTED};
@@ -11,6 +11,8 @@ use super::requests::{PodAnswer, UNEXPECTED};
 pub struct PodCheck {
     /// The pods that cannot use io_uring.
     pub io_uring_refused: Vec<String>,
+    /// The sum for one replica of each shard. The pods are asked only below the newest format level.
+    pub sizes: LogSizes,
     /// The shards that would take records. A shard can be neither here nor in `failures`, if its replicas name a leader
     /// on a pod that is not ready.
     pub working: BTreeSet<ShardId>,

@@ -201,7 +201,29 @@ fn degraded(
     });
     let note =
         shared_domains(topology, observed).or(volume_size::too_large(stream, observed)).or(note);
+    // Other notes can last for good, and must not hide the advice.
+    let note = match (note, format_advice(observed)) {
+        (Some(note), Some(advice)) => {
+            Some(ConditionState { message: format!("{}; {advice}", note.message), ..note })
+        }
+        (None, Some(advice)) => {
+            Some(state(types::DEGRADED, false, reasons::FORMAT_LEVEL_LOW, advice))
+        }
+        (note, None) => note,
+    };
     too_small.or(low_memory(set.role, &set.settings)).or(note).unwrap_or_else(healthy)
+}
+
+/// The savings are rounded, because each change of the status goes to all pods and gateways.
+fn format_advice(observed: &Observed) -> Option<String> {
+    let sizes = observed.check.as_ref()?.sizes;
+    let percent = 10 * sizes.reclaimable_bytes.checked_div(sizes.disk_bytes / 10)?;
+    (0 < percent).then(|| {
+        format!(
+            "format level 2 would free about {percent} % of the stream's disk space; set formatLevel=2 in the values of \
+             the chart, which cannot be undone"
+        )
+    })
 }
 
 /// The end of a message, if a lost volume is not replaced.

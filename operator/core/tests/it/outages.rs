@@ -142,6 +142,22 @@ fn a_denial_of_io_uring_is_a_note() {
 }
 
 #[test]
+fn the_savings_of_a_higher_format_level_are_a_note_that_others_do_not_hide() {
+    let mut cluster = settled(1);
+    for (reclaimable_bytes, refused, reason) in
+        [(90, 0, "Healthy"), (870, 0, "FormatLevelLow"), (810, 1, "IoUringRefused")]
+    {
+        let check = cluster.check.as_mut().unwrap();
+        check.sizes = model::LogSizes { record_bytes: 100, disk_bytes: 1_000, reclaimable_bytes };
+        check.io_uring_refused = vec!["clicks-stream-0".to_owned(); refused];
+        cluster.settle();
+        let note = cluster.condition("Degraded");
+        assert!(note.starts_with(&format!("False {reason}")), "{note}");
+        assert_eq!(note.contains("would free about 80 %"), reason != "Healthy", "{note}");
+    }
+}
+
+#[test]
 fn a_stream_that_is_deleted_without_its_objects_keeps_pods_and_volumes() {
     for has_kubernetes_finished in [false, true] {
         let mut cluster = settled(1);

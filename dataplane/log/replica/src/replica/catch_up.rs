@@ -2,8 +2,11 @@
 //!
 //! The limit does not apply while a commit waits. It is also raised by the rate of new entries, because otherwise the
 //! follower of a fast shard would never catch up.
+//!
+//! Entries from packs take many times more space until the follower has packed them again. So a follower can ask for a
+//! pause, which also ends when a commit waits.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +15,7 @@ use futures_util::StreamExt;
 use futures_util::future::{LocalBoxFuture, OptionFuture};
 use futures_util::stream::FuturesUnordered;
 use membership::MemberId;
+use planted::{Bug, is_planted};
 use shard_log::{Batch, ReadError};
 use storage::Storage;
 use tokio::time::Instant;
@@ -43,6 +47,9 @@ pub(super) struct Fetches {
     credit_bytes: isize,
     /// The commit index at the last tick, and the number of ticks for which it has been waiting.
     commit: (u64, u64),
+    pub(super) is_own_paused: bool,
+    /// From the last reply of each follower to a heartbeat.
+    pub(super) paused_followers: BTreeMap<MemberId, bool>,
 }
 
 impl Fetches {
@@ -80,6 +87,11 @@ impl Fetches {
 }
 
 impl<S: Storage> Replica<S> {
+    /// Declares whether the leader should hold back the old entries that this replica lacks.
+    pub fn set_catch_up_paused(&mut self, is_paused: bool) {
+        self.fetches.is_own_paused = is_paused && !is_planted(Bug::OutrunPacking);
+    }
+
     pub(super) fn start_fetches(&mut self) {
         let term = self.node.raft.term;
         let is_limited = self.fetches.credit_bytes <= 0 && !self.fetches.is_commit_waiting();
@@ -134,8 +146,9 @@ impl<S: Storage> Replica<S> {
         let can_take = |member: &MemberId| {
             let is_congested =
                 self.changes.pod_of(*member).is_some_and(|pod| (self.is_congested)(pod));
+            let is_paused = self.fetches.paused_followers.get(member) == Some(&true);
             !self.withholds_records_from(*member)
-                && (!is_congested || self.fetches.is_commit_waiting())
+                && (!is_congested && !is_paused || self.fetches.is_commit_waiting())
         };
         let raft = &self.node.raft;
         let waiting =

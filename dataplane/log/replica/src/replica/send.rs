@@ -43,6 +43,7 @@ impl<S: Storage> Replica<S> {
                 are_others_in_sync: self.is_leader() && self.are_others_in_sync(message.to),
                 is_suspect: self.repair.is_suspect(),
                 is_reserve_reached: self.reserves.is_own_reached,
+                is_catch_up_paused: self.fetches.is_own_paused,
                 leader_commit: if tells_commit { self.node.raft.raft_log.committed } else { 0 },
                 ..HeartbeatExtras::default()
             };

@@ -9,5 +9,6 @@ mod lost_files;
 mod model_test;
 mod packs;
 mod read_ahead;
+mod released;
 mod replica;
 mod run;

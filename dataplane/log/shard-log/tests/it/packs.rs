@@ -6,13 +6,13 @@ use model::{Offset, UnixMillis};
 use planted::Bug;
 use shard_log::bundle::BundleEntries;
 use shard_log::{
-    Entry, EntryKind, OpenMode, Opened, Options, PackError, PackOutcome, Packer, ReadError,
-    ReadRequest, Reader, RecordBuffer,
+    Entry, EntryKind, OpenMode, Opened, Options, PackError, PackMode, PackOutcome, Packer,
+    ReadError, ReadRequest, Reader, RecordBuffer,
 };
 use storage::sim::{Faults, Random, Sim, SimStorage};
 
 use crate::run::{
-    LOG_ID, LogOperation, Run, directory, on_log_thread, open, pack_all, segment_path,
+    LOG_ID, LogOperation, Run, UNLIMITED, directory, on_log_thread, open, pack_all, segment_path,
 };
 
 const SEGMENT_BYTES: u64 = 4 << 20;
@@ -50,7 +50,14 @@ async fn filled(sim: &Sim, count: u64, data: fn(u64) -> Vec<u8>) -> Opened<SimSt
 }
 
 async fn pack_first(reader: &Reader<SimStorage>) -> Result<PackOutcome, PackError> {
-    let packer = Packer::new(reader);
+    pack_first_in(UNLIMITED, reader).await
+}
+
+async fn pack_first_in(
+    mode: PackMode,
+    reader: &Reader<SimStorage>,
+) -> Result<PackOutcome, PackError> {
+    let packer = Packer::new(reader, mode);
     let candidate = packer.candidate(UnixMillis(0)).unwrap();
     packer.pack(candidate, async |entries: BundleEntries| entries.encode()).await
 }
@@ -94,8 +101,57 @@ fn large_entries_that_do_not_compress_are_only_sampled() {
         );
         assert!(sim.operations() - operations <= 3, "the segment has four chunks");
         assert!(sim.files(&directory())[&segment_path(1)] == files[&segment_path(1)]);
-        assert_eq!(Packer::new(&log.reader).candidate(UnixMillis(0)), None);
+        assert_eq!(Packer::new(&log.reader, UNLIMITED).candidate(UnixMillis(0)), None);
     });
+}
+
+#[test]
+fn a_pack_that_exceeds_the_memory_budget_is_not_built() {
+    on_log_thread(async {
+        let log = filled(&Sim::new(1), 1, noise).await;
+        let outcome = pack_first_in(PackMode::Write { bytes_max: 300 << 10 }, &log.reader).await;
+        assert_eq!(outcome.unwrap(), PackOutcome::Skipped { file_bytes: SEGMENT_BYTES });
+    });
+}
+
+fn segment_file_bytes(sim: &Sim) -> u64 {
+    let files = sim.files(&directory()).into_iter();
+    files.filter(|(path, _)| path.extension().is_some()).map(|(_, it)| it.len() as u64).sum()
+}
+
+#[test]
+fn an_estimate_changes_no_file_and_predicts_the_sizes_of_the_pack() {
+    let is_close = |found: u64, want: u64| found.abs_diff(want) <= want / 50;
+    for (count, data) in [(1, text as fn(_) -> _), (100, text), (1, noise), (100, noise)] {
+        on_log_thread(async {
+            let sim = Sim::new(1);
+            let log = filled(&sim, count, data).await;
+            let record_bytes = log.reader.written_end().0 * 330;
+            assert_eq!(log.reader.sizes().record_bytes, record_bytes);
+            log.writer.close().await.unwrap();
+
+            let log = open(&sim, OpenMode::Existing).await.unwrap();
+            assert_eq!(log.reader.sizes().record_bytes, record_bytes, "from the mean size");
+            let files = sim.files(&directory());
+            pack_first_in(PackMode::Estimate, &log.reader).await.unwrap();
+            assert!(sim.files(&directory()) == files);
+            let estimate = log.reader.sizes();
+            assert!(is_close(estimate.record_bytes, record_bytes), "{estimate:?}");
+            assert_eq!(estimate.disk_bytes, segment_file_bytes(&sim));
+            log.writer.close().await.unwrap();
+
+            let log = open(&sim, OpenMode::Existing).await.unwrap();
+            pack_first(&log.reader).await.unwrap();
+            let packed = log.reader.sizes();
+            assert!(is_close(packed.record_bytes, record_bytes), "{packed:?}");
+            assert_eq!(
+                (packed.disk_bytes, packed.reclaimable_bytes),
+                (segment_file_bytes(&sim), 0)
+            );
+            let saved_bytes = estimate.disk_bytes - packed.disk_bytes;
+            assert!(is_close(estimate.reclaimable_bytes, saved_bytes), "{estimate:?}, {packed:?}");
+        });
+    }
 }
 
 #[test]
@@ -184,7 +240,7 @@ fn a_damaged_segment_is_kept_and_damage_in_a_pack_is_reported() {
                 assert!(matches!(error, PackError::Read(ReadError::Corrupt(_))), "{error}");
                 assert!(sim.files(&directory()) == files);
             }
-            assert_eq!(Packer::new(&log.reader).candidate(UnixMillis(0)), None);
+            assert_eq!(Packer::new(&log.reader, UNLIMITED).candidate(UnixMillis(0)), None);
             let read_error = read(&log.reader, 0, 1).await.unwrap_err();
             for error in [read_error, log.reader.verify_segment(1, async |_| {}).await.unwrap_err()]
             {

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use model::{Offset, UnixMillis};
 use shard_log::bundle::BundleEntries;
 use shard_log::{
-    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, PackError, Packer, Payload,
-    ReadError, ReadRequest, Reader, RecordBuffer,
+    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, PackError, PackMode, Packer,
+    Payload, ReadError, ReadRequest, Reader, RecordBuffer,
 };
 use storage::sim::{Faults, Sim, SimStorage};
 use tokio::task::{JoinHandle, spawn_local, yield_now};
 
+pub(crate) const UNLIMITED: PackMode = PackMode::Write { bytes_max: u64::MAX };
 pub(crate) const LOG_ID: LogId = LogId(0xfeed);
 
 /// Small segments, so that a few batches fill them.
@@ -101,7 +102,7 @@ pub(crate) async fn open(sim: &Sim, mode: OpenMode) -> Result<Opened<SimStorage>
 }
 
 pub(crate) async fn pack_all(reader: Reader<SimStorage>) -> Result<(), PackError> {
-    let packer = Packer::new(&reader);
+    let packer = Packer::new(&reader, UNLIMITED);
     while let Some(candidate) = packer.candidate(UnixMillis(0)) {
         packer.pack(candidate, async |entries: BundleEntries| entries.encode()).await?;
     }

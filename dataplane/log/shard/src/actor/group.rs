@@ -207,6 +207,8 @@ impl<S: Storage> Actor<S> {
     fn advance(&mut self, group: &mut Group<S>, queue: &mut VecDeque<Write>) -> Result<(), Exit> {
         self.request_trim(group);
         group.replica.set_reserve_reached(*self.is_reserve_reached.borrow());
+        let is_space_low = self.state.disk_reserve.is_space_low();
+        group.replica.set_catch_up_paused(is_space_low && self.state.is_pack_due.get());
         loop {
             if mem::take(&mut self.is_placement_new) {
                 self.follow_placement(group)?;

@@ -148,9 +148,11 @@ impl<S: Storage> Actor<S> {
     /// Begins to use an open log, by itself or as a replica.
     pub(super) fn install(&mut self, opened: Opened<S>) -> Result<(), ReopenError> {
         if let Some(packing) = self.location.packing.clone() {
-            let task = packing.run(Packer::new(&opened.reader), Rc::clone(&self.state));
-            tokio::task::spawn_local(or_abort(task));
+            let packer = Packer::new(&opened.reader, packing.mode);
+            tokio::task::spawn_local(or_abort(packing.run(packer, Rc::clone(&self.state))));
         }
+        let sizes = self.state.metrics.sizes.clone();
+        tokio::task::spawn_local(or_abort(sizes.follow(opened.reader.clone())));
         if !opened.recovered.hard_state.is_empty() {
             self.is_unreplicated = false;
             self.state.reader.replace(None);

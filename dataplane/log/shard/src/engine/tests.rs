@@ -96,7 +96,7 @@ fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
             idle_before_seal: None,
         },
         replication: None,
-        packing: Some(Packing::on_log_thread(PACK_DELAY)),
+        packing: Some(Packing::on_log_thread(PACK_DELAY, Duration::ZERO)),
         data_dir: None,
     };
     let (clock, metrics) = (Arc::clone(clock) as Arc<dyn Clock>, Metrics::register(registry));
@@ -418,7 +418,7 @@ fn held_records_stay_in_a_log_above_its_maximum_size() {
 }
 
 #[test]
-fn segments_are_packed_when_they_are_old_enough_unless_they_expire_soon() {
+fn segments_are_packed_when_they_are_old_or_pile_up_unless_they_expire_soon() {
     test(async {
         let fixture = Fixture::new();
         let retention = Retention { age: 3 * PACK_DELAY, bytes_max: None };
@@ -428,13 +428,34 @@ fn segments_are_packed_when_they_are_old_enough_unless_they_expire_soon() {
             expiring.append(big()).await.unwrap();
             handle.append(big()).await.unwrap();
         }
-        for (pause, packed) in [(PACK_DELAY / 2, 0), (PACK_DELAY, 2)] {
+        for (pause, packed) in [(PACK_DELAY / 2, 1), (PACK_DELAY, 2)] {
             fixture.clock.advance(pause);
             tokio::time::sleep(pause).await;
             assert!(fixture.metric(&format!("leat_pack_segments_total {packed}")));
         }
         assert!(fixture.metric(&format!("leat_pack_saved_bytes_total {}", 2 * (56 << 10))));
         assert_eq!(read(&handle, 0).await.unwrap().records().count(), 7);
+    });
+}
+
+#[test]
+fn the_metrics_follow_the_sizes_of_a_log_until_it_is_deleted() {
+    test(async {
+        let fixture = Fixture::new();
+        let handle = fixture.open("a").await;
+        for _ in 0..8 {
+            handle.append(big()).await.unwrap();
+            fixture.clock.advance(PACK_DELAY / 2);
+            tokio::time::sleep(PACK_DELAY / 2 + Duration::from_secs(5)).await;
+            let sizes = handle.sizes().await.unwrap();
+            // The witness has one block.
+            assert_eq!(sizes.disk_bytes, fixture.sim.used_bytes() - 4_096);
+            assert!(fixture.metric(&format!("leat_shard_disk_bytes {}", sizes.disk_bytes)));
+            assert!(fixture.metric(&format!("leat_shard_record_bytes {}", sizes.record_bytes)));
+        }
+        fixture.engine.delete("/shards/a".into()).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert!(fixture.metric("leat_shard_disk_bytes 0"));
     });
 }
 

@@ -266,6 +266,12 @@ impl Proxy {
                 let call = Call::OffsetAt { shard: self.shard, timestamp };
                 let _ = reply.send(self.offset(call).await);
             }
+            Read::Sizes { reply } => {
+                let _ = reply.send(match self.call(Call::GetSizes(self.shard)).await {
+                    Ok(Reply::Sizes(sizes)) => Ok(sizes),
+                    other => Err(convert::read_error(other)),
+                });
+            }
             Read::Start { reply } => {
                 let _ = reply.send(self.offset(Call::StartOffset(self.shard)).await);
             }

@@ -173,7 +173,11 @@ fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
     let has_no_effect = is_planted(Bug::ResendUnknown)
         || matches!(
             call,
-            Call::Read(_) | Call::OffsetAt { .. } | Call::StartOffset(_) | Call::Checkpoint { .. }
+            Call::Read(_)
+                | Call::OffsetAt { .. }
+                | Call::StartOffset(_)
+                | Call::GetSizes(_)
+                | Call::Checkpoint { .. }
         );
     match answer {
         Ok(Reply::Refused(Refusal::NotLeader | Refusal::NotHere | Refusal::DiskFull))

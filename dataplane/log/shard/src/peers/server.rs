@@ -229,6 +229,13 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
             Err(refusal) => refused(refusal),
             Ok(handle) => (offset(handle.start_offset().await), None),
         },
+        Call::GetSizes(shard) => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => match handle.sizes().await {
+                Ok(sizes) => (Reply::Sizes(sizes), None),
+                Err(error) => refused(convert::refusal_of_read(error)),
+            },
+        },
         Call::Claim { shard, consumer, holder, vacant_for } => match with(shard) {
             Err(refusal) => refused(refusal),
             Ok(handle) => {

@@ -111,6 +111,7 @@ async fn policies_apply_as_to_the_operations_of_aws() {
     fixture.activate("s").await;
     for (operation, action) in [
         ("GetRecordCounts", "kinesis:ListShards"),
+        ("GetStreamSizes", "kinesis:DescribeStreamSummary"),
         ("GetRecentShardIterator", "kinesis:GetShardIterator"),
     ] {
         let statement = json!({
@@ -124,4 +125,17 @@ async fn policies_apply_as_to_the_operations_of_aws() {
         let error = inspect(&fixture, operation, request).await.unwrap_err();
         assert!(error.starts_with("AccessDeniedException") && error.contains(action), "{error}");
     }
+}
+
+#[tokio::test]
+async fn sizes_include_partition_keys_and_count_the_shards_that_they_lack() {
+    let Running { fixture, engine, .. } = Running::new().await;
+    put(&fixture, "a bb ccc").await;
+    let sizes = async || {
+        let sizes = inspect(&fixture, "GetStreamSizes", json!({"StreamName": "s"})).await.unwrap();
+        ["RecordBytes", "DiskBytes", "UnavailableShards"].map(|name| sizes[name].as_u64().unwrap())
+    };
+    assert_eq!(sizes().await, [9, 256 << 10, 0]);
+    engine.shutdown().await;
+    assert_eq!(sizes().await, [0, 0, 1]);
 }
