@@ -137,11 +137,15 @@ impl Disk {
     }
 
     fn create(&mut self, parent: INodeNo, name: &OsStr, node: Node) -> Result<FileAttr, Errno> {
+        let number = self.add(node);
+        self.link(parent, name, number)
+    }
+
+    fn link(&mut self, parent: INodeNo, name: &OsStr, number: u64) -> Result<FileAttr, Errno> {
         let name = text(name)?;
         if self.directory(parent)?.visible.contains_key(&name) {
             return Err(Errno::EEXIST);
         }
-        let number = self.add(node);
         self.directory(parent)?.change(Change::Set(name, number));
         self.attributes(INodeNo(number))
     }
@@ -301,10 +305,11 @@ impl Filesystem for Served {
 
     fn mkdir(&self, _: &Request, parent: INodeNo, name: &OsStr, _: u32, _: u32, reply: ReplyEntry) {
         let node = Node::Directory(Directory::default());
-        match lock(&self.disk).create(parent, name, node) {
-            Ok(attributes) => reply.entry(&TTL, &attributes, Generation(0)),
-            Err(error) => reply.error(error),
-        }
+        send_entry(lock(&self.disk).create(parent, name, node), reply);
+    }
+
+    fn link(&self, _: &Request, file: INodeNo, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
+        send_entry(lock(&self.disk).link(parent, name, file.0), reply);
     }
 
     fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
@@ -451,6 +456,13 @@ impl Filesystem for Served {
         let size = index(offset + length);
         let grow = |file: &mut File| file.resize(file.visible.len().max(size));
         send_reply(lock(&self.disk).file(ino).map(grow), reply);
+    }
+}
+
+fn send_entry(result: Result<FileAttr, Errno>, reply: ReplyEntry) {
+    match result {
+        Ok(attributes) => reply.entry(&TTL, &attributes, Generation(0)),
+        Err(error) => reply.error(error),
     }
 }
 

@@ -25,7 +25,7 @@ pub(crate) struct Setup {
     /// The memory budget of each end of these connections.
     pub(crate) link_bytes_max: usize,
     pub(crate) pacing: Pacing,
-    /// The age at which segments are packed, if they are.
+    /// `None` if no segments are packed. Otherwise, the delay for logs with a size limit, and before idle logs are sealed.
     pub(crate) pack_delay: Option<Duration>,
     /// The time to compress one bundle.
     pub(crate) bundle_time: Duration,

@@ -116,8 +116,10 @@ async fn packing_on_a_full_disk_loses_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let disk = SmallDisk::mount(directory.path(), 128).unwrap();
     let records = fill(&at_level("1", disk.path())).await;
-    // The newest sealed segments remain for the next start, because they are not due yet.
-    Leat::start(&at_level("2", disk.path())).unwrap().kill();
+    // The level comes from a new directory, so that no segment is packed yet.
+    Leat::start(&Start::on(&disk.path().join("new"))).unwrap().kill();
+    std::fs::remove_file(disk.path().join("lock")).unwrap();
+    std::fs::rename(disk.path().join("new/lock"), disk.path().join("lock")).unwrap();
     // A start removes unused files, which would free space. It does not while they have a second name.
     for (number, file) in read_files(disk.path()).into_keys().enumerate() {
         std::fs::hard_link(disk.path().join(file), disk.path().join(number.to_string())).unwrap();
@@ -130,9 +132,8 @@ async fn packing_on_a_full_disk_loses_nothing() {
 
     disk.free().unwrap();
     let leat = Leat::start(&Start::on(disk.path())).unwrap();
-    put(&rust_sdk(&leat.endpoint()), "clicks", 200, 20_000).await;
     wait_for_metric(&leat, "leat_pack_segments_total");
-    assert_eq!(read(&leat).await.len(), 2 * records.len());
+    assert!(read(&leat).await == records);
 }
 
 mod downgrade {

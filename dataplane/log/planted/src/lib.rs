@@ -84,6 +84,8 @@ pub enum Bug {
     KeepPositions,
     /// A pack is put in place although its segment has been trimmed or truncated.
     PackTrimmedSegment,
+    /// The file of a packed segment is used again while a reader scans it.
+    RecycleScannedFile,
     /// Packs are written while earlier versions can still open the data directory.
     FormatBeforeLock,
     /// A follower with little free space gets old entries faster than it packs them.

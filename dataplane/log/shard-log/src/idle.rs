@@ -40,8 +40,7 @@ impl<S: Storage> Writer<S> {
     }
 
     fn has_large_unsealed_files(&self) -> bool {
-        let prepared_bytes = if self.preparer.is_idle() { 0 } else { self.next_size_bytes() };
-        let bytes = self.state().active().size_bytes + prepared_bytes;
+        let bytes = self.state().active().size_bytes + self.shared.unused.bytes();
         self.options.segment_bytes_min * SEALED_SIZE_FACTOR <= bytes
     }
 

@@ -1,8 +1,8 @@
 //! Replaces a sealed segment by a *pack*: a file of the same name with the same entries in [bundles](crate::bundle).
 //!
 //! The pack is built in memory, written to a temporary file, synced, read back, and renamed over the segment. After any
-//! crash, the name refers to one of two complete files. Running reads continue in the old file. The writer takes no part,
-//! and appends meanwhile.
+//! crash, the name refers to one of two complete files. Running reads continue in the old file; without any, that
+//! file can become the [spare](crate::prepare). The writer takes no part, and appends meanwhile.
 
 use std::io;
 use std::mem;
@@ -17,6 +17,7 @@ use crate::batch::Batch;
 use crate::bundle::{BundleEntries, EncodedBundle};
 use crate::error::{PackError, ReadError};
 use crate::format::{BatchHeader, BatchKind, PackLayout, PackedSizes, encode_batch};
+use crate::prepare::SPARE_FILE;
 use crate::read::Reader;
 use crate::scan::{CHUNK_BYTES_MAX, SegmentScan};
 use crate::segment;
@@ -34,8 +35,6 @@ const SAMPLE_BYTES: u64 = 1 << 20;
 pub struct Packer<S: Storage> {
     shared: Rc<Shared<S>>,
     mode: PackMode,
-    /// The segment that was active when the packer was created.
-    first_new_segment: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +53,7 @@ pub struct PackCandidate {
     pub file_bytes: u64,
     /// The sealed segments after this one.
     pub later_segments: usize,
-    /// True if the segment was sealed before the packer was created.
+    /// True if the segment was sealed before the log was opened.
     pub is_preexisting: bool,
 }
 
@@ -95,8 +94,7 @@ enum BuildOutcome {
 impl<S: Storage> Packer<S> {
     #[must_use]
     pub fn new(reader: &Reader<S>, mode: PackMode) -> Packer<S> {
-        let first_new_segment = reader.shared.state.borrow().active().number;
-        Packer { shared: Rc::clone(&reader.shared), mode, first_new_segment }
+        Packer { shared: Rc::clone(&reader.shared), mode }
     }
 
     #[must_use]
@@ -127,7 +125,7 @@ impl<S: Storage> Packer<S> {
             last_timestamp: segment.end.timestamp,
             file_bytes: segment.size_bytes,
             later_segments: sealed.len(),
-            is_preexisting: segment.number < self.first_new_segment,
+            is_preexisting: segment.number < self.shared.first_new_segment,
         })
     }
 
@@ -187,13 +185,17 @@ impl<S: Storage> Packer<S> {
         };
         let outcome = self.store(number, pack).await;
         if !matches!(outcome, Ok(PackOutcome::Packed { .. })) {
-            let _files = self.shared.files.read().await;
-            if !self.shared.is_closed.get() {
-                // After a failure, the next pack or recovery removes the file.
-                let _ = self.shared.storage.remove(&temporary_path(&self.shared.directory)).await;
-            }
+            self.remove_temporary(PACKING_FILE).await;
         }
         outcome
+    }
+
+    async fn remove_temporary(&self, name: &str) {
+        let _files = self.shared.files.read().await;
+        if !self.shared.is_closed.get() {
+            // After a failure, recovery removes the file.
+            let _ = self.shared.storage.remove(&self.shared.directory.join(name)).await;
+        }
     }
 
     fn record_projection(&self, number: u64, projection: &Projection) {
@@ -256,15 +258,44 @@ impl<S: Storage> Packer<S> {
             created.map_err(failed("creating the file failed"))?
         };
         write_verified(&file, buffers).await?;
-        {
-            let _files = self.shared.files.write().await;
-            if !is_current() && !is_planted(Bug::PackTrimmedSegment) {
-                return Ok(PackOutcome::Obsolete);
-            }
-            self.replace(number, layout).await.map_err(failed("renaming the file failed"))?;
+        let files = self.shared.files.write().await;
+        if !is_current() && !is_planted(Bug::PackTrimmedSegment) {
+            return Ok(PackOutcome::Obsolete);
         }
-        storage.sync_dir(directory).await.map_err(failed("syncing the directory failed"))?;
-        Ok(PackOutcome::Packed { file_bytes: pack_bytes })
+        let spare_bytes = self.link_spare(number).await;
+        let replaced =
+            self.replace(number, layout).await.map_err(failed("renaming the file failed"));
+        // Later cursors read the pack.
+        let is_scanned = self.is_scanned(number) && !is_planted(Bug::RecycleScannedFile);
+        drop(files);
+        let synced =
+            storage.sync_dir(directory).await.map_err(failed("syncing the directory failed"));
+        let stored = replaced.and(synced);
+        match spare_bytes {
+            Some(bytes) if stored.is_ok() && !is_scanned => {
+                self.shared.unused.spare_bytes.set(bytes)
+            }
+            Some(_) => self.remove_temporary(SPARE_FILE).await,
+            None => {}
+        }
+        stored.map(|()| PackOutcome::Packed { file_bytes: pack_bytes })
+    }
+
+    /// Gives a segment's file the name of the spare too, if the log will probably need such a file. Returns its size.
+    async fn link_spare(&self, number: u64) -> Option<u64> {
+        let Shared { storage, directory, state, unused, first_new_segment, .. } = &*self.shared;
+        let bytes = state.borrow_mut().by_number(number)?.size_bytes;
+        let has_current_size = bytes.abs_diff(state.borrow().active().size_bytes) <= bytes / 4;
+        if number < *first_new_segment || !has_current_size || 0 < unused.spare_bytes.get() {
+            return None;
+        }
+        storage.link(&segment::path(directory, number), &directory.join(SPARE_FILE)).await.ok()?;
+        Some(bytes)
+    }
+
+    fn is_scanned(&self, number: u64) -> bool {
+        let mut state = self.shared.state.borrow_mut();
+        state.by_number(number).is_none_or(|segment| 1 < Rc::strong_count(&segment.cursors))
     }
 
     async fn replace(&self, number: u64, layout: PackLayout) -> io::Result<()> {
@@ -286,7 +317,7 @@ impl<S: Storage> Packer<S> {
     }
 }
 
-pub(crate) fn temporary_path(directory: &Path) -> PathBuf {
+fn temporary_path(directory: &Path) -> PathBuf {
     directory.join(PACKING_FILE)
 }
 

@@ -37,9 +37,9 @@ use crate::format::{
     SegmentHead, encode_batch, is_unknown_batch, is_unknown_head,
 };
 use crate::index::SparseIndex;
-use crate::pack::{PACKING_FILE, temporary_path};
+use crate::pack::PACKING_FILE;
 use crate::position::Position;
-use crate::prepare::{NewSegment, PendingRemoval, Preparer};
+use crate::prepare::{NewSegment, PendingRemoval, Preparer, SPARE_FILE};
 use crate::read::Reader;
 use crate::segment::{self, End, Segment};
 use crate::segment_cursor::SegmentCursor;
@@ -111,7 +111,7 @@ pub async fn open_with<S: Storage>(
 ) -> Result<Opened<S>, OpenError> {
     let directory_path = directory.to_owned();
     let mut recovery =
-        Recovery { storage, directory: directory_path, options, has_unfinished_pack: false };
+        Recovery { storage, directory: directory_path, options, temporary_files: Vec::new() };
     if let OpenMode::Create(_) = mode {
         recovery
             .storage
@@ -143,7 +143,7 @@ struct Recovery<S> {
     storage: S,
     directory: PathBuf,
     options: Options,
-    has_unfinished_pack: bool,
+    temporary_files: Vec<&'static str>,
 }
 
 impl<S: Storage> Recovery<S> {
@@ -166,7 +166,8 @@ impl<S: Storage> Recovery<S> {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             listed => listed.map_err(self.io("listing the directory failed"))?,
         };
-        self.has_unfinished_pack = entries.iter().any(|entry| entry.name == PACKING_FILE);
+        let exists = |name: &&str| entries.iter().any(|entry| entry.name == *name);
+        self.temporary_files = [PACKING_FILE, SPARE_FILE].into_iter().filter(exists).collect();
         let mut numbers: Vec<u64> =
             entries.iter().filter_map(|entry| segment::parse_file_name(&entry.name)).collect();
         numbers.sort_unstable();
@@ -239,8 +240,8 @@ impl<S: Storage> Recovery<S> {
     /// If that came back after a power cut, it would end the log before batches that are written from now on.
     async fn remove_leftovers(&self, numbers: &[u64]) -> Result<(), OpenError> {
         let segments = numbers.iter().map(|number| segment::path(&self.directory, *number));
-        let pack = self.has_unfinished_pack.then(|| temporary_path(&self.directory));
-        for path in segments.chain(pack) {
+        let temporary = self.temporary_files.iter().map(|name| self.directory.join(name));
+        for path in segments.chain(temporary) {
             let removed = self.storage.remove(&path).await;
             removed.map_err(self.io("removing an unused segment failed"))?;
         }
@@ -456,7 +457,7 @@ impl<S: Storage> Recovery<S> {
         is_marked: bool,
     ) -> Opened<S> {
         let active = segments.back().expect("a log has at least one segment");
-        let (end, end_position) = (active.end, active.end_position);
+        let Segment { end, end_position, number: first_new_segment, .. } = *active;
         let recovered = Recovered { last_term: end.term, last_index: end.index, ..recovered };
         let tail = Tail::new(self.options.tail_bytes_max);
         let state = RefCell::new(State { segments, tail, durable: end, last_pack_attempt: 0 });
@@ -471,7 +472,8 @@ impl<S: Storage> Recovery<S> {
             is_closed: Cell::new(false),
             changed: Notify::new(),
             resized: Notify::new(),
-            prepared_bytes: Rc::clone(&preparer.prepared_bytes),
+            unused: Rc::clone(&preparer.unused),
+            first_new_segment,
         });
         let writer = Writer {
             shared: Rc::clone(&shared),

@@ -177,6 +177,7 @@ mod tests {
             let segment = Segment {
                 number: 1,
                 file: None::<Rc<()>>,
+                cursors: Rc::default(),
                 size_bytes: 64 << 20,
                 start: End::default(),
                 end: End { index: entries, ..End::default() },

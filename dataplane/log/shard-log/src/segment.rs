@@ -84,6 +84,8 @@ pub(crate) struct Segment<F> {
     pub(crate) number: u64,
     /// Open for the active segment, and for segments that were read recently.
     pub(crate) file: Option<Rc<F>>,
+    /// Each cursor has a clone, whichever handle of the file it reads.
+    pub(crate) cursors: Rc<()>,
     pub(crate) size_bytes: u64,
     /// The state of the log before the segment's first batch.
     pub(crate) start: End,
@@ -107,6 +109,7 @@ impl<F> Segment<F> {
         Segment {
             number: head.segment,
             file: Some(Rc::new(file)),
+            cursors: Rc::default(),
             size_bytes,
             start: End::after(head),
             end: End::after(head),
@@ -163,7 +166,8 @@ impl<F> Segment<F> {
         index.truncate(end.index);
         terms.truncate(end.index);
         let payload_bytes = self.payload_bytes.filter(|_| end.offset == self.end.offset);
-        Segment { file: None, end, end_position, index, terms, payload_bytes, ..*self }
+        let cursors = Rc::clone(&self.cursors);
+        Segment { file: None, cursors, end, end_position, index, terms, payload_bytes, ..*self }
     }
 
     pub(crate) fn free_bytes(&self) -> u64 {

@@ -14,12 +14,15 @@ use crate::segment::Segment;
 /// Returns the batches of a segment, and the entries of each bundle instead of the bundle.
 pub(crate) struct SegmentCursor<F> {
     cursor: Cursor<F>,
+    segment: u64,
     is_pack: bool,
     /// A truncated pack still contains later entries. So does the file that it has replaced, if a crash brings that back.
     last_index: u64,
     /// The remaining entries of a bundle.
     bundled: vec::IntoIter<Batch>,
     position: u64,
+    /// Keeps the packer from recycling the file.
+    _counted: Rc<()>,
 }
 
 impl<F: LogFile> SegmentCursor<F> {
@@ -32,10 +35,12 @@ impl<F: LogFile> SegmentCursor<F> {
     ) -> Self {
         SegmentCursor {
             cursor: Cursor::new(file, position, segment.end_position, chunk_bytes),
+            segment: segment.number,
             is_pack: segment.pack.is_some(),
             last_index: segment.end.index,
             bundled: vec::IntoIter::default(),
             position,
+            _counted: Rc::clone(&segment.cursors),
         }
     }
 
@@ -58,7 +63,11 @@ impl<F: LogFile> SegmentCursor<F> {
     }
 
     pub(crate) async fn next(&mut self) -> Result<Option<Batch>, CursorError> {
-        Ok(self.next_in_file().await?.filter(|batch| batch.header().index <= self.last_index))
+        let next = self.next_in_file().await?;
+        // A batch of a later segment, as in a recycled file, must not pass for the end.
+        Ok(next.filter(|it| {
+            it.header().index <= self.last_index || it.header().segment != self.segment
+        }))
     }
 
     async fn next_in_file(&mut self) -> Result<Option<Batch>, CursorError> {

@@ -25,7 +25,7 @@ impl<S: Storage> Reader<S> {
                 reclaimable_bytes: segment.reclaimable_bytes,
             }
         });
-        let disk_bytes = self.shared.prepared_bytes.get();
+        let disk_bytes = self.shared.unused.bytes();
         sizes.chain([LogSizes { disk_bytes, ..LogSizes::default() }]).sum()
     }
 

@@ -11,6 +11,7 @@ use storage::Storage;
 use tokio::sync::{Notify, RwLock};
 
 use crate::format::LogId;
+use crate::prepare::UnusedFiles;
 use crate::segment::{self, End, Segment};
 use crate::tail::Tail;
 
@@ -33,8 +34,9 @@ pub(crate) struct Shared<S: Storage> {
     pub(crate) changed: Notify,
     /// Notifies one waiter when the sizes of the log are changing.
     pub(crate) resized: Notify,
-    /// The size of the prepared segment.
-    pub(crate) prepared_bytes: Rc<Cell<u64>>,
+    pub(crate) unused: Rc<UnusedFiles>,
+    /// The segment that was active when the log was opened.
+    pub(crate) first_new_segment: u64,
 }
 
 /// Invariants: there is at least one segment, and their numbers increase. Each segment starts at the end of the

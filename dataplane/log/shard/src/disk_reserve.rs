@@ -12,8 +12,9 @@ use tokio::sync::{Notify, watch};
 
 const RESERVE_PERCENT: u64 = 5;
 const RESERVE_BYTES_MAX: u64 = 512 << 20;
-/// With less free space, packing takes precedence. The alert for volumes begins at 15 %.
+/// With less free space, packing takes precedence.
 const LOW_PERCENT: u64 = 25;
+const LOW_BYTES_MAX: u64 = 16 << 30;
 const CHECK_PAUSE: Duration = Duration::from_millis(50);
 
 #[derive(Default)]
@@ -29,7 +30,7 @@ impl DiskReserve {
         self.is_reached.subscribe()
     }
 
-    /// True if less than a quarter of the disk was free at the last check.
+    /// True if little space was free at the last check.
     pub(crate) fn is_space_low(&self) -> bool {
         self.is_space_low.load(Ordering::Relaxed)
     }
@@ -44,7 +45,9 @@ impl DiskReserve {
         loop {
             let was_reached = *self.is_reached.borrow();
             let space = storage.space(&directory).await.filter(|_| !is_planted(Bug::NoDiskReserve));
-            let is_low = space.is_some_and(|it| it.free_bytes < it.total_bytes / 100 * LOW_PERCENT);
+            let is_low = space.is_some_and(|it| {
+                it.free_bytes < LOW_BYTES_MAX.min(it.total_bytes / 100 * LOW_PERCENT)
+            });
             self.is_space_low.store(is_low, Ordering::Relaxed);
             let reached = space.filter(|it| it.free_bytes < free_bytes_min(*it, was_reached));
             if reached.is_some() != was_reached {

@@ -29,7 +29,7 @@ const SLOW_PAUSE_MAX: Duration = Duration::from_millis(100);
 /// What the logs of a process share for packing.
 pub struct Packing {
     pub(crate) mode: PackMode,
-    /// The age of a segment's last record at which it is packed at the latest.
+    /// The age of a segment's last record at which it is packed, in a log with a size limit. Others have no delay.
     delay: Duration,
     /// One pack is built at a time, which limits memory and the load on the disk.
     turn: Mutex<()>,
@@ -153,10 +153,8 @@ impl Packing {
         let now = shard.clock.now();
         // The age of a timestamp in the future is unknown.
         let is_ahead = now.saturating_add(self.delay) < candidate.last_timestamp;
-        // The delay must not let segments pile up. A log with a size limit cannot, and may trim them within seconds.
         let has_size_limit = shard.options.borrow().retention.bytes_max.is_some();
-        let is_piling_up = 0 < candidate.later_segments && !has_size_limit;
-        let is_due = is_ahead || is_piling_up || shard.disk_reserve.is_space_low();
+        let is_due = !has_size_limit || is_ahead || shard.disk_reserve.is_space_low();
         let left = self.delay.saturating_sub(now.since(candidate.last_timestamp));
         Some((candidate, if is_due { Duration::ZERO } else { left }))
     }

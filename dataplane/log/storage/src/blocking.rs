@@ -73,6 +73,11 @@ impl Storage for BlockingStorage {
         unblock(move || std::fs::rename(source, target)).await
     }
 
+    async fn link(&self, source: &Path, target: &Path) -> io::Result<()> {
+        let (source, target) = (source.to_owned(), target.to_owned());
+        unblock(move || std::fs::hard_link(source, target)).await
+    }
+
     async fn shorten(&self, path: &Path, size_bytes: u64) -> io::Result<()> {
         let path = path.to_owned();
         unblock(move || {

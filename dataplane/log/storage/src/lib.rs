@@ -132,6 +132,12 @@ pub trait Storage: Clone + 'static {
     /// As the operating system's.
     async fn rename(&self, source: &Path, target: &Path) -> io::Result<()>;
 
+    /// Gives a file a second name in its directory.
+    ///
+    /// # Errors
+    /// `AlreadyExists`, among others. Some file systems have no hard links.
+    async fn link(&self, source: &Path, target: &Path) -> io::Result<()>;
+
     /// Frees the blocks of a file from `size_bytes` on. Open handles keep their size, and must not write there.
     ///
     /// # Errors

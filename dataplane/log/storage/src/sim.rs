@@ -279,6 +279,19 @@ impl Storage for SimStorage {
         Ok(())
     }
 
+    async fn link(&self, source: &Path, target: &Path) -> io::Result<()> {
+        let mut disk = self.operation().await?;
+        disk.fail_name_change()?;
+        let inode = disk.find(source).ok_or(io::ErrorKind::NotFound)?;
+        if disk.find(target).is_some() {
+            return Err(io::ErrorKind::AlreadyExists.into());
+        }
+        let (directory, name) = disk.directory_of(target)?;
+        directory.change(NameChange::Set(name, inode));
+        disk.inodes[inode].names += 1;
+        Ok(())
+    }
+
     async fn shorten(&self, path: &Path, size_bytes: u64) -> io::Result<()> {
         let mut disk = self.operation().await?;
         let inode = disk.find(path).ok_or(io::ErrorKind::NotFound)?;

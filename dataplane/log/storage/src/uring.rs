@@ -153,6 +153,10 @@ impl Storage for UringStorage {
         blocking::BlockingStorage.rename(source, target).await
     }
 
+    async fn link(&self, source: &Path, target: &Path) -> io::Result<()> {
+        blocking::BlockingStorage.link(source, target).await
+    }
+
     async fn shorten(&self, path: &Path, size_bytes: u64) -> io::Result<()> {
         blocking::BlockingStorage.shorten(path, size_bytes).await
     }

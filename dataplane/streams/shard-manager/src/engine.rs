@@ -11,7 +11,7 @@ use shard::{Engine, EngineOptions, Packing, Replication};
 use shard_log::PackMode;
 use storage::Backend;
 
-/// Consumers that keep up read a segment before it is packed.
+/// A log with a size limit can trim its segments within seconds, as those of lease tables do.
 const PACK_DELAY: Duration = Duration::from_secs(2 * 60);
 const IDLE_BEFORE_SEAL: Duration = Duration::from_secs(10 * 60);
 

@@ -37,7 +37,18 @@ async fn filled(sim: &Sim, count: u64, data: fn(u64) -> Vec<u8>) -> Opened<SimSt
     };
     let mode = OpenMode::Create(LOG_ID);
     let mut log = shard_log::open(sim.storage(), &directory(), mode, options).await.unwrap();
-    while log.reader.oldest_sealed_timestamp().is_none() {
+    fill_until(2, &mut log, count, data).await;
+    log
+}
+
+/// Appends until a segment has begun.
+async fn fill_until(
+    segment: u64,
+    log: &mut Opened<SimStorage>,
+    count: u64,
+    data: fn(u64) -> Vec<u8>,
+) {
+    while log.reader.first_segment_from(segment).is_none() {
         let first = log.reader.written_end().0;
         let mut records = RecordBuffer::default();
         (first..first + count).for_each(|number| records.push("", &data(number)));
@@ -46,7 +57,6 @@ async fn filled(sim: &Sim, count: u64, data: fn(u64) -> Vec<u8>) -> Opened<SimSt
         log.writer.append(entry).await.unwrap();
     }
     log.writer.sync().await.unwrap();
-    log
 }
 
 async fn pack_first(reader: &Reader<SimStorage>) -> Result<PackOutcome, PackError> {
@@ -202,11 +212,45 @@ fn a_sequential_read_continues_while_its_segment_is_packed() {
 }
 
 #[test]
+fn the_file_of_a_packed_segment_becomes_a_later_segment() {
+    on_log_thread(async {
+        let sim = Sim::new(1);
+        let mut log = filled(&sim, 100, text).await;
+        pack_first(&log.reader).await.unwrap();
+        sim.set_space(sim.used_bytes());
+        fill_until(3, &mut log, 100, text).await;
+        let end = log.reader.durable_end().0;
+        sim.restart();
+        let log = open(&sim, OpenMode::Existing).await.unwrap();
+        assert!(read(&log.reader, 0, usize::MAX).await.unwrap().into_iter().eq((0..end).map(text)));
+    });
+}
+
+/// Packs the first segment during its scan, and fills the segment that could get its file.
+async fn scan_slowly() -> Result<(), ReadError> {
+    let mut log = filled(&Sim::new(1), 100, text).await;
+    let (reader, mut is_first) = (log.reader.clone(), true);
+    let pace = async |_| {
+        if std::mem::take(&mut is_first) {
+            pack_first(&log.reader).await.unwrap();
+            fill_until(4, &mut log, 100, text).await;
+        }
+    };
+    reader.verify_segment(1, pace).await
+}
+
+#[test]
+fn a_file_that_is_being_read_is_not_used_again() {
+    on_log_thread(scan_slowly()).unwrap();
+}
+
+#[test]
 fn a_full_disk_leaves_the_segment_and_no_other_file() {
     for writes_need_space in [false, true] {
         on_log_thread(async {
             let sim = Sim::new(1);
-            let log = filled(&sim, 10, text).await;
+            filled(&sim, 10, text).await.writer.close().await.unwrap();
+            let log = open(&sim, OpenMode::Existing).await.unwrap();
             let files = sim.files(&directory());
             sim.set_faults(Faults { writes_need_space, ..Faults::default() });
             let mut space_bytes = sim.used_bytes();
@@ -334,9 +378,9 @@ async fn interrupt_pack(operation: &LogOperation, delay: u32, crash_after: u64) 
 }
 
 fn interrupt_packs() {
-    use LogOperation::{Read, Reopen, Trim, Truncate};
+    use LogOperation::{AppendDurable, Read, Reopen, Trim, Truncate};
     let stride = if std::env::var_os("LEAT_TEST_LONG").is_some() { 1 } else { 8 };
-    for operation in [Trim(1), Truncate(9), Reopen, Read] {
+    for operation in [Trim(1), Truncate(9), Reopen, Read, AppendDurable(vec![900; 20])] {
         for delay in 0..12 {
             let mut crash_after = u64::from(delay) % stride;
             while on_log_thread(interrupt_pack(&operation, delay, crash_after)) {
@@ -359,4 +403,6 @@ fn the_planted_bugs_of_packs_are_found() {
         planted::begin_simulation(Some(bug));
         assert!(std::panic::catch_unwind(interrupt_packs).is_err(), "{bug:?}");
     }
+    planted::begin_simulation(Some(Bug::RecycleScannedFile));
+    assert!(on_log_thread(scan_slowly()).is_err());
 }

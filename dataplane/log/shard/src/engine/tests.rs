@@ -418,22 +418,23 @@ fn held_records_stay_in_a_log_above_its_maximum_size() {
 }
 
 #[test]
-fn segments_are_packed_when_they_are_old_or_pile_up_unless_they_expire_soon() {
+fn segments_are_packed_unless_they_expire_soon_and_later_with_a_size_limit() {
     test(async {
         let fixture = Fixture::new();
         let retention = Retention { age: 3 * PACK_DELAY, bytes_max: None };
         let expiring = fixture.open_with("a", ShardOptions { retention, ..options() }).await;
         let handle = fixture.open("b").await;
-        for _ in 0..7 {
-            expiring.append(big()).await.unwrap();
-            handle.append(big()).await.unwrap();
+        let retention = Retention { bytes_max: Some(1 << 30), ..options().retention };
+        let limited = fixture.open_with("c", ShardOptions { retention, ..options() }).await;
+        for shard in [&expiring, &handle, &limited].repeat(7) {
+            shard.append(big()).await.unwrap();
         }
-        for (pause, packed) in [(PACK_DELAY / 2, 1), (PACK_DELAY, 2)] {
+        for (pause, packed) in [(PACK_DELAY / 2, 2), (PACK_DELAY, 4)] {
             fixture.clock.advance(pause);
             tokio::time::sleep(pause).await;
             assert!(fixture.metric(&format!("leat_pack_segments_total {packed}")));
         }
-        assert!(fixture.metric(&format!("leat_pack_saved_bytes_total {}", 2 * (56 << 10))));
+        assert!(fixture.metric(&format!("leat_pack_saved_bytes_total {}", 4 * (56 << 10))));
         assert_eq!(read(&handle, 0).await.unwrap().records().count(), 7);
     });
 }
@@ -463,7 +464,8 @@ fn the_metrics_follow_the_sizes_of_a_log_until_it_is_deleted() {
 fn packing_continues_after_a_full_disk() {
     test(async {
         let fixture = Fixture::new();
-        let handle = fixture.open("a").await;
+        let retention = Retention { bytes_max: Some(1 << 30), ..options().retention };
+        let handle = fixture.open_with("a", ShardOptions { retention, ..options() }).await;
         for _ in 0..4 {
             handle.append(big()).await.unwrap();
         }

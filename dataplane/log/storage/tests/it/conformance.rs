@@ -18,6 +18,7 @@ async fn suite<S: Storage>(storage: S, directory: PathBuf) {
     }
     the_size_of_a_file_is_fixed(&storage, &directory).await;
     files_are_shortened(&storage, &directory).await;
+    a_second_name_keeps_a_file(&storage, &directory).await;
     files_are_renamed_and_removed(&storage, &directory).await;
     concurrent_writes_do_not_interfere(&storage, &directory).await;
     large_transfers_are_complete(&storage, &directory).await;
@@ -83,6 +84,19 @@ async fn files_are_shortened<S: Storage>(storage: &S, directory: &Path) {
         assert_eq!(read(&file, 0, 4).await, vec![1; 2 * BLOCK_BYTES]);
     }
     storage.remove(&path).await.unwrap();
+}
+
+async fn a_second_name_keeps_a_file<S: Storage>(storage: &S, directory: &Path) {
+    let (first, second) = (directory.join("first"), directory.join("second"));
+    let file = storage.create(&first, BLOCK, Extents::Unwritten).await.unwrap();
+    file.write_durable_at(vec![block(1, 1)], 0).await.0.unwrap();
+    drop(file);
+    storage.link(&first, &second).await.unwrap();
+    let error = storage.link(&first, &second).await.unwrap_err();
+    assert_eq!(error.kind(), std::io::ErrorKind::AlreadyExists);
+    storage.remove(&first).await.unwrap();
+    assert_eq!(read(&storage.open(&second).await.unwrap(), 0, 1).await, vec![1; BLOCK_BYTES]);
+    storage.remove(&second).await.unwrap();
 }
 
 async fn the_size_of_a_file_is_fixed<S: Storage>(storage: &S, directory: &Path) {
