@@ -52,6 +52,11 @@ impl BundleEntries {
         self.entries.is_empty()
     }
 
+    #[must_use]
+    pub fn payload_bytes(&self) -> usize {
+        self.bytes - self.entries.len() * HEADER_BYTES
+    }
+
     pub(crate) fn accepts(&self, entry: &BatchHeader) -> bool {
         let fits = self.bytes + entry.length as usize <= ENTRIES_BYTES_MAX;
         self.entries.first().is_none_or(|first| fits && first.header().term == entry.term)

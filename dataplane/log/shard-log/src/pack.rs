@@ -30,6 +30,8 @@ const SIZE_PERCENT_MAX: u64 = 75;
 /// From this position in the segment on, the size of the pack is projected, so that most data that does not compress is
 /// not even read.
 const SAMPLE_BYTES: u64 = 1 << 20;
+/// Bundles are joined to writes of this size, because disks limit the number of operations.
+const WRITE_BYTES: usize = 512 << 10;
 
 /// Packs the sealed segments of a log, the oldest first. A log may have one running [`pack`](Self::pack) at a time.
 pub struct Packer<S: Storage> {
@@ -385,7 +387,7 @@ fn assemble(head: &Batch, bundles: Vec<EncodedBundle>, sizes: PackedSizes) -> Pa
 /// Writes and syncs a pack, and reads it back, because it is about to become the only copy of its entries on this disk.
 async fn write_verified(file: &impl LogFile, buffers: Vec<AlignedBuffer>) -> Result<(), PackError> {
     let (mut written, mut end_position) = (Vec::with_capacity(buffers.len()), 0);
-    for buffer in buffers {
+    for buffer in join_small(buffers) {
         let (result, buffer) = file.write_at(buffer, end_position).await;
         result.map_err(failed("writing the file failed"))?;
         let position = end_position;
@@ -402,6 +404,19 @@ async fn write_verified(file: &impl LogFile, buffers: Vec<AlignedBuffer>) -> Res
         }
     }
     Ok(())
+}
+
+fn join_small(buffers: Vec<AlignedBuffer>) -> impl Iterator<Item = AlignedBuffer> {
+    let mut buffers = buffers.into_iter().peekable();
+    std::iter::from_fn(move || {
+        let mut parts = vec![buffers.next()?];
+        let mut bytes = parts[0].len();
+        while let Some(next) = buffers.next_if(|next| bytes + next.len() <= WRITE_BYTES) {
+            bytes += next.len();
+            parts.push(next);
+        }
+        Some(AlignedBuffer::concat(&Vec::from_iter(parts.iter().map(|part| &part[..]))))
+    })
 }
 
 fn failed(action: &'static str) -> impl FnOnce(io::Error) -> PackError {

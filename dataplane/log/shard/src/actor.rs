@@ -368,6 +368,12 @@ impl<S: Storage> Actor<S> {
         }
     }
 
+    fn count_written(&self, bytes: usize) {
+        if let Some(packing) = &self.location.packing {
+            packing.count_written(bytes);
+        }
+    }
+
     fn set_lacks_space(&mut self, lacks_space: bool) {
         if lacks_space != self.lacks_space.is_some() {
             self.lacks_space = lacks_space.then(|| self.count_as_full());

@@ -14,6 +14,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::error::chain;
 use crate::reads::SharedShard;
+use pauses::Pauses;
+
+mod pauses;
 
 /// A segment that expires sooner is not worth packing.
 const LIFETIME_MIN: Duration = Duration::from_secs(10 * 60);
@@ -22,9 +25,6 @@ const RETRY_PAUSE: Duration = Duration::from_secs(60);
 const NICENESS: i32 = 19;
 /// Packing has fallen behind the writes if this number of sealed segments follow the one to pack.
 const BEHIND_SEGMENTS_MIN: usize = 3;
-/// At the slow pace, a pause follows each bundle. It is this many times as long as the work.
-const SLOW_PAUSE_FACTOR: u32 = 3;
-const SLOW_PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// What the logs of a process share for packing.
 pub struct Packing {
@@ -34,6 +34,7 @@ pub struct Packing {
     /// One pack is built at a time, which limits memory and the load on the disk.
     turn: Mutex<()>,
     compression: Compression,
+    pauses: Pauses,
 }
 
 enum Compression {
@@ -49,10 +50,9 @@ enum Compression {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Pace {
-    /// For segments from before the start. There can be terabytes of them, and writes need the disk too.
-    Slow,
-    /// Without pauses, on idle processors.
-    Normal,
+    WithPauses,
+    /// Uses all the time that the processors are idle.
+    Continuous,
     /// Competes with requests for the processors.
     Urgent,
 }
@@ -65,7 +65,13 @@ impl Packing {
     pub fn start(mode: PackMode, delay: Duration) -> io::Result<Arc<Packing>> {
         let (background, urgent) = (Compressor::start(NICENESS)?, Compressor::start(0)?);
         let compression = Compression::Threads { background, urgent };
-        Ok(Arc::new(Packing { mode, delay, turn: Mutex::default(), compression }))
+        Ok(Arc::new(Packing {
+            mode,
+            delay,
+            turn: Mutex::default(),
+            compression,
+            pauses: Pauses::default(),
+        }))
     }
 
     /// Packs without another thread, as a simulation needs it. Each bundle takes `bundle_time`.
@@ -73,7 +79,20 @@ impl Packing {
     pub fn on_log_thread(delay: Duration, bundle_time: Duration) -> Arc<Packing> {
         let compression = Compression::Simulated { bundle_time };
         let mode = PackMode::Write { bytes_max: u64::MAX };
-        Arc::new(Packing { mode, delay, turn: Mutex::default(), compression })
+        Arc::new(Packing {
+            mode,
+            delay,
+            turn: Mutex::default(),
+            compression,
+            pauses: Pauses::default(),
+        })
+    }
+
+    /// Tells the rate of writes, with which packing has to keep up.
+    pub(crate) fn count_written(&self, bytes: usize) {
+        if self.mode != PackMode::Estimate {
+            self.pauses.count_written(bytes);
+        }
     }
 
     /// Packs the segments of a log until the log is closed.
@@ -99,13 +118,13 @@ impl Packing {
                 continue;
             };
             let mut work_start = Instant::now();
-            let encode = async |entries| {
+            let encode = async |entries: BundleEntries| {
                 // The log goes on sealing segments meanwhile.
                 let current = packer.candidate(candidate.last_timestamp).unwrap_or(candidate);
-                let pace = self.pace(current, &shard);
+                let (pace, bytes) = (self.pace(current, &shard), entries.payload_bytes());
                 let bundle = self.encode(entries, pace).await;
-                if pace == Pace::Slow {
-                    sleep(SLOW_PAUSE_MAX.min(work_start.elapsed() * SLOW_PAUSE_FACTOR)).await;
+                if pace == Pace::WithPauses {
+                    self.pauses.pause(bytes, work_start).await;
                 }
                 work_start = Instant::now();
                 bundle
@@ -161,11 +180,12 @@ impl Packing {
 
     fn pace<S: Storage>(&self, candidate: PackCandidate, shard: &SharedShard<S>) -> Pace {
         match self.mode {
-            PackMode::Estimate => Pace::Slow,
+            PackMode::Estimate => Pace::WithPauses,
             _ if shard.disk_reserve.is_space_low() => Pace::Urgent,
-            _ if candidate.is_preexisting => Pace::Slow,
+            // After the level was raised, there can be terabytes of earlier segments.
+            _ if candidate.is_preexisting || candidate.later_segments == 0 => Pace::WithPauses,
             _ if BEHIND_SEGMENTS_MIN <= candidate.later_segments => Pace::Urgent,
-            _ => Pace::Normal,
+            _ => Pace::Continuous,
         }
     }
 

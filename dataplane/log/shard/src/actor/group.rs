@@ -185,6 +185,8 @@ impl<S: Storage> Actor<S> {
                     queue.extend(writes.drain(..));
                 }
                 _ = group.inbox.recv_many(&mut messages, INBOX_MESSAGES_MAX) => {
+                    // Most bytes of messages are entries for this follower.
+                    self.count_written(messages.iter().map(|(_, message)| message.len()).sum());
                     messages.drain(..).for_each(|(pod, message)| group.replica.receive(&pod, message));
                 }
                 () = group.replica.wait() => {}

@@ -197,6 +197,7 @@ impl<S: Storage> Actor<S> {
         metrics.committed_bytes.inc_by(bytes as u64);
         metrics.commit_bytes.observe(bytes as f64);
         metrics.commit_seconds.observe(started.elapsed().as_secs_f64());
+        self.count_written(bytes);
     }
 }
 
