@@ -37,8 +37,12 @@ pub(crate) async fn resolve(
         );
     }
     if stored != Some(level) {
-        let object =
-            json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {ENTRY: level.to_string()}});
+        let object = json!({
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": CONFIG_MAP},
+            "data": {ENTRY: level.to_string()},
+        });
         api.patch(CONFIG_MAP, &PatchParams::apply(FIELD_MANAGER).force(), &Patch::Apply(object))
             .await?;
     }
