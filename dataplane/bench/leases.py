@@ -9,14 +9,13 @@ each lease is renewed every 3.3 seconds.
 """
 
 import argparse
-import os
 import shutil
 import statistics
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from servers.harness import DATA, ROOT, WORK, Command, free_ports, processor_seconds, run, running
+from servers.harness import DATA, ROOT, WORK, Command, free_ports, prepare_work, processor_seconds, run, running
 from servers.kinesis import standalone_command
 
 CLIENT, LOCAL = WORK / "leases", ROOT / "e2e/clients/sdk/dynamodb"
@@ -70,10 +69,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="0 leaves the comparison out")
     parser.add_argument("--minutes", type=int, default=5, help="the duration of the KCL's load")
     options = parser.parse_args()
-    # Leat must not request credentials from the metadata service of a cloud.
-    os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_METADATA_ENDPOINT="http://127.0.0.1:1")
-    shutil.rmtree(DATA, ignore_errors=True)
-    DATA.mkdir(parents=True)
+    prepare_work()
     run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", CLIENT, "./leases")
     run("mvn", "-q", "-B", "-f", LOCAL, "dependency:copy-dependencies")
     leat, disk, memory = free_ports(3)

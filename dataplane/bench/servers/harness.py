@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shutil
 import socket
 import subprocess
 import time
@@ -41,6 +42,14 @@ class Result(NamedTuple):
     megabytes_per_second: float
     server_milliseconds_per_megabyte: float | None = None
     single_write_p99_milliseconds: float | None = None
+
+
+def prepare_work() -> None:
+    """Empties the directory for data, and sets the access key for servers and clients."""
+    # Leat must not request credentials from the metadata service of a cloud.
+    os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_METADATA_ENDPOINT="http://127.0.0.1:1")
+    shutil.rmtree(DATA, ignore_errors=True)
+    DATA.mkdir(parents=True)
 
 
 def run(*command: str | Path, stdin: str = "") -> str:

@@ -45,8 +45,8 @@ def measure_process(port: int, command: Command, load: Load) -> Result:
         return measure_stream(endpoint, processes, load)
 
 
-def standalone_command(port: int, verifies: bool = True, program: Path = LEAT) -> Command:
-    command = [str(program), "standalone", f"--data-dir={DATA / 'leat'}", f"--listen=127.0.0.1:{port}"]
+def standalone_command(port: int, verifies: bool = True, program: Path = LEAT, data: Path = DATA / "leat") -> Command:
+    command = [str(program), "standalone", f"--data-dir={data}", f"--listen=127.0.0.1:{port}"]
     if verifies:
         entries = (f"{name.lower()} = {os.environ[name]}\n" for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
         (DATA / "credentials").write_text("[default]\n" + "".join(entries))

@@ -2,10 +2,10 @@
 package signed
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"log"
 	"net/http"
 	"os"
@@ -32,7 +32,10 @@ func (service Service) Call(operation, body string) []byte {
 	Must(0, signer.SignHTTP(context.Background(), key, request, hash, service.Name, "us-east-1", time.Now()))
 	response := Must(client.Do(request))
 	defer response.Body.Close()
-	text := Must(io.ReadAll(response.Body))
+	// A buffer that grows would take longer than the server needs for a large reply.
+	buffer := bytes.NewBuffer(make([]byte, 0, response.ContentLength+bytes.MinRead))
+	Must(buffer.ReadFrom(response.Body))
+	text := buffer.Bytes()
 	if response.StatusCode != http.StatusOK {
 		log.Fatalf("%s: %s", operation, text)
 	}
