@@ -56,6 +56,8 @@ pub(super) async fn random_packing() {
     let (replicas, pack_delay) = (pick(&[1, 3]), Some(pick(&[Duration::ZERO, millis(700)])));
     let bundle_time = millis(pick(&[0, 100]));
     let cluster = run_faults(Setup { pack_delay, bundle_time, ..Setup::busy(replicas) }).await;
+    // A low limit can trim each segment before it is packed.
+    cluster.api_server.retain_bytes(1 << 30);
     let has_packed = || cluster.pods.iter().any(|pod| 0 < pod.metric("leat_pack_segments_total"));
     run::until(RECOVERY_MAX * 2, "a pack", has_packed).await;
     if 1 < replicas {
