@@ -32,7 +32,9 @@ from servers.kinesis import LEAT, standalone_command
 CLIENT = WORK / "records"
 RECORD_BYTES = 300
 CONNECTIONS = 16
-ROUND_SECONDS = 10
+HIGHEST_RATE_SECONDS = 5
+# In a shorter round, much of the packing would come after the writes.
+ROUND_SECONDS = 40
 # Until an idle shard has sealed its newest segment.
 IDLE_SECONDS = 610
 MIB = 1 << 20
@@ -161,7 +163,7 @@ def report(title: str, rounds: dict[Server, list[float]]) -> None:
     old, new = rounds.values()
     ratios = [after / before for before, after in zip(old, new, strict=True)]
     medians = f"baseline {statistics.median(old):7.1f}, with packing {statistics.median(new):7.1f}"
-    ratio = f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
+    ratio = f"{statistics.median(ratios):.2f} (rounds: {', '.join(f'{it:.2f}' for it in ratios)})"
     print(f"  {title:36} {medians}, ratio {ratio}", flush=True)
 
 
@@ -171,7 +173,7 @@ def writes(servers: list[Server], rounds: int) -> None:
         server.wait_until_idle()
         return requests / seconds
 
-    requests = round(min(highest_rate(server, 2_000) for server in servers) * ROUND_SECONDS / 2)
+    requests = round(min(highest_rate(server, 2_000) for server in servers) * HIGHEST_RATE_SECONDS)
     rates: dict[Server, list[float]] = {server: [] for server in servers}
     for server in alternating(servers, 3):
         rates[server].append(highest_rate(server, requests))
