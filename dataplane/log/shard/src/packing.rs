@@ -21,8 +21,6 @@ mod pauses;
 /// A segment that expires sooner is not worth packing.
 const LIFETIME_MIN: Duration = Duration::from_secs(10 * 60);
 const RETRY_PAUSE: Duration = Duration::from_secs(60);
-/// The niceness with which requests get the processors first.
-const NICENESS: i32 = 19;
 /// Packing has fallen behind the writes if this number of sealed segments follow the one to pack.
 const BEHIND_SEGMENTS_MIN: usize = 3;
 
@@ -63,7 +61,12 @@ impl Packing {
     /// # Errors
     /// The operating system cannot start a thread.
     pub fn start(mode: PackMode, delay: Duration) -> io::Result<Arc<Packing>> {
-        let (background, urgent) = (Compressor::start(NICENESS)?, Compressor::start(0)?);
+        let background = Compressor::start(|| {
+            if let Err(error) = storage::priority::run_when_idle() {
+                tracing::warn!(%error, "cannot lower the priority of packing; it may delay requests");
+            }
+        })?;
+        let urgent = Compressor::start(|| ())?;
         let compression = Compression::Threads { background, urgent };
         Ok(Arc::new(Packing {
             mode,
@@ -207,12 +210,11 @@ impl Packing {
 struct Compressor(mpsc::SyncSender<(BundleEntries, oneshot::Sender<Option<EncodedBundle>>)>);
 
 impl Compressor {
-    fn start(niceness: i32) -> io::Result<Compressor> {
+    fn start(set_priority: fn()) -> io::Result<Compressor> {
         let (sender, jobs) = mpsc::sync_channel(1);
         let compressor = Compressor(sender);
         thread::Builder::new().name("pack".to_owned()).spawn(move || {
-            // On Linux, a priority belongs to a thread.
-            let _ = rustix::process::nice(niceness);
+            set_priority();
             for (entries, reply) in jobs {
                 let _ = reply.send(entries.encode());
             }

@@ -18,6 +18,7 @@ pub mod blocking;
 mod buffer;
 pub mod crashsafe;
 mod direct;
+pub mod priority;
 pub mod sim;
 pub mod uring;
 
