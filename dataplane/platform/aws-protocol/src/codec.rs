@@ -17,6 +17,7 @@ mod body_error;
 mod cbor;
 mod json;
 mod json_tokens;
+mod json_writer;
 
 /// The largest number of values in a body. The largest valid PutRecords has about 2,000. Without this limit, a body
 /// with millions of empty records would need many times its size when decoded.
@@ -119,13 +120,23 @@ fn refusal(error: BodyError, encoding: &str) -> ApiError {
 /// # Panics
 /// If a shape cannot be encoded. All shapes of the services can.
 pub fn encode(encoding: Encoding, shape: &impl Serialize) -> Bytes {
+    encode_with_capacity(encoding, shape, 128)
+}
+
+/// As [`encode`], for a large body, which would be copied several times while it grows to `capacity` bytes.
+///
+/// # Panics
+/// As [`encode`].
+pub fn encode_with_capacity(encoding: Encoding, shape: &impl Serialize, capacity: usize) -> Bytes {
+    let mut body = Vec::with_capacity(capacity);
     match encoding {
         Encoding::Json | Encoding::Json10 | Encoding::RestJson => {
-            serde_json::to_vec(shape).expect("shapes have a JSON form").into()
+            json_writer::append(shape, &mut body)
         }
-        Encoding::Cbor | Encoding::RpcCbor => cbor::to_vec(shape).into(),
-        Encoding::Query => crate::query::elements(&encode(Encoding::Json, shape)).into(),
+        Encoding::Cbor | Encoding::RpcCbor => cbor::append(shape, &mut body),
+        Encoding::Query => return crate::query::elements(&encode(Encoding::Json, shape)).into(),
     }
+    body.into()
 }
 
 /// Converts an error of serde to AWS's text. Other errors keep serde's text. The names of Rust types would mean nothing

@@ -7,7 +7,7 @@ use std::ops::Deref;
 use base64_simd::STANDARD;
 use model::UnixMillis;
 use serde::de::{self, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer, ser};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A text that is borrowed from the body, unless it had escapes or several parts.
 #[derive(Clone, Debug)]
@@ -147,23 +147,15 @@ impl<'de: 'a, 'a> Deserialize<'de> for Blob<'a> {
     }
 }
 
+/// Only [`codec::encode`](crate::codec::encode) turns these bytes into base64. serde_json alone writes a list of numbers.
 impl Serialize for Blob<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match (&self.0, serializer.is_human_readable()) {
-            (BlobData::Bytes(bytes), true) => {
-                serializer.serialize_str(&STANDARD.encode_to_string(bytes))
-            }
-            (BlobData::Bytes(bytes), false) => serializer.serialize_bytes(bytes),
-            (BlobData::Base64(text, _), true) => {
-                let text = str::from_utf8(text).map_err(ser::Error::custom)?;
-                serializer.serialize_str(text)
-            }
-            (BlobData::Base64(_, count), false) => {
-                let mut bytes = Vec::with_capacity(*count);
-                self.append_to(&mut bytes);
-                serializer.serialize_bytes(&bytes)
-            }
+        if let BlobData::Bytes(bytes) = &self.0 {
+            return serializer.serialize_bytes(bytes);
         }
+        let mut bytes = Vec::new();
+        self.append_to(&mut bytes);
+        serializer.serialize_bytes(&bytes)
     }
 }
 

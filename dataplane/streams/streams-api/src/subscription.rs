@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use auth::Caller;
-use aws_protocol::codec::encode;
+use aws_protocol::codec::encode_with_capacity;
 use aws_protocol::event_stream::{self, exception, initial_response};
 use aws_protocol::{ApiError, Encoding, ErrorCode};
 use aws_service::{EventStream, Permission, authorize};
@@ -31,7 +31,7 @@ use crate::feed::RecordBatch;
 use crate::position::is_stored;
 use crate::resource::ConsumerId;
 use crate::service::StreamsService;
-use crate::shapes::{ChildShard, Record, records};
+use crate::shapes::{ChildShard, Record, body_capacity, records};
 use crate::subscriber_positions::{SubscriberKey, SubscriberPosition};
 use crate::subscriptions::{EndReason, Registration};
 use crate::target::ConsumerTarget;
@@ -437,7 +437,8 @@ impl Subscription {
     }
 
     fn encode(&self, event: &Event<'_>) -> Bytes {
-        let payload = encode(self.encoding, event);
+        let capacity = body_capacity(self.encoding, &event.records);
+        let payload = encode_with_capacity(self.encoding, event, capacity);
         event_stream::event(self.encoding, "SubscribeToShardEvent", &payload)
     }
 

@@ -25,10 +25,9 @@ pub(super) fn from_slice<'de, T: Deserialize<'de>>(
     Ok(value)
 }
 
-pub(super) fn to_vec(value: &impl serde::Serialize) -> Vec<u8> {
-    let mut serializer = minicbor_serde::Serializer::new(Vec::new());
+pub(super) fn append(value: &impl serde::Serialize, body: &mut Vec<u8>) {
+    let mut serializer = minicbor_serde::Serializer::new(body);
     value.serialize(&mut serializer).expect("shapes have a CBOR form");
-    serializer.into_encoder().into_writer()
 }
 
 impl From<minicbor::decode::Error> for BodyError {

@@ -143,7 +143,7 @@ fn the_number_of_values_is_limited_but_texts_can_contain_commas() {
 
 /// Converts JSON to CBOR.
 fn cbor_of(json: &str) -> Vec<u8> {
-    cbor::to_vec(&serde_json::from_str::<serde_json::Value>(json).unwrap())
+    encode(Encoding::Cbor, &serde_json::from_str::<serde_json::Value>(json).unwrap()).into()
 }
 
 #[test]
@@ -219,6 +219,17 @@ fn cbor_of_the_sdks_is_decoded() {
     );
     let written = encode(Encoding::Cbor, &Timestamp(model::UnixMillis(1_700_000_000_123)));
     assert_eq!(&written[..], b"\xc1\x1b\x00\x00\x01\x8b\xcf\xe5\x68\x7b");
+}
+
+#[test]
+fn blobs_of_any_length_are_written_as_base64() {
+    let bytes: Vec<u8> = (0..10_000_u32).map(|at| (at * at / 7) as u8).collect();
+    for length in [0, 1, 2, 3, 3_071, 3_072, 3_073, 6_144, 10_000] {
+        let text = base64_simd::STANDARD.encode_to_string(&bytes[..length]);
+        let received = Blob::of_base64(text.as_bytes().into()).unwrap();
+        let written = encode(Encoding::Json, &[Blob::from(&bytes[..length]), received]);
+        assert_eq!(written, format!(r#"["{text}","{text}"]"#));
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aws_protocol::codec::encode;
+use aws_protocol::codec::encode_with_capacity;
 use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Encoding, ErrorCode};
 use aws_service::{IntoReply, Permission, Reply, invalid_argument};
@@ -15,7 +15,7 @@ use shard::{ReadError, ReadReply, ReadRequest};
 use crate::errors::{self, check_dry_run, no_such_shard, rate_exceeded};
 use crate::resource::Arn;
 use crate::service::StreamsService;
-use crate::shapes::{ChildShard, Record, records};
+use crate::shapes::{ChildShard, Record, body_capacity, records};
 use crate::target::{Call, StreamTarget};
 use crate::token;
 
@@ -231,6 +231,7 @@ impl IntoReply for ReadRecords {
             millis_behind_latest: self.millis_behind_latest,
             child_shards: self.child_shards,
         };
-        Reply::Body(encode(encoding, &output))
+        let capacity = body_capacity(encoding, &output.records);
+        Reply::Body(encode_with_capacity(encoding, &output, capacity))
     }
 }
