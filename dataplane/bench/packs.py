@@ -5,7 +5,8 @@
 
 The records are the flights of nycflights13 as JSON, and Leat verifies signatures.
 
-sizes   One producer waits for each reply. Ten idle minutes later, all segments are packed, and the records are checked.
+sizes   One producer waits for each reply, for at most an hour. Ten idle minutes later, all segments are packed, and the
+        records are checked.
 writes  The p99 at half of the baseline's highest rate, in alternating rounds. Each round ends when packing has ended.
 reads   One consumer reads the stream from its start. Then the start and the memory, also with a tenth of the records.
 """

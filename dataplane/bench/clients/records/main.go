@@ -3,8 +3,8 @@
 //	records ENDPOINT write FILE RECORDS_PER_REQUEST CONNECTIONS REQUESTS REQUESTS_PER_SECOND
 //	records ENDPOINT read|check SHARDS
 //
-// Each line is a record in Base64. With a rate of 0, each connection waits only for its last reply. `check` is a read that
-// decodes the records. The result is one JSON object.
+// Each line is a record in Base64. With a rate of 0, each connection waits only for its last reply. Writing ends after an
+// hour at most. `check` is a read that decodes the records. The result is one JSON object.
 package main
 
 import (
@@ -79,8 +79,11 @@ func write(requests []request, connections, count, rate int) (outcome result) {
 		writers.Add(1)
 		go func() {
 			defer writers.Done()
-			for at := int(taken.Add(1)) - 1; at < count; at = int(taken.Add(1)) - 1 {
-				due := time.Now()
+			for time.Since(started) < time.Hour {
+				at, due := int(taken.Add(1))-1, time.Now()
+				if count <= at {
+					return
+				}
 				if rate > 0 {
 					// The latency of a request that starts late includes the delay.
 					due = started.Add(time.Second * time.Duration(at) / time.Duration(rate))
@@ -94,6 +97,8 @@ func write(requests []request, connections, count, rate int) (outcome result) {
 		}()
 	}
 	writers.Wait()
+	count = min(count, int(taken.Load()))
+	latencies = latencies[:count]
 	outcome.Seconds = time.Since(started).Seconds()
 	for at := range count {
 		outcome.Bytes += requests[at%len(requests)].Bytes
