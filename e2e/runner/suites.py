@@ -72,7 +72,7 @@ SERVERS = [
 ]
 FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
-HISTORIES = [GO_AND_NODE, CHECKER, THREE_NODES]
+HISTORIES = [PYTHON, GO_AND_NODE, CHECKER, THREE_NODES]
 BROWSER = [CONSOLE_TOOLS, CHROMIUM, Setup("faketime", "e2e/packages.sh faketime")]
 DISKS = [*NODES, needs.LOOP_DEVICES]
 
