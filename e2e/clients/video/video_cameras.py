@@ -56,6 +56,13 @@ def changing_parameters() -> Camera:
     return Camera(Media(fine.tracks, frames))
 
 
+def large_key_frames() -> Media:
+    """They exceed the default receive buffer of Linux, but not the default of `net.core.rmem_max`."""
+    media = encode(f"{pictures('400x300', RATE, 1)},noise=alls=60,loop=30:1", h264(RATE, more=":qp=20"))
+    assert 100_000 < len(media.frames[0].data) < 170_000, len(media.frames[0].data)
+    return media
+
+
 CAMERAS: dict[str, Callable[[], Camera]] = {
     "moved": lambda: Camera(video(), {"redirect", "expiring nonce"}),
     "sources": lambda: Camera(video().with_audio(aac()), {"announced source", "changing source", "two sessions"}),
@@ -68,6 +75,14 @@ CAMERAS: dict[str, Callable[[], Camera]] = {
     "open-groups": lambda: switched_on_earlier(":bframes=2:b-adapt=0:open-gop=1"),
     "gradual-refresh": lambda: switched_on_earlier(":intra-refresh=1"),
     "changing-parameters": changing_parameters,
+    "latm": lambda: Camera(video().with_audio(aac()), {"latm"}),
+    "strict": lambda: Camera(video().with_audio(aac()), {"needs options", "resolved urls", "single tracks"}),
+    "old": lambda: Camera(video(), {"no options", "no range", "short connections", "two algorithms"}),
+    "udp-disorder": lambda: Camera(video().with_audio(aac()), {"disorder", "real time"}),
+    "udp-large": lambda: Camera(large_key_frames(), {"real time"}),
+    "udp-reports": lambda: Camera(video(), {"needs reports"}),
+    "udp-losses": lambda: Camera(video(), {"losses", "real time"}),
+    "slow": lambda: Camera(video(), {"slow answer"}),
 }
 
 
@@ -75,6 +90,8 @@ def check(endpoint: str, name: str, camera: Camera) -> None:
     recording = Recording(endpoint, name)
     last_ms = max(frame.time_ms for frame in camera.media.frames) - camera.media.frames[0].time_ms
     wait(f"the media of {name}", lambda: camera.has_played)
+    if "losses" in camera.faults:
+        return
     wait(
         f"the end of {name}",
         lambda: last_ms - 300 < sum(it["FragmentLengthInMilliseconds"] for it in recording.fragments()),
@@ -82,6 +99,9 @@ def check(endpoint: str, name: str, camera: Camera) -> None:
     sent, clip = checksums(camera.media.body()), recording.clip()
     assert len(sent) >= 2 * RATE, (name, len(sent))
     assert checksums(clip) == sent, name
+    if name in {"latm", "strict", "udp-disorder"}:
+        # The first and the last frames of sound can be outside the time of the pictures.
+        assert all(frame.data in clip for frame in aac().frames[2:-2]), name
     if name.startswith(("late", "paused")):
         for url in [recording.hls(), recording.hls(ContainerFormat="MPEG_TS"), recording.dash()]:
             assert checksums(url) == sent, (name, url)

@@ -136,8 +136,9 @@ fn cameras_with_faults_lose_no_picture() {
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: camera}\n\
                   stringData: {user: admin, password: secret}\n";
     let cameras = names.split_whitespace().map(|name| {
+        let transport = if name.starts_with("udp-") { "UDP" } else { "TCP" };
         let spec = format!(
-            "retentionHours: 1, ingest: {{rtsp: {{url: 'rtsp://127.0.0.1:{port}/{name}', fragmentSeconds: 1, \
+            "retentionHours: 1, ingest: {{rtsp: {{url: 'rtsp://127.0.0.1:{port}/{name}', fragmentSeconds: 1, transport: {transport}, \
              credentials: {{usernameRef: {{name: camera, key: user}}, passwordRef: {{name: camera, key: password}}}}}}}}"
         );
         video_stream(name, &spec)
@@ -151,11 +152,12 @@ fn cameras_with_faults_lose_no_picture() {
         ("refused-sound", "refuses the audio track"),
         ("damaged-sound", "damaged audio packets"),
         ("paused-g711", "has silence there"),
+        ("udp-losses", "set transport to TCP"),
     ] {
         let is_it = |line: &str| line.contains(text) && line.ends_with(camera);
         assert!(log.lines().any(is_it), "{camera}: {log}");
     }
-    assert!(!log.contains("password") && !log.contains("packets of video"), "{log}");
+    assert!(!log.contains("password") && log.matches("packets of video").count() == 1, "{log}");
 }
 
 #[test]

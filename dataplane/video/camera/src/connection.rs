@@ -11,22 +11,30 @@ use url::Url;
 use crate::error::{CameraError, quoted};
 use crate::limits::{KEY_FRAME_MAX, REDIRECTS_MAX, SILENCE_MAX};
 use crate::omission::Omission;
-use crate::recorder::Recorder;
-use crate::rtp::Sequencer;
+use crate::recorder::{Recorder, SOUND, StartedTrack, VIDEO};
 use crate::rtsp::{OpenError, Session};
-use crate::settings::{CameraSettings, Credentials};
+use crate::settings::{CameraSettings, Credentials, Transport};
 use crate::sound::SoundPackets;
-
-/// The position of the video in the session.
-const VIDEO: usize = 0;
 
 /// A camera that sends media.
 pub struct Camera {
     session: Session,
     recorder: Recorder,
     clock: Arc<dyn Clock>,
-    connected: Instant,
-    last_picture: Instant,
+    transport: Transport,
+    response_wait: Duration,
+    /// The arrival of the first packet of video.
+    first_packet: Option<Instant>,
+    /// The connection ends if no picture has come by then.
+    deadline: Instant,
+    reported_omissions: usize,
+}
+
+pub enum CameraEvent {
+    /// A Matroska document.
+    Fragment(Vec<u8>),
+    /// [`Camera::omissions`] has a new entry.
+    Omission,
 }
 
 impl Camera {
@@ -57,33 +65,42 @@ impl Camera {
         Err(CameraError::TooManyRedirects)
     }
 
-    /// Waits for the next complete fragment, which is a Matroska document.
+    /// Waits for the next complete fragment or omission.
     ///
     /// # Errors
     /// See [`CameraError`]. The connection must not be used again, but [`finish`](Camera::finish) returns the last frames.
     ///
     /// # Cancel safety
     /// Dropping the future loses no media.
-    pub async fn next_fragment(&mut self) -> Result<Vec<u8>, CameraError> {
+    pub async fn next_event(&mut self) -> Result<CameraEvent, CameraError> {
         loop {
+            let omissions = self.recorder.omissions.len();
+            if std::mem::replace(&mut self.reported_omissions, omissions) < omissions {
+                return Ok(CameraEvent::Omission);
+            }
             if let Some(fragment) = self.recorder.complete.pop_front() {
-                return Ok(fragment);
+                return Ok(CameraEvent::Fragment(fragment));
             }
-            let deadline = self.last_picture + SILENCE_MAX;
-            let next = timeout_at(deadline, self.session.next_packet()).await;
-            let (track, packet) = next.map_err(|_| CameraError::Silent)??;
-            let pictures = self.recorder.pictures;
-            let now_ms = i64::try_from(self.clock.now().0).unwrap_or(0);
-            match track {
-                VIDEO => self.recorder.add_video(&packet, now_ms)?,
-                _ => self.recorder.add_sound(&packet, now_ms),
+            let next = timeout_at(self.deadline, self.session.next_packet()).await;
+            let (track, packet) = next.map_err(|_| self.silence())??;
+            let (pictures, now) = (self.recorder.pictures, Instant::now());
+            self.recorder.add(track, packet, i64::try_from(self.clock.now().0).unwrap_or(0))?;
+            let is_first = track == VIDEO && self.first_packet.is_none();
+            if is_first || pictures < self.recorder.pictures {
+                self.first_packet.get_or_insert(now);
+                self.deadline = now + SILENCE_MAX;
             }
-            if pictures < self.recorder.pictures {
-                self.last_picture = Instant::now();
-            }
-            if !self.recorder.has_key_frame() && KEY_FRAME_MAX < self.connected.elapsed() {
+            let is_late = self.first_packet.is_some_and(|first| first + KEY_FRAME_MAX < now);
+            if is_late && !self.recorder.has_key_frame() {
                 return Err(CameraError::NoKeyFrame);
             }
+        }
+    }
+
+    fn silence(&self) -> CameraError {
+        match self.first_packet {
+            Some(_) => CameraError::Silent,
+            None => CameraError::NoMedia { transport: self.transport, waited: self.response_wait },
         }
     }
 
@@ -128,37 +145,45 @@ async fn open(
     credentials: Option<Credentials>,
     refused_sound: &mut Option<Omission>,
 ) -> Result<Camera, OpenError> {
-    let (mut session, description) = Session::describe(url, credentials).await?;
-    let video = description.tracks.iter().find_map(|track| Some((track, track.standard()?)));
+    let response_wait = settings.response_wait;
+    let (mut session, description) = Session::describe(url, credentials, response_wait).await?;
+    let video = description.video();
     let (video, standard) = video.ok_or_else(|| CameraError::NoVideo(description.encodings()))?;
-    session.set_up(video, settings.transport).await?;
+    let transport = session.set_up(video, settings.transport).await?;
 
-    let mut offers =
-        description.tracks.iter().filter(|it| settings.has_audio && it.kind == "audio");
-    let sound = offers.clone().find_map(|track| Some((track, SoundPackets::new(track)?)));
-    let other_codec = offers.next().filter(|_| sound.is_none());
-    let other_codec = other_codec.map(|track| Omission::SoundCodec(track.encoding.clone()));
-    let sound = sound.filter(|_| refused_sound.is_none());
-    if let Some((track, _)) = sound {
-        session.set_up(track, settings.transport).await.inspect_err(|error| {
-            if let OpenError::Failed(error) = error {
-                *refused_sound = Some(Omission::SoundRefused(error.to_string()));
-            }
-        })?;
+    let offer = SoundPackets::choose(&description.sounds()).filter(|_| settings.has_audio);
+    let (mut sound, mut omission) = (None, refused_sound.clone());
+    match offer.filter(|_| omission.is_none()) {
+        Some(Ok((track, packets))) => {
+            let transport = session.set_up(track, transport).await.inspect_err(|error| {
+                if let OpenError::Failed(error) = error {
+                    *refused_sound = Some(Omission::SoundRefused(error.to_string()));
+                }
+            })?;
+            sound = Some((track, transport, packets));
+        }
+        Some(Err(unsupported)) => omission = Some(unsupported),
+        None => {}
     }
 
     let starts = session.play().await?.unwrap_or_default();
-    let sequencer = |track, at| Sequencer::new(track, settings.transport, starts.get(at).copied());
-    let sound = sound.map(|(track, packets)| (sequencer(track, VIDEO + 1), packets));
-    let video = (sequencer(video, VIDEO), standard, video);
+    let started = |at, offered, transport| StartedTrack {
+        offered,
+        transport,
+        start: starts.get(at).copied(),
+    };
+    let sound = sound.map(|(track, transport, it)| (started(SOUND, track, transport), it));
+    let video = (started(VIDEO, video, transport), standard);
     let mut recorder = Recorder::new(video, sound, settings.fragment_length);
-    recorder.omissions.extend(other_codec.or(refused_sound.take()));
-    let now = Instant::now();
+    recorder.omissions.extend(omission);
     Ok(Camera {
         session,
         recorder,
         clock: Arc::clone(&settings.clock),
-        connected: now,
-        last_picture: now,
+        transport,
+        response_wait,
+        first_packet: None,
+        deadline: Instant::now() + response_wait,
+        reported_omissions: 0,
     })
 }

@@ -1,5 +1,8 @@
 //! The tracks that a camera offers, from its session description (SDP, RFC 8866). Lines that do not matter are not checked.
 
+use std::collections::BTreeSet;
+use std::str::FromStr;
+
 use media::Standard;
 
 use crate::error::quoted;
@@ -24,24 +27,33 @@ pub(crate) struct OfferedTrack {
     pub(crate) channels: u16,
     pub(crate) control: Option<String>,
     parameters: String,
+    /// ONVIF marks the track for a camera's speaker so. But some cameras mark all their tracks.
+    is_send_only: bool,
 }
 
 impl Description {
     pub(crate) fn parse(text: &str) -> Description {
+        let lines: Vec<&str> = text.split(['\r', '\n', '\0']).map(str::trim).collect();
         let mut description = Description::default();
-        for line in text.split(['\r', '\n', '\0']).map(str::trim) {
-            if let Some(media) = line.strip_prefix("m=") {
-                description.tracks.push(OfferedTrack::of_media(media));
-            } else if let Some(attribute) = line.strip_prefix("a=") {
-                let Some((name, value)) = attribute.split_once(':') else { continue };
-                match (description.tracks.last_mut(), value.trim()) {
-                    (Some(track), value) => track.set(name, value),
-                    (None, value) if name == "control" => description.control = Some(value.into()),
-                    (None, _) => {}
-                }
+        for section in lines.chunk_by(|_, next| !next.starts_with("m=")) {
+            match section[0].strip_prefix("m=") {
+                Some(media) => description.tracks.push(OfferedTrack::parse(media, section)),
+                None => description.control = control(section),
             }
         }
         description
+    }
+
+    /// The first video track that can be stored.
+    pub(crate) fn video(&self) -> Option<(&OfferedTrack, Standard)> {
+        self.tracks.iter().find_map(|track| Some((track, track.standard()?)))
+    }
+
+    /// The audio tracks, with those last that may lead to the camera's speaker.
+    pub(crate) fn sounds(&self) -> Vec<&OfferedTrack> {
+        let mut sounds: Vec<_> = self.tracks.iter().filter(|it| it.kind == "audio").collect();
+        sounds.sort_by_key(|track| track.is_send_only);
+        sounds
     }
 
     /// The codecs that the camera offers.
@@ -52,41 +64,43 @@ impl Description {
 }
 
 impl OfferedTrack {
-    fn of_media(media: &str) -> OfferedTrack {
+    /// `media` is the value of the first line of `section`.
+    fn parse(media: &str, section: &[&str]) -> OfferedTrack {
         let mut words = media.split_whitespace();
         let kind = words.next().unwrap_or_default().to_ascii_lowercase();
+        let types: BTreeSet<&str> = words.clone().skip(2).collect();
         let payload_type = words.nth(2).and_then(|it| it.parse().ok()).unwrap_or(u8::MAX);
         // The types of RFC 3551 need no `rtpmap`.
-        let encoding = match payload_type {
-            0 => "PCMU",
-            8 => "PCMA",
-            9 => "G722",
-            14 => "MPA",
-            26 => "JPEG",
-            33 => "MP2T",
-            _ => "unknown",
+        let fixed = match payload_type {
+            0 => Some("PCMU"),
+            8 => Some("PCMA"),
+            9 => Some("G722"),
+            14 => Some("MPA"),
+            26 => Some("JPEG"),
+            33 => Some("MP2T"),
+            _ => None,
         };
-        let clock_rate = if kind == "audio" { 8_000 } else { 90_000 };
-        let encoding = encoding.to_owned();
-        OfferedTrack { kind, payload_type, encoding, clock_rate, channels: 1, ..Self::default() }
-    }
-
-    fn set(&mut self, name: &str, value: &str) {
-        if name == "control" {
-            self.control = Some(value.to_owned());
-        }
-        let Some((payload_type, value)) = value.split_once(char::is_whitespace) else { return };
-        if payload_type.parse() != Ok(self.payload_type) {
-            return;
-        }
-        if name == "fmtp" {
-            self.parameters = value.to_owned();
-        } else if name == "rtpmap" {
-            let mut parts = value.split('/').map(str::trim);
-            self.encoding = quoted(parts.next().unwrap_or_default()).to_ascii_uppercase();
-            let rate = parts.next().and_then(|it| it.parse().ok()).filter(|rate| 0 < *rate);
-            self.clock_rate = rate.unwrap_or(self.clock_rate);
-            self.channels = parts.next().and_then(|it| it.parse().ok()).unwrap_or(1).max(1);
+        // Some cameras describe their format under a type that the track does not have.
+        let values = |name| {
+            let all = attributes(section, name).filter_map(|it| it.split_once(char::is_whitespace));
+            let (own, others): (Vec<_>, _) = all.partition(|it| it.0.parse() == Ok(payload_type));
+            let unlisted = others.into_iter().filter(|it| fixed.is_none() && !types.contains(it.0));
+            let lines = if own.is_empty() { unlisted.take(1).collect() } else { own };
+            lines.into_iter().map(|(_, value)| value).collect::<Vec<_>>()
+        };
+        let mut map =
+            values("rtpmap").pop().into_iter().flat_map(|it| it.split('/')).map(str::trim);
+        let encoding = map.next().map(|name| quoted(name).to_ascii_uppercase());
+        let clock_rate = map.next().and_then(|it| it.parse().ok()).filter(|rate| 0 < *rate);
+        OfferedTrack {
+            payload_type,
+            encoding: encoding.unwrap_or_else(|| fixed.unwrap_or("unknown").to_owned()),
+            clock_rate: clock_rate.unwrap_or(if kind == "audio" { 8_000 } else { 90_000 }),
+            channels: map.next().and_then(|it| it.parse().ok()).unwrap_or(1).max(1),
+            control: control(section),
+            parameters: values("fmtp").join(";"),
+            is_send_only: section.contains(&"a=sendonly"),
+            kind,
         }
     }
 
@@ -105,10 +119,26 @@ impl OfferedTrack {
     }
 }
 
+fn attributes<'a>(section: &[&'a str], name: &str) -> impl Iterator<Item = &'a str> {
+    let pairs = section.iter().filter_map(|line| line.strip_prefix("a=")?.split_once(':'));
+    pairs.filter(move |(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, it)| it.trim())
+}
+
+fn control(section: &[&str]) -> Option<String> {
+    attributes(section, "control").last().map(str::to_owned)
+}
+
 /// A parameter of a value such as `RTP/AVP;unicast;server_port=6970-6971`.
 pub(crate) fn parameter<'a>(value: &'a str, name: &str) -> Option<&'a str> {
     let mut pairs = value.split(';').filter_map(|pair| pair.split_once('='));
     pairs.find(|(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+}
+
+/// The two ends of a parameter such as `server_port=6970-6971`.
+pub(crate) fn range<T: FromStr>(value: &str, name: &str) -> (Option<T>, Option<T>) {
+    let mut ends = parameter(value, name).unwrap_or_default().split('-');
+    let mut next = || ends.next()?.trim().parse().ok();
+    (next(), next())
 }
 
 #[cfg(test)]
@@ -128,5 +158,16 @@ mod tests {
         assert_eq!(video.standard(), Some(Standard::H264));
         assert_eq!(video.parameter("sprop-parameter-sets"), Some("Zw==,aA=="));
         assert_eq!(description.tracks[1].clock_rate, 8_000);
+    }
+
+    #[test]
+    fn a_format_can_be_described_under_a_type_that_the_track_does_not_have() {
+        let description = Description::parse(
+            "m=audio 0 RTP/AVP 8\na=rtpmap:101 telephone-event/8000\na=sendonly\n\
+             m=audio 0 RTP/AVP 97 98\na=fmtp:98 config=1\na=rtpmap:96 mpeg4-generic/16000\na=fmtp:96 config=2",
+        );
+        let [microphone, speaker] = description.sounds()[..] else { panic!("{description:?}") };
+        assert_eq!((&*microphone.encoding, &*speaker.encoding), ("MPEG4-GENERIC", "PCMA"));
+        assert_eq!(microphone.parameter("config"), Some("2"));
     }
 }

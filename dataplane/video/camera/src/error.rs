@@ -1,9 +1,11 @@
 //! The reasons why a camera delivers no media.
 
 use std::io;
+use std::time::Duration;
 
 use crate::clock::ClockJump;
 use crate::limits::{CONNECT_MAX, KEY_FRAME_MAX, PICTURE_BYTES_MAX, REDIRECTS_MAX, SILENCE_MAX};
+use crate::settings::Transport;
 
 /// A connection to a camera failed or ended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -13,7 +15,15 @@ pub enum CameraError {
     #[error("this version has no TLS for cameras: write the url with rtsp://")]
     Tls,
     #[error("the camera did not respond within {} seconds", CONNECT_MAX.as_secs())]
-    NoResponse,
+    Unreachable,
+    #[error("the camera did not respond to {method} within {} seconds", waited.as_secs())]
+    NoResponse { method: &'static str, waited: Duration },
+    #[error("the camera has sent no picture for {} seconds after PLAY{}", waited.as_secs(), advice(*transport))]
+    NoMedia { transport: Transport, waited: Duration },
+    #[error(
+        "the camera requires a kind of authentication that Leat lacks: choose Digest or Basic in the camera"
+    )]
+    UnsupportedAuthentication,
     #[error("the camera refuses the user name or the password")]
     WrongCredentials,
     #[error("the camera requires a user name and a password: set credentials")]
@@ -51,6 +61,21 @@ pub enum CameraError {
     Invalid(&'static str),
     #[error("the connection to the camera failed: {0}")]
     Network(String),
+}
+
+impl CameraError {
+    /// True if a longer [`response_wait`](crate::CameraSettings::response_wait) might help.
+    #[must_use]
+    pub fn is_timeout(&self) -> bool {
+        matches!(self, CameraError::NoResponse { .. } | CameraError::NoMedia { .. })
+    }
+}
+
+fn advice(transport: Transport) -> &'static str {
+    match transport {
+        Transport::Tcp => "",
+        Transport::Udp => ": if a firewall or NAT is in between, set transport to TCP",
+    }
 }
 
 impl From<io::Error> for CameraError {

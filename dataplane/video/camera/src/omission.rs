@@ -7,6 +7,10 @@ pub enum Omission {
         "audio is not recorded, because Leat cannot read its format {0}: choose AAC in the camera"
     )]
     SoundCodec(String),
+    #[error(
+        "audio is not recorded, because the camera's description has no AAC configuration that Leat can read: choose AAC-LC or G.711 in the camera"
+    )]
+    SoundConfiguration,
     #[error("audio is not recorded, because the camera refuses the audio track: {0}")]
     SoundRefused(String),
     #[error("damaged audio packets are dropped")]
@@ -17,4 +21,8 @@ pub enum Omission {
         "packets of video were lost or damaged, which damages pictures up to the next key frame"
     )]
     DamagedVideo,
+    #[error(
+        "packets of video were lost or damaged, which damages pictures up to the next key frame: set transport to TCP, or raise net.core.rmem_max to 4 MiB"
+    )]
+    LostDatagrams,
 }

@@ -122,7 +122,7 @@ impl Parameters {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sound::from_hex;
+    use crate::bits::from_hex;
 
     const SEQUENCE: &str = "6742c028da01e0089f961000000300100000030320f1832a";
     const OTHER_SEQUENCE: &str = "6764001facd9405005bb011000000300100000030320f1831960";

@@ -11,11 +11,27 @@ use crate::error::CameraError;
 use crate::fragments::{Fragments, Picture};
 use crate::omission::Omission;
 use crate::parameters::Parameters;
+use crate::reorder::ReorderBuffer;
 use crate::rtp::{PacketError, Sequencer};
+use crate::settings::Transport;
 use crate::sound::SoundPackets;
 use crate::video::VideoPackets;
 
+/// The positions of the tracks.
+pub(crate) const VIDEO: usize = 0;
+pub(crate) const SOUND: usize = 1;
+
+/// A track that the camera has agreed to send.
+pub(crate) struct StartedTrack<'a> {
+    pub(crate) offered: &'a OfferedTrack,
+    pub(crate) transport: Transport,
+    /// Its timestamp at the start of the session.
+    pub(crate) start: Option<u32>,
+}
+
 pub(crate) struct Recorder {
+    /// By position, for the tracks with UDP.
+    buffers: [Option<ReorderBuffer>; 2],
     video: (Sequencer, VideoPackets),
     sound: Option<(Sequencer, SoundPackets)>,
     parameters: Parameters,
@@ -33,15 +49,19 @@ pub(crate) struct Recorder {
 
 impl Recorder {
     pub(crate) fn new(
-        (video, standard, offered): (Sequencer, Standard, &OfferedTrack),
-        sound: Option<(Sequencer, SoundPackets)>,
+        (video, standard): (StartedTrack<'_>, Standard),
+        sound: Option<(StartedTrack<'_>, SoundPackets)>,
         fragment_length: Duration,
     ) -> Recorder {
         let audio = sound.as_ref().map(|(_, sound)| (sound.track.clone(), sound.silence.clone()));
+        let buffer =
+            |it: &StartedTrack<'_>| (it.transport == Transport::Udp).then(ReorderBuffer::default);
+        let sequencer = |track: &StartedTrack<'_>| Sequencer::new(track.offered, track.start);
         Recorder {
-            video: (video, VideoPackets::new(standard)),
-            sound,
-            parameters: Parameters::new(standard, offered),
+            buffers: [buffer(&video), sound.as_ref().and_then(|(track, _)| buffer(track))],
+            video: (sequencer(&video), VideoPackets::new(standard, video.offered)),
+            sound: sound.map(|(track, packets)| (sequencer(&track), packets)),
+            parameters: Parameters::new(standard, video.offered),
             clock: CameraClock::default(),
             fragments: Fragments::new(fragment_length, Limits::STANDARD, audio),
             first_key_ms: None,
@@ -57,7 +77,36 @@ impl Recorder {
         self.first_key_ms.is_some()
     }
 
-    pub(crate) fn add_video(&mut self, bytes: &[u8], arrived_ms: i64) -> Result<(), CameraError> {
+    /// Adds a packet of the track at this position.
+    pub(crate) fn add(
+        &mut self,
+        track: usize,
+        bytes: Vec<u8>,
+        now_ms: i64,
+    ) -> Result<(), CameraError> {
+        match &mut self.buffers[track] {
+            Some(buffer) => buffer.push(bytes, now_ms),
+            None if track == VIDEO => self.add_video(&bytes, now_ms)?,
+            None => self.add_sound(&bytes, now_ms),
+        }
+        self.add_due_packets(now_ms)
+    }
+
+    fn add_due_packets(&mut self, now_ms: i64) -> Result<(), CameraError> {
+        while let Some(packet) = self.buffers[VIDEO].as_mut().and_then(|it| it.pop(now_ms)) {
+            self.add_video(&packet.bytes, packet.arrived_ms)?;
+        }
+        // Sound before the first picture would be dropped.
+        if self.buffers[VIDEO].as_ref().is_some_and(ReorderBuffer::is_starting) {
+            return Ok(());
+        }
+        while let Some(packet) = self.buffers[SOUND].as_mut().and_then(|it| it.pop(now_ms)) {
+            self.add_sound(&packet.bytes, packet.arrived_ms);
+        }
+        Ok(())
+    }
+
+    fn add_video(&mut self, bytes: &[u8], arrived_ms: i64) -> Result<(), CameraError> {
         let (sequencer, video) = &mut self.video;
         match sequencer.read(bytes, arrived_ms) {
             Ok(Some(packet)) => video.push(&packet)?,
@@ -65,7 +114,10 @@ impl Recorder {
             Ok(None) | Err(PacketError::Damaged) => {}
             Err(PacketError::SeveralSources) => return Err(CameraError::SeveralSources),
         }
-        self.omissions.extend(video.has_damage.then_some(Omission::DamagedVideo));
+        self.omissions.extend(video.has_damage.then_some(match self.buffers[VIDEO] {
+            Some(_) => Omission::LostDatagrams,
+            None => Omission::DamagedVideo,
+        }));
         self.add_pictures()
     }
 
@@ -94,7 +146,7 @@ impl Recorder {
     }
 
     /// Nothing in the sound is an error, because the pictures must go on.
-    pub(crate) fn add_sound(&mut self, bytes: &[u8], arrived_ms: i64) {
+    fn add_sound(&mut self, bytes: &[u8], arrived_ms: i64) {
         let Some((sequencer, sound)) = &mut self.sound else { return };
         let read = match sequencer.read(bytes, arrived_ms) {
             Ok(None) => return,
@@ -105,7 +157,8 @@ impl Recorder {
             self.omissions.insert(Omission::DamagedSound);
             return;
         };
-        let Some(start_ms) = self.clock.sound(sequencer.to_ms(ticks), arrived_ms) else { return };
+        let camera_ms = sequencer.to_ms(ticks).round() as i64;
+        let Some(start_ms) = self.clock.sound(camera_ms, arrived_ms) else { return };
         let mut after_ms = 0.0_f64;
         for frame in frames {
             self.fragments.add_sound(start_ms + after_ms.round() as i64, &frame);
@@ -115,8 +168,9 @@ impl Recorder {
 
     /// Completes the last fragment.
     pub(crate) fn finish(&mut self) {
+        // The last pictures are left out if they have a wrong time.
+        let _ = self.add_due_packets(i64::MAX);
         self.video.1.finish();
-        // A last picture with a wrong time is left out.
         let _ = self.add_pictures();
         self.complete.extend(self.fragments.finish());
     }
@@ -129,9 +183,8 @@ mod tests {
     use rand::{RngExt, SeedableRng};
 
     use super::*;
+    use crate::bits::from_hex;
     use crate::description::Description;
-    use crate::settings::Transport;
-    use crate::sound::from_hex;
 
     const OFFER: &str = "m=video 0 RTP/AVP 96\na=rtpmap:96 H264/90000\n\
         m=audio 0 RTP/AVP 97\na=rtpmap:97 MPEG4-GENERIC/16000\na=fmtp:97 config=1408";
@@ -140,12 +193,11 @@ mod tests {
         ["7800186742c028da01e0089f961000000300100000030320f1832a000268c1", "7c8588", "7c4511"];
 
     /// Records 100 pictures with sound, of which `damage` can change each packet. Returns the number of stored pictures.
-    fn record(mut damage: impl FnMut(bool, &mut Vec<u8>)) -> usize {
+    fn record(transport: Transport, mut damage: impl FnMut(bool, &mut Vec<u8>)) -> usize {
         let tracks = Description::parse(OFFER).tracks;
-        let sequencer = |at: usize| Sequencer::new(&tracks[at], Transport::Tcp, None);
-        let sound = SoundPackets::new(&tracks[1]).map(|packets| (sequencer(1), packets));
-        let mut recorder =
-            Recorder::new((sequencer(0), Standard::H264, &tracks[0]), sound, Duration::ZERO);
+        let track = |at: usize| StartedTrack { offered: &tracks[at], transport, start: None };
+        let sound = Some((track(SOUND), SoundPackets::new(&tracks[SOUND]).unwrap()));
+        let mut recorder = Recorder::new((track(VIDEO), Standard::H264), sound, Duration::ZERO);
         let mut numbers = [0_u16; 2];
         for at in 0..100_u32 {
             let video = if at % 10 == 0 { &KEY_FRAME[..] } else { &["4199"] };
@@ -161,10 +213,7 @@ mod tests {
                 let mut packet = [head.concat(), from_hex(payload).unwrap()].concat();
                 damage(track == 1, &mut packet);
                 let arrived_ms = 1_700_000_000_000 + 64 * i64::from(at);
-                match track {
-                    0 => drop(recorder.add_video(&packet, arrived_ms)),
-                    _ => recorder.add_sound(&packet, arrived_ms),
-                }
+                let _ = recorder.add(track, packet, arrived_ms);
             }
         }
         recorder.finish();
@@ -183,7 +232,8 @@ mod tests {
     fn damaged_packets_give_valid_fragments_and_those_of_sound_cost_no_picture() {
         for seed in 0..200 {
             let (mut random, is_only_sound) = (StdRng::seed_from_u64(seed), seed % 2 == 0);
-            let pictures = record(|is_sound, packet| {
+            let transport = if seed % 4 < 2 { Transport::Tcp } else { Transport::Udp };
+            let pictures = record(transport, |is_sound, packet| {
                 if (is_sound || !is_only_sound) && random.random_ratio(1, 4) {
                     let at = random.random_range(0..packet.len());
                     match random.random_ratio(1, 4) {

@@ -1,12 +1,18 @@
-//! The packets of one track (RTP, RFC 3550): their order and their times.
+//! The packets of one track (RTP, RFC 3550): their losses and their times.
 
 use crate::description::OfferedTrack;
-use crate::settings::Transport;
 
-/// With UDP, a packet that is at most this far behind has been overtaken. One further behind begins a new count.
-const LATE_MAX: i16 = 100;
 /// Some cameras send data of their own with this type, between the pictures.
 const FOREIGN_TYPE: u8 = 50;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Header {
+    pub(crate) payload_type: u8,
+    pub(crate) is_marked: bool,
+    pub(crate) number: u16,
+    pub(crate) timestamp: u32,
+    pub(crate) source: u32,
+}
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Packet<'a> {
@@ -30,7 +36,6 @@ pub(crate) struct Sequencer {
     payload_type: u8,
     has_seen_type: bool,
     clock_rate: u32,
-    transport: Transport,
     /// The timestamp at which `ticks` is 0. That of the first packet if it is not known.
     start: Option<u32>,
     last: Option<Last>,
@@ -47,36 +52,33 @@ struct Last {
 }
 
 impl Sequencer {
-    pub(crate) fn new(track: &OfferedTrack, transport: Transport, start: Option<u32>) -> Sequencer {
+    pub(crate) fn new(track: &OfferedTrack, start: Option<u32>) -> Sequencer {
         Sequencer {
             payload_type: track.payload_type,
             has_seen_type: false,
             clock_rate: track.clock_rate,
-            transport,
             start,
             last: None,
             replaced_source: None,
         }
     }
 
-    pub(crate) fn to_ms(&self, ticks: i64) -> i64 {
-        (ticks as f64 * 1000.0 / f64::from(self.clock_rate)).round() as i64
+    pub(crate) fn to_ms(&self, ticks: i64) -> f64 {
+        ticks as f64 * 1000.0 / f64::from(self.clock_rate)
     }
 
-    /// Reads the next packet. `None` means that it is not part of the track, or comes too late. The source that the camera
-    /// has announced does not matter, because many send with another one.
+    /// Reads the next packet. `None` means that it is not part of the track. The source that the camera has announced does
+    /// not matter, because many send with another one.
     pub(crate) fn read<'a>(
         &mut self,
         bytes: &'a [u8],
         arrived_ms: i64,
     ) -> Result<Option<Packet<'a>>, PacketError> {
-        let (head, payload) = split(bytes).ok_or(PacketError::Damaged)?;
-        let [_, kind, n0, n1, t0, t1, t2, t3, source @ ..] = *head;
-        let (number, source) = (u16::from_be_bytes([n0, n1]), u32::from_be_bytes(source));
-        let timestamp = u32::from_be_bytes([t0, t1, t2, t3]);
-        let is_own_type = kind & 0x7F == self.payload_type;
+        let (header, payload) = Header::parse(bytes).ok_or(PacketError::Damaged)?;
+        let Header { payload_type, is_marked, number, timestamp, source } = header;
+        let is_own_type = payload_type == self.payload_type;
         self.has_seen_type |= is_own_type;
-        if !is_own_type && (self.has_seen_type || matches!(kind & 0x7F, FOREIGN_TYPE | 72..=76)) {
+        if !is_own_type && (self.has_seen_type || payload_type == FOREIGN_TYPE) {
             if let Some(last) = self.last.as_mut().filter(|it| it.number.wrapping_add(1) == number)
             {
                 last.number = number;
@@ -95,15 +97,12 @@ impl Sequencer {
                 }
                 // The clock of a new source begins anywhere.
                 let passed_ms = arrived_ms.saturating_sub(last.arrived_ms).clamp(1, 60_000);
-                (last.ticks + passed_ms * i64::from(self.clock_rate) / 1000, false)
-            }
-            Some(_) if self.transport == Transport::Udp && (-LATE_MAX..=0).contains(&step) => {
-                return Ok(None);
+                (last.ticks.saturating_add(passed_ms * i64::from(self.clock_rate) / 1000), false)
             }
             Some(last) => (last.ticks.saturating_add(since(last.timestamp)), 1 < step),
         };
         self.last = Some(Last { source, number, timestamp, ticks, arrived_ms });
-        Ok(Some(Packet { ticks, arrived_ms, is_marked: kind & 0x80 != 0, follows_loss, payload }))
+        Ok(Some(Packet { ticks, arrived_ms, is_marked, follows_loss, payload }))
     }
 
     fn is_near(&self, ticks: i64) -> bool {
@@ -111,19 +110,29 @@ impl Sequencer {
     }
 }
 
-/// The fixed header and the payload of a packet.
-fn split(bytes: &[u8]) -> Option<(&[u8; 12], &[u8])> {
-    let (head, rest) = bytes.split_first_chunk::<12>().filter(|(head, _)| head[0] >> 6 == 2)?;
-    let (has_padding, has_extension) = (head[0] & 0x20 != 0, head[0] & 0x10 != 0);
-    let mut payload = rest.get(4 * usize::from(head[0] & 0x0F)..)?;
-    if has_extension {
-        let (&[_, _, high, low], rest) = payload.split_first_chunk()?;
-        payload = rest.get(4 * usize::from(u16::from_be_bytes([high, low]))..)?;
+impl Header {
+    /// The header and the payload of a packet.
+    pub(crate) fn parse(bytes: &[u8]) -> Option<(Header, &[u8])> {
+        let (head, rest) = bytes.split_first_chunk::<12>().filter(|(head, _)| head[0] >> 6 == 2)?;
+        let (has_padding, has_extension) = (head[0] & 0x20 != 0, head[0] & 0x10 != 0);
+        let mut payload = rest.get(4 * usize::from(head[0] & 0x0F)..)?;
+        if has_extension {
+            let (&[_, _, high, low], rest) = payload.split_first_chunk()?;
+            payload = rest.get(4 * usize::from(u16::from_be_bytes([high, low]))..)?;
+        }
+        if has_padding {
+            payload = &payload[..payload.len().checked_sub(usize::from(*payload.last()?))?];
+        }
+        let [_, kind, n0, n1, t0, t1, t2, t3, source @ ..] = *head;
+        let header = Header {
+            payload_type: kind & 0x7F,
+            is_marked: kind & 0x80 != 0,
+            number: u16::from_be_bytes([n0, n1]),
+            timestamp: u32::from_be_bytes([t0, t1, t2, t3]),
+            source: u32::from_be_bytes(source),
+        };
+        Some((header, payload))
     }
-    if has_padding {
-        payload = &payload[..payload.len().checked_sub(usize::from(*payload.last()?))?];
-    }
-    Some((head, payload))
 }
 
 #[cfg(test)]
@@ -132,9 +141,9 @@ mod tests {
     use crate::description::Description;
 
     /// Reads packets, each with its source, number and timestamp, of which one arrives each 10 ms.
-    fn read(transport: Transport, packets: &[(u32, u16, u32)]) -> String {
+    fn read(packets: &[(u32, u16, u32)]) -> String {
         let description = Description::parse("m=video 0 RTP/AVP 96");
-        let mut sequencer = Sequencer::new(&description.tracks[0], transport, None);
+        let mut sequencer = Sequencer::new(&description.tracks[0], None);
         let results = (0..).zip(packets).map(|(at, (source, number, timestamp))| {
             let (number, timestamp) = (number.to_be_bytes(), timestamp.to_be_bytes());
             let bytes = [&[0x80, 96], &number[..], &timestamp, &source.to_be_bytes()].concat();
@@ -149,20 +158,19 @@ mod tests {
     #[test]
     fn numbers_and_timestamps_wrap_around() {
         let packets = [(1, 65_535, u32::MAX), (1, 0, 99), (1, 2, 49), (1, 1, 49)];
-        assert_eq!(read(Transport::Udp, &packets), "0 100 50! Ok(None)");
-        assert_eq!(read(Transport::Tcp, &packets), "0 100 50! 50");
+        assert_eq!(read(&packets), "0 100 50! 50");
     }
 
     #[test]
     fn a_new_source_goes_on_at_the_time_of_its_arrival() {
         let packets = [(1, 5, 0), (2, 6, 300), (3, 90, 7_000_000), (3, 91, 7_000_100), (2, 7, 600)];
-        assert_eq!(read(Transport::Tcp, &packets), "0 300 1200 1300 Err(SeveralSources)");
+        assert_eq!(read(&packets), "0 300 1200 1300 Err(SeveralSources)");
     }
 
     #[test]
     fn the_payload_is_between_extensions_and_padding() {
         let packet = [&[0xB1; 16][..], &[0, 0, 0, 1, 9, 9, 9, 9], b"data", &[0, 2]].concat();
-        assert_eq!(split(&packet).unwrap().1, b"data");
-        assert!((0..24).all(|cut| split(&packet[..cut]).is_none()));
+        assert_eq!(Header::parse(&packet).unwrap().1, b"data");
+        assert!((0..24).all(|cut| Header::parse(&packet[..cut]).is_none()));
     }
 }

@@ -14,6 +14,8 @@ pub struct CameraSettings {
     /// A fragment ends at the first key frame after this time.
     pub fragment_length: Duration,
     pub has_audio: bool,
+    /// The longest wait for each response, and for the first packet of video.
+    pub response_wait: Duration,
     /// For the times of the recording.
     pub clock: Arc<dyn Clock>,
 }

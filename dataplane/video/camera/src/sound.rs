@@ -1,8 +1,11 @@
-//! Reads the frames of AAC (RFC 3640) and G.711 (RFC 3551) from packets.
+//! Reads the frames of AAC (RFC 3640, RFC 6416) and G.711 (RFC 3551) from packets.
 
 use media::{Track, TrackKind};
 
+use crate::bits::{bits, from_hex};
 use crate::description::OfferedTrack;
+use crate::latm::{self, LatmPackets};
+use crate::omission::Omission;
 use crate::rtp::Packet;
 
 const TRACK_NUMBER: u64 = 2;
@@ -32,12 +35,16 @@ pub(crate) struct SoundPackets {
 }
 
 enum Format {
-    Aac(AacFormat),
+    Aac { packets: AacPackets, frame_ms: f64 },
     G711 { bytes_per_ms: f64 },
 }
 
-struct AacFormat {
-    frame_ms: f64,
+enum AacPackets {
+    Generic(GenericPackets),
+    Latm(LatmPackets),
+}
+
+struct GenericPackets {
     /// Each frame has a header in the packet: its size, and then an index.
     size_bits: usize,
     first_index_bits: usize,
@@ -47,21 +54,45 @@ struct AacFormat {
 }
 
 impl SoundPackets {
-    /// `None` if the codec is not supported.
-    pub(crate) fn new(offered: &OfferedTrack) -> Option<SoundPackets> {
-        match offered.encoding.as_str() {
-            "MPEG4-GENERIC" => aac(offered),
-            "PCMA" => g711(offered, A_LAW, 0xD5),
-            "PCMU" => g711(offered, MU_LAW, 0xFF),
-            _ => None,
-        }
+    /// The first of these tracks that can be stored, or else why the first one cannot. `None` without tracks.
+    pub(crate) fn choose<'a>(
+        tracks: &[&'a OfferedTrack],
+    ) -> Option<Result<(&'a OfferedTrack, SoundPackets), Omission>> {
+        let results = tracks.iter().map(|track| Ok((*track, SoundPackets::new(track)?)));
+        results.min_by_key(Result::is_err)
+    }
+
+    /// Returns the omission if the format is not supported.
+    pub(crate) fn new(offered: &OfferedTrack) -> Result<SoundPackets, Omission> {
+        let config = offered.parameter("config").and_then(from_hex).filter(|it| it.len() <= 64);
+        let other_codec = || Omission::SoundCodec(offered.encoding.clone());
+        let (config, packets) = match offered.encoding.as_str() {
+            "PCMA" => return g711(offered, A_LAW, 0xD5).ok_or_else(other_codec),
+            "PCMU" => return g711(offered, MU_LAW, 0xFF).ok_or_else(other_codec),
+            "MPEG4-GENERIC" => (config, AacPackets::Generic(GenericPackets::new(offered))),
+            "MP4A-LATM" => {
+                // With `cpresent=1`, the packets have another layout.
+                let config = config.filter(|_| offered.parameter("cpresent") != Some("1"));
+                let config = config.and_then(|config| latm::audio_config(&config));
+                (config, AacPackets::Latm(LatmPackets::default()))
+            }
+            _ => return Err(other_codec()),
+        };
+        config.and_then(|config| aac(offered, config, packets)).ok_or(Omission::SoundConfiguration)
     }
 
     /// The frames that this packet completes, which follow each other. `None` if it is damaged.
     pub(crate) fn read(&mut self, packet: &Packet<'_>) -> Option<Vec<Sound>> {
         match &mut self.format {
             _ if packet.payload.is_empty() => Some(Vec::new()),
-            Format::Aac(format) => format.read(packet),
+            Format::Aac { packets, frame_ms } => {
+                let frames = match packets {
+                    AacPackets::Generic(packets) => packets.read(packet),
+                    AacPackets::Latm(packets) => packets.read(packet),
+                };
+                let frames = frames?.into_iter().filter(|data| !data.is_empty());
+                Some(frames.map(|data| Sound { data, duration_ms: *frame_ms }).collect())
+            }
             Format::G711 { bytes_per_ms } => {
                 let duration_ms = packet.payload.len() as f64 / *bytes_per_ms;
                 Some(vec![Sound { data: packet.payload.to_vec(), duration_ms }])
@@ -102,8 +133,7 @@ fn g711(offered: &OfferedTrack, format: u16, silent_byte: u8) -> Option<SoundPac
     })
 }
 
-fn aac(offered: &OfferedTrack) -> Option<SoundPackets> {
-    let config = from_hex(offered.parameter("config")?).filter(|config| config.len() <= 64)?;
+fn aac(offered: &OfferedTrack, config: Vec<u8>, packets: AacPackets) -> Option<SoundPackets> {
     let (object_type, layout) = (bits(&config, 0, 5)?, bits(&config, 9, 4)?);
     let rate = *AAC_RATES.get(bits(&config, 5, 4)?).filter(|_| (1..31).contains(&object_type))?;
     let is_short = object_type == 2 && bits(&config, 13, 1)? == 1;
@@ -115,26 +145,34 @@ fn aac(offered: &OfferedTrack) -> Option<SoundPackets> {
         1..=6 => layout as u16,
         _ => offered.channels,
     };
-    let length = |name| offered.parameter(name).and_then(|it| it.parse::<usize>().ok());
-    // Without any lengths, they are those of the mode AAC-hbr.
-    let index_default = if length("sizelength").is_some() { 0 } else { 3 };
-    let first_index_bits = length("indexlength").unwrap_or(index_default).min(16);
+    // HE-AAC doubles the rate. The clock can also be that of video.
+    let output_rate = if offered.clock_rate == 2 * rate { offered.clock_rate } else { rate };
     Some(SoundPackets {
-        track: track("A_AAC", config, offered.clock_rate, channels),
+        track: track("A_AAC", config, output_rate, channels),
         silence: silence.map(|data| Sound { data: data.to_vec(), duration_ms: frame_ms }),
-        format: Format::Aac(AacFormat {
-            frame_ms,
+        format: Format::Aac { packets, frame_ms },
+    })
+}
+
+impl GenericPackets {
+    fn new(offered: &OfferedTrack) -> GenericPackets {
+        let length = |name| offered.parameter(name).and_then(|it| it.parse::<usize>().ok());
+        // Without any lengths, they are those of the mode AAC-hbr.
+        let index_default = if length("sizelength").is_some() { 0 } else { 3 };
+        let first_index_bits = length("indexlength").unwrap_or(index_default).min(16);
+        GenericPackets {
             size_bits: length("sizelength").unwrap_or(13).clamp(1, 16),
             first_index_bits,
             index_bits: length("indexdeltalength").unwrap_or(first_index_bits).min(16),
             partial: None,
-        }),
-    })
-}
+        }
+    }
 
-impl AacFormat {
-    fn read(&mut self, packet: &Packet<'_>) -> Option<Vec<Sound>> {
+    fn read(&mut self, packet: &Packet<'_>) -> Option<Vec<Vec<u8>>> {
         let partial = self.partial.take();
+        if adts_header_bytes(packet.payload).is_some() {
+            return split_adts(packet.payload);
+        }
         let (length, rest) = packet.payload.split_first_chunk()?;
         let header_bits = usize::from(u16::from_be_bytes(*length));
         let (headers, mut rest) = rest.split_at_checked(header_bits.div_ceil(8))?;
@@ -155,31 +193,31 @@ impl AacFormat {
             }
             rest = &whole;
         }
-        let frames = sizes.into_iter().filter(|size| 0 < *size).map(|size| {
-            let data = without_adts(rest.split_off(..size)?).to_vec();
-            Some(Sound { data, duration_ms: self.frame_ms })
-        });
-        frames.collect()
+        sizes.into_iter().map(|size| Some(without_adts(rest.split_off(..size)?))).collect()
     }
 }
 
-/// Some cameras send each frame with the header that it has in files. No frame itself begins so.
-fn without_adts(frame: &[u8]) -> &[u8] {
-    match frame {
-        [0xFF, 0xF1 | 0xF9, _, _, _, _, _, rest @ ..]
-        | [0xFF, 0xF0 | 0xF8, _, _, _, _, _, _, _, rest @ ..] => rest,
-        _ => frame,
+/// Some cameras send each frame with the header that it has in files. Neither a frame nor a packet begins so otherwise.
+fn adts_header_bytes(bytes: &[u8]) -> Option<usize> {
+    match bytes {
+        [0xFF, 0xF1 | 0xF9, ..] => Some(7),
+        [0xFF, 0xF0 | 0xF8, ..] => Some(9),
+        _ => None,
     }
 }
 
-fn bits(bytes: &[u8], start: usize, count: usize) -> Option<usize> {
-    let bit = |at: usize| Some(usize::from(bytes.get(at / 8)? >> (7 - at % 8) & 1));
-    (start..start + count).try_fold(0, |number, at| Some(number << 1 | bit(at)?))
+fn without_adts(frame: &[u8]) -> Vec<u8> {
+    adts_header_bytes(frame).and_then(|length| frame.get(length..)).unwrap_or(frame).to_vec()
 }
 
-pub(crate) fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let byte = |at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
-    (0..text.len()).step_by(2).map(byte).collect()
+/// Reads a packet that has frames of ADTS without the headers of RFC 3640.
+fn split_adts(mut rest: &[u8]) -> Option<Vec<Vec<u8>>> {
+    let mut frames = Vec::new();
+    while !rest.is_empty() {
+        let (header_bytes, length) = (adts_header_bytes(rest)?, bits(rest, 30, 13)?);
+        frames.push(rest.split_off(..length)?.get(header_bytes..)?.to_vec());
+    }
+    Some(frames)
 }
 
 #[cfg(test)]
@@ -189,8 +227,14 @@ mod tests {
     use super::*;
     use crate::description::Description;
 
-    fn sound(lines: &str) -> Option<SoundPackets> {
+    fn sound(lines: &str) -> Result<SoundPackets, Omission> {
         SoundPackets::new(&Description::parse(lines).tracks[0])
+    }
+
+    fn read(sound: &mut SoundPackets, hex: &str, is_marked: bool) -> Option<Vec<Vec<u8>>> {
+        let payload = &from_hex(hex).unwrap();
+        let packet = Packet { ticks: 0, arrived_ms: 0, is_marked, follows_loss: false, payload };
+        sound.read(&packet).map(|frames| frames.into_iter().map(|it| it.data).collect())
     }
 
     #[test]
@@ -203,18 +247,35 @@ mod tests {
     #[test]
     fn packets_of_aac_have_several_frames_or_a_part_of_one() {
         let offer = "m=audio 0 RTP/AVP 97\na=rtpmap:97 mpeg4-generic/16000\n";
-        assert!(sound(offer).is_none());
+        assert_eq!(sound(offer).err(), Some(Omission::SoundConfiguration));
         let mut aac = sound(&format!("{offer}a=fmtp:97 config=1408")).unwrap();
-        let mut read = |hex: &str, is_marked| {
-            let payload = &from_hex(hex).unwrap();
-            let packet =
-                Packet { ticks: 0, arrived_ms: 0, is_marked, follows_loss: false, payload };
-            aac.read(&packet).map(|frames| frames.into_iter().map(|it| it.data).collect::<Vec<_>>())
-        };
+        let mut read = |hex, is_marked| read(&mut aac, hex, is_marked);
         assert_eq!(read("002000080010010203", true), Some(vec![vec![1], vec![2, 3]]));
         assert_eq!(read("001000180102", false), Some(vec![]));
         assert_eq!(read("0010001803", true), Some(vec![vec![1, 2, 3]]));
         assert_eq!(read("001000180102", true), None);
         assert_eq!(read("00100040fff1000000000009", true), Some(vec![vec![9]]));
+        assert_eq!(read("fff1604001000008fff1604001000009", true), Some(vec![vec![8], vec![9]]));
+    }
+
+    #[test]
+    fn latm_has_its_configuration_in_the_description() {
+        let latm = |parameters| {
+            sound(&format!(
+                "m=audio 0 RTP/AVP 97\na=rtpmap:97 MP4A-LATM/90000\na=fmtp:97 {parameters}"
+            ))
+        };
+        assert_eq!(latm("cpresent=1;config=40002810").err(), Some(Omission::SoundConfiguration));
+        // HE-AAC with 24 kHz in its core, from RFC 6416, 7.4.1.
+        let track = latm("cpresent=0;config=40005623101fe0").unwrap().track;
+        assert_eq!(track.codec_private, [0x2B, 0x11, 0x88, 0x00]);
+
+        let mut aac = latm("config=40002810").unwrap();
+        assert_eq!((&*aac.track.codec_private, aac.track.sample_rate), (&[0x14, 8][..], 16_000.0));
+        let mut read = |hex: &str, is_marked| read(&mut aac, hex, is_marked);
+        assert_eq!(read("0101020203", true), Some(vec![vec![1], vec![2, 3]]));
+        assert_eq!(read(&format!("ff01{}", "07".repeat(200)), false), Some(vec![]));
+        assert_eq!(read(&"07".repeat(56), true), Some(vec![vec![7; 256]]));
+        assert_eq!(read("0301", true), None);
     }
 }

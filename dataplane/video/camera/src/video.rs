@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 
 use media::{Standard, UnitKind};
 
+use crate::description::OfferedTrack;
 use crate::error::CameraError;
 use crate::limits::PICTURE_BYTES_MAX;
 use crate::rtp::Packet;
@@ -23,6 +24,8 @@ pub(crate) struct AccessUnit {
 
 pub(crate) struct VideoPackets {
     standard: Standard,
+    /// True if each unit has a decoding order number (RFC 7798, 4.4). Cameras that send these keep the order anyway.
+    has_order_numbers: bool,
     /// The start of a unit that has several packets, with the ticks and the arrival of the first one.
     partial: Option<(Vec<u8>, (i64, i64))>,
     /// The units that came after the last slice.
@@ -40,9 +43,11 @@ pub(crate) struct VideoPackets {
 }
 
 impl VideoPackets {
-    pub(crate) fn new(standard: Standard) -> VideoPackets {
+    pub(crate) fn new(standard: Standard, offered: &OfferedTrack) -> VideoPackets {
+        let order_distance = offered.parameter("sprop-max-don-diff").and_then(|it| it.parse().ok());
         VideoPackets {
             standard,
+            has_order_numbers: standard == Standard::H265 && Some(0_u16) < order_distance,
             partial: None,
             pending: Vec::new(),
             current: None,
@@ -91,24 +96,29 @@ impl VideoPackets {
             (Standard::H264, 25..=27 | 29) | (Standard::H265, 50) => return None,
             (Standard::H264, 24) | (Standard::H265, 48) => {
                 self.end_partial();
+                rest = self.after_order_number(rest, 2)?;
                 while let Some((length, after)) = rest.split_first_chunk() {
                     let (unit, after) =
                         after.split_at_checked(u16::from_be_bytes(*length).into())?;
                     self.add_units(unit, time);
-                    rest = after;
+                    rest = self.after_order_number(after, 1).unwrap_or_default();
                 }
             }
             _ => {
                 self.end_partial();
-                self.add_units(payload, time);
+                self.add_units(&[head, self.after_order_number(rest, 2)?].concat(), time);
             }
         }
         Some(())
     }
 
+    fn after_order_number<'a>(&self, bytes: &'a [u8], length: usize) -> Option<&'a [u8]> {
+        bytes.get(if self.has_order_numbers { length } else { 0 }..)
+    }
+
     /// Reads a fragmentation unit.
     fn read_part(&mut self, head: &[u8], rest: &[u8], time: (i64, i64)) -> Option<()> {
-        let (flags, part) = rest.split_first()?;
+        let (flags, mut part) = rest.split_first()?;
         let (is_first, is_last) = (flags & 0x80 != 0, flags & 0x40 != 0);
         if is_first {
             // Some cameras do not flag the last part.
@@ -117,6 +127,7 @@ impl VideoPackets {
                 Standard::H264 => vec![head[0] & 0xE0 | flags & 0x1F],
                 Standard::H265 => vec![head[0] & 0x81 | (flags & 0x3F) << 1, head[1]],
             };
+            part = self.after_order_number(part, 2)?;
             self.partial = Some((header, time));
         }
         match &mut self.partial {
@@ -187,13 +198,15 @@ pub(crate) fn split_at_start_codes(bytes: &[u8]) -> impl Iterator<Item = &[u8]> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::description::Description;
 
     /// A packet is its ticks and its payload, `m` if it is marked, and `!` after a loss. Returns pictures in the same form.
-    fn pictures(standard: Standard, packets: &str) -> String {
-        let mut video = VideoPackets::new(standard);
+    fn pictures(standard: Standard, parameters: &str, packets: &str) -> String {
+        let offer = Description::parse(&format!("m=video 0 RTP/AVP 96\na=fmtp:96 {parameters}"));
+        let mut video = VideoPackets::new(standard, &offer.tracks[0]);
         for packet in packets.split(' ') {
             let (ticks, hex) = packet.trim_matches(['!', 'm']).split_once(':').unwrap();
-            let payload = crate::sound::from_hex(hex).unwrap();
+            let payload = crate::bits::from_hex(hex).unwrap();
             let (is_marked, follows_loss) = (packet.ends_with('m'), packet.starts_with('!'));
             let ticks = ticks.parse().unwrap();
             let packet =
@@ -210,7 +223,7 @@ mod tests {
 
     #[track_caller]
     fn check(packets: &str, want: &str) {
-        assert_eq!(pictures(Standard::H264, packets), want);
+        assert_eq!(pictures(Standard::H264, "", packets), want);
     }
 
     #[test]
@@ -220,7 +233,14 @@ mod tests {
             "0:6701+6802+65881122 9:4199",
         );
         let packets = "0:60010003400107 0:62019380 0:62015311m";
-        assert_eq!(pictures(Standard::H265, packets), "0:400107+26018011");
+        assert_eq!(pictures(Standard::H265, "sprop-max-don-diff=0", packets), "0:400107+26018011");
+    }
+
+    #[test]
+    fn decoding_order_numbers_are_removed() {
+        let packets = "0:6001aaaa0003400107bb0003420108 0:620193aaaa80 0:62015311m 9:0201aaaa80m";
+        let want = "0:400107+420108+26018011 9:020180";
+        assert_eq!(pictures(Standard::H265, "sprop-max-don-diff=2", packets), want);
     }
 
     #[test]

@@ -14,6 +14,7 @@
 //! the results of one fragment can therefore repeat.
 
 mod analysis;
+mod camera_task;
 mod cameras;
 mod context;
 mod decoding;

@@ -16,7 +16,7 @@ pub(super) enum Message {
     },
 }
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Response {
     pub(super) status: u16,
     pub(super) headers: Headers,
@@ -24,12 +24,35 @@ pub(super) struct Response {
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Headers(Vec<(String, String)>);
+pub(super) struct Headers(Vec<(Vec<u8>, Vec<u8>)>);
 
 impl Headers {
+    /// A line that begins with a space continues the one before it, unless it looks like a header of its own.
+    fn parse(lines: &[Vec<u8>]) -> Headers {
+        let mut pairs: Vec<(Vec<u8>, Vec<u8>)> = Vec::new();
+        for line in lines {
+            let (is_indented, line) = (line.starts_with(b" "), line.trim_ascii());
+            let name = memchr::memchr(b':', line).map(|end| &line[..end]);
+            match (name.filter(|name| !name.contains(&b'=')), pairs.last_mut()) {
+                (Some(name), _) => {
+                    let value = line[name.len() + 1..].trim_ascii();
+                    pairs.push((name.trim_ascii().to_vec(), value.to_vec()));
+                }
+                (None, Some((_, value))) if is_indented => value.extend(b" ".iter().chain(line)),
+                (None, _) => {}
+            }
+        }
+        Headers(pairs)
+    }
+
+    pub(super) fn all_bytes(&self, name: &str) -> impl Iterator<Item = &[u8]> {
+        let named = self.0.iter().filter(move |(key, _)| key.eq_ignore_ascii_case(name.as_bytes()));
+        named.map(|(_, value)| value.trim_ascii())
+    }
+
+    /// The values that are UTF-8.
     pub(super) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
-        let named = self.0.iter().filter(move |(key, _)| key.eq_ignore_ascii_case(name));
-        named.map(|(_, value)| value.as_str())
+        self.all_bytes(name).filter_map(|value| str::from_utf8(value).ok())
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&str> {
@@ -72,17 +95,18 @@ fn take_text(bytes: &mut &[u8]) -> Result<Option<Message>, CameraError> {
             break;
         }
         // Values go into later requests, where a control character could begin a header.
-        lines.push(String::from_utf8_lossy(line).replace(char::is_control, " "));
+        let line = line.iter().map(|byte| if byte.is_ascii_control() { b' ' } else { *byte });
+        lines.push(line.collect::<Vec<u8>>());
     }
-    let words: Vec<&str> = lines.iter().take(1).flat_map(|it| it.split_whitespace()).collect();
+    let first_line = lines.first().map(|line| String::from_utf8_lossy(line)).unwrap_or_default();
+    let words: Vec<&str> = first_line.split_whitespace().collect();
     if !lines.is_empty() && !words.iter().any(|word| word.starts_with("RTSP/")) {
         return Err(CameraError::Invalid("it is not RTSP; check the port of the url"));
     }
     if !is_complete || lines.is_empty() {
         return if BYTES_MAX < bytes.len() { Err(too_large) } else { Ok(None) };
     }
-    let pairs = lines[1..].iter().filter_map(|line| line.split_once(':'));
-    let headers = Headers(pairs.map(|(key, it)| (key.trim().into(), it.trim().into())).collect());
+    let headers = Headers::parse(&lines[1..]);
     let length = headers.get("Content-Length").and_then(|it| it.parse().ok()).unwrap_or(0);
     if BYTES_MAX < length {
         return Err(too_large);
@@ -120,6 +144,14 @@ mod tests {
             assert_eq!(*packet, Message::Packet { channel: 2, bytes: b"\r\n".to_vec() });
             assert_eq!(method, "OPTIONS");
         }
+    }
+
+    #[test]
+    fn a_header_can_have_several_lines() {
+        let lines = ["A: Digest realm=a,", "  nonce=\"1:2\"", " B : c", "no header"].map(Vec::from);
+        let headers = Headers::parse(&lines);
+        assert_eq!(headers.get("a"), Some("Digest realm=a, nonce=\"1:2\""));
+        assert_eq!(headers.get("b"), Some("c"));
     }
 
     #[test]

@@ -1,24 +1,23 @@
-//! A session with a camera: DESCRIBE, SETUP for each track, PLAY, and requests that keep it alive.
+//! A session with a camera: OPTIONS, DESCRIBE, SETUP for each track, PLAY, and what keeps it alive.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use futures_util::future::select_all;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout};
 use url::Url;
 
-use super::client::{Client, UNAUTHORIZED};
+use super::authentication::UNAUTHORIZED;
+use super::client::Client;
 use super::datagrams::Datagrams;
+use super::keep_alive::KeepAlive;
 use super::message::{Message, Response};
-use crate::description::{Description, OfferedTrack, parameter};
+use super::urls::{Urls, names_track};
+use crate::description::{Description, OfferedTrack, parameter, range};
 use crate::error::CameraError;
-use crate::limits::CONNECT_MAX;
+use crate::rtcp;
 use crate::settings::{Credentials, Transport};
 
-/// The default timeout of a session. Longer ones are not used, because routers forget idle connections.
-const TIMEOUT_SECONDS_MAX: u64 = 60;
-/// The packets that are kept if they come before the response to PLAY.
-const EARLY_PACKETS_MAX: usize = 256;
+const INVALID_RANGE: u16 = 457;
 
 /// Why a session did not start.
 pub(crate) enum OpenError {
@@ -32,32 +31,28 @@ impl<E: Into<CameraError>> From<E> for OpenError {
     }
 }
 
+impl OpenError {
+    /// True if the camera might accept another request.
+    fn is_refusal(&self) -> bool {
+        matches!(self, OpenError::Failed(CameraError::NotFound | CameraError::Refused { .. }))
+    }
+}
+
 pub(crate) struct Session {
     client: Client,
-    has_credentials: bool,
-    /// For all requests until the media begins.
-    deadline: Instant,
-    /// Relative URLs begin with it.
-    base: Url,
-    /// The URL of all tracks together.
-    control: Url,
-    /// In the order of their setup.
-    tracks: Vec<(Url, Receiver)>,
-    early: VecDeque<(u8, Vec<u8>)>,
+    response_wait: Duration,
+    urls: Urls,
+    /// The position in [`Urls::of_track`] that the camera has accepted.
+    url_form: Option<usize>,
+    /// In the order of their setup, each with its URL.
+    tracks: Vec<(String, Receiver)>,
     keep_alive: KeepAlive,
+    next_report: Instant,
 }
 
 enum Receiver {
     Channel(u8),
-    Datagrams(Datagrams),
-}
-
-struct KeepAlive {
-    /// All cameras know OPTIONS, but for some only GET_PARAMETER counts.
-    method: &'static str,
-    interval: Duration,
-    next: Instant,
-    is_repeated: bool,
+    Datagrams(Box<Datagrams>),
 }
 
 impl Session {
@@ -65,133 +60,178 @@ impl Session {
     pub(crate) async fn describe(
         url: &Url,
         credentials: Option<Credentials>,
+        response_wait: Duration,
     ) -> Result<(Session, Description), OpenError> {
-        let (deadline, has_credentials) = (Instant::now() + CONNECT_MAX, credentials.is_some());
-        let client = timeout_at(deadline, Client::connect(url, credentials)).await;
-        let interval = Duration::from_secs(TIMEOUT_SECONDS_MAX) / 2;
         let mut session = Session {
-            client: client.map_err(|_| CameraError::NoResponse)??,
-            has_credentials,
-            deadline,
-            base: url.clone(),
-            control: url.clone(),
+            client: Client::connect(url, credentials).await?,
+            response_wait,
+            urls: Urls::new(url, None, None),
+            url_form: None,
             tracks: Vec::new(),
-            early: VecDeque::new(),
-            keep_alive: KeepAlive {
-                method: "OPTIONS",
-                interval,
-                next: deadline,
-                is_repeated: false,
-            },
+            keep_alive: KeepAlive::new(),
+            next_report: Instant::now(),
         };
-        let response = session.call("DESCRIBE", url, "Accept: application/sdp").await?;
-        let base = ["Content-Base", "Content-Location"].map(|name| response.headers.get(name));
-        if let Some(base) = base.into_iter().flatten().next() {
-            // Some cameras leave out the scheme.
-            let whole = if base.contains("://") || base.starts_with('/') { "" } else { "rtsp://" };
-            session.base = url.join(&format!("{whole}{base}")).unwrap_or_else(|_| url.clone());
+        // Some cameras require OPTIONS first, and others do not know it.
+        match session.call("OPTIONS", url.as_str(), "").await {
+            Ok(response) => session.keep_alive.choose_method(&response),
+            Err(error) if error.is_refusal() => {}
+            Err(error) => return Err(error),
         }
+        let response = session.call("DESCRIBE", url.as_str(), "Accept: application/sdp").await?;
         let description = Description::parse(&response.body);
-        if let Some(control) = &description.control {
-            session.control = join(&session.base, control)?;
-        }
+        let base = response.headers.get("Content-Base");
+        let base = base.or(response.headers.get("Content-Location"));
+        session.urls = Urls::new(url, base, description.control.as_deref());
         Ok((session, description))
     }
 
     async fn call(
         &mut self,
         method: &'static str,
-        url: &Url,
+        url: &str,
         header: &str,
     ) -> Result<Response, OpenError> {
-        let early = |channel, packet| {
-            if method == "PLAY" && self.early.len() < EARLY_PACKETS_MAX {
-                self.early.push_back((channel, packet));
+        let waited = self.response_wait;
+        let response = timeout(waited, self.client.call(method, url, header)).await;
+        let response = response.map_err(|_| CameraError::NoResponse { method, waited })??;
+        let location = response.headers.get("Location");
+        let location = location.and_then(|location| Url::parse(url).ok()?.join(location).ok());
+        let has_answered = self.client.authenticator.as_ref().map(|it| it.has_challenge());
+        Err(OpenError::Failed(match (response.status, location, has_answered) {
+            (200..300, ..) => {
+                self.read_session(&response, method == "SETUP" && self.tracks.is_empty());
+                return Ok(response);
             }
-        };
-        let response = timeout_at(self.deadline, self.client.call(method, url, header, early));
-        let response = response.await.map_err(|_| CameraError::NoResponse)??;
-        let location = response.headers.get("Location").and_then(|it| url.join(it).ok());
-        Err(OpenError::Failed(match (response.status, location) {
-            (200..300, _) => return Ok(response),
-            (300..=399, Some(location)) => return Err(OpenError::Redirect(location)),
-            (UNAUTHORIZED | 403, _) if self.has_credentials => CameraError::WrongCredentials,
-            (UNAUTHORIZED | 403, _) => CameraError::NoCredentials,
-            (404, _) => CameraError::NotFound,
-            (461, _) => CameraError::UnsupportedTransport,
-            (status, _) => CameraError::Refused { method, status },
+            (300..=399, Some(location), _) => return Err(OpenError::Redirect(location)),
+            (status @ 403, ..) if method == "OPTIONS" => CameraError::Refused { method, status },
+            (UNAUTHORIZED | 403, _, None) => CameraError::NoCredentials,
+            (UNAUTHORIZED, _, Some(false)) => CameraError::UnsupportedAuthentication,
+            (UNAUTHORIZED | 403, ..) => CameraError::WrongCredentials,
+            (404, ..) => CameraError::NotFound,
+            (461, ..) => CameraError::UnsupportedTransport,
+            (status, ..) => CameraError::Refused { method, status },
         }))
     }
 
-    /// Adds a track.
+    /// Some cameras name the session in another response than that to SETUP. Others name a second one for the second track, and
+    /// go on with the first one.
+    fn read_session(&mut self, response: &Response, is_first_setup: bool) {
+        let Some(header) = response.headers.get("Session") else { return };
+        let id = header.split(';').next().unwrap_or_default().trim();
+        if !id.is_empty() && (is_first_setup || self.client.session.is_none()) {
+            self.client.session = Some((id.to_owned(), self.urls.of_session().swap_remove(0)));
+        }
+        self.keep_alive.read_timeout(header);
+    }
+
+    /// Tries URLs until the camera accepts one, and returns its position. An error is that of the first URL.
+    async fn call_any(
+        &mut self,
+        method: &'static str,
+        urls: &[String],
+        header: &str,
+    ) -> Result<(usize, Response), OpenError> {
+        let first_error = match self.call(method, &urls[0], header).await {
+            Err(error) if error.is_refusal() => error,
+            result => return Ok((0, result?)),
+        };
+        for at in (1..urls.len()).filter(|at| !urls[..*at].contains(&urls[*at])) {
+            match self.call(method, &urls[at], header).await {
+                Ok(response) => return Ok((at, response)),
+                Err(error) if error.is_refusal() => {}
+                Err(_) => break,
+            }
+        }
+        Err(first_error)
+    }
+
+    /// Adds a track. Returns the transport that the camera has chosen.
     pub(crate) async fn set_up(
         &mut self,
         track: &OfferedTrack,
         transport: Transport,
-    ) -> Result<(), OpenError> {
-        let url = track.control.as_ref().map(|control| join(&self.base, control));
-        let url = url.transpose()?.unwrap_or_else(|| self.control.clone());
-        let (header, mut receiver) = match transport {
-            Transport::Tcp => {
-                let mut channels = (0..u8::MAX).step_by(2);
-                let channel = channels.find(|it| self.track_of(*it).is_none()).unwrap_or(0);
-                let header = format!("RTP/AVP/TCP;unicast;interleaved={channel}-{}", channel + 1);
-                (header, Receiver::Channel(channel))
-            }
+    ) -> Result<Transport, OpenError> {
+        let mut urls = self.urls.of_track(track.control.as_deref());
+        if let Some(form) = self.url_form {
+            urls = vec![urls.swap_remove(if form < urls.len() { form } else { 0 })];
+        }
+        let mut channels = (0..u8::MAX).step_by(2);
+        let channel = channels.find(|it| self.track_of(*it).is_none()).unwrap_or(0);
+        let (header, sockets) = match transport {
+            Transport::Tcp => (format!("TCP;unicast;interleaved={channel}-{}", channel + 1), None),
             Transport::Udp => {
-                let (own, camera) = self.client.addresses()?;
-                let sockets = Datagrams::bind(own, camera).await?;
+                let (own, camera) = (self.client.own_address()?, self.client.camera.ip());
+                let sockets = Datagrams::bind(own, camera, track.clock_rate).await?;
                 let ports = format!("{}-{}", sockets.port, sockets.port + 1);
-                (format!("RTP/AVP/UDP;unicast;client_port={ports}"), Receiver::Datagrams(sockets))
+                (format!("UDP;unicast;client_port={ports}"), Some(Box::new(sockets)))
             }
         };
-        let response = self.call("SETUP", &url, &format!("Transport: {header}")).await?;
+        let header = format!("Transport: RTP/AVP/{header}");
+        let (form, response) = self.call_any("SETUP", &urls, &header).await?;
+        self.url_form.get_or_insert(form);
+
         let granted = response.headers.get("Transport").unwrap_or_default();
-        let first = |name| parameter(granted, name).and_then(|range| range.split('-').next());
-        match &mut receiver {
-            Receiver::Channel(channel) => {
-                *channel = first("interleaved").and_then(|it| it.parse().ok()).unwrap_or(*channel);
-                if self.track_of(*channel).is_some() {
+        let protocol = granted.split(';').next().unwrap_or_default().to_ascii_uppercase();
+        let (granted_channel, _) = range(granted, "interleaved");
+        let (receiver, transport) = match sockets.filter(|_| !protocol.contains("TCP")) {
+            Some(mut sockets) => {
+                sockets.start(granted).await;
+                (Receiver::Datagrams(sockets), Transport::Udp)
+            }
+            None => {
+                let channel = granted_channel.unwrap_or(channel);
+                if self.track_with_channel(channel).is_some() {
                     return Err(CameraError::Invalid("two tracks have the same channel").into());
                 }
+                (Receiver::Channel(channel), Transport::Tcp)
             }
-            Receiver::Datagrams(sockets) => {
-                let source = parameter(granted, "source").and_then(|it| it.parse().ok());
-                sockets.start(source, first("server_port").and_then(|it| it.parse().ok())).await;
-            }
-        }
-        // Some cameras name another session for the second track, and go on with the first one.
-        if let Some(session) = response.headers.get("Session").filter(|_| self.tracks.is_empty()) {
-            let id = session.split(';').next().unwrap_or_default().trim();
-            self.client.session = Some((id.to_owned(), self.control.clone()));
-            let seconds = parameter(session, "timeout").and_then(|it| it.parse().ok());
-            let seconds = seconds.filter(|it| (1..TIMEOUT_SECONDS_MAX).contains(it));
-            self.keep_alive.interval =
-                Duration::from_secs(seconds.unwrap_or(TIMEOUT_SECONDS_MAX)) / 2;
-        }
-        self.tracks.push((url, receiver));
-        Ok(())
+        };
+        self.tracks.push((urls.swap_remove(form), receiver));
+        Ok(transport)
     }
 
     /// Starts the media. Returns for each track its timestamp at the same moment, if the camera tells all of them.
     pub(crate) async fn play(&mut self) -> Result<Option<Vec<u32>>, OpenError> {
-        let response = self.call("PLAY", &self.control.clone(), "Range: npt=0.000-").await?;
-        self.keep_alive.next = Instant::now() + self.keep_alive.interval;
-        let start = |(url, _): &(Url, Receiver)| {
+        let mut urls = self.urls.of_session();
+        // A camera without aggregate control starts each track by its own URL (RFC 2326, C.2).
+        let track_urls: Vec<String> = self.tracks.iter().map(|(url, _)| url.clone()).collect();
+        let first_track = urls.len();
+        urls.extend(track_urls.first().cloned());
+        let mut header = "Range: npt=0.000-";
+        let mut result = self.call_any("PLAY", &urls, header).await;
+        if let Err(OpenError::Failed(CameraError::Refused { status: INVALID_RANGE, .. })) = result {
+            header = "";
+            result = self.call_any("PLAY", &urls, header).await;
+        }
+        let (accepted, response) = result?;
+        for url in track_urls.iter().skip(1).filter(|_| accepted == first_track) {
+            // The video plays without the sound.
+            let _ = self.call("PLAY", url, header).await;
+        }
+        let url = urls.swap_remove(accepted);
+        if let Some((_, session_url)) = &mut self.client.session {
+            session_url.clone_from(&url);
+        }
+        self.keep_alive.start(url);
+
+        let start = |url: &String| {
             let mut entries = response.headers.all("RTP-Info").flat_map(|it| it.split(','));
-            let is_own = |entry: &&str| {
-                let named = parameter(entry, "url").and_then(|it| join(&self.base, it).ok());
-                named.is_some_and(|named| named == *url)
-            };
+            let is_own =
+                |entry: &&str| parameter(entry, "url").is_some_and(|it| names_track(it, url));
             parameter(entries.find(is_own)?, "rtptime")?.parse().ok()
         };
-        Ok(self.tracks.iter().map(start).collect())
+        Ok(track_urls.iter().map(start).collect())
     }
 
-    fn track_of(&self, channel: u8) -> Option<usize> {
-        let is_it =
-            |(_, it): &(Url, Receiver)| matches!(it, Receiver::Channel(it) if *it == channel);
+    fn track_with_channel(&self, channel: u8) -> Option<usize> {
+        let is_it = |(_, it): &(_, Receiver)| matches!(it, Receiver::Channel(it) if *it == channel);
         self.tracks.iter().position(is_it)
+    }
+
+    /// A track has a second channel for RTCP. Some cameras swap the two.
+    fn track_of(&self, channel: u8) -> Option<usize> {
+        self.track_with_channel(channel)
+            .or_else(|| self.track_with_channel(channel.checked_sub(1)?))
     }
 
     /// Waits for the next packet of RTP. Returns it with the position of its track.
@@ -200,68 +240,48 @@ impl Session {
     /// Dropping the future loses no packet.
     pub(crate) async fn next_packet(&mut self) -> Result<(usize, Vec<u8>), CameraError> {
         loop {
-            let message = match self.early.pop_front() {
-                Some((channel, bytes)) => Message::Packet { channel, bytes },
-                None => tokio::select! {
-                    message = self.client.next() => message?,
-                    packet = next_datagram(&mut self.tracks) => return packet,
-                    () = sleep_until(self.keep_alive.next) => {
-                        self.keep_alive.next = Instant::now() + self.keep_alive.interval;
-                        self.send_keep_alive(false);
-                        continue;
-                    }
-                },
+            let has_datagrams = sockets(&mut self.tracks).next().is_some();
+            let message = tokio::select! {
+                // The datagrams that have arrived are read before the end of the connection.
+                biased;
+                () = sleep_until(self.next_report), if has_datagrams => {
+                    self.next_report = Instant::now() + rtcp::REPORT_INTERVAL;
+                    sockets(&mut self.tracks).for_each(|(_, sockets)| sockets.send_report());
+                    continue;
+                }
+                () = sleep_until(self.keep_alive.next) => {
+                    self.keep_alive.send(&mut self.client);
+                    continue;
+                }
+                packet = next_datagram(&mut self.tracks), if has_datagrams => return packet,
+                message = self.client.next() => message?,
             };
             match message {
                 Message::Packet { channel, bytes } => {
-                    if let Some(track) = self.track_of(channel) {
+                    if let Some(track) = self.track_of(channel).filter(|_| !rtcp::is_rtcp(&bytes)) {
                         return Ok((track, bytes));
                     }
                 }
-                Message::Response(response) => self.on_keep_alive(&response),
+                Message::Response(response) => {
+                    self.keep_alive.read_response(&response, &mut self.client);
+                }
                 Message::Request(..) => {}
             }
         }
     }
-
-    fn send_keep_alive(&mut self, is_repeated: bool) {
-        self.keep_alive.is_repeated = is_repeated;
-        self.client.send(self.keep_alive.method, &self.base, "");
-    }
-
-    /// Other refusals do not matter as long as pictures come.
-    fn on_keep_alive(&mut self, response: &Response) {
-        let known = response.headers.get("Public").unwrap_or_default();
-        let better = ["GET_PARAMETER", "SET_PARAMETER"].into_iter().find(|it| known.contains(it));
-        let is_better = better.is_some_and(|better| better != self.keep_alive.method);
-        self.keep_alive.method = better.unwrap_or(self.keep_alive.method);
-        let has_new_nonce = self.client.accept_challenge(response, true);
-        if is_better || (has_new_nonce && !self.keep_alive.is_repeated) {
-            self.send_keep_alive(has_new_nonce);
-        }
-    }
 }
 
-async fn next_datagram(tracks: &mut [(Url, Receiver)]) -> Result<(usize, Vec<u8>), CameraError> {
-    let sockets = tracks.iter_mut().filter_map(|(_, receiver)| match receiver {
-        Receiver::Datagrams(sockets) => Some(Box::pin(sockets.next())),
+/// The sockets of the tracks with UDP, each with the position of its track.
+fn sockets(tracks: &mut [(String, Receiver)]) -> impl Iterator<Item = (usize, &mut Datagrams)> {
+    tracks.iter_mut().enumerate().filter_map(|(track, (_, receiver))| match receiver {
+        Receiver::Datagrams(sockets) => Some((track, &mut **sockets)),
         Receiver::Channel(_) => None,
-    });
-    let sockets: Vec<_> = sockets.collect();
-    if sockets.is_empty() {
-        return std::future::pending().await;
-    }
-    let (packet, track, _) = select_all(sockets).await;
-    Ok((track, packet?))
+    })
 }
 
-/// Cameras expect a relative URL at the end of the whole base, also after its query.
-fn join(base: &Url, control: &str) -> Result<Url, CameraError> {
-    let separator = if base.as_str().ends_with('/') { "" } else { "/" };
-    let url = match control {
-        "*" | "" => Ok(base.clone()),
-        _ if control.contains("://") => Url::parse(control),
-        _ => Url::parse(&format!("{base}{separator}{control}")),
-    };
-    url.map_err(|_| CameraError::Invalid("the URL of a track is not valid"))
+/// At least one track must have UDP.
+async fn next_datagram(tracks: &mut [(String, Receiver)]) -> Result<(usize, Vec<u8>), CameraError> {
+    let packets = sockets(tracks)
+        .map(|(track, sockets)| Box::pin(async move { Ok((track, sockets.next().await?)) }));
+    select_all(packets).await.0
 }
