@@ -9,14 +9,15 @@ RUN mvn --quiet --batch-mode package
 
 FROM rust:1.95-slim-bookworm AS build
 # The image gets its glibc and its certificates from this stage.
-RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates libc6 protobuf-compiler python3
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates libc6 protobuf-compiler python3-pip
 WORKDIR /src
 COPY . .
 ARG LEAT_COMMIT
 RUN cargo build --release --locked --package dataplane --package operator
 COPY --from=flink /src/target/leat-flink.jar /src/target/leat-flink-connectors.jar /flink/
 RUN packaging/notices.py /flink/*.jar >NOTICES.txt
-RUN cargo run --locked --package container-image -- \
+RUN target/release/leat pull --runtime-only --data-dir /data >runtime.txt
+RUN cargo run --locked --package container-image -- --onnx-runtime "$(cat runtime.txt)" \
     --programs target/release --flink /flink --notices NOTICES.txt --unpacked /image
 
 FROM scratch

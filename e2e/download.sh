@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Puts a program or a data set for the tests into target/, unless it is there:
-# download.sh nextest | helm-4 | mediamtx | opentofu | promtool | actionlint | seaweedfs | flights | vega | tweets
+# download.sh nextest | helm-4 | mediamtx | onnx-runtime | opentofu | promtool | actionlint | seaweedfs
+#     | flights | vega | tweets
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -21,6 +22,10 @@ case $1 in
     mediamtx)
         # An RTSP server, which is the camera in tests. Debian has none that runs by itself.
         [ -x target/mediamtx/bin/mediamtx ] || e2e/conda-forge.sh target/mediamtx mediamtx=1.16
+        ;;
+    onnx-runtime)
+        library=$(PATH=$PWD/e2e/.venv/bin:$PATH LEAT_ONNX_RUNTIME='' target/debug/leat pull --runtime-only --data-dir target)
+        ln -sfnr "$(dirname "$library")" target/onnx-runtime
         ;;
     opentofu)
         [ -x target/opentofu/bin/tofu ] || e2e/conda-forge.sh target/opentofu opentofu=1.11.5 terraform-provider-aws=6.46.0
@@ -56,8 +61,8 @@ case $1 in
         rm -r target/data/nltk
         ;;
     *)
-        echo "unknown download $1: want nextest, helm-4, mediamtx, opentofu, promtool, actionlint, seaweedfs," \
-            "flights, vega or tweets" >&2
+        echo "unknown download $1: want nextest, helm-4, mediamtx, onnx-runtime, opentofu, promtool, actionlint," \
+            "seaweedfs, flights, vega or tweets" >&2
         exit 2
         ;;
 esac

@@ -45,8 +45,9 @@ package=$(packaging/deb.sh "$contents")
 mv "$package" "$files"
 
 echo "=== image"
+runtime=$(PATH=$work/python/bin:$PATH LEAT_ONNX_RUNTIME='' "$contents/leat" pull --runtime-only --data-dir "$work/data")
 cargo run --quiet --locked --package container-image -- --programs "$contents" --flink "$work/flink/target" \
-    --notices "$files/NOTICES.txt" "$files/leat-$version-image-$architecture.tar"
+    --onnx-runtime "$runtime" --notices "$files/NOTICES.txt" "$files/leat-$version-image-$architecture.tar"
 
 (cd "$files" && sha256sum -- * >../SHA256SUMS)
 mv "$files"/* "$work/SHA256SUMS" "$output"

@@ -65,6 +65,8 @@ test_image() {
     skopeo copy --quiet --dest-oci-accept-uncompressed-layers "oci-archive:$archive" oci:layout:leat
     umoci unpack --image layout:leat bundle
     cmp "$release/NOTICES.txt" bundle/rootfs/usr/share/doc/leat/NOTICES.txt
+    chroot bundle/rootfs /usr/local/bin/leat pull --runtime-only | grep -Fx /usr/local/lib/libonnxruntime.so
+    test -s bundle/rootfs/usr/share/doc/onnxruntime/ThirdPartyNotices.txt
     chroot --userspec=65532:65532 bundle/rootfs /usr/local/bin/leat-operator --version | grep -F "$version"
 }
 

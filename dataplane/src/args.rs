@@ -14,6 +14,7 @@ use telemetry::LogFormat;
 use crate::commands::apply::ApplyArgs;
 use crate::commands::delete::DeleteArgs;
 use crate::commands::get::GetArgs;
+use crate::commands::pull::PullArgs;
 use crate::commands::put::PutArgs;
 use crate::commands::seek::SeekArgs;
 use crate::commands::sql::QueryArgs;
@@ -77,6 +78,12 @@ pub(crate) enum Command {
     ///   leat delete stream clicks
     #[command(verbatim_doc_comment)]
     Delete(DeleteArgs),
+    /// Download ONNX Runtime and the models of detectors, for `leat standalone`.
+    ///
+    ///   leat pull
+    ///   leat pull -f cameras.yaml
+    #[command(verbatim_doc_comment)]
+    Pull(PullArgs),
     /// Print a script that completes commands and options in a shell.
     ///
     ///   source <(leat completions bash)
@@ -117,6 +124,9 @@ pub(crate) enum Command {
     /// Decode fragments of a video stream. Only Leat itself runs this command.
     #[command(name = decoder_process::COMMAND, hide = true)]
     Decode,
+    /// Run the model of a detector. Only Leat itself runs this command.
+    #[command(name = model_process::COMMAND, hide = true)]
+    Infer,
     /// Plan or run SQL for the console. Only Leat itself runs this command.
     #[command(name = analytics_runner::sql_process::COMMAND, hide = true)]
     SqlProcess,
@@ -189,7 +199,7 @@ pub(crate) struct StandaloneArgs {
     /// earlier versions of Leat no longer open the directory. Default: the current level, or 2 for a new directory.
     #[arg(long, value_name = "LEVEL")]
     pub(crate) format_level: Option<FormatLevel>,
-    /// The base directory for relative `directory` paths in resources. `leat apply` accepts only paths inside it.
+    /// The base directory for relative paths of directories and models in resources. `leat apply` accepts only paths inside it.
     /// Default: the folder "files" in --data-dir.
     #[arg(long, value_name = "DIR")]
     pub(crate) files_dir: Option<PathBuf>,

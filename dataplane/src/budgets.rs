@@ -5,8 +5,6 @@ const STANDARD_MIB: usize = 1024;
 /// The files with the limit, in the two versions of cgroups.
 const LIMIT_FILES: [&str; 2] =
     ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"];
-/// The assumed memory of the machine if the system does not tell.
-const MACHINE_MIB: usize = 2048;
 
 /// Budgets in MiB.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,11 +78,10 @@ fn limit_mib() -> Option<usize> {
     Some(text.trim().parse::<usize>().ok()? >> 20).filter(|limit| *limit < machine_mib())
 }
 
+/// The Debian package hides `/proc/meminfo` from the service.
 fn machine_mib() -> usize {
-    let info = std::fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    let total = info.lines().find_map(|line| line.strip_prefix("MemTotal:"));
-    let kib = total.and_then(|text| text.split_whitespace().next()?.parse::<usize>().ok());
-    kib.map_or(MACHINE_MIB, |kib| kib >> 10)
+    let info = rustix::system::sysinfo();
+    (info.totalram as usize).saturating_mul(info.mem_unit as usize) >> 20
 }
 
 #[cfg(test)]

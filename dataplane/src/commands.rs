@@ -9,6 +9,7 @@ pub(crate) mod demo;
 pub(crate) mod flink;
 pub(crate) mod get;
 pub(crate) mod output;
+pub(crate) mod pull;
 pub(crate) mod put;
 pub(crate) mod seccomp;
 pub(crate) mod seek;

@@ -45,6 +45,9 @@ fn main() -> anyhow::Result<()> {
     if let Command::Decode = args.command {
         return Ok(decoder_process::serve(budgets::available_bytes() as u64)?);
     }
+    if let Command::Infer = args.command {
+        return Ok(model_process::serve()?);
+    }
     if let Command::SqlProcess = args.command {
         return Ok(analytics_runner::sql_process::serve()?);
     }
@@ -58,6 +61,7 @@ fn main() -> anyhow::Result<()> {
             | Command::Seek(_)
             | Command::Apply(_)
             | Command::Delete(_)
+            | Command::Pull(_)
             | Command::Sql(SqlCommand::Query(_))
     );
     if is_for_people {
@@ -77,6 +81,7 @@ fn main() -> anyhow::Result<()> {
             Command::Seek(args) => commands::seek::run(&args).await,
             Command::Apply(args) => commands::apply::run(&args).await,
             Command::Delete(args) => commands::delete::run(&args).await,
+            Command::Pull(args) => commands::pull::run(&args).await,
             Command::Completions { shell } => {
                 commands::completions::run(shell);
                 Ok(())
@@ -95,7 +100,7 @@ fn main() -> anyhow::Result<()> {
             Command::FlinkFiles(args) => commands::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
             Command::AwsNames(args) => commands::flink::answer_for_aws(args).await,
-            Command::Bench { .. } | Command::Decode | Command::SqlProcess => {
+            Command::Bench { .. } | Command::Decode | Command::Infer | Command::SqlProcess => {
                 unreachable!("they have run above")
             }
             Command::InstallSeccomp(args) => commands::seccomp::run(&args),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs a model server, a model and footage for the test of detectors, outside the repository, unless they are there.
+# Installs a model server, a model and footage for the tests of detectors, outside the repository, unless they are there.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -19,6 +19,9 @@ for file in config.json preprocessor_config.json model.safetensors; do
         "$cache/mlserver/bin/hf" download --quiet facebook/detr-resnet-50 "$file" --local-dir "$cache/detr-resnet-50" \
             --revision 1d5f47bd3bdd2c4bbfa585418ffe6da5028b4c0b
 done
+
+[ -f "$cache/detr-onnx/model.onnx" ] ||
+    HF_HUB_OFFLINE=1 "$cache/mlserver/bin/python" export_detr.py "$cache/detr-resnet-50" "$cache/detr-onnx"
 
 # Footage of pedestrians, from OpenCV's examples.
 if [ ! -f "$cache/vtest.avi" ]; then

@@ -37,6 +37,7 @@ HELM_4 = Setup("helm-4", "! command -v micromamba >/dev/null || e2e/download.sh 
 OPENTOFU = Setup("opentofu", "! command -v micromamba >/dev/null || e2e/download.sh opentofu")
 IPROUTE = Setup("iproute", "e2e/packages.sh ip:iproute2")
 MODEL_SERVER = Setup("model-server", "e2e/destinations/install-model.sh")
+ONNX_RUNTIME = Setup("onnx-runtime", "e2e/download.sh onnx-runtime")
 PROMTOOL = Setup("promtool", "e2e/download.sh promtool")
 ACTIONLINT = Setup("actionlint", "e2e/download.sh actionlint")
 # Only a long run waits for the release build.
@@ -79,6 +80,7 @@ DISKS = [*NODES, needs.LOOP_DEVICES]
 LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers", "tables::references")
 OFFLINE = modules("standalone", "tables::offline")
 CAMERAS = modules("standalone", "camera")
+REAL_MODELS = modules("standalone", "detr")
 BROWSERS = modules("standalone", "browsers")
 VIDEO_SDKS = modules("standalone", "video::java")
 AWS_CLI = f"(binary_id(e2e::standalone) & {named('^clients::the_aws_cli_')})"
@@ -86,7 +88,7 @@ ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^v
 DOWNGRADE = modules("standalone", "packs::downgrade")
 STANDALONE = (
     f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
-    f" - {ODD_MEDIA} - {DOWNGRADE})"
+    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS})"
 )
 MODEL = modules("delivery", "video::model")
 VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
@@ -144,7 +146,7 @@ CORE = Suite(
         Script("runner", "/usr/bin/python3 -m unittest e2e/runner/tests/test_*.py", RUST),
         RustTests("crates", CRATES),
         Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=90),
-        RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", BASE),
+        RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", [*BASE, ONNX_RUNTIME]),
         on_any_cluster("chart", CHART),
         RustTests("pods", SMOKE, [*BASE, CLUSTER], NODES),
     ],
@@ -171,13 +173,13 @@ SUITES = [
     ),
     Suite(
         "video",
-        "unusual media, warm storage, cameras, browsers, the video SDKs for Java, and a model server",
+        "unusual media, warm storage, cameras, browsers, the video SDKs for Java, and real models",
         [
             RustTests("media", f"{ODD_MEDIA} | {VIDEO_TO_S3}", BASE),
             RustTests("cameras", CAMERAS, [*BASE, MEDIAMTX], [needs.MICROMAMBA]),
             RustTests("browsers", BROWSERS, [*CLIENTS, CHROMIUM], [needs.CHROMIUM]),
             RustTests("java", VIDEO_SDKS, CLIENTS),
-            RustTests("model", MODEL, [*BASE, MODEL_SERVER]),
+            RustTests("model", f"{MODEL} | {REAL_MODELS}", [*BASE, MEDIAMTX, ONNX_RUNTIME, MODEL_SERVER], threads=1),
         ],
     ),
     Suite(
@@ -200,7 +202,7 @@ SUITES = [
                 "pods",
                 f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}"
                 f" - {PACKAGED}",
-                [*BASE, JAVA, WEB_IDENTITY, CLUSTER],
+                [*BASE, JAVA, WEB_IDENTITY, ONNX_RUNTIME, CLUSTER],
                 NODES,
             ),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),

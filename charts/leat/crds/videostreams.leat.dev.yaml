@@ -57,6 +57,14 @@ spec:
                       minItems: 1
                       nullable: true
                       type: array
+                    consoleUrl:
+                      description: |-
+                        The URL at which people open Leat's console, for the link to the recording, as in
+                        https://leat.example.com/console/. When not set, only leat standalone adds a link.
+                      maxLength: 1000
+                      nullable: true
+                      pattern: ^https?://[^#]*$
+                      type: string
                     cooldownSeconds:
                       description: The pause after an alert, before the next one of the same name, in seconds. 60 when not set.
                       format: uint32
@@ -105,6 +113,12 @@ spec:
                       minimum: 1.0
                       nullable: true
                       type: integer
+                    picture:
+                      description: |-
+                        True to add a JPEG picture with the boxes of the objects, which all readers of the receivers
+                        can see. When not set: true for detectors with model, unless the video stream is encrypted.
+                      nullable: true
+                      type: boolean
                     schedule:
                       description: The hours and days at which the alert is active. Always when not set.
                       nullable: true
@@ -361,6 +375,274 @@ spec:
                       minItems: 1
                       nullable: true
                       type: array
+                    model:
+                      description: An ONNX model that Leat runs itself.
+                      nullable: true
+                      properties:
+                        always:
+                          description: True to analyse all sampled pictures, also without motion. false when not set.
+                          nullable: true
+                          type: boolean
+                        classes:
+                          description: The classes to report, by name. All classes when not set.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 2000
+                          minItems: 1
+                          nullable: true
+                          type: array
+                        confidencePercentMin:
+                          description: The minimum confidence of a detection, in percent. 50 when not set.
+                          format: uint32
+                          maximum: 100.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                        huggingFace:
+                          description: A model on Hugging Face. Leat downloads it once.
+                          nullable: true
+                          properties:
+                            endpoint:
+                              description: The URL of a mirror. The variable HF_ENDPOINT when not set, or else Hugging Face itself.
+                              maxLength: 1000
+                              nullable: true
+                              pattern: ^https?://
+                              type: string
+                            file:
+                              description: |-
+                                The ONNX file in the repository. When not set: onnx/model.onnx, model.onnx, or the only
+                                ONNX file.
+                              maxLength: 500
+                              minLength: 1
+                              nullable: true
+                              type: string
+                            repository:
+                              description: The owner and the name, as in onnx-community/dfine_s_coco-ONNX.
+                              maxLength: 200
+                              pattern: ^[A-Za-z0-9][-_.A-Za-z0-9]*/[A-Za-z0-9][-_.A-Za-z0-9]*$
+                              type: string
+                            revision:
+                              description: The commit, tag or branch. main when not set.
+                              maxLength: 200
+                              nullable: true
+                              pattern: ^[A-Za-z0-9][-_./A-Za-z0-9]*$
+                              type: string
+                          required:
+                          - repository
+                          type: object
+                        input:
+                          description: |-
+                            The format in which the model receives a picture. Its fields override the preset and the
+                            model's files.
+                          nullable: true
+                          properties:
+                            channels:
+                              description: 'The order of the colours. RGB: red, green, blue. BGR: blue, green, red. RGB when not set.'
+                              enum:
+                              - RGB
+                              - BGR
+                              nullable: true
+                              type: string
+                            dataType:
+                              description: |-
+                                The type of the tensor's elements: UINT8 has values from 0 to 255, FP16 and FP32 from 0 to 1
+                                unless values is set. FP32 when not set.
+                              enum:
+                              - UINT8
+                              - FP16
+                              - FP32
+                              nullable: true
+                              type: string
+                            fit:
+                              description: |-
+                                How the picture is fitted to the size of the tensor. Letterbox: keeps the aspect ratio and adds
+                                bars. Stretch: changes the aspect ratio. Letterbox when not set.
+                              enum:
+                              - Letterbox
+                              - Stretch
+                              nullable: true
+                              type: string
+                            heightPixels:
+                              description: The height, in pixels.
+                              format: uint32
+                              maximum: 4096.0
+                              minimum: 1.0
+                              nullable: true
+                              type: integer
+                            layout:
+                              description: |-
+                                The order of the tensor's dimensions. NCHW: channels, then rows. NHWC: rows, then channels. NCHW
+                                when not set.
+                              enum:
+                              - NCHW
+                              - NHWC
+                              nullable: true
+                              type: string
+                            name:
+                              description: The name of the input tensor. The model's only input when not set.
+                              maxLength: 255
+                              minLength: 1
+                              nullable: true
+                              type: string
+                            values:
+                              description: |-
+                                The values of FP16 and FP32. ZeroToOne: from 0 to 1. ZeroTo255: from 0 to 255. MinusOneToOne:
+                                from -1 to 1. ImageNet: with the mean and the standard deviation of ImageNet, as for DETR.
+                                ZeroToOne when not set.
+                              enum:
+                              - ZeroToOne
+                              - ZeroTo255
+                              - MinusOneToOne
+                              - ImageNet
+                              nullable: true
+                              type: string
+                            widthPixels:
+                              description: The width, in pixels.
+                              format: uint32
+                              maximum: 4096.0
+                              minimum: 1.0
+                              nullable: true
+                              type: integer
+                          type: object
+                        labels:
+                          description: |-
+                            The names of the model's classes, in the order of the model. Those of the model's files or
+                            of the preset when not set.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 2000
+                          minItems: 1
+                          nullable: true
+                          type: array
+                        motion:
+                          description: The motion that makes the model analyse a picture. The defaults of its fields when not set.
+                          nullable: true
+                          properties:
+                            areaPercentMax:
+                              description: |-
+                                The maximum part of the area that can change, in percent. A larger change is a change of
+                                light, not motion. 90 when not set.
+                              format: double
+                              maximum: 100.0
+                              minimum: 1.0
+                              nullable: true
+                              type: number
+                            areaPercentMin:
+                              description: |-
+                                The area that the smallest object covers, in percent of the picture without masks. A person
+                                covers about half of the bounding box. 0.1 when not set.
+                              format: double
+                              maximum: 100.0
+                              minimum: 0.0
+                              nullable: true
+                              type: number
+                            sensitivityPercent:
+                              description: |-
+                                The sensitivity to changes of a pixel, 1 to 100: with 100, the smallest changes count. 50
+                                when not set.
+                              format: uint32
+                              maximum: 100.0
+                              minimum: 1.0
+                              nullable: true
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: 'areaPercentMin is more than areaPercentMax: lower areaPercentMin'
+                            rule: '!has(self.areaPercentMin) || !has(self.areaPercentMax) || self.areaPercentMin <= self.areaPercentMax'
+                        output:
+                          description: |-
+                            The format of the model's output. Recognised by the names and shapes of its tensors when not
+                            set.
+                          nullable: true
+                          properties:
+                            boxesName:
+                              description: |-
+                                The name of the tensor with the boxes, or with the whole output. The model's first output
+                                when not set; pred_boxes for Detr.
+                              maxLength: 255
+                              minLength: 1
+                              nullable: true
+                              type: string
+                            classesName:
+                              description: The name of the tensor with the classes, for BoxesScoresClasses.
+                              maxLength: 255
+                              minLength: 1
+                              nullable: true
+                              type: string
+                            cornerOrder:
+                              description: |-
+                                The order of the numbers of a corner. XY: the distance from the left edge first. YX: the
+                                distance from the upper edge first, as in TensorFlow's detection_boxes. XY when not set.
+                              enum:
+                              - XY
+                              - YX
+                              nullable: true
+                              type: string
+                            format:
+                              description: |-
+                                The layout of the output tensors. Yolo: one tensor with the centre, the size and a score for
+                                each class, for each candidate. BoxesScoresClasses: three tensors with corners from 0 to 1,
+                                scores, and classes. Classification: one tensor with scores for the whole picture. Rows: one
+                                tensor with two corners, the score and the class, for each object. Detr: the tensors pred_boxes
+                                and logits of Hugging Face's DETR. Yolo when not set.
+                              enum:
+                              - Yolo
+                              - BoxesScoresClasses
+                              - Classification
+                              - Rows
+                              - Detr
+                              nullable: true
+                              type: string
+                            scoresName:
+                              description: |-
+                                The name of the tensor with the scores, for BoxesScoresClasses and Detr. logits for Detr
+                                when not set.
+                              maxLength: 255
+                              minLength: 1
+                              nullable: true
+                              type: string
+                          type: object
+                        overlapPercentMax:
+                          description: |-
+                            The maximum overlap of two boxes of a class, in percent. With more, the box with the lower
+                            confidence is dropped. When not set: 100 for the formats Detr and Rows, and 45 for others.
+                          format: uint32
+                          maximum: 100.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                        path:
+                          description: |-
+                            The ONNX file. A relative path begins in the --files-dir of leat standalone, or in the
+                            directory /models of the pod's image.
+                          maxLength: 1000
+                          minLength: 1
+                          nullable: true
+                          type: string
+                        preset:
+                          description: |-
+                            The family of a model. Yolo: YOLOv5 and later. Yolox: YOLOX, with values from 0 to 255 in the
+                            order BGR. Both have the 80 labels of COCO.
+                          enum:
+                          - Yolo
+                          - Yolox
+                          nullable: true
+                          type: string
+                        threads:
+                          description: The number of threads that analyse a picture. Half of the processors when not set, at most 4.
+                          format: uint32
+                          maximum: 64.0
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set path or huggingFace, not both
+                        rule: '!(has(self.path) && has(self.huggingFace))'
                     motion:
                       description: 'Built-in motion detection: finds objects that move in front of a fixed camera.'
                       nullable: true
@@ -640,7 +922,7 @@ spec:
                           - name
                           type: object
                         url:
-                          description: The URL of the server, as in http://triton:8000 or grpc://triton:8001.
+                          description: The URL of the server, as in http://triton:8000. gRPC is not supported.
                           maxLength: 1000
                           pattern: ^(https?|grpcs?)://
                           type: string
@@ -680,7 +962,9 @@ spec:
                       - message: set intervalMilliseconds or keyFramesOnly, not both
                         rule: '!(has(self.intervalMilliseconds) && has(self.keyFramesOnly) && self.keyFramesOnly)'
                     stream:
-                      description: The Stream for the detections. notifications.stream when not set.
+                      description: |-
+                        The Stream for the detections. notifications.stream when not set. A detector with an alert
+                        needs none.
                       nullable: true
                       properties:
                         name:
@@ -741,10 +1025,10 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: set exactly one of motion, openInference and audio
-                    rule: '[has(self.motion), has(self.openInference), has(self.audio)].exists_one(set, set)'
-                  - message: 'recordFormat Rekognition is for openInference: motion has no confidence'
-                    rule: '!has(self.recordFormat) || self.recordFormat != ''Rekognition'' || has(self.openInference)'
+                  - message: set exactly one of motion, model, openInference and audio
+                    rule: '[has(self.motion), has(self.model), has(self.openInference), has(self.audio)].exists_one(set, set)'
+                  - message: 'recordFormat Rekognition is for models: motion has no confidence'
+                    rule: '!has(self.recordFormat) || self.recordFormat != ''Rekognition'' || has(self.openInference) || has(self.model)'
                 maxItems: 16
                 nullable: true
                 type: array
@@ -1530,6 +1814,12 @@ spec:
                   pod:
                     description: The name of the pod.
                     type: string
+                  skippedPictures:
+                    default: 0
+                    description: The number of pictures that models have skipped, because they were too slow or failed.
+                    format: uint64
+                    minimum: 0.0
+                    type: integer
                 required:
                 - behindSeconds
                 - detections

@@ -371,6 +371,12 @@ pub(crate) async fn serve(
             announce: Arc::new(|stream, alert, message| {
                 tracing::warn!(video_stream = %stream.name, alert, "alert: {message}");
             }),
+            models: video_analysis::Models::new(
+                &args.data_dir,
+                &files_dir,
+                crate::budgets::available_bytes() as u64,
+            ),
+            console_url: (!args.no_console).then(|| format!("{}/console/", video_endpoint.get())),
         },
         video_reports,
     );

@@ -90,16 +90,16 @@ def webhook(port: int) -> list[dict[str, Any]]:
     return posted
 
 
-def put_media(endpoint: str, media: bytes, start: float) -> int:
-    """Sends media to the video stream `gate`. Returns the number of fragments."""
+def put_media(endpoint: str, media: bytes, start: float, name: str = "gate") -> int:
+    """Sends media to a video stream. Returns the number of fragments."""
     put = ["curl", "--silent", "--fail", "--data-binary", "@-", f"{endpoint}/putMedia"]
     put += ["--aws-sigv4", "aws:amz:us-east-1:kinesisvideo", "--user", "any:any"]
-    for name, value in [
-        ("stream-name", "gate"),
+    for header, value in [
+        ("stream-name", name),
         ("fragment-timecode-type", "RELATIVE"),
         ("producer-start-timestamp", str(start)),
     ]:
-        put += ["--header", f"x-amzn-{name}: {value}"]
+        put += ["--header", f"x-amzn-{header}: {value}"]
     acks = subprocess.run(put, input=media, capture_output=True, check=True, timeout=60).stdout
     fragments = acks.count(b"PERSISTED")
     assert fragments, acks

@@ -34,7 +34,7 @@ def check(endpoint: str, name: str) -> None:
     for at, want in [(1, decibels(0.5)), (7, -100), (14, decibels(0.02))]:
         assert abs(levels()[at] - want) < 0.5, (want, levels())
     events = [f"{it['event']} {it['class']}" if "event" in it else it["message"] for it in found if it.get("event") != "Level"]
-    assert events == ["Appeared loud", "Ended loud", "Appeared silence", "mute: 1 × silence", "Ended silence"], found
+    assert events == ["Appeared loud", "Ended loud", "Appeared silence", "mute: silence", "Ended silence"], found
 
 
 for stream in ("aac", "pcm-mulaw"):

@@ -32,7 +32,8 @@ pub fn build_image(directory: &Path, target: &Path) -> anyhow::Result<()> {
     let programs = recipe::PROGRAMS.map(|name| directory.join(name));
     let jars = flink_libraries();
     let config = recipe::config(&digest(&[&programs[..], &jars].concat())?);
-    image::build(target, &config, &recipe::entries(directory, &jars, None)?)
+    let runtime = Some(crate::onnx_runtime()).filter(|library| library.exists());
+    image::build(target, &config, &recipe::entries(directory, &jars, runtime.as_deref(), None)?)
 }
 
 /// Leat's libraries for Apache Flink, as far as they are built.

@@ -93,6 +93,30 @@ fn the_status_has_what_the_recording_of_a_camera_lacks() {
     wait("the omission in the status", READY_MAX, is_reported).unwrap();
 }
 
+#[test]
+fn a_pod_downloads_its_model_and_runs_it_with_the_runtime_of_the_image() {
+    let (fixture, folder) = (Fixture::new("model"), tempfile::tempdir().unwrap());
+    let (host, port) = (host(), e2e::free_port().unwrap().to_string());
+    succeeds(python(&fixture, "video/small_models.py").arg(folder.path()).spawn().unwrap());
+    let mut hub = python(&fixture, "video/model_hub.py");
+    let mut hub = hub.args([&host, &port]).arg(folder.path()).spawn().unwrap();
+    let yaml = format!(
+        "apiVersion: leat.dev/v1alpha1\nkind: VideoStream\nmetadata: {{name: gate}}\n\
+         spec: {{retentionHours: 24, pool: all, alerts: [{{name: visitor, event: true}}], detectors: [{{name: people, model: \
+         {{always: true, huggingFace: {{repository: owner/small, endpoint: 'http://{host}:{port}'}}}}}}]}}\n"
+    );
+    let alerted = fixture.namespace.apply(&yaml).and_then(|_| {
+        fixture.wait_for_condition("videostream/gate", "Ready", &["True"]);
+        send_to_gate(&fixture);
+        let events = ["get", "events", "--field-selector", "reason=Alert"];
+        wait("the alert", READY_MAX, || {
+            Ok(fixture.kubectl(&events).contains("visitor: 1 person").then_some(()))
+        })
+    });
+    hub.kill().and_then(|()| hub.wait()).unwrap();
+    alerted.unwrap();
+}
+
 /// Sends a sample to the video stream `gate`, and returns its file.
 fn send_to_gate(fixture: &Fixture) -> tempfile::NamedTempFile {
     let media = tempfile::NamedTempFile::new().unwrap();

@@ -18,7 +18,7 @@ fn run_as_pasted(page: &str) {
 /// it must be the output of the commands before it.
 ///
 /// Leat uses free ports instead of those on the page, and is not installed again.
-fn run_blocks(blocks: &[Block<'_>]) {
+pub(crate) fn run_blocks(blocks: &[Block<'_>]) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().unwrap();
     let [first, second] = e2e::free_ports().unwrap().map(|port| format!("127.0.0.1:{port}"));
     let mut script = format!(

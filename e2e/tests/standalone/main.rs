@@ -16,6 +16,7 @@ mod docs;
 mod egress;
 mod flink_sql;
 mod lost_files;
+mod models;
 mod packs;
 mod process;
 mod released;

@@ -30,6 +30,7 @@ pub fn config(tag: &str) -> Config {
 pub fn entries(
     programs: &Path,
     flink_libraries: &[PathBuf],
+    onnx_runtime: Option<&Path>,
     notices: Option<&Path>,
 ) -> anyhow::Result<Vec<Entry>> {
     let mut entries = Vec::new();
@@ -39,13 +40,16 @@ pub fn entries(
             &format!("/usr/local/bin/{name}"),
         )?);
     }
+    entries.extend(onnx_runtime.map(onnx_runtime_entries).transpose()?.into_iter().flatten());
     // The programs need mostly the same libraries.
     let mut paths = BTreeSet::new();
     entries.retain(|entry| paths.insert(entry.path().to_owned()));
-    let has_libgcc = paths.iter().any(|path| path.ends_with("/libgcc_s.so.1"));
+    let has = |library: &str| paths.iter().any(|path| path.ends_with(library));
     entries.push(system::certificate_authorities()?);
-    let packages =
-        ["libc6", "ca-certificates"].into_iter().chain(has_libgcc.then_some("libgcc-s1"));
+    let packages = ["libc6", "ca-certificates"]
+        .into_iter()
+        .chain(has("/libgcc_s.so.1").then_some("libgcc-s1"))
+        .chain(has("/libstdc++.so.6").then_some("libstdc++6"));
     entries.extend(system::package_records(packages)?);
     for jar in flink_libraries {
         let name = jar.file_name().context("a library has a name")?.display();
@@ -57,6 +61,16 @@ pub fn entries(
         0o644,
     ));
     entries.extend(notices.map(|file| Entry::file(file, "/usr/share/doc/leat/NOTICES.txt", 0o644)));
+    Ok(entries)
+}
+
+/// `library` is the file that `leat pull` prints. Its licences are beside it.
+fn onnx_runtime_entries(library: &Path) -> anyhow::Result<Vec<Entry>> {
+    let mut entries = system::with_libraries(library, "/usr/local/lib/libonnxruntime.so")?;
+    for name in ["LICENSE", "ThirdPartyNotices.txt"] {
+        let target = format!("/usr/share/doc/onnxruntime/{name}");
+        entries.push(Entry::file(&library.with_file_name(name), &target, 0o644));
+    }
     Ok(entries)
 }
 
@@ -73,7 +87,7 @@ mod tests {
         for name in PROGRAMS {
             symlink("/bin/true", folder.path().join(name)).unwrap();
         }
-        let entries = entries(folder.path(), &[], None).unwrap();
+        let entries = entries(folder.path(), &[], None, None).unwrap();
         assert_eq!(entries.iter().map(Entry::path).collect::<BTreeSet<_>>().len(), entries.len());
 
         let root = folder.path().join("root");

@@ -14,6 +14,9 @@ struct Args {
     /// The directory with the libraries for Apache Flink.
     #[arg(long, value_name = "DIRECTORY")]
     flink: PathBuf,
+    /// The library that `leat pull --runtime-only` prints.
+    #[arg(long, value_name = "FILE")]
+    onnx_runtime: PathBuf,
     /// The output of packaging/notices.py.
     #[arg(long, value_name = "FILE")]
     notices: PathBuf,
@@ -27,7 +30,8 @@ struct Args {
 fn main() -> anyhow::Result<()> {
     let args = Args::parse();
     let jars = leat::FLINK_LIBRARIES.map(|name| args.flink.join(name));
-    let entries = leat::entries(&args.programs, &jars, Some(&args.notices))?;
+    let entries =
+        leat::entries(&args.programs, &jars, Some(&args.onnx_runtime), Some(&args.notices))?;
     if args.unpacked {
         container_image::unpack(&args.target, &entries)
     } else {

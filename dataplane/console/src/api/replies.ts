@@ -181,4 +181,4 @@ ReclaimableBytes: number,
  */
 UnavailableShards: number, };
 
-export type VideoStatus = { ErrorMessage: string | null, Inputs: Array<Link>, Outputs: Array<Link>, RetentionHours: number, Timestamp: number, LastFragment: LastFragment | null, BehindSeconds: number, LeftOut: Array<string>, Detectors: Array<DetectorShapes>, };
+export type VideoStatus = { ErrorMessage: string | null, Inputs: Array<Link>, Outputs: Array<Link>, RetentionHours: number, Timestamp: number, LastFragment: LastFragment | null, BehindSeconds: number, LeftOut: Array<string>, SkippedPictures: number, Detectors: Array<DetectorShapes>, };

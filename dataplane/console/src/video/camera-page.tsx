@@ -139,6 +139,11 @@ function Camera({ name, status, at }: { name: string; status: VideoStatus; at: s
             The recording is not complete: {omission}
           </p>
         ))}
+        {status.SkippedPictures > 0 && (
+          <p class="notice warning">
+            Pictures that a slow or failing model has skipped: {status.SkippedPictures}. The log has the reason.
+          </p>
+        )}
       </div>
       {draft ? (
         <DrawingPanel key={draft.id} camera={name} detectors={status.Detectors} draft={draft} onChange={setDraft} />

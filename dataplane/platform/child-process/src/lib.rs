@@ -1,6 +1,8 @@
 //! Runs a command of this program in a child process, for work that could crash a server or take all of its memory.
 
 pub mod message;
+mod sandbox;
+mod socket;
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -12,6 +14,9 @@ use std::time::Duration;
 use rustix::process::{
     DumpableBehavior, Resource, Rlimit, getrlimit, set_dumpable_behavior, setrlimit,
 };
+
+pub use sandbox::restrict_system_calls;
+pub use socket::Socket;
 
 /// A command of the program of this process, also if an upgrade has replaced its file. It has no credentials.
 #[must_use]
@@ -53,7 +58,7 @@ impl Drop for Process {
     }
 }
 
-/// Limits the calling process.
+/// Limits the calling process. `Duration::MAX` is no limit.
 ///
 /// # Errors
 /// The system refuses a limit.

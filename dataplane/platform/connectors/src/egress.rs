@@ -70,6 +70,12 @@ pub(crate) fn with_proxy(builder: ClientBuilder) -> ClientBuilder {
     }
 }
 
+/// A builder with the proxy and the authorities, for downloads. Its clients follow redirects.
+pub fn client_builder() -> ClientBuilder {
+    let certificates = authorities().iter().flat_map(|it| reqwest::Certificate::from_der(it));
+    certificates.fold(with_proxy(http_client::builder()), ClientBuilder::add_root_certificate)
+}
+
 /// The options for clients of buckets, with the proxy and the authorities.
 pub(crate) fn store_options() -> ClientOptions {
     let certificates = authorities().iter().flat_map(|it| object_store::Certificate::from_der(it));

@@ -138,7 +138,7 @@ impl Manifest {
         Some(document.line_of(field))
     }
 
-    /// The fields that name a directory of the server, with their paths.
+    /// The fields that name a directory or a file of the server, with their paths.
     #[must_use]
     pub fn directories(&self) -> Vec<(String, &str)> {
         let mut found = Vec::new();
@@ -162,10 +162,15 @@ impl Manifest {
             }
             _ => {}
         }
-        found
-            .into_iter()
-            .map(|(field, path)| (format!("spec.{field}.directory.path"), &**path))
-            .collect()
+        let found = found.into_iter().map(|(field, path)| (format!("{field}.directory"), path));
+        let detectors = match self {
+            Manifest::VideoStream(stream) => stream.spec.detectors.as_deref().unwrap_or_default(),
+            _ => &[],
+        };
+        let models = detectors.iter().enumerate().filter_map(|(at, detector)| {
+            Some((format!("detectors[{at}].model"), detector.model.as_ref()?.path.as_ref()?))
+        });
+        found.chain(models).map(|(field, path)| (format!("spec.{field}.path"), &**path)).collect()
     }
 
     /// The kind in lower case, as `kubectl` writes it before a name.

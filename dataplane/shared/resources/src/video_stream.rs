@@ -2,6 +2,8 @@
 
 mod alerts;
 mod detectors;
+mod models;
+mod motion;
 mod notifications;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -11,6 +13,8 @@ use serde::{Deserialize, Serialize};
 
 pub use alerts::*;
 pub use detectors::*;
+pub use models::*;
+pub use motion::*;
 pub use notifications::*;
 
 use crate::Encryption;
@@ -374,6 +378,9 @@ pub struct VideoAnalysisProgress {
     pub fragments: u64,
     /// The number of detections.
     pub detections: u64,
+    /// The number of pictures that models have skipped, because they were too slow or failed.
+    #[serde(default)]
+    pub skipped_pictures: u64,
     /// Why the analysis does not go on. Not set while it does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,

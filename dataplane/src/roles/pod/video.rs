@@ -1,5 +1,6 @@
 //! The pod that runs the cameras and detectors of video streams. It stores nothing.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use catalog_kube::{Cached, ResourceCache};
@@ -9,12 +10,15 @@ use resource_rules::names;
 use resources::VideoStream;
 use resources::video_stream::VideoAnalysisProgress;
 use serde_json::{Value, json};
-use video_analysis::{Announce, VideoTasks};
+use video_analysis::{Announce, Models, VideoTasks};
 
 use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
 use crate::services::buckets::BucketReader;
 use crate::services::video;
+
+/// Where an image that users build from Leat's has its models.
+const MODELS_DIR: &str = "/models";
 
 /// Runs until the process receives a stop signal.
 pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
@@ -35,6 +39,12 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         account: pod.context.account.clone(),
         holder: rand::random(),
         announce: events(&pod, Arc::clone(&videos)),
+        models: Models::new(
+            &pod.data_dir,
+            Path::new(MODELS_DIR),
+            crate::budgets::available_bytes() as u64,
+        ),
+        console_url: None,
     });
     pod.run(&videos, tasks).await
 }
@@ -63,7 +73,7 @@ impl Worker for VideoTasks {
     }
 
     fn state(it: &VideoAnalysisProgress) -> Value {
-        json!([it.observed_generation, it.last_error, it.left_out])
+        json!([it.observed_generation, it.last_error, it.left_out, 0 < it.skipped_pictures])
     }
 
     fn to_status(progress: &VideoAnalysisProgress) -> Value {

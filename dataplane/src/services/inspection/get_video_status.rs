@@ -31,6 +31,8 @@ pub(super) struct VideoStatus {
     last_fragment: Option<LastFragment>,
     behind_seconds: u64,
     left_out: Vec<String>,
+    #[ts(type = "number")]
+    skipped_pictures: u64,
     detectors: Vec<DetectorShapes>,
 }
 
@@ -90,6 +92,7 @@ pub(super) async fn run(
             bytes: entry.bytes,
         }),
         behind_seconds: progress.behind_seconds,
+        skipped_pictures: progress.skipped_pictures,
         left_out: progress.left_out,
         detectors: Vec::from_iter(spec.detectors.iter().flatten().map(detector)),
     }))

@@ -9,8 +9,10 @@ use media::Fragment;
 use pictures::{Accuracy, Colours, DecodeError, Decoder, Footage, Picture, Shown, VideoFragment};
 use sound::Power;
 
-use crate::message::{Job, Reply};
-use crate::sandbox;
+use crate::message::{Job, Reply, TIME_MAX};
+
+/// The reference pictures of the largest video, with 10 bits, need half of it.
+const MEMORY_BYTES_MAX: u64 = 1 << 30;
 
 /// Restricts this process, and runs jobs. The process must have no other thread. `available_bytes` is the
 /// memory of its container or machine.
@@ -20,8 +22,10 @@ use crate::sandbox;
 pub fn serve(available_bytes: u64) -> io::Result<()> {
     // `Stdout` would search each picture for line ends.
     let mut output = BufWriter::new(File::from(io::stdout().as_fd().try_clone_to_owned()?));
-    sandbox::limit_resources(available_bytes)?;
-    if let Err(why) = sandbox::restrict_system_calls(output.get_ref().as_fd()) {
+    // A quarter of the memory stays for the server, because Kubernetes kills all processes of a container that exceeds its
+    // limit. The server ends a slow process: the limit on processor time is for one whose server was killed.
+    child_process::limit_resources(MEMORY_BYTES_MAX.min(available_bytes / 4 * 3), TIME_MAX)?;
+    if let Err(why) = child_process::restrict_system_calls(output.get_ref().as_fd()) {
         message::write(&mut output, &Reply::Unrestricted(why.to_string()))?;
     }
     let mut input = io::stdin().lock();

@@ -14,7 +14,6 @@ mod child;
 mod decode;
 mod message;
 mod process;
-mod sandbox;
 
 pub use child::serve;
 pub use decode::{Decoder, sound};

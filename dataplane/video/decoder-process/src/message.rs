@@ -1,9 +1,12 @@
 //! What the server and the child process send each other.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+/// The time for one fragment. It is three times the duration of the longest.
+pub(crate) const TIME_MAX: Duration = Duration::from_secs(60);
 /// The limit for a [`Reply`], without the planes of a picture.
 pub(crate) const REPLY_BYTES_MAX: usize = 4 << 10;
 

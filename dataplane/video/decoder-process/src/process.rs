@@ -1,15 +1,13 @@
 //! Starts and ends a child process, and limits the time that the server waits for it.
 
-use std::io::{self, BufReader, Read, Write};
-use std::os::unix::net::UnixStream;
+use std::io::{self, BufReader, Write};
 use std::process::Command;
 use std::sync::Once;
 use std::time::{Duration, Instant};
 
-use child_process::{Process, message, own_command};
+use child_process::{Process, Socket, message, own_command};
 
-use crate::message::{Job, REPLY_BYTES_MAX, Reply};
-use crate::sandbox::TIME_MAX;
+use crate::message::{Job, REPLY_BYTES_MAX, Reply, TIME_MAX};
 
 /// The command of this program that calls [`serve`](crate::serve).
 pub const COMMAND: &str = "decode";
@@ -101,46 +99,4 @@ fn warn_unrestricted(why: &str) {
     WARNING.call_once(|| {
         tracing::warn!(why, "seccomp is not available, so the processes that decode video can open files and sockets");
     });
-}
-
-/// The connection to a process. Only the time in its calls counts, because a detector can wait long for its model server.
-pub(crate) struct Socket {
-    stream: UnixStream,
-    time_left: Duration,
-}
-
-impl Socket {
-    fn timed(
-        &mut self,
-        call: impl FnOnce(&mut UnixStream, Duration) -> io::Result<usize>,
-    ) -> io::Result<usize> {
-        if self.time_left.is_zero() {
-            return Err(io::ErrorKind::WouldBlock.into());
-        }
-        let started = Instant::now();
-        let result = call(&mut self.stream, self.time_left);
-        self.time_left = self.time_left.saturating_sub(started.elapsed());
-        result
-    }
-}
-
-impl Read for Socket {
-    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
-        self.timed(|stream, time| {
-            stream.set_read_timeout(Some(time)).and_then(|()| stream.read(bytes))
-        })
-    }
-}
-
-impl Write for Socket {
-    #[expect(clippy::disallowed_methods, reason = "the caller writes the rest")]
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.timed(|stream, time| {
-            stream.set_write_timeout(Some(time)).and_then(|()| stream.write(bytes))
-        })
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }

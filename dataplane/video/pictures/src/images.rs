@@ -39,6 +39,18 @@ impl ImageSettings {
     /// # Errors
     /// See [`EncodeError`].
     pub fn write(&self, picture: &Picture) -> Result<Vec<u8>, EncodeError> {
+        self.write_with_rectangles(picture, &[])
+    }
+
+    /// The same with the rectangles of [`Picture::draw_rectangle`].
+    ///
+    /// # Errors
+    /// See [`EncodeError`].
+    pub fn write_with_rectangles(
+        &self,
+        picture: &Picture,
+        rectangles: &[[f64; 4]],
+    ) -> Result<Vec<u8>, EncodeError> {
         // Producers can announce pictures of any shape.
         let in_proportion =
             |side: usize, of: usize, other: usize| (side * of / other).clamp(1, SIDE_MAX);
@@ -48,7 +60,8 @@ impl ImageSettings {
             (None, Some(height)) => (in_proportion(height, picture.width, picture.height), height),
             (None, None) => (picture.width, picture.height),
         };
-        let image = picture.scaled(width, height);
+        let mut image = picture.scaled(width, height);
+        rectangles.iter().for_each(|edges| image.draw_rectangle(*edges));
         match self.format {
             ImageFormat::Jpeg(quality) => image.to_jpeg(quality),
             ImageFormat::Png => image.to_png(),

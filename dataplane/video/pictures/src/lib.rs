@@ -2,18 +2,21 @@
 //!
 //! ```text
 //!  Footage ─► Decoder ─► Picture ─► scaled ─► jpeg, png, Rgb
+//!                               └─► resampled, for models
 //! ```
 //!
 //! The crate uses no sockets, files or clocks. Before a decoder receives a header, its sizes are checked, because producers
 //! can announce any.
 
 mod decode;
+mod draw;
 mod error;
 mod footage;
 mod images;
 mod jpeg;
 mod picture;
 mod png;
+mod resample;
 
 pub use decode::{Accuracy, Decoder, Shown};
 pub use error::{DecodeError, EncodeError, PIXELS_MAX};

@@ -31,7 +31,7 @@ pub(crate) fn is_analysed(spec: &VideoStreamSpec) -> bool {
     !parts(spec).is_empty()
 }
 
-/// The parts of an analysis, each with its consumer and its detectors. Each model server has a part of its own.
+/// The parts of an analysis, each with its consumer and its detectors. Each model has a part of its own.
 fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
     let detectors = spec.detectors.as_deref().unwrap_or_default();
     let select = |is_of_kind: fn(&&Detector) -> bool| {
@@ -42,7 +42,7 @@ fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
         (AUDIO.to_owned(), select(|it| it.audio.is_some())),
     ];
     parts.retain(|(_, detectors)| !detectors.is_empty());
-    let models = select(|it| it.open_inference.is_some()).into_iter();
+    let models = select(|it| it.model.is_some() || it.open_inference.is_some()).into_iter();
     parts.extend(models.map(|model| (format!("{MODEL_PREFIX}{}", model.name), vec![model])));
     if spec.warm_storage.is_some() {
         parts.push((WARM_STORAGE.to_owned(), Vec::new()));
@@ -85,7 +85,7 @@ impl Analysis {
         }
         let Context { region, account, .. } = &**context;
         let arn = format!("arn:aws:kinesisvideo:{region}:{account}:{}", stream.arn_resource());
-        let alerts = Alerts::new(spec.alerts.as_deref().unwrap_or_default());
+        let alerts = Alerts::new(spec, context.console_url.as_deref());
         let alerts = Arc::new(Mutex::new(alerts));
         let mut analysis = Analysis {
             context: Arc::clone(context),
@@ -97,12 +97,10 @@ impl Analysis {
         for (part, detectors) in parts(spec) {
             let status = Arc::new(StatusReport::default());
             analysis.reports.push(Arc::clone(&status));
-            let environment = &context.environment;
-            let shared =
-                Shared { environment, name, arn: &arn, spec, alerts: &alerts, status: &status };
+            let shared = Shared { context, stream, arn: &arn, alerts: &alerts };
             let work = if part == TAGGED {
                 let images = tagged::image_generation(spec);
-                let bucket = images.and_then(|it| images::open(environment, it));
+                let bucket = images.and_then(|it| images::open(&context.environment, it));
                 Work::Tagged(Arc::new(Mutex::new(tagged(context, stream, &arn))), bucket)
             } else if let Some(warm) = spec.warm_storage.as_ref().filter(|_| part == WARM_STORAGE) {
                 let storage = WarmStorage::new(context, stream, &warm.s3);
@@ -111,7 +109,7 @@ impl Analysis {
                     .spawn(storage.clone().expire(Arc::clone(context), Arc::clone(stream)));
                 Work::Copy(storage)
             } else {
-                match Detectors::new(&shared, &part, &detectors) {
+                match Detectors::new(&shared, &detectors) {
                     Ok(detectors) => Work::Detectors(Arc::new(Mutex::new(detectors))),
                     Err(error) => {
                         status.set_error(name, &part, error.to_string());

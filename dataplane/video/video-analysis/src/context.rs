@@ -6,6 +6,8 @@ use connectors::Environment;
 use resource_catalog::VideoStream;
 use video_store::VideoStore;
 
+use crate::models::Models;
+
 /// Tells people about an alert of a video stream: its name and its text.
 pub type Announce = Arc<dyn Fn(&VideoStream, &str, &str) + Send + Sync>;
 
@@ -18,4 +20,7 @@ pub struct Context {
     /// The id of this process as a holder of leases. It is unique among all processes.
     pub holder: u64,
     pub announce: Announce,
+    pub models: Models,
+    /// The address of the console, for alerts that name none.
+    pub console_url: Option<String>,
 }

@@ -1,41 +1,33 @@
 //! Runs detectors on the pictures or the sound of fragments.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
-use connectors::Environment;
 use media::Fragment;
+use model::UnixMillis;
 use pictures::{Accuracy, DecodeError, Footage, Picture, Shown, VideoFragment};
-use resources::video_stream::{Detector, VideoStreamSpec};
+use resource_catalog::VideoStream;
+use resources::video_stream::Detector;
 use sound::LevelMeter;
-use tokio::runtime::Handle;
 use video_store::StoredFragment;
-use vision::{Alerts, DetectedObject, Detection, DueAlert, Event, InvalidDetector, Method, Source};
+use vision::{Alerts, Detection, DueAlert, Event, InvalidDetector, Method, Seen, Source};
 
+use crate::context::Context;
 use crate::decoding::Decoding;
-use crate::model_server::{FindError, ModelServer};
+use crate::local_model::LocalModel;
+use crate::model_server::ModelServer;
 use crate::receivers::{Message, Receivers};
 use crate::sampling::{Sampler, interval_ms};
-use crate::status::StatusReport;
-
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// After this many attempts, a picture is left out if the model server is there and does not analyse it.
-const REFUSALS_MAX: u32 = 10;
-/// Limits the memory of a batch: four pictures of 4K reach it.
-const BATCH_PIXELS_MAX: usize = 30_000_000;
+use crate::status::Waiting;
 
 /// The detectors that read fragments together.
 pub(crate) struct Detectors {
     reporter: Reporter,
-    part: String,
     samplers: Vec<Sampler>,
     detectors: Vec<RunningDetector>,
     /// The video from the last key frame on.
     footage: Footage,
     decoding: Decoding,
-    status: Arc<StatusReport>,
     /// Why the last fragment was not analysed, so that each reason is logged once.
     skipped: Option<String>,
 }
@@ -53,8 +45,7 @@ struct RunningDetector {
     settings: Detector,
     detection: Detection,
     server: Option<ModelServer>,
-    /// The pictures that wait for the model server, with their times.
-    batch: Vec<(i64, Picture)>,
+    local: Option<LocalModel>,
     meter: LevelMeter,
     receivers: Receivers,
 }
@@ -68,21 +59,18 @@ pub(crate) struct Found {
 
 /// What all detectors of a video stream share.
 pub(crate) struct Shared<'a> {
-    pub(crate) environment: &'a Environment,
-    pub(crate) name: &'a str,
+    pub(crate) context: &'a Arc<Context>,
+    pub(crate) stream: &'a Arc<VideoStream>,
     pub(crate) arn: &'a str,
-    pub(crate) spec: &'a VideoStreamSpec,
     pub(crate) alerts: &'a Arc<Mutex<Alerts>>,
-    pub(crate) status: &'a Arc<StatusReport>,
 }
 
 impl Detectors {
     pub(crate) fn new(
         shared: &Shared<'_>,
-        part: &str,
         settings: &[&Detector],
     ) -> Result<Detectors, InvalidDetector> {
-        let (environment, spec) = (shared.environment, shared.spec);
+        let (environment, spec) = (&shared.context.environment, &shared.stream.spec);
         let notifications = spec.notifications.as_ref();
         let run = |settings: &&Detector| {
             let detection = Detection::new(settings)?;
@@ -101,43 +89,44 @@ impl Detectors {
                 settings: (*settings).clone(),
                 detection,
                 server,
-                batch: Vec::new(),
+                local: settings
+                    .model
+                    .as_ref()
+                    .map(|it| LocalModel::new(shared.context, shared.stream, it)),
                 meter,
                 receivers,
             })
         };
         let alerts = spec.alerts.iter().flatten();
         Ok(Detectors {
-            part: part.to_owned(),
             samplers: settings.iter().map(|it| Sampler::new(it.sampling.as_ref())).collect(),
             detectors: settings.iter().map(run).collect::<Result<_, _>>()?,
             footage: Footage::default(),
             decoding: Decoding::default(),
             reporter: Reporter {
-                name: shared.name.to_owned(),
+                name: shared.stream.name.to_string(),
                 arn: shared.arn.to_owned(),
                 alerts: Arc::clone(shared.alerts),
                 alert_receivers: alerts
                     .map(|it| Receivers::new(environment, it.stream.as_ref(), it.webhook.as_ref()))
                     .collect(),
             },
-            status: Arc::clone(shared.status),
             skipped: None,
         })
     }
 
-    /// Analyses a fragment. It blocks the thread while it decodes, and while a model server does not respond.
-    pub(crate) fn analyse(
-        &mut self,
-        fragment: &StoredFragment,
-        runtime: &Handle,
-        is_stopped: &AtomicBool,
-    ) -> Found {
+    /// Loads the models. It blocks the thread until they are ready.
+    pub(crate) fn prepare(&mut self, waiting: &Waiting<'_>) {
+        self.detectors.iter_mut().flat_map(|it| &mut it.local).for_each(|it| it.prepare(waiting));
+    }
+
+    /// Analyses a fragment. It blocks the thread while it decodes, and while it waits for a model.
+    pub(crate) fn analyse(&mut self, fragment: &StoredFragment, waiting: &Waiting<'_>) -> Found {
         let mut found = Found::default();
         let is_audio = self.detectors.iter().any(|it| it.settings.audio.is_some());
         let analysed = match is_audio {
             true => self.analyse_sound(fragment, &mut found),
-            false => self.analyse_pictures(fragment, (runtime, is_stopped), &mut found),
+            false => self.analyse_pictures(fragment, waiting, &mut found),
         };
         self.note_skipped(fragment, analysed.err());
         found
@@ -152,7 +141,7 @@ impl Detectors {
     fn analyse_pictures(
         &mut self,
         fragment: &StoredFragment,
-        (runtime, is_stopped): (&Handle, &AtomicBool),
+        waiting: &Waiting<'_>,
         found: &mut Found,
     ) -> Result<(), String> {
         let start_ms = i64::try_from(fragment.producer_ms).unwrap_or(i64::MAX);
@@ -174,33 +163,38 @@ impl Detectors {
             }
         }
         let times = selected.keys().copied().collect();
-        let (reporter, part) = (&self.reporter, &self.part);
-        let wait = Waiting { runtime, is_stopped, status: &self.status };
-        let mut follow = |detector: &mut RunningDetector, time_ms: i64, objects| {
-            let events = detector.detection.follow(time_ms, objects);
-            let source = reporter.source(fragment, time_ms.saturating_sub(start_ms));
-            reporter.report(&source, detector, &events, found);
+        let (reporter, arrived) =
+            (&self.reporter, UnixMillis(fragment.server_ms + fragment.length_ms));
+        let mut follow = |detector: &mut RunningDetector, shown: &Shown, objects| {
+            let events = detector.detection.follow(shown.time_ms, objects);
+            let source = reporter.source(fragment, shown.time_ms.saturating_sub(start_ms));
+            reporter.report(&source, detector, &events, Some(&shown.picture), found);
         };
         let each = |shown: Shown| {
             for at in selected.remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
-                if let Method::Motion(motion) = &mut detector.detection.method {
-                    let objects = motion.find(shown.time_ms, &shown.picture);
-                    follow(detector, shown.time_ms, objects);
-                } else if detector.add_to_batch(&shown) {
-                    for (time_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {
-                        follow(detector, time_ms, objects);
-                    }
-                }
+                let objects = match (&mut detector.detection.method, &mut detector.local) {
+                    (Method::Motion(motion), _) => Some(motion.find(shown.time_ms, &shown.picture)),
+                    (Method::Onnx(gate), Some(model)) => model.find(gate, &shown, arrived, waiting),
+                    _ => None,
+                };
+                objects.into_iter().for_each(|objects| follow(detector, &shown, objects));
+                let batch = detector.server.as_mut().map(|server| server.add(&shown, waiting));
+                batch
+                    .into_iter()
+                    .flatten()
+                    .for_each(|(shown, objects)| follow(detector, &shown, objects));
             }
         };
         let decoded = self.decoding.run(&self.footage, |decoder| {
             decoder.pictures(&self.footage, times, Accuracy::Approximate, each)
         });
-        for detector in self.detectors.iter_mut().filter(|it| !it.batch.is_empty()) {
-            for (time_ms, objects) in detector.analyse_batch(&reporter.name, part, &wait) {
-                follow(detector, time_ms, objects);
-            }
+        for detector in &mut self.detectors {
+            let batch = detector.server.as_mut().map(|server| server.analyse_batch(waiting));
+            batch
+                .into_iter()
+                .flatten()
+                .for_each(|(shown, objects)| follow(detector, &shown, objects));
         }
         decoded.map_err(|error| error.to_string())
     }
@@ -222,7 +216,7 @@ impl Detectors {
                     let record = detector.detection.level_record(&source, level.decibels);
                     found.messages.push(Message { receivers: detector.receivers.clone(), record });
                 }
-                self.reporter.report(&source, detector, &events, found);
+                self.reporter.report(&source, detector, &events, None, found);
             }
         });
         decoded.map_err(|error| error.to_string())
@@ -259,68 +253,18 @@ impl Reporter {
         source: &Source,
         detector: &RunningDetector,
         events: &[Event],
+        picture: Option<&Picture>,
         found: &mut Found,
     ) {
         for record in events.iter().filter_map(|event| detector.detection.record(source, event)) {
             found.messages.push(Message { receivers: detector.receivers.clone(), record });
         }
         let mut alerts = self.alerts.lock().unwrap_or_else(PoisonError::into_inner);
-        for alert in alerts.check(source, &detector.settings.name, detector.detection.objects()) {
+        let objects = detector.detection.objects();
+        for alert in alerts.check(source, Seen { detector: &detector.settings, objects, picture }) {
             let receivers = self.alert_receivers.get(alert.index).cloned().unwrap_or_default();
             found.messages.push(Message { receivers, record: alert.record.clone() });
             found.alerts.push(alert);
         }
-    }
-}
-
-/// What a detector needs to wait for its model server.
-struct Waiting<'a> {
-    runtime: &'a Handle,
-    is_stopped: &'a AtomicBool,
-    status: &'a StatusReport,
-}
-
-impl RunningDetector {
-    /// Returns true if the batch is full.
-    fn add_to_batch(&mut self, shown: &Shown) -> bool {
-        self.batch.push((shown.time_ms, shown.picture.clone()));
-        let pixels: usize = self.batch.iter().map(|(_, it)| it.width * it.height).sum();
-        BATCH_PIXELS_MAX <= pixels
-            || self.server.as_ref().is_none_or(|it| it.batch_size() <= self.batch.len())
-    }
-
-    /// Returns the time and the objects of each picture. There are none if the analysis is stopped.
-    fn analyse_batch(
-        &mut self,
-        video_stream: &str,
-        part: &str,
-        waiting: &Waiting<'_>,
-    ) -> Vec<(i64, Vec<DetectedObject>)> {
-        let (times, pictures): (Vec<_>, Vec<_>) = self.batch.drain(..).unzip();
-        let Some(server) = &mut self.server else { return Vec::new() };
-        let mut refusals = 0;
-        while !waiting.is_stopped.load(Ordering::Relaxed) {
-            match waiting.runtime.block_on(server.find(&pictures)) {
-                Ok(objects) => {
-                    waiting.status.clear_error();
-                    return times.into_iter().zip(objects).collect();
-                }
-                Err(FindError::Refused(why)) if REFUSALS_MAX <= refusals => {
-                    tracing::warn!(
-                        video_stream,
-                        part,
-                        "a picture is skipped, because the model server does not analyse it: {why}"
-                    );
-                    break;
-                }
-                Err(error) => {
-                    refusals += u32::from(matches!(error, FindError::Refused(_)));
-                    let error = format!("waiting for the model server: {error}");
-                    waiting.status.set_error(video_stream, part, error);
-                    std::thread::sleep(RETRY_PAUSE);
-                }
-            }
-        }
-        Vec::new()
     }
 }

@@ -16,7 +16,7 @@ use video_store::{FragmentReaderError, StoredFragment};
 use crate::context::Context;
 use crate::detectors::Detectors;
 use crate::receivers::Sender;
-use crate::status::StatusReport;
+use crate::status::{StatusReport, Waiting};
 use crate::tagged::Tagged;
 use crate::warm_storage::WarmStorage;
 
@@ -28,7 +28,7 @@ const IDLE: Duration = Duration::from_secs(30);
 
 /// The parts that decode at a time, because each needs up to 200 MB for pictures of 4K.
 static DECODING: Semaphore = Semaphore::const_new(2);
-/// The start of the names of parts with a model server.
+/// The start of the names of parts with a model.
 pub(crate) const MODEL_PREFIX: &str = "model-";
 
 /// What a part does with each fragment.
@@ -69,6 +69,9 @@ impl Part {
             Work::Copy(_) => video.read_warm_fragments(&self.stream, &self.name, *holder).await?,
             _ => video.read_fragments(&self.stream, &self.name, *holder).await?,
         };
+        if let Work::Detectors(detectors) = &self.work {
+            self.with_detectors(detectors, Detectors::prepare).await;
+        }
         let mut waited = Duration::ZERO;
         loop {
             let next = reader.next(WAIT).await?;
@@ -127,19 +130,18 @@ impl Part {
         };
         match &self.work {
             Work::Detectors(detectors) => {
-                let (detectors, fragment) = (Arc::clone(detectors), Arc::clone(fragment));
-                let (runtime, is_stopped) = (Handle::current(), Arc::clone(&self.is_stopped));
-                let analyse = move || {
-                    let mut detectors = detectors.lock().unwrap_or_else(PoisonError::into_inner);
-                    detectors.analyse(&fragment, &runtime, &is_stopped)
-                };
-                let Some(found) = self.blocking(analyse).await else { return };
+                let fragment = Arc::clone(fragment);
+                let found = self
+                    .with_detectors(detectors, move |it, waiting| it.analyse(&fragment, waiting));
+                let Some(found) = found.await else { return };
                 let detections = found.messages.len() as u64;
                 for alert in &found.alerts {
                     let alerts = self.stream.spec.alerts.as_deref().unwrap_or_default();
                     if let Some(rule) = alerts.get(alert.index).filter(|it| it.event == Some(true))
                     {
-                        (self.context.announce)(&self.stream, &rule.name, &alert.message);
+                        let link = alert.link.as_ref().map(|link| format!(": {link}"));
+                        let text = alert.message.clone() + &link.unwrap_or_default();
+                        (self.context.announce)(&self.stream, &rule.name, &text);
                     }
                 }
                 sender.send(found.messages).await;
@@ -181,12 +183,33 @@ impl Part {
         }
     }
 
+    async fn with_detectors<T: Send + 'static>(
+        &self,
+        detectors: &Arc<Mutex<Detectors>>,
+        code: impl FnOnce(&mut Detectors, &Waiting<'_>) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (detectors, stream) = (Arc::clone(detectors), Arc::clone(&self.stream));
+        let (runtime, is_stopped) = (Handle::current(), Arc::clone(&self.is_stopped));
+        let (status, part) = (Arc::clone(&self.status), self.name.clone());
+        let run = move || {
+            let waiting = Waiting {
+                runtime: &runtime,
+                is_stopped: &is_stopped,
+                status: &status,
+                video_stream: stream.name.as_str(),
+                part: &part,
+            };
+            code(&mut detectors.lock().unwrap_or_else(PoisonError::into_inner), &waiting)
+        };
+        self.blocking(run).await
+    }
+
     /// Runs code that computes on a thread of its own. Returns `None` if it panicked.
     async fn blocking<T: Send + 'static>(
         &self,
         code: impl FnOnce() -> T + Send + 'static,
     ) -> Option<T> {
-        // A part with a model server can wait for it for a long time.
+        // A part with a model can wait for it for a long time.
         let _permit = match self.name.starts_with(MODEL_PREFIX) {
             true => None,
             false => DECODING.acquire().await.ok(),

@@ -21,13 +21,17 @@ mod decoding;
 mod detectors;
 mod follow;
 mod images;
+mod local_model;
 mod model_server;
+mod models;
 mod receivers;
 mod sampling;
+mod skipping;
 mod status;
 mod tagged;
 mod tasks;
 mod warm_storage;
 
 pub use context::{Announce, Context};
+pub use models::Models;
 pub use tasks::VideoTasks;

@@ -3,17 +3,24 @@
 use std::time::Duration;
 
 use connectors::{Environment, HttpService};
-use pictures::Picture;
+use pictures::{Picture, Shown};
 use resources::video_stream::OpenInferenceDetector;
 use vision::{DetectedObject, Endpoint, InferRequest, Model, RESPONSE_BYTES_MAX};
 
+use crate::status::Waiting;
+
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// After this many attempts, a picture is left out if the model server is there and does not analyse it.
+const REFUSALS_MAX: u32 = 10;
+/// Limits the memory of a batch: four pictures of 4K reach it.
+const BATCH_PIXELS_MAX: usize = 30_000_000;
 const TIMEOUT_MS: u32 = 1_000;
 const METADATA_BYTES_MAX: usize = 1 << 20;
 const JSON_LENGTH: &str = "inference-header-content-length";
 
 /// The objects in a picture were not found. The texts are for people.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum FindError {
+enum FindError {
     #[error("{0}")]
     Unreachable(String),
     /// The server has described the model, but did not analyse the picture.
@@ -27,6 +34,8 @@ pub(crate) struct ModelServer {
     endpoint: Endpoint,
     /// `None` until the server has described the model, and after each failure.
     model: Option<Model>,
+    /// The pictures that wait for the server.
+    batch: Vec<Shown>,
 }
 
 impl ModelServer {
@@ -39,18 +48,64 @@ impl ModelServer {
         let timeout = Duration::from_millis(timeout.into());
         let (token, tls) = (settings.token_ref.as_ref(), settings.tls.as_ref());
         let service = HttpService::new(environment, &settings.url, token, tls, timeout);
-        ModelServer { service, endpoint, model: None }
+        ModelServer { service, endpoint, model: None, batch: Vec::new() }
     }
 
-    pub(crate) fn batch_size(&self) -> usize {
-        self.endpoint.batch_size()
+    /// Adds a picture to the batch, and analyses the batch if it is full.
+    pub(crate) fn add(
+        &mut self,
+        shown: &Shown,
+        waiting: &Waiting<'_>,
+    ) -> Vec<(Shown, Vec<DetectedObject>)> {
+        self.batch.push(shown.clone());
+        let pixels: usize = self.batch.iter().map(|it| it.picture.width * it.picture.height).sum();
+        let is_full = BATCH_PIXELS_MAX <= pixels || self.endpoint.batch_size() <= self.batch.len();
+        if is_full { self.analyse_batch(waiting) } else { Vec::new() }
+    }
+
+    /// Returns each picture with its objects. There are none if the analysis is stopped.
+    pub(crate) fn analyse_batch(
+        &mut self,
+        waiting: &Waiting<'_>,
+    ) -> Vec<(Shown, Vec<DetectedObject>)> {
+        let (times, pictures): (Vec<_>, Vec<_>) =
+            self.batch.drain(..).map(|it| (it.time_ms, it.picture)).unzip();
+        let mut refusals = 0;
+        while !pictures.is_empty()
+            && let Some(found) = waiting.run(self.find(&pictures))
+        {
+            match found {
+                Ok(objects) => {
+                    waiting.clear_error();
+                    let shown = times
+                        .into_iter()
+                        .zip(pictures)
+                        .map(|(time_ms, picture)| Shown { time_ms, picture });
+                    return shown.zip(objects).collect();
+                }
+                Err(FindError::Refused(why)) if REFUSALS_MAX <= refusals => {
+                    tracing::warn!(
+                        video_stream = waiting.video_stream,
+                        part = waiting.part,
+                        "a picture is skipped, because the model server does not analyse it: {why}"
+                    );
+                    waiting
+                        .status
+                        .update(|status| status.skipped_pictures += pictures.len() as u64);
+                    break;
+                }
+                Err(error) => {
+                    refusals += u32::from(matches!(error, FindError::Refused(_)));
+                    waiting.set_error(format!("waiting for the model server: {error}"));
+                    waiting.pause(RETRY_PAUSE);
+                }
+            }
+        }
+        Vec::new()
     }
 
     /// Finds the objects in each picture.
-    pub(crate) async fn find(
-        &mut self,
-        pictures: &[Picture],
-    ) -> Result<Vec<Vec<DetectedObject>>, FindError> {
+    async fn find(&mut self, pictures: &[Picture]) -> Result<Vec<Vec<DetectedObject>>, FindError> {
         match self.model.take() {
             // The server may be gone since the last picture.
             Some(model) => self.ask(model, pictures).await.map_err(FindError::Unreachable),

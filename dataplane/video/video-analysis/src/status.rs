@@ -1,8 +1,14 @@
 //! The state of an analysis.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use model::UnixMillis;
+use tokio::runtime::Handle;
+
+/// How often a thread that waits checks whether the analysis is stopped.
+const STOP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How far an analysis is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -12,6 +18,7 @@ pub(crate) struct Status {
     /// The numbers of analysed fragments and of detections since the start of the process.
     pub(crate) fragments: u64,
     pub(crate) detections: u64,
+    pub(crate) skipped_pictures: u64,
     /// Why the analysis does not go on. `None` while it does.
     pub(crate) error: Option<String>,
 }
@@ -34,10 +41,6 @@ impl StatusReport {
         }
     }
 
-    pub(crate) fn clear_error(&self) {
-        self.update(|status| status.error = None);
-    }
-
     pub(crate) fn get(&self) -> Status {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -50,7 +53,48 @@ impl Status {
             waiting_since: self.waiting_since.into_iter().chain(other.waiting_since).min(),
             fragments: self.fragments.max(other.fragments),
             detections: self.detections + other.detections,
+            skipped_pictures: self.skipped_pictures + other.skipped_pictures,
             error: self.error.or(other.error),
         }
+    }
+}
+
+/// What a detector's thread needs to wait for its model, and to say so.
+pub(crate) struct Waiting<'a> {
+    pub(crate) runtime: &'a Handle,
+    pub(crate) is_stopped: &'a AtomicBool,
+    pub(crate) status: &'a StatusReport,
+    pub(crate) video_stream: &'a str,
+    pub(crate) part: &'a str,
+}
+
+impl Waiting<'_> {
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::Relaxed)
+    }
+
+    /// Returns `None` if the analysis is stopped first.
+    pub(crate) fn run<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        self.runtime.block_on(async {
+            let mut work = std::pin::pin!(work);
+            while !self.is_stopped() {
+                if let Ok(done) = tokio::time::timeout(STOP_INTERVAL, &mut work).await {
+                    return Some(done);
+                }
+            }
+            None
+        })
+    }
+
+    pub(crate) fn pause(&self, duration: Duration) {
+        self.run(async { tokio::time::sleep(duration).await });
+    }
+
+    pub(crate) fn set_error(&self, error: String) {
+        self.status.set_error(self.video_stream, self.part, error);
+    }
+
+    pub(crate) fn clear_error(&self) {
+        self.status.update(|status| status.error = None);
     }
 }

@@ -26,8 +26,11 @@ pub struct VideoTasks {
 
 /// True if both specs lead to the same analysis.
 fn is_same(before: &VideoStreamSpec, now: &VideoStreamSpec) -> bool {
+    let is_recorded = |spec: &VideoStreamSpec| 0 < spec.retention_hours.unwrap_or(0);
     before.detectors == now.detectors
         && before.alerts == now.alerts
+        // Alerts have links and pictures by these settings.
+        && (now.alerts.is_none() || (is_recorded(before), &before.encryption) == (is_recorded(now), &now.encryption))
         && before.notifications == now.notifications
         && before.image_generation == now.image_generation
         && before.warm_storage == now.warm_storage
@@ -78,7 +81,7 @@ impl VideoTasks {
     /// its camera has ended.
     pub fn progress(&self, stream: StreamUid) -> Option<VideoAnalysisProgress> {
         let analysis = self.analyses.get(&stream).map(|(_, analysis)| analysis.status());
-        let Status { waiting_since, fragments, detections, mut error } =
+        let Status { waiting_since, fragments, detections, skipped_pictures, mut error } =
             analysis.unwrap_or_default();
         let camera = self.cameras.status(stream);
         if let Some(camera) = camera.as_ref().filter(|it| it.connected_since.is_none()) {
@@ -89,6 +92,7 @@ impl VideoTasks {
             behind_seconds: self.seconds_since(waiting_since),
             fragments,
             detections,
+            skipped_pictures,
             last_error: error,
             left_out: omissions.iter().map(ToString::to_string).collect(),
             ..VideoAnalysisProgress::default()

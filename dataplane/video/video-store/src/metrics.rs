@@ -1,5 +1,7 @@
 //! Metrics of video streams.
 
+use std::sync::atomic::AtomicU64;
+
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -54,6 +56,10 @@ pub struct Metrics {
     pub camera_connected: ByStream<Gauge>,
     pub behind: ByStream<Gauge>,
     pub expired: ByStream<Counter>,
+    pub analysed_pictures: ByStream<Counter>,
+    pub still_pictures: ByStream<Counter>,
+    pub skipped_pictures: ByStream<Counter>,
+    pub model_seconds: ByStream<Counter<f64, AtomicU64>>,
 }
 
 impl Metrics {
@@ -95,6 +101,26 @@ impl Metrics {
                 registry,
                 "leat_video_expired",
                 "Fragments that expired while they waited for detectors, notifications or warm storage",
+            ),
+            analysed_pictures: ByStream::register(
+                registry,
+                "leat_video_model_analysed_pictures",
+                "Pictures that ONNX models have analysed",
+            ),
+            still_pictures: ByStream::register(
+                registry,
+                "leat_video_model_still_pictures",
+                "Pictures that needed no ONNX model, because nothing had moved",
+            ),
+            skipped_pictures: ByStream::register(
+                registry,
+                "leat_video_model_skipped_pictures",
+                "Pictures that ONNX models have skipped, because they were too slow or failed",
+            ),
+            model_seconds: ByStream::register(
+                registry,
+                "leat_video_model_seconds",
+                "The time for the analysed pictures, with scaling and with waiting for a shared model",
             ),
         }
     }

@@ -1,23 +1,45 @@
 //! Decides when an alert is due.
 
+mod message;
 mod schedule;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use resources::video_stream::Alert;
+use jiff::Timestamp;
+use percent_encoding::utf8_percent_encode;
+use pictures::{ImageFormat, ImageSettings, Picture};
+use resources::video_stream::{Alert, Detector, VideoStreamSpec};
 use serde::Serialize;
 
+use crate::geometry::BoundingBox;
+use crate::inference::IN_PATH;
 use crate::object::{Stay, TrackedObject};
 use crate::record::{ObjectRecord, Source, SourceRecord};
+use message::message;
 use schedule::Schedule;
 
 /// The pause after an alert when `cooldownSeconds` is not set.
 const COOLDOWN_SECONDS: u32 = 60;
+/// With these values, the picture of an alert has about 50 KB, and even one of noise fits into a record.
+const PICTURE_SIDE_MAX: usize = 640;
+const PICTURE_QUALITY: u8 = 75;
+/// The link of an alert leads to this time before its picture.
+const LEAD_MS: i64 = 2_000;
 
 /// The alerts of a video stream.
 #[derive(Debug)]
 pub struct Alerts {
     rules: Vec<Rule>,
+    is_encrypted: bool,
+}
+
+/// What a detector sees at one moment.
+#[derive(Clone, Copy, Debug)]
+pub struct Seen<'a> {
+    pub detector: &'a Detector,
+    pub objects: &'a [TrackedObject],
+    /// `None` for sound.
+    pub picture: Option<&'a Picture>,
 }
 
 /// An alert that must be sent to its receivers.
@@ -27,6 +49,8 @@ pub struct DueAlert {
     pub index: usize,
     /// One line for people.
     pub message: String,
+    /// The address of the recording in the console.
+    pub link: Option<String>,
     /// The JSON object for receivers.
     pub record: Vec<u8>,
 }
@@ -35,6 +59,8 @@ pub struct DueAlert {
 struct Rule {
     settings: Alert,
     schedule: Schedule,
+    /// `None` if there is no recording to link to.
+    console_url: Option<String>,
     last_ms: Option<i64>,
     /// The objects of each detector that were part of an alert, while they are there.
     reported: BTreeMap<String, BTreeSet<u64>>,
@@ -44,49 +70,85 @@ struct Rule {
 struct AlertRecord<'a> {
     alert: &'a str,
     message: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    link: Option<&'a str>,
     #[serde(flatten)]
     source: SourceRecord<'a>,
     objects: Vec<ObjectRecord<'a>>,
+    /// A JPEG file in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    picture: Option<String>,
 }
 
 impl Alerts {
-    /// A time zone that does not exist counts as UTC; `resource-rules` refuses it.
+    /// `console_url` is for alerts without their own. A time zone that does not exist counts as UTC; `resource-rules`
+    /// refuses it.
     #[must_use]
-    pub fn new(alerts: &[Alert]) -> Alerts {
-        let rule = |settings: &Alert| Rule {
-            settings: settings.clone(),
-            schedule: Schedule::new(settings.schedule.as_ref()),
-            last_ms: None,
-            reported: BTreeMap::new(),
+    pub fn new(spec: &VideoStreamSpec, console_url: Option<&str>) -> Alerts {
+        let is_recorded = 0 < spec.retention_hours.unwrap_or(0);
+        let rule = |settings: &Alert| {
+            let console_url = settings.console_url.as_deref().or(console_url);
+            Rule {
+                settings: settings.clone(),
+                schedule: Schedule::new(settings.schedule.as_ref()),
+                console_url: console_url.filter(|_| is_recorded).map(str::to_owned),
+                last_ms: None,
+                reported: BTreeMap::new(),
+            }
         };
-        Alerts { rules: alerts.iter().map(rule).collect() }
+        let rules = spec.alerts.iter().flatten().map(rule).collect();
+        Alerts { rules, is_encrypted: spec.encryption.is_some() }
     }
 
-    /// Returns the alerts that are due after a picture. `objects` are all objects that `detector` sees.
+    /// Returns the alerts that are due after a picture.
     ///
     /// An alert needs enough objects that fulfil its rule, and one of them must be new: a person who stays in a zone causes
     /// one alert.
-    pub fn check(
-        &mut self,
-        source: &Source,
-        detector: &str,
-        objects: &[TrackedObject],
-    ) -> Vec<DueAlert> {
+    pub fn check(&mut self, source: &Source, seen: Seen) -> Vec<DueAlert> {
         let now_ms = source.server_ms.saturating_add(source.offset_ms);
+        let usually_has_picture = seen.detector.model.is_some() && !self.is_encrypted;
         let due = self.rules.iter_mut().enumerate().filter_map(|(index, rule)| {
-            let objects = rule.check(now_ms, detector, objects)?;
+            let objects = rule.check(now_ms, &seen.detector.name, seen.objects)?;
             let message = message(&rule.settings, &objects);
+            let link = rule.console_url.as_ref().map(|url| link(url, source.video_stream, now_ms));
+            let has_picture = rule.settings.picture.unwrap_or(usually_has_picture);
+            let picture = seen.picture.filter(|_| has_picture);
             let record = AlertRecord {
                 alert: &rule.settings.name,
                 message: &message,
-                source: SourceRecord::new(source, detector),
+                link: link.as_deref(),
+                source: SourceRecord::new(source, &seen.detector.name),
+                picture: picture.and_then(|picture| with_boxes(picture, &objects)),
                 objects: objects.into_iter().map(ObjectRecord::from).collect(),
             };
             let record = serde_json::to_vec(&record).expect("texts and numbers have a JSON form");
-            Some(DueAlert { index, message, record })
+            Some(DueAlert { index, message, link, record })
         });
         due.collect()
     }
+}
+
+fn link(console_url: &str, video_stream: &str, time_ms: i64) -> String {
+    let start = Timestamp::from_millisecond(time_ms.saturating_sub(LEAD_MS)).unwrap_or_default();
+    let name = utf8_percent_encode(video_stream, IN_PATH);
+    format!("{}/#/video/{name}?at={start:.3}", console_url.trim_end_matches('/'))
+}
+
+/// A JPEG file in base64.
+fn with_boxes(picture: &Picture, objects: &[&TrackedObject]) -> Option<String> {
+    let side = |pixels: usize| Some(pixels.min(PICTURE_SIDE_MAX));
+    let (width, height) = match picture.width < picture.height {
+        true => (None, side(picture.height)),
+        false => (side(picture.width), None),
+    };
+    // The box of an object that this picture lacks would show nothing.
+    let edges = objects.iter().filter(|object| object.missed_ms == 0).map(|object| {
+        let BoundingBox { left, top, width, height } = object.bounds;
+        [left, top, left + width, top + height].map(|percent| percent / 100.0)
+    });
+    let settings = ImageSettings { format: ImageFormat::Jpeg(PICTURE_QUALITY), width, height };
+    let file = settings.write_with_rectangles(picture, &edges.collect::<Vec<_>>()).ok()?;
+    Some(base64_simd::STANDARD.encode_to_string(file))
 }
 
 impl Rule {
@@ -105,10 +167,9 @@ impl Rule {
         reported.retain(|id| objects.iter().any(|object| object.id == *id));
         let matching: Vec<&TrackedObject> =
             objects.iter().filter(|object| fulfils(settings, object)).collect();
-        let cooldown_ms = 1000 * i64::from(settings.cooldown_seconds.unwrap_or(COOLDOWN_SECONDS));
-        // After the clock was set back, the cooldown is over.
-        let is_paused =
-            self.last_ms.is_some_and(|last| (last..last + cooldown_ms).contains(&now_ms));
+        let cooldown_ms = 1000 * u64::from(settings.cooldown_seconds.unwrap_or(COOLDOWN_SECONDS));
+        // Times also go back: detectors have their own pace, and video can arrive faster than it was filmed.
+        let is_paused = self.last_ms.is_some_and(|last| now_ms.abs_diff(last) < cooldown_ms);
         let is_due = settings.objects_min.unwrap_or(1) as usize <= matching.len()
             && matching.iter().any(|object| !reported.contains(&object.id))
             && !is_paused
@@ -136,24 +197,4 @@ fn fulfils(alert: &Alert, object: &TrackedObject) -> bool {
     is_there
         && alert.classes.as_ref().is_none_or(|classes| classes.contains(&object.class))
         && (alert.moving != Some(true) || object.speed.direction().is_some())
-}
-
-/// For example: `night-visitor: 1 × person, 2 × car in yard, for 5 seconds or more`.
-fn message(alert: &Alert, objects: &[&TrackedObject]) -> String {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    objects.iter().for_each(|object| *counts.entry(&object.class).or_default() += 1);
-    let counts: Vec<String> =
-        counts.into_iter().map(|(class, count)| format!("{count} × {class}")).collect();
-    let mut message = format!("{}: {}", alert.name, counts.join(", "));
-    if let Some(zones) = &alert.zones {
-        message += &format!(" in {}", zones.join(" or "));
-    }
-    if let Some(lines) = &alert.lines {
-        let word = if alert.zones.is_some() { ", or" } else { "" };
-        message += &format!("{word} beyond {}", lines.join(" or "));
-    }
-    if let Some(seconds) = alert.seconds_min.filter(|seconds| 0 < *seconds) {
-        message += &format!(", for {seconds} seconds or more");
-    }
-    message
 }

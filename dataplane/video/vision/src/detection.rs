@@ -4,6 +4,7 @@ use resources::video_stream::{Detector, RecordFormat};
 
 use crate::audio::Audio;
 use crate::event::{Event, Events};
+use crate::gate::MotionGate;
 use crate::geometry::Polygon;
 use crate::inference::Endpoint;
 use crate::motion::Motion;
@@ -36,6 +37,8 @@ pub enum Method {
     /// Connect to the model, and call [`Model::request`](crate::Model::request) and [`Model::read`](crate::Model::read) for
     /// each picture.
     Model(Box<Endpoint>),
+    /// Call [`MotionGate::known`] for each picture, and run the [`OnnxModel`](crate::OnnxModel) if it knows no objects.
+    Onnx(Box<MotionGate>),
     /// Call [`Audio::follow`] for each level of the sound.
     Audio(Box<Audio>),
 }
@@ -43,7 +46,7 @@ pub enum Method {
 /// The detector cannot run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidDetector {
-    #[error("motion, openInference and audio are not set; set one")]
+    #[error("motion, model, openInference and audio are not set; set one")]
     NoMethod,
     #[error(
         "openInference.url: gRPC is not supported; use the server's HTTP port, as in http://triton:8000"
@@ -61,14 +64,19 @@ impl Detection {
         let excluded: Vec<Polygon> = excluded.into_iter().map(Polygon::from).collect();
         let lines = detector.lines.as_deref().unwrap_or_default();
         let cooldown_seconds = detector.cooldown_seconds.unwrap_or(0);
-        let (method, excluded) = match (&detector.motion, &detector.open_inference) {
-            (Some(motion), _) => (Method::Motion(Motion::new(motion, excluded)), Vec::new()),
-            (None, Some(model)) if model.url.starts_with("grpc") => {
-                return Err(InvalidDetector::Grpc);
+        let (method, excluded) = match detector {
+            Detector { motion: Some(motion), .. } => {
+                (Method::Motion(Motion::new(motion, excluded)), Vec::new())
             }
-            (None, Some(model)) => (Method::Model(Box::new(Endpoint::new(model))), excluded),
-            (None, None) => {
-                let audio = detector.audio.as_ref().ok_or(InvalidDetector::NoMethod)?;
+            Detector { model: Some(model), .. } => {
+                (Method::Onnx(Box::new(MotionGate::new(model, excluded.clone()))), excluded)
+            }
+            Detector { open_inference: Some(model), .. } => match model.url.starts_with("grpc") {
+                true => return Err(InvalidDetector::Grpc),
+                false => (Method::Model(Box::new(Endpoint::new(model))), excluded),
+            },
+            Detector { audio, .. } => {
+                let audio = audio.as_ref().ok_or(InvalidDetector::NoMethod)?;
                 (Method::Audio(Box::new(Audio::new(audio, cooldown_seconds))), Vec::new())
             }
         };

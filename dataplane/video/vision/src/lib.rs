@@ -2,9 +2,12 @@
 //!
 //! ```text
 //!  Picture ─► Motion ───────────────► objects ─► Detection::follow ─► events ─► Detection::record ─► JSON
-//!         └─► Model::request                ▲                └─► objects that are there
-//!               ─► inference server         │                       └─► Alerts::check ─► alerts
-//!               ─► Model::read ─────────────┘
+//!         ├─► Model::request                ▲                └─► objects that are there
+//!         │     ─► inference server         │                       └─► Alerts::check ─► alerts
+//!         │     ─► Model::read ─────────────┤
+//!         └─► MotionGate ─► OnnxModel::inputs
+//!               ─► ONNX Runtime             │
+//!               ─► OnnxModel::objects ──────┘
 //!  level of sound ─► Audio::follow ─► events, and objects that are there
 //! ```
 //!
@@ -14,6 +17,7 @@ mod alert;
 mod audio;
 mod detection;
 mod event;
+mod gate;
 mod geometry;
 mod inference;
 mod motion;
@@ -24,12 +28,16 @@ mod track;
 #[cfg(test)]
 mod tests;
 
-pub use alert::{Alerts, DueAlert};
+pub use alert::{Alerts, DueAlert, Seen};
 pub use audio::Audio;
 pub use detection::{Detection, InvalidDetector, Method};
 pub use event::{Crossing, Event, EventType};
+pub use gate::MotionGate;
 pub use geometry::BoundingBox;
-pub use inference::{Endpoint, InferRequest, InferenceError, Model, Placement, RESPONSE_BYTES_MAX};
+pub use inference::{
+    Description, Endpoint, InferRequest, InferenceError, InputTensor, Model, OnnxModel, Placement,
+    RESPONSE_BYTES_MAX, Signature, Tensor, TensorMetadata,
+};
 pub use motion::Motion;
 pub use object::{DetectedObject, MOTION, Speed, Stay, TrackedObject};
 pub use record::Source;

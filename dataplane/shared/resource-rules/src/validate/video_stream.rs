@@ -2,14 +2,14 @@
 
 use resources::VideoStream;
 use resources::video_stream::{
-    AudioDetector, Detector, ImageFormat, ImageGeneration, Ingest, Line, ModelInput, ModelOutput,
-    ModelOutputFormat, MotionDetector, Notifications, OpenInferenceDetector, RecordFormat,
-    Sampling, TensorType, Track, TrackType, Zone,
+    AudioDetector, Detector, ImageFormat, ImageGeneration, Ingest, Line, MotionDetector,
+    Notifications, RecordFormat, Sampling, Track, TrackType, Zone,
 };
 
 use super::{Refusals, SpecError, bounds};
 
 mod alerts;
+mod models;
 #[cfg(test)]
 mod tests;
 
@@ -57,7 +57,11 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
     refusals.unique(field, detectors.iter().map(|detector| detector.name.as_str()));
     let has_stream = spec.notifications.as_ref().is_some_and(|it| it.stream.is_some());
     for (at, detector) in detectors.iter().enumerate() {
-        check_detector(&format!("spec.detectors[{at}]"), detector, has_stream, &mut refusals);
+        let mut alerts = spec.alerts.iter().flatten();
+        let has_alert =
+            alerts.any(|it| it.detectors.as_ref().is_none_or(|all| all.contains(&detector.name)));
+        let path = format!("spec.detectors[{at}]");
+        check_detector(&path, detector, has_stream || has_alert, &mut refusals);
     }
     alerts::check(spec.alerts.as_deref().unwrap_or_default(), detectors, &mut refusals);
     spec.image_generation.iter().for_each(|images| check_images(images, &mut refusals));
@@ -107,9 +111,10 @@ fn check_notifications(notifications: &Notifications, refusals: &mut Refusals) {
     }
 }
 
-fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &mut Refusals) {
+fn check_detector(path: &str, detector: &Detector, has_receiver: bool, refusals: &mut Refusals) {
     let parts = [
         ("motion", detector.motion.is_some()),
+        ("model", detector.model.is_some()),
         ("openInference", detector.open_inference.is_some()),
         ("audio", detector.audio.is_some()),
     ];
@@ -118,14 +123,19 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
     match &detector.stream {
         Some(named) => refusals.stream_name(&format!("{stream}.name"), &named.name),
         None => refusals.refuse_if(
-            !has_stream,
+            !has_receiver,
             &stream,
-            "detections need a Stream; set this field, or spec.notifications.stream for all detectors",
+            "detections need a Stream; set this field, spec.notifications.stream for all detectors, or an alert",
         ),
     }
     detector.motion.iter().for_each(|motion| check_motion(path, motion, refusals));
     detector.audio.iter().for_each(|audio| check_audio(path, detector, audio, refusals));
-    detector.open_inference.iter().for_each(|model| check_model(path, model, refusals));
+    if let Some(model) = &detector.model {
+        models::check_local(&format!("{path}.model"), model, refusals);
+    }
+    if let Some(model) = &detector.open_inference {
+        models::check_served(&format!("{path}.openInference"), model, refusals);
+    }
     detector.sampling.iter().for_each(|sampling| check_sampling(path, sampling, refusals));
     check_zones(path, detector.zones.as_deref().unwrap_or_default(), refusals);
     check_identities(path, detector, refusals);
@@ -133,7 +143,7 @@ fn check_detector(path: &str, detector: &Detector, has_stream: bool, refusals: &
     refusals.refuse_if(
         detector.record_format == Some(RecordFormat::Rekognition) && detector.motion.is_some(),
         &format!("{path}.recordFormat"),
-        "Rekognition is for openInference, because motion has no confidence; remove recordFormat",
+        "Rekognition is for models, because motion has no confidence; remove recordFormat",
     );
 }
 
@@ -144,12 +154,16 @@ fn check_identities(path: &str, detector: &Detector, refusals: &mut Refusals) {
         &format!("{path}.identities"),
         "is for recordFormat Rekognition; set that format, or remove identities",
     );
-    let labels = detector.open_inference.as_ref().and_then(|model| model.labels.as_ref());
+    let (field, labels) = match &detector.model {
+        Some(model) => ("model", model.labels.as_ref()),
+        None => {
+            ("openInference", detector.open_inference.as_ref().and_then(|it| it.labels.as_ref()))
+        }
+    };
     for (at, class) in identities.iter().enumerate() {
         if labels.is_some_and(|labels| !labels.contains(class)) {
-            let what = format!(
-                "{class:?} is not in openInference.labels; add it there, or remove it here"
-            );
+            let what =
+                format!("{class:?} is not in {field}.labels; add it there, or remove it here");
             refusals.refuse(format!("{path}.identities[{at}]"), what);
         }
     }
@@ -182,47 +196,6 @@ fn check_audio(path: &str, detector: &Detector, audio: &AudioDetector, refusals:
             "does not apply to audio detectors; remove it",
         );
     }
-}
-
-fn check_model(path: &str, model: &OpenInferenceDetector, refusals: &mut Refusals) {
-    let labels = model.labels.as_deref().unwrap_or_default();
-    for (at, class) in model.classes.iter().flatten().enumerate() {
-        if !labels.is_empty() && !labels.contains(class) {
-            let what =
-                format!("{class:?} is not in labels; add it to labels, or remove it from classes");
-            refusals.refuse(format!("{path}.openInference.classes[{at}]"), what);
-        }
-    }
-    model.input.iter().for_each(|input| check_input(path, input, refusals));
-    model.output.iter().for_each(|output| check_output(path, output, refusals));
-}
-
-fn check_input(path: &str, input: &ModelInput, refusals: &mut Refusals) {
-    refusals.refuse_if(
-        input.values.is_some() && input.data_type == Some(TensorType::Uint8),
-        &format!("{path}.openInference.input.values"),
-        "is for FP16 and FP32, UINT8 always has values from 0 to 255; remove it",
-    );
-}
-
-fn check_output(path: &str, output: &ModelOutput, refusals: &mut Refusals) {
-    let format = output.format.unwrap_or(ModelOutputFormat::Yolo);
-    let is_three = format == ModelOutputFormat::BoxesScoresClasses;
-    let is_detr = format == ModelOutputFormat::Detr;
-    for (name, value) in
-        [("scoresName", &output.scores_name), ("classesName", &output.classes_name)]
-    {
-        refusals.refuse_if(
-            is_three != value.is_some() && !(is_detr && name == "scoresName"),
-            &format!("{path}.openInference.output.{name}"),
-            "goes with format BoxesScoresClasses; set both or neither",
-        );
-    }
-    refusals.refuse_if(
-        output.corner_order.is_some() && !is_three && format != ModelOutputFormat::Rows,
-        &format!("{path}.openInference.output.cornerOrder"),
-        "is for formats BoxesScoresClasses and Rows; remove it",
-    );
 }
 
 fn check_sampling(path: &str, sampling: &Sampling, refusals: &mut Refusals) {

@@ -74,6 +74,17 @@ pub struct Alert {
     /// True to create a Kubernetes event for each alert. false when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event: Option<bool>,
+
+    /// True to add a JPEG picture with the boxes of the objects, which all readers of the receivers
+    /// can see. When not set: true for detectors with model, unless the video stream is encrypted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub picture: Option<bool>,
+
+    /// The URL at which people open Leat's console, for the link to the recording, as in
+    /// https://leat.example.com/console/. When not set, only leat standalone adds a link.
+    #[schemars(length(max = 1000), extend("pattern" = "^https?://[^#]*$"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub console_url: Option<String>,
 }
 
 /// The hours and days at which an alert is active.

@@ -10,7 +10,7 @@ pub enum InferenceError {
     Response(String),
     /// The field, as in `openInference.input`, and how to correct it.
     #[error("{field}: {what}")]
-    Settings { field: &'static str, what: String },
+    Settings { field: String, what: String },
 }
 
 impl InferenceError {
@@ -18,7 +18,16 @@ impl InferenceError {
         InferenceError::Response(what.to_string())
     }
 
-    pub(super) fn settings(field: &'static str, what: impl Into<String>) -> InferenceError {
-        InferenceError::Settings { field, what: what.into() }
+    /// `field` is within the settings of the model. See [`InferenceError::within`].
+    pub(super) fn settings(field: &str, what: impl Into<String>) -> InferenceError {
+        InferenceError::Settings { field: field.to_owned(), what: what.into() }
+    }
+
+    /// Adds the detector's field that has the settings of the model.
+    pub(super) fn within(mut self, parent: &str) -> InferenceError {
+        if let InferenceError::Settings { field, .. } = &mut self {
+            *field = format!("{parent}.{field}");
+        }
+        self
     }
 }

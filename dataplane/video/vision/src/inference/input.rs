@@ -17,7 +17,8 @@ const PIXELS_MAX: usize = 2048 * 2048;
 /// The colour of the bars beside a picture. YOLO models are trained with it.
 const GREY: u8 = 114;
 /// The mean and the standard deviation of red, green and blue in ImageNet, for values from 0 to 1.
-const IMAGENET: [(f32, f32); CHANNELS] = [(0.485, 0.229), (0.456, 0.224), (0.406, 0.225)];
+pub(super) const IMAGENET: [(f32, f32); CHANNELS] =
+    [(0.485, 0.229), (0.456, 0.224), (0.406, 0.225)];
 
 /// The input of a model.
 #[derive(Clone, Debug)]
@@ -71,7 +72,7 @@ impl Input {
             [a, b, c] | [_, a, b, c] => [*a, *b, *c],
             _ => {
                 let what = format!("the shape {shape:?} does not describe an image");
-                return error("openInference.input.name", what);
+                return error("input.name", what);
             }
         };
         let is_last = dimensions[2] == CHANNELS as i64 && dimensions[0] != CHANNELS as i64;
@@ -83,29 +84,29 @@ impl Input {
         };
         if 0 < channels && channels != CHANNELS as i64 {
             let what = format!("the model expects the shape {shape:?}; set the other layout");
-            return error("openInference.input.layout", what);
+            return error("input.layout", what);
         }
-        let width = size("openInference.input.widthPixels", settings.width_pixels, width)?;
-        let height = size("openInference.input.heightPixels", settings.height_pixels, height)?;
+        let width = size("input.widthPixels", settings.width_pixels, width)?;
+        let height = size("input.heightPixels", settings.height_pixels, height)?;
         let pixels = width.saturating_mul(height);
         if PIXELS_MAX < pixels {
             let what = format!("{width} × {height} pixels; use a model with at most {PIXELS_MAX}");
-            return error("openInference.input", what);
+            return error("input", what);
         }
         if PIXELS_MAX < pixels * batch_size {
             let what = format!("{batch_size}; set at most {} for this model", PIXELS_MAX / pixels);
-            return error("openInference.batchSize", what);
+            return error("batchSize", what);
         }
         if 1 < batch_size && !matches!(shape[..], [] | [..0, _, _, _]) {
             let what = format!(
                 "the shape {shape:?} has no dynamic batch dimension (-1); remove batchSize"
             );
-            return error("openInference.batchSize", what);
+            return error("batchSize", what);
         }
         let data_type = data_type(settings.data_type, &metadata.datatype)?;
         if data_type == TensorType::Fp16 && !is_binary {
             let what = "the server only reads JSON, which has no FP16; use a model with FP32";
-            return error("openInference.input.dataType", what.to_owned());
+            return error("input.dataType", what.to_owned());
         }
         Ok(Input {
             name: metadata.name,
@@ -133,7 +134,7 @@ impl Input {
         let (left, top) = ((self.width - width) / 2, (self.height - height) / 2);
         let size = (self.width, self.height);
         let placement = Placement { size, left, top, width, height };
-        let rgb = picture.scaled(width, height).to_rgb();
+        let rgb = picture.resampled(width, height);
         let (step, plane) = match self.layout {
             TensorLayout::Nchw => (1, self.width * self.height),
             TensorLayout::Nhwc => (CHANNELS, 1),
@@ -182,16 +183,22 @@ impl Input {
     }
 
     pub(super) fn to_bytes(&self, pixels: &[u8]) -> Vec<u8> {
-        let levels = self.levels();
-        let values = || {
-            let value = |(at, byte): (usize, &u8)| levels[self.channel(at)][usize::from(*byte)];
-            pixels.iter().enumerate().map(value)
-        };
         match self.data_type {
             TensorType::Uint8 => pixels.to_vec(),
-            TensorType::Fp16 => values().flat_map(|it| f16::from_f32(it).to_le_bytes()).collect(),
-            TensorType::Fp32 => values().flat_map(f32::to_le_bytes).collect(),
+            TensorType::Fp16 => self.encode(pixels, |it| f16::from_f32(it).to_le_bytes()),
+            TensorType::Fp32 => self.encode(pixels, f32::to_le_bytes),
         }
+    }
+
+    fn encode<const N: usize>(&self, pixels: &[u8], encode: fn(f32) -> [u8; N]) -> Vec<u8> {
+        let levels = self.levels().map(|it| std::array::from_fn::<_, 256, _>(|at| encode(it[at])));
+        // This many elements in a row have the same channel.
+        let run = if self.layout == TensorLayout::Nchw { self.width * self.height } else { 1 };
+        let mut elements = Vec::with_capacity(pixels.len());
+        for (bytes, levels) in pixels.chunks(run).zip(levels.iter().cycle()) {
+            elements.extend(bytes.iter().map(|byte| levels[usize::from(*byte)]));
+        }
+        elements.into_flattened()
     }
 
     /// Writes a JSON list.
@@ -207,18 +214,25 @@ impl Input {
         list + "]"
     }
 
+    /// The name, the type and the shape of the tensor with this number of pictures.
+    pub(super) fn metadata(&self, pictures: usize) -> TensorMetadata {
+        let picture = match self.layout {
+            TensorLayout::Nchw => [CHANNELS, self.height, self.width],
+            TensorLayout::Nhwc => [self.height, self.width, CHANNELS],
+        };
+        let shape = self.has_batch.then_some(pictures).into_iter().chain(picture);
+        TensorMetadata {
+            name: self.name.clone(),
+            datatype: type_name(self.data_type).to_owned(),
+            shape: shape.map(|size| size as i64).collect(),
+        }
+    }
+
     /// Writes the JSON object of the tensor. `data` is the field that has or announces its elements.
     pub(super) fn describe(&self, pictures: usize, data: &str) -> String {
-        let (name, width, height) = (Value::from(self.name.as_str()), self.width, self.height);
-        let shape = match self.layout {
-            TensorLayout::Nchw => format!("{CHANNELS},{height},{width}"),
-            TensorLayout::Nhwc => format!("{height},{width},{CHANNELS}"),
-        };
-        let batch = if self.has_batch { format!("{pictures},") } else { String::new() };
-        let data_type = type_name(self.data_type);
-        format!(
-            "{{\"name\":{name},\"shape\":[{batch}{shape}],\"datatype\":\"{data_type}\",{data}}}"
-        )
+        let TensorMetadata { name, datatype, shape } = self.metadata(pictures);
+        let (name, shape) = (Value::from(name), Value::from(shape));
+        format!("{{\"name\":{name},\"shape\":{shape},\"datatype\":\"{datatype}\",{data}}}")
     }
 }
 
@@ -226,7 +240,7 @@ fn find_input(
     settings: &ModelInput,
     inputs: &[TensorMetadata],
 ) -> Result<TensorMetadata, InferenceError> {
-    let error = |what: String| Err(InferenceError::settings("openInference.input.name", what));
+    let error = |what: String| Err(InferenceError::settings("input.name", what));
     match (&settings.name, inputs) {
         // Some servers do not know the inputs of a model.
         (Some(name), []) => {
@@ -274,5 +288,5 @@ fn data_type(set: Option<TensorType>, expected: &str) -> Result<TensorType, Infe
         }
         (_, Some(known)) => return Ok(known),
     };
-    Err(InferenceError::settings("openInference.input.dataType", what))
+    Err(InferenceError::settings("input.dataType", what))
 }

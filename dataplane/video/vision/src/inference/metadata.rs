@@ -19,14 +19,16 @@ pub(super) struct ModelMetadata {
     pub(super) outputs: Vec<TensorMetadata>,
 }
 
+/// An input or an output of a model.
 #[derive(Clone, Debug, Deserialize)]
-pub(super) struct TensorMetadata {
-    pub(super) name: String,
+pub struct TensorMetadata {
+    pub name: String,
+    /// As in the Open Inference Protocol: `FP32`, `UINT8` and so on.
     #[serde(default, deserialize_with = "or_default")]
-    pub(super) datatype: String,
+    pub datatype: String,
     /// -1 is any size.
     #[serde(default, deserialize_with = "or_default")]
-    pub(super) shape: Vec<i64>,
+    pub shape: Vec<i64>,
 }
 
 #[derive(Deserialize)]

@@ -1,7 +1,5 @@
 //! Selects the objects to report from the candidates of a model.
 
-use resources::video_stream::OpenInferenceDetector;
-
 use super::input::Placement;
 use crate::geometry::BoundingBox;
 use crate::object::DetectedObject;
@@ -30,13 +28,18 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub(super) fn new(settings: &OpenInferenceDetector) -> Selection {
+    pub(super) fn new(
+        labels: Option<Vec<String>>,
+        classes: Option<Vec<String>>,
+        confidence_percent_min: Option<u32>,
+        overlap_percent_max: Option<u32>,
+    ) -> Selection {
         let part = |percent: u32| f64::from(percent) / 100.0;
         Selection {
-            labels: settings.labels.clone(),
-            classes: settings.classes.clone(),
-            confidence_min: part(settings.confidence_percent_min.unwrap_or(50)) as f32,
-            overlap_max: part(settings.overlap_percent_max.unwrap_or(45)),
+            labels,
+            classes,
+            confidence_min: part(confidence_percent_min.unwrap_or(50)) as f32,
+            overlap_max: part(overlap_percent_max.unwrap_or(45)),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Finds the output tensors of a model, and reads candidates for objects from them.
 
-use resources::video_stream::{CornerOrder, ModelOutput, ModelOutputFormat, OpenInferenceDetector};
+use resources::video_stream::{CornerOrder, ModelOutput, ModelOutputFormat};
 
 use super::error::InferenceError;
 use super::grid;
@@ -10,9 +10,9 @@ use super::objects::{Candidate, Selection};
 use super::tensor::Tensor;
 use crate::object::DetectedObject;
 
-const BOXES: &str = "openInference.output.boxesName";
-const SCORES: &str = "openInference.output.scoresName";
-const CLASSES: &str = "openInference.output.classesName";
+const BOXES: &str = "output.boxesName";
+const SCORES: &str = "output.scoresName";
+const CLASSES: &str = "output.classesName";
 
 /// The output of a model.
 #[derive(Clone, Debug)]
@@ -28,10 +28,10 @@ pub(super) struct Output {
 
 impl Output {
     pub(super) fn new(
-        settings: &OpenInferenceDetector,
+        output: ModelOutput,
+        selection: Selection,
         outputs: &[TensorMetadata],
     ) -> Result<Output, InferenceError> {
-        let output = settings.output.clone().unwrap_or_default();
         let ModelOutput { boxes_name, scores_name, classes_name, .. } = output;
         let format = output.format.unwrap_or(ModelOutputFormat::Yolo);
         let is_detr = format == ModelOutputFormat::Detr;
@@ -44,7 +44,7 @@ impl Output {
             boxes: boxes.or_else(first),
             scores: scores_name.or_else(|| usual("logits")),
             classes: classes_name,
-            selection: Selection::new(settings),
+            selection,
         };
         let fields = [(BOXES, &found.boxes), (SCORES, &found.scores), (CLASSES, &found.classes)];
         for (field, name) in fields {
@@ -117,7 +117,7 @@ impl Output {
                 "output {:?} has the shape {:?}, without scores for {classes} classes; correct format and labels",
                 tensor.name, tensor.shape
             );
-            return Err(InferenceError::settings("openInference.output.format", what));
+            return Err(InferenceError::settings("output.format", what));
         }
         let has_box_score = labels.is_some() && fields == 5 + classes;
         let scores_at = if has_box_score { 5 } else { 4 };
@@ -220,7 +220,7 @@ fn matrix(tensor: &Tensor) -> Result<(usize, usize), InferenceError> {
                 "output {:?} has the shape {shape:?}, which does not match output.format",
                 tensor.name
             );
-            Err(InferenceError::settings("openInference.output.format", what))
+            Err(InferenceError::settings("output.format", what))
         }
     }
 }
@@ -233,7 +233,7 @@ fn rows<const N: usize>(tensor: &Tensor) -> Result<&[[f32; N]], InferenceError> 
             "output {:?} has {columns} numbers for each object; this format has {N}",
             tensor.name
         );
-        return Err(InferenceError::settings("openInference.output.format", what));
+        return Err(InferenceError::settings("output.format", what));
     }
     Ok(tensor.values.as_chunks().0)
 }

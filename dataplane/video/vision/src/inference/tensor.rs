@@ -9,10 +9,10 @@ use super::metadata::{or_default, parse};
 
 /// An output of a model, with its elements as numbers.
 #[derive(Clone, Debug)]
-pub(super) struct Tensor {
-    pub(super) name: String,
-    pub(super) shape: Vec<usize>,
-    pub(super) values: Vec<f32>,
+pub struct Tensor {
+    pub name: String,
+    pub shape: Vec<usize>,
+    pub values: Vec<f32>,
 }
 
 impl Tensor {
@@ -24,7 +24,7 @@ impl Tensor {
             let what = format!(
                 "output {name:?} has the shape {shape:?} for {pictures} pictures; remove batchSize"
             );
-            return Err(InferenceError::settings("openInference.batchSize", what));
+            return Err(InferenceError::settings("batchSize", what));
         };
         let length = self.values.len() / pictures;
         let values = self.values[at * length..][..length].to_vec();

@@ -1,9 +1,10 @@
 //! Requests and responses with small tensors.
 
+use pictures::Picture;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::BoundingBox;
+use crate::{BoundingBox, DetectedObject};
 
 const TRITON: &str =
     r#"{"name": "triton", "extensions": ["classification", "binary_tensor_data"]}"#;
@@ -67,7 +68,8 @@ fn a_json_request_has_the_picture_between_bars() {
 fn a_binary_request_has_the_tensor_after_the_json() {
     let check = |settings: Value, datatype: &str, shape: &[i64], want: &[u8]| {
         let model = connect(settings, TRITON, &metadata(datatype, shape, &["out"])).unwrap();
-        let request = model.request(&[picture()]);
+        // It has the size of the tensor, because scaling would mix black and white.
+        let request = model.request(&[picture().scaled(2, 1)]);
         let (json, tensor) = request.body.split_at(request.json_length.unwrap());
         let json: Value = serde_json::from_slice(json).unwrap();
         assert_eq!(json["inputs"][0]["parameters"]["binary_data_size"], tensor.len());

@@ -1,11 +1,14 @@
 //! Records and alerts.
 
 use expect_test::{Expect, expect};
-use resources::video_stream::Alert;
-use serde_json::Value;
+use pictures::{Colours, Picture};
+use resources::video_stream::Detector;
+use serde_json::{Value, json};
 
 use super::detector;
-use crate::{Alerts, BoundingBox, DetectedObject, Detection, Source, Stay, TrackedObject};
+use crate::{
+    Alerts, BoundingBox, DetectedObject, Detection, DueAlert, Seen, Source, Stay, TrackedObject,
+};
 
 /// 2026-03-01, 22:14:05 UTC.
 const START_MS: i64 = 1_772_403_245_000;
@@ -166,7 +169,47 @@ fn person(id: u64, seconds_in_yard: i64, x_speed: f64) -> TrackedObject {
 }
 
 fn alerts(json: &str) -> Alerts {
-    Alerts::new(&[serde_json::from_str::<Alert>(json).unwrap()])
+    Alerts::new(&serde_json::from_str(&format!(r#"{{"alerts": [{json}]}}"#)).unwrap(), None)
+}
+
+fn check(
+    alerts: &mut Alerts,
+    offset_ms: i64,
+    name: &str,
+    objects: &[TrackedObject],
+) -> Vec<DueAlert> {
+    let detector = &Detector { name: name.to_owned(), ..Detector::default() };
+    alerts.check(&source(offset_ms), Seen { detector, objects, picture: None })
+}
+
+#[test]
+fn an_alert_has_a_picture_and_a_link_where_the_settings_allow_them() {
+    let (y, u, v) = (vec![0; 64], vec![0; 16], vec![0; 16]);
+    let picture = Picture { width: 8, height: 8, y, u, v, colours: Colours::default() };
+    let record = |method: &str, alert: Value, mut spec: Value| {
+        spec["alerts"] = json!([alert]);
+        let mut alerts =
+            Alerts::new(&serde_json::from_value(spec).unwrap(), Some("http://own/console/"));
+        let detector = &serde_json::from_value(json!({"name": "people", method: {}})).unwrap();
+        let seen = Seen { detector, objects: &[person(1, 0, 0.0)], picture: Some(&picture) };
+        let record: Value =
+            serde_json::from_slice(&alerts.check(&source(0), seen)[0].record).unwrap();
+        // The first bytes of a JPEG file.
+        (
+            record["picture"].as_str().is_some_and(|it| it.starts_with("/9j/")),
+            record["link"].clone(),
+        )
+    };
+    let link = |host: &str| {
+        json!(format!("http://{host}/console/#/video/gate?at=2026-03-01T22:14:03.400Z"))
+    };
+    let (plain, recorded) = (json!({"name": "a"}), json!({"retentionHours": 1}));
+    assert_eq!(record("model", plain.clone(), recorded.clone()), (true, link("own")));
+    assert_eq!(record("motion", plain.clone(), json!({})), (false, Value::Null));
+    assert!(!record("model", plain, json!({"encryption": {"keyId": "a"}})).0);
+    assert!(!record("model", json!({"name": "a", "picture": false}), json!({})).0);
+    let set = json!({"name": "a", "picture": true, "consoleUrl": "http://other/console"});
+    assert_eq!(record("motion", set, recorded), (true, link("other")));
 }
 
 #[test]
@@ -176,11 +219,11 @@ fn a_person_who_stays_in_the_yard_at_night_causes_one_alert() {
             "schedule": {"from": "22:00", "to": "06:00", "timeZone": "UTC"}, "event": true}"#,
     );
     let mut due = |seconds: i64, objects: &[TrackedObject]| {
-        alerts.check(&source(1000 * seconds), "people", objects)
+        check(&mut alerts, 1000 * seconds, "people", objects)
     };
     assert_eq!(due(0, &[person(1, 4, 0.0)]), []);
     let alert = due(2, &[person(1, 6, 0.0)]).remove(0);
-    assert_eq!(alert.message, "night-visitor: 1 × person in yard, for 5 seconds or more");
+    assert_eq!(alert.message, "night-visitor: 1 person in yard, for 5 seconds or more");
     let record: Value = serde_json::from_slice(&alert.record).unwrap();
     assert_eq!(record["alert"], "night-visitor");
     assert_eq!(record["serverTime"], "2026-03-01T22:14:07.400Z");
@@ -188,6 +231,7 @@ fn a_person_who_stays_in_the_yard_at_night_causes_one_alert() {
     // The same person causes no other alert. Another one does, after the cooldown of a minute.
     let both = [person(1, 6, 0.0), person(2, 6, 0.0)];
     assert_eq!(due(10, &both), []);
+    assert_eq!(due(1, &both), []);
     assert_eq!(due(70, &both[..1]), []);
     assert_eq!(due(70, &both).len(), 1);
     // By day: ten hours later.
@@ -201,9 +245,8 @@ fn a_crowd_that_moves_causes_an_alert() {
     );
     let crowd =
         |count: u64, speed: f64| (0..count).map(|id| person(id, 0, speed)).collect::<Vec<_>>();
-    let mut count = |detector: &str, objects: &[TrackedObject]| {
-        alerts.check(&source(0), detector, objects).len()
-    };
+    let mut count =
+        |detector: &str, objects: &[TrackedObject]| check(&mut alerts, 0, detector, objects).len();
     assert_eq!(count("people", &crowd(10, 5.0)), 0);
     assert_eq!(count("people", &crowd(11, 0.1)), 0);
     assert_eq!(count("cars", &crowd(11, 5.0)), 0);

@@ -25,6 +25,7 @@ pub(super) fn check(alerts: &[Alert], detectors: &[Detector], refusals: &mut Ref
         }
         if !detectors.is_empty() {
             check_names(&path, alert, detectors, refusals);
+            check_picture(&path, alert, detectors, refusals);
         }
         alert.schedule.iter().for_each(|schedule| check_schedule(&path, schedule, refusals));
     }
@@ -32,9 +33,7 @@ pub(super) fn check(alerts: &[Alert], detectors: &[Detector], refusals: &mut Ref
 
 /// Checks that the detectors, zones and lines of an alert exist.
 fn check_names(path: &str, alert: &Alert, detectors: &[Detector], refusals: &mut Refusals) {
-    let is_named =
-        |it: &&Detector| alert.detectors.as_ref().is_none_or(|names| names.contains(&it.name));
-    let named = || detectors.iter().filter(is_named);
+    let named = || detectors.iter().filter(|it| is_named(alert, it));
     let zones = named().flat_map(|it| it.zones.iter().flatten());
     let zones = zones.filter(|zone| zone.exclude != Some(true)).map(|zone| &zone.name);
     let lines = named().flat_map(|it| it.lines.iter().flatten()).map(|line| &line.name);
@@ -65,6 +64,28 @@ fn check_names(path: &str, alert: &Alert, detectors: &[Detector], refusals: &mut
             );
         }
     }
+}
+
+fn check_picture(path: &str, alert: &Alert, detectors: &[Detector], refusals: &mut Refusals) {
+    if alert.picture != Some(true) {
+        return;
+    }
+    let field = format!("{path}.picture");
+    refusals.refuse_if(
+        alert.stream.is_none() && alert.webhook.is_none(),
+        &field,
+        "an event has no picture; set stream or webhook too",
+    );
+    let mut named = detectors.iter().filter(|it| is_named(alert, it));
+    refusals.refuse_if(
+        named.all(|it| it.audio.is_some()),
+        &field,
+        "no detector of this alert analyses pictures; remove it",
+    );
+}
+
+fn is_named(alert: &Alert, detector: &Detector) -> bool {
+    alert.detectors.as_ref().is_none_or(|names| names.contains(&detector.name))
 }
 
 fn check_schedule(path: &str, schedule: &AlertSchedule, refusals: &mut Refusals) {

@@ -108,9 +108,10 @@ fn detectors_require_a_stream() {
     check("detectors: [{name: d, motion: {}, stream: {name: e}}]", "valid");
     check(
         "detectors: [{name: d, motion: {}}]",
-        "spec.detectors[0].stream: detections need a Stream; set this field, or \
-         spec.notifications.stream for all detectors",
+        "spec.detectors[0].stream: detections need a Stream; set this field, \
+         spec.notifications.stream for all detectors, or an alert",
     );
+    check("detectors: [{name: d, motion: {}}], alerts: [{name: a, event: true}]", "valid");
     check("notifications: {}", "spec.notifications: nothing is set; set stream, webhook or both");
     check(
         "notifications: {stream: {name: e}}, \
@@ -125,7 +126,7 @@ fn a_detector_has_exactly_one_kind() {
     check_detector(model, "valid");
     check_detector(
         &format!("motion: {{}}, {model}"),
-        "spec.detectors[0]: motion, openInference are set; set one of motion, openInference or audio",
+        "spec.detectors[0]: motion, openInference are set; set one of motion, model, openInference or audio",
     );
     check_detector(
         "motion: {areaPercentMin: 95}",
@@ -193,7 +194,7 @@ fn the_formats_of_models_have_their_own_fields() {
     );
     check_detector(
         "motion: {}, recordFormat: Rekognition",
-        "spec.detectors[0].recordFormat: Rekognition is for openInference, because motion has no \
+        "spec.detectors[0].recordFormat: Rekognition is for models, because motion has no \
          confidence; remove recordFormat",
     );
 }
@@ -265,5 +266,21 @@ fn schedules_of_alerts_have_a_length_and_a_time_zone() {
     check_alert(
         "event: true, schedule: {from: '24:00'}",
         "spec.alerts[0].schedule.from: \"24:00\"; write it as ^([01][0-9]|2[0-3]):[0-5][0-9]$",
+    );
+}
+
+#[test]
+fn a_model_has_one_source_and_only_settings_with_an_effect() {
+    check_detector("model: {}", "valid");
+    check_detector(
+        "model: {path: a.onnx, huggingFace: {repository: a/b, endpoint: 'http://c:d@e'}, always: true, motion: {}}",
+        "spec.detectors[0].model.path: set this or huggingFace, not both | spec.detectors[0].model.motion: has no effect \
+         with always: true; remove one of both | spec.detectors[0].model.huggingFace.endpoint: has a password, a query or a \
+         fragment; write it as https://HOST/PATH",
+    );
+    check(
+        "detectors: [{name: d, audio: {}}], alerts: [{name: a, event: true, picture: true}]",
+        "spec.alerts[0].picture: an event has no picture; set stream or webhook too | spec.alerts[0].picture: no detector \
+         of this alert analyses pictures; remove it",
     );
 }

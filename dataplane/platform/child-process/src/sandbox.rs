@@ -1,19 +1,12 @@
-//! The restrictions that the child process puts on itself before it reads a producer's bytes.
+//! The filter of system calls that a child process puts on itself before it reads bytes that nobody trusts.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::os::fd::{AsRawFd, BorrowedFd};
-use std::time::Duration;
 
 use seccompiler::{
     BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
     SeccompRule,
 };
-
-/// The reference pictures of the largest video, with 10 bits, need half of it.
-const MEMORY_BYTES_MAX: u64 = 1 << 30;
-/// The time for one fragment. It is three times the duration of the longest.
-pub(crate) const TIME_MAX: Duration = Duration::from_secs(60);
 
 /// The system calls for memory, locks, time, random numbers and the end of the process.
 const HARMLESS_CALLS: [libc::c_long; 15] = [
@@ -34,15 +27,23 @@ const HARMLESS_CALLS: [libc::c_long; 15] = [
     libc::SYS_sigaltstack,
 ];
 
-/// `available_bytes` is the memory of the container or the machine. A quarter stays for the server, because Kubernetes
-/// kills all processes of a container that exceeds its limit.
-pub(crate) fn limit_resources(available_bytes: u64) -> io::Result<()> {
-    // The server ends a slow process. The limit on processor time is for one whose server was killed.
-    child_process::limit_resources(MEMORY_BYTES_MAX.min(available_bytes / 4 * 3), TIME_MAX)
-}
+/// The system calls with which threads that exist finish their start, and wait for each other.
+const THREAD_CALLS: [libc::c_long; 8] = [
+    libc::SYS_clock_nanosleep,
+    libc::SYS_getcpu,
+    libc::SYS_gettid,
+    libc::SYS_restart_syscall,
+    libc::SYS_rseq,
+    libc::SYS_sched_getaffinity,
+    libc::SYS_sched_yield,
+    libc::SYS_set_robust_list,
+];
 
-/// From here on, this thread can only compute, read standard input and write `output`. All else fails with `EPERM`.
-pub(crate) fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccompiler::Error> {
+/// From here on, all threads can only compute, read standard input and write `output`. All else fails with `EPERM`.
+///
+/// # Errors
+/// The system has no seccomp.
+pub fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccompiler::Error> {
     let only_with = |argument: u8, comparison, value: i32| {
         let value = value.cast_unsigned().into();
         let condition =
@@ -53,7 +54,8 @@ pub(crate) fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccom
     let kind = (libc::MAP_TYPE | libc::MAP_ANONYMOUS | libc::MAP_GROWSDOWN).cast_unsigned();
     let (kind, private) =
         (SeccompCmpOp::MaskedEq(kind.into()), libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
-    let mut rules = BTreeMap::from(HARMLESS_CALLS.map(|call| (call, Vec::new())));
+    let allowed = HARMLESS_CALLS.into_iter().chain(THREAD_CALLS);
+    let mut rules: BTreeMap<_, _> = allowed.map(|call| (call, Vec::new())).collect();
     rules.extend([
         (libc::SYS_mmap, only_with(3, kind, private)?),
         (libc::SYS_read, only_with(0, SeccompCmpOp::Eq, libc::STDIN_FILENO)?),
@@ -62,17 +64,19 @@ pub(crate) fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccom
     let refuse = SeccompAction::Errno(libc::EPERM.cast_unsigned());
     let processor = std::env::consts::ARCH.try_into()?;
     let filter = SeccompFilter::new(rules, refuse, SeccompAction::Allow, processor)?;
-    seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+    seccompiler::apply_filter_all_threads(&BpfProgram::try_from(filter)?)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io;
     use std::net::TcpListener;
     use std::os::fd::AsFd;
     use std::process::Command;
 
     use super::*;
 
+    const MEMORY_BYTES_MAX: u64 = 1 << 30;
     const IN_CHILD: &str = "LEAT_TEST_IN_SANDBOX";
 
     /// The restrictions cannot be undone, so the test runs itself in another process.
@@ -82,17 +86,24 @@ mod tests {
             let mut child = Command::new(std::env::current_exe().unwrap());
             let output = child.arg("a_restricted_process").env(IN_CHILD, "1").output().unwrap();
             let printed = String::from_utf8_lossy(&output.stdout);
-            assert!(printed.contains("[true, true, true, true, true, true, true]"), "{printed}");
+            assert!(printed.contains(&format!("{:?}", [true; 8])), "{printed}");
             return;
         }
         let inherited = std::fs::File::open("/proc/self/status").unwrap();
         let parent = rustix::process::getppid().unwrap();
-        limit_resources(MEMORY_BYTES_MAX).unwrap();
+        crate::limit_resources(MEMORY_BYTES_MAX / 4 * 3, std::time::Duration::MAX).unwrap();
+        let (start, started) = std::sync::mpsc::sync_channel(0);
+        let earlier_thread = std::thread::spawn(move || {
+            started.iter().take(2).for_each(drop);
+            std::fs::read("/proc/self/environ")
+        });
+        start.send(()).unwrap();
         restrict_system_calls(io::stdout().as_fd()).unwrap();
         let is_refused = |error: io::Error| error.kind() == io::ErrorKind::PermissionDenied;
         let has_memory = |bytes: u64| Vec::<u8>::new().try_reserve(bytes as usize).is_ok();
         let seen = [
             std::fs::read("/proc/self/environ").is_err_and(is_refused),
+            start.send(()).is_ok() && earlier_thread.join().unwrap().is_err_and(is_refused),
             io::read_to_string(&inherited).is_err_and(is_refused),
             TcpListener::bind("127.0.0.1:0").is_err_and(is_refused),
             Command::new("/bin/true").spawn().is_err(),
