@@ -434,8 +434,8 @@ spec:
                           type: object
                         input:
                           description: |-
-                            The format in which the model receives a picture. Its fields override the preset and the
-                            model's files.
+                            The format in which the model receives a picture. For a field that is not set, the model's
+                            files and the preset come before the field's default.
                           nullable: true
                           properties:
                             channels:
@@ -555,8 +555,8 @@ spec:
                             rule: '!has(self.areaPercentMin) || !has(self.areaPercentMax) || self.areaPercentMin <= self.areaPercentMax'
                         output:
                           description: |-
-                            The format of the model's output. Recognised by the names and shapes of its tensors when not
-                            set.
+                            The format of the model's output. Here, a format that is not set follows from the names and
+                            shapes of the tensors.
                           nullable: true
                           properties:
                             boxesName:

@@ -27,13 +27,15 @@ pub(crate) struct PullArgs {
 
 /// Prints the path of each file.
 pub(crate) async fn run(args: &PullArgs) -> anyhow::Result<()> {
-    let downloads = model_files::folder(&args.data_dir);
+    let downloads = std::path::absolute(model_files::folder(&args.data_dir))?;
     let detectors = match args.files.is_empty() {
         true => Vec::from_iter((!args.runtime_only).then(ModelDetector::default)),
         false => detectors(&args.files)?,
     };
-    let library = runtime::find(&downloads).map_or_else(|| runtime::download(&downloads), Ok);
-    print(&library.context("download ONNX Runtime")?.display().to_string());
+    // The messages of these errors have their causes already.
+    let library = runtime::install(&downloads)
+        .map_err(|why| anyhow!("install ONNX Runtime in {}: {why}", downloads.display()))?;
+    print(&library.display().to_string());
     let mut paths = BTreeSet::new();
     let models = detectors.iter().filter_map(|it| HubModel::new(it, &downloads));
     for model in models.filter(|model| paths.insert(model.path())) {
@@ -77,6 +79,5 @@ async fn download(model: &HubModel) -> anyhow::Result<()> {
     };
     let downloaded = model.download(http_client::builder(), progress).await;
     bar.finish_and_clear();
-    // The message has the cause already.
     downloaded.map_err(|error| anyhow!("{error}"))
 }

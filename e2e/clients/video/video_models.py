@@ -116,6 +116,12 @@ def main(endpoint: str, program: str, server: str, data_dir: str) -> None:
     assert "skipped" not in site.wait_for_pictures("gate", 2 * PICTURES)
 
     files.mkdir(exist_ok=True)
+    (files / "good.onnx").write_bytes(model())
+    silent = camera("silent", {"path": "good.onnx"})
+    silent[1]["spec"]["alerts"][0]["classes"] = ["people"]
+    site.apply(silent)
+    put_media(endpoint, still, time.time(), "silent")
+    site.wait_for_pictures("silent", PICTURES)
     check_faults(site, files, moving)
 
 

@@ -22,7 +22,7 @@ fn models_are_downloaded_and_run_and_their_faults_stop_no_recording() {
     let mut client = script("video/video_models.py", &leat);
     client.arg(program()).arg(leat.pid().to_string()).arg(directory.path());
     succeeds(client.env("LEAT_ONNX_RUNTIME", onnx_runtime()));
-    leat.stop().unwrap();
+    assert!(leat.stop().unwrap().contains(r#"the alert never fires for the class "people""#));
 }
 
 #[test]
@@ -30,10 +30,12 @@ fn the_log_has_the_command_that_installs_the_runtime() {
     let directory = tempfile::tempdir().unwrap();
     let spec = "detectors: [{name: a, model: {path: a.onnx}}], alerts: [{name: b, event: true}]";
     let leat = crate::video::leat_with(directory.path(), &video_stream("gate", spec));
-    let advice = format!("run: leat pull --data-dir {}/data", directory.path().display());
+    let advice =
+        format!("run: leat pull --runtime-only --data-dir {}/data", directory.path().display());
     let is_logged = || Ok(leat.log().contains(&advice).then_some(()));
     e2e::cluster::wait("the advice", std::time::Duration::from_secs(60), is_logged).unwrap();
-    leat.stop().unwrap();
+    let log = leat.stop().unwrap();
+    assert!(!log.contains("panicked"), "{log}");
 }
 
 /// The tests with a real model.

@@ -25,7 +25,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(120);
 pub enum DownloadError {
     #[error("{0:?} is no URL of a hub; correct huggingFace.endpoint or HF_ENDPOINT")]
     Endpoint(String),
-    #[error("the hub cannot be reached: {}", innermost(.0))]
+    #[error("the transfer from {} has failed: {}", .0.url().and_then(Url::host_str).unwrap_or("the hub"), innermost(.0))]
     Transfer(#[from] reqwest::Error),
     #[error(
         "the hub answers {0}; check the repository and the revision, and set HF_TOKEN for a private model"

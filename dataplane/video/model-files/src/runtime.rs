@@ -1,7 +1,7 @@
 //! Downloads and finds ONNX Runtime. Its makers' wheel for Python has the library.
 
 use std::fs::{self, File};
-use std::io::{self, Cursor};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -11,11 +11,13 @@ use zip::ZipArchive;
 use crate::folder::{NewFolder, hex};
 
 pub const VERSION: &str = "1.32.0";
-/// The SHA-256 of the wheel for each processor.
-const WHEELS: [(&str, &str); 2] = [
-    ("x86_64", "5a34fc4dfeb5a7b4a74c95dcba1e773d722abda720b474edf1b0c419dc6d163d"),
-    ("aarch64", "2303372a85299b6757b0e11e1cbf13e410ddf7e10c37f4b37e99d1c90e7daf7c"),
+/// The SHA-256 of the library for each processor.
+const CHECKSUMS: [(&str, &str); 2] = [
+    ("x86_64", "6c1585d1bbf45b0712ea4a21b705c5fcb4ba04ff2e30f1fbf81a49faf658638f"),
+    ("aarch64", "49852228a93995158b2a813d4df487d47a1b76b0eaa894507ef49e91b6d7954a"),
 ];
+/// No file of the wheel is larger.
+const FILE_BYTES_MAX: u64 = 100 << 20;
 const LIBRARY: &str = "libonnxruntime.so";
 /// Where Leat's image has the library.
 const IN_IMAGE: &str = "/usr/local/lib/libonnxruntime.so";
@@ -34,7 +36,9 @@ pub enum RuntimeError {
     NoPip,
     #[error("pip has failed; its message is above")]
     Pip,
-    #[error("the wheel does not have the checksum {0}")]
+    #[error("{VARIABLE} is {}, which is no file; correct or unset it", .0.display())]
+    Missing(PathBuf),
+    #[error("the library in the wheel does not have the checksum {0}")]
     Checksum(&'static str),
     #[error("the wheel cannot be unpacked: {0}")]
     Wheel(#[from] zip::result::ZipError),
@@ -54,14 +58,23 @@ fn folder(downloads: &Path) -> PathBuf {
     downloads.join(format!("onnxruntime-{VERSION}"))
 }
 
-/// Downloads the library with its licences, and returns its path. pip does the transfer, because it knows the index, the
+/// Returns the path of the library, after a download if the library is missing or damaged. pip does the transfer, because it knows the index, the
 /// proxy and the certificates of this machine. It shows its progress on standard error.
 ///
 /// # Errors
 /// See [`RuntimeError`].
-pub fn download(downloads: &Path) -> Result<PathBuf, RuntimeError> {
-    let wheel = WHEELS.into_iter().find(|(processor, _)| *processor == std::env::consts::ARCH);
-    let (processor, checksum) = wheel.ok_or(RuntimeError::Processor)?;
+pub fn install(downloads: &Path) -> Result<PathBuf, RuntimeError> {
+    let own = std::path::absolute(folder(downloads).join(LIBRARY))?;
+    if let Some(other) = find(downloads).filter(|found| *found != own) {
+        return if other.is_file() { Ok(other) } else { Err(RuntimeError::Missing(other)) };
+    }
+    let known = CHECKSUMS.into_iter().find(|(processor, _)| *processor == std::env::consts::ARCH);
+    let (processor, checksum) = known.ok_or(RuntimeError::Processor)?;
+    let is_intact =
+        |path: &Path| fs::read(path).is_ok_and(|bytes| hex(digest(&SHA256, &bytes)) == checksum);
+    if is_intact(&own) {
+        return Ok(own);
+    }
     let (new, received) = (NewFolder::create(downloads)?, NewFolder::create(downloads)?);
     let mut pip = pip().ok_or(RuntimeError::NoPip)?;
     pip.args(["download", "--disable-pip-version-check", "--no-deps", "--only-binary=:all:"])
@@ -74,21 +87,20 @@ pub fn download(downloads: &Path) -> Result<PathBuf, RuntimeError> {
         return Err(RuntimeError::Pip);
     }
     let wheel = fs::read_dir(received.path())?.next().ok_or(RuntimeError::Pip)??;
-    let wheel = fs::read(wheel.path())?;
-    if hex(digest(&SHA256, &wheel)) != checksum {
-        return Err(RuntimeError::Checksum(checksum));
-    }
-    let mut wheel = ZipArchive::new(Cursor::new(wheel))?;
+    let mut wheel = ZipArchive::new(File::open(wheel.path())?)?;
     for (inside, name) in [
         (format!("capi/{LIBRARY}.{VERSION}").as_str(), LIBRARY),
         ("LICENSE", "LICENSE"),
         ("ThirdPartyNotices.txt", "ThirdPartyNotices.txt"),
     ] {
-        let mut file = wheel.by_name(&format!("onnxruntime/{inside}"))?;
+        let mut file = wheel.by_name(&format!("onnxruntime/{inside}"))?.take(FILE_BYTES_MAX);
         io::copy(&mut file, &mut File::create(new.path().join(name))?)?;
     }
+    if !is_intact(&new.path().join(LIBRARY)) {
+        return Err(RuntimeError::Checksum(checksum));
+    }
     new.finish(&folder(downloads))?;
-    Ok(folder(downloads).join(LIBRARY))
+    Ok(own)
 }
 
 /// A virtual environment can lack pip, although the system has it.

@@ -37,7 +37,9 @@ pub enum ModelError {
     TooLarge { bytes: u64, memory_bytes: u64 },
     #[error("the model's process cannot be started: {0}")]
     Start(io::Error),
-    #[error("ONNX Runtime cannot be loaded: {0}")]
+    #[error(
+        "ONNX Runtime cannot be loaded: {0}; check LEAT_ONNX_RUNTIME if it is set, or else run leat pull again"
+    )]
     Runtime(String),
     #[error(
         "the file is damaged, or is no ONNX model with all its weights, or needs too much memory: {0}"
@@ -87,9 +89,16 @@ impl ModelProcess {
         let socket = BufReader::new(Socket { stream, time_left: time_max });
         let signature = Signature::default();
         let mut started = ModelProcess { process, socket, time_max, memory_bytes, signature };
-        match started.exchange(|socket| message::write(socket, settings), ModelError::Runtime)? {
-            Reply::Started { unrestricted } => unrestricted.iter().for_each(|why| warn(why)),
-            _ => return Err(unexpected()),
+        match started.exchange(|socket| message::write(socket, settings), ModelError::Runtime) {
+            Ok(Reply::Started { unrestricted }) => unrestricted.iter().for_each(|why| warn(why)),
+            Ok(_) => return Err(unexpected()),
+            Err(ModelError::Crashed { end, .. }) => {
+                return Err(ModelError::Runtime(format!(
+                    "{} has crashed ({end})",
+                    settings.runtime.display()
+                )));
+            }
+            Err(error) => return Err(error),
         }
         let load = |socket: &mut Socket| {
             message::write(socket, &Job::Load(bytes as usize))?;
@@ -179,7 +188,7 @@ fn open(path: &Path) -> io::Result<(File, u64)> {
     let metadata = path.metadata()?;
     match metadata.is_file() {
         true => Ok((File::open(path)?, metadata.len())),
-        false => Err(io::Error::other("it is no regular file")),
+        false => Err(io::Error::other("it is a folder or a device; name the ONNX file itself")),
     }
 }
 

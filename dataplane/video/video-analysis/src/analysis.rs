@@ -1,10 +1,10 @@
 //! Starts and stops the analysis of a video stream.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use resource_catalog::VideoStream;
 use resources::video_stream::{Detector, VideoStreamSpec};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vision::Alerts;
 
@@ -72,7 +72,7 @@ pub(crate) struct Analysis {
     stream: Arc<VideoStream>,
     tasks: JoinSet<()>,
     reports: Vec<Arc<StatusReport>>,
-    is_stopped: Arc<AtomicBool>,
+    is_stopped: watch::Sender<bool>,
 }
 
 impl Analysis {
@@ -92,7 +92,7 @@ impl Analysis {
             stream: Arc::clone(stream),
             tasks: JoinSet::new(),
             reports: Vec::new(),
-            is_stopped: Arc::default(),
+            is_stopped: watch::Sender::new(false),
         };
         for (part, detectors) in parts(spec) {
             let status = Arc::new(StatusReport::default());
@@ -123,7 +123,7 @@ impl Analysis {
                 name: part,
                 work,
                 status,
-                is_stopped: Arc::clone(&analysis.is_stopped),
+                is_stopped: analysis.is_stopped.subscribe(),
             };
             analysis.tasks.spawn(part.run());
         }
@@ -139,7 +139,7 @@ impl Analysis {
     /// Stops the analysis. `next` has the settings with which it continues, if it does. Parts that are no longer wanted lose
     /// their positions, so that they begin with new fragments if they are wanted again.
     pub(crate) async fn stop(mut self, next: Option<&VideoStreamSpec>) {
-        self.is_stopped.store(true, Ordering::Relaxed);
+        self.is_stopped.send_replace(true);
         self.tasks.shutdown().await;
         let kept = next.map(parts).unwrap_or_default();
         for (part, _) in parts(&self.stream.spec) {

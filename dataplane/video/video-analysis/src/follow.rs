@@ -1,7 +1,6 @@
 //! Reads the fragments of a video stream for one part of its analysis.
 
 use std::convert::Infallible;
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use media::Fragment;
 use model::UnixMillis;
 use resource_catalog::VideoStream;
 use tokio::runtime::Handle;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use video_store::{FragmentReaderError, StoredFragment};
 
 use crate::context::Context;
@@ -47,7 +46,7 @@ pub(crate) struct Part {
     pub(crate) name: String,
     pub(crate) work: Work,
     pub(crate) status: Arc<StatusReport>,
-    pub(crate) is_stopped: Arc<AtomicBool>,
+    pub(crate) is_stopped: watch::Receiver<bool>,
 }
 
 impl Part {
@@ -189,7 +188,7 @@ impl Part {
         code: impl FnOnce(&mut Detectors, &Waiting<'_>) -> T + Send + 'static,
     ) -> Option<T> {
         let (detectors, stream) = (Arc::clone(detectors), Arc::clone(&self.stream));
-        let (runtime, is_stopped) = (Handle::current(), Arc::clone(&self.is_stopped));
+        let (runtime, is_stopped) = (Handle::current(), self.is_stopped.clone());
         let (status, part) = (Arc::clone(&self.status), self.name.clone());
         let run = move || {
             let waiting = Waiting {

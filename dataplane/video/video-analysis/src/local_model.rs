@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use model::UnixMillis;
 use pictures::{Colours, Picture, Shown};
 use resource_catalog::VideoStream;
-use resources::video_stream::ModelDetector;
+use resources::video_stream::{Detector, ModelDetector};
 use vision::{DetectedObject, MotionGate, OnnxModel};
 
 use crate::context::Context;
@@ -69,6 +69,7 @@ impl LocalModel {
             let Some(found) = waiting.run(self.context.models.find(&self.settings)) else { return };
             match found.and_then(|shared| self.try_out(shared)) {
                 Ok(ready) => {
+                    self.warn_of_silent_alerts(&ready.model, waiting);
                     self.ready = Some(ready);
                     waiting.clear_error();
                 }
@@ -96,6 +97,26 @@ impl LocalModel {
             colours: Colours::default(),
         })?;
         Ok(ready)
+    }
+
+    /// The labels of a model are not known when its resource is validated.
+    fn warn_of_silent_alerts(&self, model: &OnnxModel, waiting: &Waiting<'_>) {
+        let spec = &self.stream.spec;
+        for alert in spec.alerts.iter().flatten() {
+            let is_named =
+                |it: &&Detector| alert.detectors.as_ref().is_none_or(|all| all.contains(&it.name));
+            let mut detectors = spec.detectors.iter().flatten().filter(is_named);
+            if detectors.all(|it| it.model.as_ref() == Some(&self.settings))
+                && let Some(class) = alert.classes.iter().flatten().find(|it| !model.reports(it))
+            {
+                tracing::warn!(
+                    video_stream = waiting.video_stream,
+                    alert = alert.name,
+                    "the alert never fires for the class {class:?}, because its detector does not report it; \
+                     correct the alert's classes, or model.classes"
+                );
+            }
+        }
     }
 
     /// Returns the objects in a picture, or `None` if it is skipped. Its fragment was complete at `arrived`.
@@ -132,11 +153,13 @@ impl LocalModel {
                     gate.analysed(*time_ms, &objects);
                     return Some(objects);
                 }
-                Err(why) => (self.ready, failure) = (None, why),
+                Err(why) => {
+                    waiting.set_error(why.clone());
+                    (self.ready, failure) = (None, why);
+                }
             }
         }
         self.skip(&failure, waiting);
-        waiting.set_error(failure);
         waiting.pause(PAUSE_MIN);
         None
     }

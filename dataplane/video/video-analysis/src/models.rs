@@ -55,7 +55,7 @@ impl Models {
         let runtime = model_files::runtime::find(&self.downloads).ok_or_else(|| {
             let data_dir = self.downloads.parent().unwrap_or(&self.downloads);
             format!(
-                "ONNX Runtime is not installed; run: leat pull --data-dir {}",
+                "ONNX Runtime is not installed; run: leat pull --runtime-only --data-dir {}",
                 data_dir.display()
             )
         })?;
@@ -124,7 +124,10 @@ impl SharedModel {
         let process = slot.take().map_or_else(|| ModelProcess::start(settings, path), Ok);
         let done =
             process.and_then(|mut process| job(&mut process).inspect(|_| *slot = Some(process)));
-        done.map_err(|error| format!("{}: {error}", path.display()))
+        done.map_err(|error| match error {
+            ModelError::Runtime(_) => error.to_string(),
+            _ => format!("{}: {error}", path.display()),
+        })
     }
 
     /// Reads the files beside the model. The error is a message for people.

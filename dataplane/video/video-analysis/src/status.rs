@@ -1,14 +1,11 @@
 //! The state of an analysis.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use model::UnixMillis;
 use tokio::runtime::Handle;
-
-/// How often a thread that waits checks whether the analysis is stopped.
-const STOP_INTERVAL: Duration = Duration::from_millis(100);
+use tokio::sync::watch;
 
 /// How far an analysis is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -62,7 +59,7 @@ impl Status {
 /// What a detector's thread needs to wait for its model, and to say so.
 pub(crate) struct Waiting<'a> {
     pub(crate) runtime: &'a Handle,
-    pub(crate) is_stopped: &'a AtomicBool,
+    pub(crate) is_stopped: &'a watch::Receiver<bool>,
     pub(crate) status: &'a StatusReport,
     pub(crate) video_stream: &'a str,
     pub(crate) part: &'a str,
@@ -70,19 +67,19 @@ pub(crate) struct Waiting<'a> {
 
 impl Waiting<'_> {
     pub(crate) fn is_stopped(&self) -> bool {
-        self.is_stopped.load(Ordering::Relaxed)
+        *self.is_stopped.borrow() || self.is_stopped.has_changed().is_err()
     }
 
     /// Returns `None` if the analysis is stopped first.
     pub(crate) fn run<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let mut is_stopped = self.is_stopped.clone();
         self.runtime.block_on(async {
-            let mut work = std::pin::pin!(work);
-            while !self.is_stopped() {
-                if let Ok(done) = tokio::time::timeout(STOP_INTERVAL, &mut work).await {
-                    return Some(done);
-                }
+            tokio::select! {
+                // After the stop, the runtime can shut down, and a timer in `work` would panic.
+                biased;
+                _ = is_stopped.wait_for(|is_stopped| *is_stopped) => None,
+                done = work => Some(done),
             }
-            None
         })
     }
 

@@ -58,13 +58,13 @@ pub struct ModelDetector {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub threads: Option<u32>,
 
-    /// The format in which the model receives a picture. Its fields override the preset and the
-    /// model's files.
+    /// The format in which the model receives a picture. For a field that is not set, the model's
+    /// files and the preset come before the field's default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub input: Option<ModelInput>,
 
-    /// The format of the model's output. Recognised by the names and shapes of its tensors when not
-    /// set.
+    /// The format of the model's output. Here, a format that is not set follows from the names and
+    /// shapes of the tensors.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub output: Option<ModelOutput>,
 

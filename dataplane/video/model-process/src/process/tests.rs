@@ -36,7 +36,12 @@ fn a_huge_file_is_refused_before_it_is_read() {
 
 #[test]
 fn crashes_and_hangs_are_reported() {
-    let crash = error(1, &[], "kill -SEGV $$");
+    assert!(
+        error(1, &[], "kill -BUS $$")
+            .starts_with("ONNX Runtime cannot be loaded: runtime has crashed")
+    );
+    let crash =
+        error(1, &loaded(Reply::Outputs(Vec::new()))[..1], "head -c 16 >/dev/null; kill -SEGV $$");
     assert!(crash.contains("needed more than 64 MiB of memory (signal: 11"), "{crash}");
     assert!(error(1, &[], HANG).contains("needed more than 60 seconds"));
     let failed = loaded(Reply::Failed("two\nlines".to_owned()));

@@ -28,11 +28,13 @@ pub struct Description {
 }
 
 #[derive(Deserialize)]
+#[serde(expecting = "a JSON object")]
 struct Config {
     id2label: Option<BTreeMap<usize, String>>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
+#[serde(expecting = "a JSON object")]
 pub(super) struct Preprocessor {
     size: Option<Size>,
     /// The longest side, in older files.

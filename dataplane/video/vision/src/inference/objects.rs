@@ -52,6 +52,13 @@ impl Selection {
         self.confidence_min <= confidence
     }
 
+    pub(super) fn reports(&self, class: &str) -> bool {
+        let has = |names: &Option<Vec<String>>| {
+            names.as_ref().is_none_or(|all| all.iter().any(|it| it == class))
+        };
+        has(&self.classes) && has(&self.labels)
+    }
+
     /// The name of a class, if it is reported.
     fn class(&self, class: usize) -> Option<String> {
         let label = self.labels.as_ref().and_then(|labels| labels.get(class)).cloned();

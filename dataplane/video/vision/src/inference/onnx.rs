@@ -87,10 +87,18 @@ impl OnnxModel {
         let own_labels = own_labels.as_deref().and_then(parse_names);
         let is_yolo = settings.preset.is_some() || own_labels.is_some();
         let coco = settings.preset.map(|_| COCO.split(',').map(str::to_owned).collect());
+        let has_own_labels = own_labels.is_some() && settings.labels.is_none();
         let labels = settings.labels.clone().or(own_labels).or(labels).or(coco);
         check_classes(settings.classes.as_deref().unwrap_or_default(), labels.as_deref())?;
         let mut output = settings.output.clone().unwrap_or_default();
         let format = *output.format.get_or_insert_with(|| format(&outputs));
+        // A model that also finds outlines or joints has more numbers, and names its labels itself.
+        if format == ModelOutputFormat::Yolo && !has_own_labels {
+            let is_named = |it: &&TensorMetadata| {
+                output.boxes_name.as_ref().is_none_or(|name| it.name == *name)
+            };
+            check_yolo_labels(labels.as_deref(), outputs.iter().find(is_named))?;
+        }
         let has_duplicates = !matches!(format, ModelOutputFormat::Detr | ModelOutputFormat::Rows);
         let overlap = settings.overlap_percent_max.or((!has_duplicates).then_some(100));
         let classes = settings.classes.clone();
@@ -103,6 +111,12 @@ impl OnnxModel {
             is_yolo,
             output: Output::new(output, selection, &outputs)?,
         })
+    }
+
+    /// False for a class that the model lacks, or that the settings leave out.
+    #[must_use]
+    pub fn reports(&self, class: &str) -> bool {
+        self.output.selection.reports(class)
     }
 
     /// The names of the outputs that [`OnnxModel::objects`] needs.
@@ -165,6 +179,33 @@ fn check_classes(classes: &[String], labels: Option<&[String]>) -> Result<(), In
         }
     };
     Err(InferenceError::settings("classes", what))
+}
+
+/// The number of labels tells which numbers of a candidate are scores.
+fn check_yolo_labels(
+    labels: Option<&[String]>,
+    output: Option<&TensorMetadata>,
+) -> Result<(), InferenceError> {
+    let Some(count) = labels.map(|labels| labels.len() as i64) else {
+        return Err(InferenceError::settings(
+            "preset",
+            "the model's files have no labels; set preset or labels",
+        ));
+    };
+    let fits = |size: &i64| (4..=5).contains(&size.saturating_sub(count));
+    match output.map(|output| &output.shape) {
+        Some(shape)
+            if shape.iter().skip(1).all(|size| 0 < *size)
+                && 1 < shape.len()
+                && !shape.iter().any(fits) =>
+        {
+            let what = format!(
+                "{count} labels do not fit the output's shape {shape:?}; set all labels of the model"
+            );
+            Err(InferenceError::settings("labels", what))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn format(outputs: &[TensorMetadata]) -> ModelOutputFormat {

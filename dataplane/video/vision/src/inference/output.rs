@@ -23,7 +23,7 @@ pub(super) struct Output {
     boxes: Option<String>,
     scores: Option<String>,
     classes: Option<String>,
-    selection: Selection,
+    pub(super) selection: Selection,
 }
 
 impl Output {

@@ -92,6 +92,7 @@ fn labels_are_read_from_the_metadata_of_ultralytics() {
 fn detr_keeps_boxes_that_overlap() {
     let preprocessor = json!({"size": {"height": 10, "width": 10}});
     let model = model(json!({"classes": ["person"]}), detr(&[1, 1, 1]), preprocessor).unwrap();
+    assert_eq!(["person", "car", "people"].map(|it| model.reports(it)), [true, false, false]);
     let (placement, _) = model.inputs(&white(4, 2)).unwrap();
     let output = |name: &str, columns, values: &[f32]| Tensor {
         name: name.to_owned(),
@@ -149,6 +150,11 @@ fn errors_name_the_field_and_the_fix() {
     check(
         model(json!({}), detr(&[1]), json!({"size": 100_000})),
         "model.input: 200000 × 100000 pixels",
+    );
+    check(model(json!({}), fixed(), Value::Null), "model.preset: the model's files have no labels");
+    check(
+        model(json!({}), fixed(), json!({})),
+        "model.labels: 2 labels do not fit the output's shape [1, 84, 8400]",
     );
     let text = Signature { inputs: vec![tensor("a", "INT64", &[]); 2], ..Signature::default() };
     check(model(json!({}), text, Value::Null), "model.input: the model has the inputs a, a");
