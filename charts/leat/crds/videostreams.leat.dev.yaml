@@ -1768,8 +1768,8 @@ spec:
               rule: '(has(self.storage) && has(self.storage.className) ? self.storage.className : '''') == (has(oldSelf.storage) && has(oldSelf.storage.className) ? oldSelf.storage.className : '''')'
             - message: 'pool cannot be changed, because stored data would stay behind: create another VideoStream'
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
-            - message: 'detections need a Stream: set notifications.stream, or stream of each detector'
-              rule: '!has(self.detectors) || (has(self.notifications) && has(self.notifications.stream)) || self.detectors.all(detector, has(detector.stream))'
+            - message: 'detections need a Stream: set notifications.stream, or give each detector a stream or an alert'
+              rule: '!has(self.detectors) || (has(self.notifications) && has(self.notifications.stream)) || self.detectors.all(detector, has(detector.stream) || (has(self.alerts) && self.alerts.exists(alert, !has(alert.detectors) || detector.name in alert.detectors)))'
             - message: 'alerts need at least one detector: set detectors'
               rule: '!has(self.alerts) || has(self.detectors)'
           status:

@@ -62,8 +62,10 @@ use crate::schemas;
     {
         "rule": "!has(self.detectors) || \
             (has(self.notifications) && has(self.notifications.stream)) || \
-            self.detectors.all(detector, has(detector.stream))",
-        "message": "detections need a Stream: set notifications.stream, or stream of each detector"
+            self.detectors.all(detector, has(detector.stream) || (has(self.alerts) && \
+            self.alerts.exists(alert, !has(alert.detectors) || detector.name in alert.detectors)))",
+        "message": "detections need a Stream: set notifications.stream, or give each detector a stream \
+            or an alert"
     },
     {
         "rule": "!has(self.alerts) || has(self.detectors)",
