@@ -17,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -64,16 +64,20 @@ def seconds_when_idle(process: subprocess.Popen[bytes]) -> float:
 
 
 @contextmanager
-def start_leat(settings: dict[str, object]) -> Iterator[tuple[subprocess.Popen[bytes], str]]:
-    specs = {"Stream": {"shardCount": 1}, "VideoStream": {"retentionHours": 1, **settings}}
-    head = {"apiVersion": "leat.dev/v1alpha1", "metadata": {"name": "gate"}}
+def start_leat(
+    settings: dict[str, object], others: Iterable[tuple[str, str, object]] = ()
+) -> Iterator[tuple[subprocess.Popen[bytes], str]]:
+    """`others` are more resources: the kind, the name and the spec of each."""
+    own = [("Stream", "gate", {"shardCount": 1}), ("VideoStream", "gate", {"retentionHours": 1, **settings})]
+    resources = [
+        {"apiVersion": "leat.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}
+        for kind, name, spec in [*own, *others]
+    ]
     with socket.create_server(("127.0.0.1", 0)) as probe:
         address = f"127.0.0.1:{probe.getsockname()[1]}"
     with tempfile.TemporaryDirectory() as directory:
         manifest = Path(directory, "gate.yaml")
-        manifest.write_text(
-            "\n---\n".join(json.dumps({**head, "kind": kind, "spec": it}) for kind, it in specs.items())
-        )
+        manifest.write_text("\n---\n".join(map(json.dumps, resources)))
         command = [LEAT, "standalone", "--listen", address, "--data-dir", f"{directory}/data", "-f", str(manifest)]
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as leat:
             try:

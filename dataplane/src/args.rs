@@ -382,6 +382,7 @@ pub(crate) struct GatewayArgs {
     pub(crate) namespace: Option<String>,
     /// Store a copy of the catalog in this directory, so that streams are known immediately at
     /// start. The copy has no access keys, so a gateway does not start while the API server is down.
+    /// Its folder `models` gets the downloaded models of face collections.
     #[arg(long, value_name = "DIR")]
     pub(crate) catalog_copy: Option<PathBuf>,
     /// The number of pods that store each record of the streams, delivery streams and video streams

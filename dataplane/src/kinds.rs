@@ -112,6 +112,7 @@ kinds! {
     video_streams: VideoStream,
     channels: SignalingChannel,
     lease_tables: LeaseTable,
+    face_collections: FaceCollection,
 }
 
 /// A new entry for a resource of a manifest file.

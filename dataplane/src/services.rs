@@ -11,6 +11,7 @@ use encryption::MasterKeys;
 use firehose_api::{DeliveryError, FirehoseOptions, FirehoseService};
 use model::Clock;
 use prometheus_client::registry::Registry;
+use rekognition_api::{PhotoQueue, RekognitionOptions, RekognitionService};
 use resource_catalog::{Application, DeliveryStream, SessionKey, VideoStream};
 use resource_rules::bindings::Bindings;
 use resources::analytics_app::AppProgress;
@@ -56,6 +57,17 @@ const SERVICES: &[(&Declaration, Build)] = &[
         ))
     }),
     (&video_api::DECLARATION, |_, _, video| Arc::new(video.clone())),
+    (&rekognition_api::DECLARATION, |shared, account, video| {
+        Arc::new(RekognitionService::new(RekognitionOptions {
+            collections: Arc::clone(&account.catalogs.face_collections),
+            keys: Arc::clone(&account.video.face_keys),
+            photos: Arc::clone(&account.video.photos),
+            video: video.clone(),
+            progress: Arc::clone(&account.video.progress),
+            clock: Arc::clone(&shared.clock),
+            authorizer: account.streams.authorizer_with_policies(),
+        }))
+    }),
     (&analytics_api::DECLARATION, |shared, account, _| {
         Arc::new(account.applications.service(&analytics_api::DECLARATION, shared, account))
     }),
@@ -194,7 +206,7 @@ impl Account {
     }
 }
 
-/// The parts of an account's [`VideoOptions`] and [`SignalingOptions`] that differ between roles.
+/// The parts of an account's [`VideoOptions`], [`SignalingOptions`] and [`RekognitionOptions`] that differ between roles.
 pub(crate) struct AccountVideo {
     pub(crate) store: video_store::VideoStore,
     pub(crate) endpoint: Arc<dyn Fn() -> String + Send + Sync>,
@@ -202,6 +214,8 @@ pub(crate) struct AccountVideo {
     pub(crate) connector: Arc<dyn video_api::ChannelConnector>,
     pub(crate) turn: Option<Arc<video_api::TurnServer>>,
     pub(crate) progress: Lookup<VideoStream, Option<VideoAnalysisProgress>>,
+    pub(crate) face_keys: Arc<MasterKeys>,
+    pub(crate) photos: Arc<PhotoQueue>,
 }
 
 /// The analytics applications of an account.

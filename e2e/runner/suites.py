@@ -38,6 +38,7 @@ OPENTOFU = Setup("opentofu", "! command -v micromamba >/dev/null || e2e/download
 IPROUTE = Setup("iproute", "e2e/packages.sh ip:iproute2")
 MODEL_SERVER = Setup("model-server", "e2e/destinations/install-model.sh")
 ONNX_RUNTIME = Setup("onnx-runtime", "e2e/download.sh onnx-runtime")
+FACES = Setup("faces", "e2e/download.sh faces")
 PROMTOOL = Setup("promtool", "e2e/download.sh promtool")
 ACTIONLINT = Setup("actionlint", "e2e/download.sh actionlint")
 # Only a long run waits for the release build.
@@ -81,6 +82,7 @@ LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers", "tables
 OFFLINE = modules("standalone", "tables::offline")
 CAMERAS = modules("standalone", "camera")
 REAL_MODELS = modules("standalone", "detr")
+REAL_FACES = modules("standalone", "real_faces")
 BROWSERS = modules("standalone", "browsers")
 VIDEO_SDKS = modules("standalone", "video::java")
 AWS_CLI = f"(binary_id(e2e::standalone) & {named('^clients::the_aws_cli_')})"
@@ -88,7 +90,7 @@ ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^v
 DOWNGRADE = modules("standalone", "packs::downgrade")
 STANDALONE = (
     f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
-    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS})"
+    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES})"
 )
 MODEL = modules("delivery", "video::model")
 VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
@@ -180,13 +182,14 @@ SUITES = [
             RustTests("browsers", BROWSERS, [*CLIENTS, CHROMIUM], [needs.CHROMIUM]),
             RustTests("java", VIDEO_SDKS, CLIENTS),
             RustTests("model", f"{MODEL} | {REAL_MODELS}", [*BASE, MEDIAMTX, ONNX_RUNTIME, MODEL_SERVER], threads=1),
+            RustTests("faces", REAL_FACES, [*CLIENTS, MEDIAMTX, ONNX_RUNTIME, MODEL_SERVER, FACES], threads=1),
         ],
     ),
     Suite(
         "console",
         "every view in Chromium, and the sign-in at a gateway",
         [
-            Script("views", "npm --prefix dataplane/console test", [*RUST, *BROWSER], [needs.NODE_20, needs.CHROMIUM]),
+            Script("views", "npm --prefix dataplane/console test", [*RUST, *BROWSER, PYTHON, ONNX_RUNTIME, FACES], [needs.NODE_20, needs.CHROMIUM]),
             RustTests("gateway", CONSOLE, [*BROWSER, CLUSTER], [needs.NODE_20, needs.CHROMIUM, *NODES]),
         ],
     ),
@@ -202,7 +205,7 @@ SUITES = [
                 "pods",
                 f"binary_id(e2e::kubernetes) - {SMOKE} - {ALONE} - {PRODUCER_SDK} - {REPLICATION} - {CONSOLE}"
                 f" - {PACKAGED}",
-                [*BASE, JAVA, WEB_IDENTITY, ONNX_RUNTIME, CLUSTER],
+                [*BASE, JAVA, WEB_IDENTITY, ONNX_RUNTIME, FACES, CLUSTER],
                 NODES,
             ),
             RustTests("producer", PRODUCER_SDK, [*CLIENTS, CLUSTER], [needs.LONG_RUN, *NODES]),

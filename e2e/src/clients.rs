@@ -40,3 +40,9 @@ pub fn flights() -> PathBuf {
 pub fn onnx_runtime() -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/onnx-runtime/libonnxruntime.so")
 }
+
+/// The photos of people, and in `models` the models for faces, which `e2e/download.sh faces` downloads.
+#[must_use]
+pub fn face_files() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/data/faces")
+}

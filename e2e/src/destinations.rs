@@ -333,6 +333,26 @@ service:
             "outputs": [{"name": "objects", "datatype": "FP32", "shape": [-1, 100, 6]}],
         });
         std::fs::write(directory.join("model-settings.json"), settings.to_string())?;
+        Server::start_mlserver(directory)
+    }
+
+    /// MLServer with these ONNX files, each with its name.
+    ///
+    /// # Errors
+    /// The server does not start.
+    pub fn mlserver_with_onnx(
+        directory: &Path,
+        models: &[(&str, PathBuf)],
+    ) -> anyhow::Result<Server> {
+        for (name, file) in models {
+            let settings = serde_json::json!({"name": name, "implementation": "mlserver_onnx.Onnx", "parameters": {"uri": file}});
+            std::fs::create_dir_all(directory.join(name))?;
+            std::fs::write(directory.join(name).join("model-settings.json"), settings.to_string())?;
+        }
+        Server::start_mlserver(directory)
+    }
+
+    fn start_mlserver(directory: &Path) -> anyhow::Result<Server> {
         let ports = free_ports::<3>()?;
         let mut command = Command::new(servers().join("mlserver/bin/mlserver"));
         command.args(["start", "."]).current_dir(directory);

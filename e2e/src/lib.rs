@@ -16,7 +16,7 @@ mod signaling;
 pub mod small_disk;
 mod video_producer;
 
-pub use clients::{endpoint_variables, flights, onnx_runtime, python};
+pub use clients::{endpoint_variables, face_files, flights, onnx_runtime, python};
 pub use leat::{Leat, Start, program};
 pub use ports::{free_port, free_ports};
 pub use put_script::PutScript;

@@ -126,7 +126,8 @@ impl Material {
     }
 
     /// The Secret of a StatefulSet's pods, if it has to be written. Stream pods get a server certificate and, as
-    /// `secrets`, a key file. The others get a client certificate and the credentials of their bindings.
+    /// `secrets`, a key file. The others get a client certificate and the credentials of their bindings, and video
+    /// pods the keys of faces.
     pub(crate) fn node_secret(
         &self,
         (role, secrets): (PodRole, ByteString),
@@ -144,6 +145,10 @@ impl Material {
         };
         let mut data = self.certificate(subject, live, now)?;
         data.insert(entry.to_owned(), secrets);
+        if role == PodRole::Video {
+            let keys = self.master_keys.of_namespace(namespace).of_faces().to_file();
+            data.insert(node_config::FACE_KEYS_FILE.to_owned(), ByteString(keys.into()));
+        }
         let name = secret_name(stateful_set);
         let secret = Secret {
             metadata: ObjectMeta {

@@ -86,6 +86,21 @@ spec:
                       description: True to create a Kubernetes event for each alert. false when not set.
                       nullable: true
                       type: boolean
+                    faces:
+                      description: |-
+                        For detectors with faces: the results that count, of Known, Stranger and NoUsableFace. When
+                        not set, an alert does not wait for the result.
+                      items:
+                        description: The result of the search for the face of a person.
+                        enum:
+                        - Known
+                        - Stranger
+                        - NoUsableFace
+                        type: string
+                      maxItems: 3
+                      minItems: 1
+                      nullable: true
+                      type: array
                     lines:
                       description: The names of lines. An object must have crossed one of them, or be in one of the zones.
                       items:
@@ -106,6 +121,16 @@ spec:
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    names:
+                      description: The known people that count, by the ExternalImageId of their faces. All when not set.
+                      items:
+                        maxLength: 255
+                        minLength: 1
+                        type: string
+                      maxItems: 100
+                      minItems: 1
+                      nullable: true
+                      type: array
                     objectsMin:
                       description: The minimum number of objects that a detector sees at the same time. 1 when not set.
                       format: uint32
@@ -116,7 +141,8 @@ spec:
                     picture:
                       description: |-
                         True to add a JPEG picture with the boxes of the objects, which all readers of the receivers
-                        can see. When not set: true for detectors with model, unless the video stream is encrypted.
+                        can see. When not set: true for detectors with model, detectLabels or faces, unless the video
+                        stream is encrypted.
                       nullable: true
                       type: boolean
                     schedule:
@@ -304,10 +330,349 @@ spec:
                       minimum: 0.0
                       nullable: true
                       type: integer
+                    detectLabels:
+                      description: Objects that Amazon Rekognition finds.
+                      nullable: true
+                      properties:
+                        always:
+                          description: True to send all sampled pictures, also without motion. false when not set.
+                          nullable: true
+                          type: boolean
+                        classes:
+                          description: The labels to report, in any case, as in person. Only labels with boxes are reported.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 100
+                          minItems: 1
+                          type: array
+                        confidencePercentMin:
+                          description: The minimum confidence of a detection, in percent. 50 when not set.
+                          format: uint32
+                          maximum: 100.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                        motion:
+                          description: The motion that makes the detector send a picture. The defaults of its fields when not set.
+                          nullable: true
+                          properties:
+                            areaPercentMax:
+                              description: |-
+                                The maximum part of the area that can change, in percent. A larger change is a change of
+                                light, not motion. 90 when not set.
+                              format: double
+                              maximum: 100.0
+                              minimum: 1.0
+                              nullable: true
+                              type: number
+                            areaPercentMin:
+                              description: |-
+                                The area that the smallest object covers, in percent of the picture without masks. A person
+                                covers about half of the bounding box. 0.1 when not set.
+                              format: double
+                              maximum: 100.0
+                              minimum: 0.0
+                              nullable: true
+                              type: number
+                            sensitivityPercent:
+                              description: |-
+                                The sensitivity to changes of a pixel, 1 to 100: with 100, the smallest changes count. 50
+                                when not set.
+                              format: uint32
+                              maximum: 100.0
+                              minimum: 1.0
+                              nullable: true
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: 'areaPercentMin is more than areaPercentMax: lower areaPercentMin'
+                            rule: '!has(self.areaPercentMin) || !has(self.areaPercentMax) || self.areaPercentMin <= self.areaPercentMax'
+                        rekognition:
+                          description: The service.
+                          properties:
+                            credentials:
+                              description: The access key. The identity of the pod or the process when not set.
+                              nullable: true
+                              properties:
+                                accessKeyIdRef:
+                                  description: The Secret entry with the access key id.
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                                secretAccessKeyRef:
+                                  description: The Secret entry with the secret access key.
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                                sessionTokenRef:
+                                  description: The Secret entry with the session token, for temporary keys.
+                                  nullable: true
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                              required:
+                              - accessKeyIdRef
+                              - secretAccessKeyRef
+                              type: object
+                            endpoint:
+                              description: The URL of the service. That of the region when not set.
+                              maxLength: 1000
+                              nullable: true
+                              pattern: ^https?://
+                              type: string
+                            region:
+                              description: The region, as in eu-west-1.
+                              maxLength: 64
+                              pattern: ^[a-z0-9-]+$
+                              type: string
+                            tls:
+                              description: How the server's certificate is verified.
+                              nullable: true
+                              properties:
+                                caRef:
+                                  description: |-
+                                    The Secret entry with the CA certificates to trust, in PEM. The CA certificates of the
+                                    system when not set.
+                                  nullable: true
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                                insecureSkipVerify:
+                                  description: Accepts any certificate, for tests only. false when not set.
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                          required:
+                          - region
+                          type: object
+                      required:
+                      - classes
+                      - rekognition
+                      type: object
+                    enabled:
+                      description: True to run the detector. After a pause, it continues with new fragments. true when not set.
+                      nullable: true
+                      type: boolean
+                    faces:
+                      description: Tells known people from strangers. Off when not set.
+                      nullable: true
+                      properties:
+                        always:
+                          description: 'For such a detector: true to analyse all sampled pictures. false when not set.'
+                          nullable: true
+                          type: boolean
+                        collection:
+                          description: The name of a FaceCollection in the same namespace, or of a collection in Amazon Rekognition.
+                          maxLength: 255
+                          minLength: 1
+                          pattern: ^[a-zA-Z0-9_.-]+$
+                          type: string
+                        motion:
+                          description: 'For a detector that follows the faces themselves: the motion that makes it analyse a picture.'
+                          nullable: true
+                          properties:
+                            areaPercentMax:
+                              description: |-
+                                The maximum part of the area that can change, in percent. A larger change is a change of
+                                light, not motion. 90 when not set.
+                              format: double
+                              maximum: 100.0
+                              minimum: 1.0
+                              nullable: true
+                              type: number
+                            areaPercentMin:
+                              description: |-
+                                The area that the smallest object covers, in percent of the picture without masks. A person
+                                covers about half of the bounding box. 0.1 when not set.
+                              format: double
+                              maximum: 100.0
+                              minimum: 0.0
+                              nullable: true
+                              type: number
+                            sensitivityPercent:
+                              description: |-
+                                The sensitivity to changes of a pixel, 1 to 100: with 100, the smallest changes count. 50
+                                when not set.
+                              format: uint32
+                              maximum: 100.0
+                              minimum: 1.0
+                              nullable: true
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: 'areaPercentMin is more than areaPercentMax: lower areaPercentMin'
+                            rule: '!has(self.areaPercentMin) || !has(self.areaPercentMax) || self.areaPercentMin <= self.areaPercentMax'
+                        rekognition:
+                          description: Sends the pictures to SearchFacesByImage of Amazon Rekognition. Leat searches when not set.
+                          nullable: true
+                          properties:
+                            credentials:
+                              description: The access key. The identity of the pod or the process when not set.
+                              nullable: true
+                              properties:
+                                accessKeyIdRef:
+                                  description: The Secret entry with the access key id.
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                                secretAccessKeyRef:
+                                  description: The Secret entry with the secret access key.
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                                sessionTokenRef:
+                                  description: The Secret entry with the session token, for temporary keys.
+                                  nullable: true
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                              required:
+                              - accessKeyIdRef
+                              - secretAccessKeyRef
+                              type: object
+                            endpoint:
+                              description: The URL of the service. That of the region when not set.
+                              maxLength: 1000
+                              nullable: true
+                              pattern: ^https?://
+                              type: string
+                            region:
+                              description: The region, as in eu-west-1.
+                              maxLength: 64
+                              pattern: ^[a-z0-9-]+$
+                              type: string
+                            tls:
+                              description: How the server's certificate is verified.
+                              nullable: true
+                              properties:
+                                caRef:
+                                  description: |-
+                                    The Secret entry with the CA certificates to trust, in PEM. The CA certificates of the
+                                    system when not set.
+                                  nullable: true
+                                  properties:
+                                    key:
+                                      description: The key of the entry in the Secret's data.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    name:
+                                      description: The name of the Secret.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                                insecureSkipVerify:
+                                  description: Accepts any certificate, for tests only. false when not set.
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                          required:
+                          - region
+                          type: object
+                        similarityPercentMin:
+                          description: The minimum similarity of a match, in percent. 80 when not set.
+                          format: double
+                          maximum: 100.0
+                          minimum: 80.0
+                          nullable: true
+                          type: number
+                      required:
+                      - collection
+                      type: object
                     identities:
                       description: |-
-                        For recordFormat Rekognition: the classes that stand for known people. MatchedFaces is empty
-                        for all other classes. When not set, every object is reported as a match, also a stranger.
+                        For recordFormat Rekognition without faces: the classes that stand for known people. MatchedFaces
+                        is empty for all other classes. When not set, every object is reported as a match, also a stranger.
                       items:
                         maxLength: 128
                         minLength: 1
@@ -975,6 +1340,36 @@ spec:
                       required:
                       - name
                       type: object
+                    streamProcessor:
+                      description: The stream processor that this detector is in the AWS API.
+                      nullable: true
+                      properties:
+                        createdMilliseconds:
+                          description: The time of creation, in milliseconds since 1970. That of the video stream when not set.
+                          format: uint64
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                        name:
+                          description: The name in the AWS API.
+                          maxLength: 128
+                          minLength: 1
+                          pattern: ^[a-zA-Z0-9_.-]+$
+                          type: string
+                        roleArn:
+                          description: The AWS API returns it; Leat does not use it.
+                          maxLength: 2048
+                          nullable: true
+                          type: string
+                        tags:
+                          additionalProperties:
+                            type: string
+                          description: The tags in the AWS API.
+                          maxProperties: 200
+                          type: object
+                      required:
+                      - name
+                      type: object
                     zones:
                       description: The areas to analyse. The whole picture when not set.
                       items:
@@ -1025,10 +1420,10 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: set exactly one of motion, model, openInference and audio
-                    rule: '[has(self.motion), has(self.model), has(self.openInference), has(self.audio)].exists_one(set, set)'
+                  - message: set exactly one of motion, model, openInference, detectLabels and audio, or faces
+                    rule: '[has(self.motion), has(self.audio), has(self.model), has(self.openInference), has(self.detectLabels), has(self.faces) && !has(self.model) && !has(self.openInference) && !has(self.detectLabels)].exists_one(set, set)'
                   - message: 'recordFormat Rekognition is for models: motion has no confidence'
-                    rule: '!has(self.recordFormat) || self.recordFormat != ''Rekognition'' || has(self.openInference) || has(self.model)'
+                    rule: '!has(self.recordFormat) || self.recordFormat != ''Rekognition'' || has(self.openInference) || has(self.model) || has(self.detectLabels) || has(self.faces)'
                 maxItems: 16
                 nullable: true
                 type: array
@@ -1814,6 +2209,11 @@ spec:
                   pod:
                     description: The name of the pod.
                     type: string
+                  runningProcessors:
+                    description: The detectors of stream processors that have loaded their models, and read fragments.
+                    items:
+                      type: string
+                    type: array
                   skippedPictures:
                     default: 0
                     description: The number of pictures that models have skipped, because they were too slow or failed.

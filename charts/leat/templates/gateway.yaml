@@ -149,6 +149,8 @@ spec:
         {{- end }}
         - name: catalog
           mountPath: /var/lib/leat
+        - name: models
+          mountPath: /var/lib/leat/models
       volumes:
       # The operator creates these two Secrets a few seconds after the installation; the pods wait
       # for them.
@@ -175,6 +177,10 @@ spec:
       - name: catalog
         emptyDir:
           sizeLimit: 256Mi
+      # The downloaded models of face collections. The gateway keeps them below this limit.
+      - name: models
+        emptyDir:
+          sizeLimit: 1Gi
 ---
 apiVersion: v1
 kind: Service

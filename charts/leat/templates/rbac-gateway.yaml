@@ -22,7 +22,7 @@ rules:
   {{- end }}
   verbs: [get, list, watch, create, update, patch, delete]
 - apiGroups: [leat.dev]
-  resources: [streams/status]
+  resources: [streams/status, facecollections/status]
   verbs: [update, patch]
 # Access keys are Secrets with the label leat.dev/access-key=true. RBAC cannot select labels, so
 # this allows all Secrets.

@@ -38,6 +38,8 @@ rules:
   - signalingchannels
   - signalingchannels/connections
   - signalingchannels/tags
+  - facecollections
+  - facecollections/tags
   - leasetables
   - leasetables/items
   - leasetables/tags
@@ -75,6 +77,8 @@ rules:
   - signalingchannels
   - signalingchannels/connections
   - signalingchannels/tags
+  - facecollections
+  - facecollections/tags
   - leasetables
   - leasetables/items
   - leasetables/tags
@@ -92,3 +96,15 @@ rules:
   - videostreams/status
   - leasetables/status
   verbs: [get]
+---
+# Faces are biometric data, so no other role includes `facecollections/faces`.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: leat-faces
+  labels:
+    {{- include "leat.labels" (list . "users") | nindent 4 }}
+rules:
+- apiGroups: [leat.dev]
+  resources: [facecollections, facecollections/faces, facecollections/tags]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]

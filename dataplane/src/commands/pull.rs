@@ -14,7 +14,8 @@ use crate::services::manifests::ManifestFile;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct PullArgs {
-    /// Download the models that the detectors in this YAML file name. Repeatable. Default: the default model.
+    /// Download the models that the detectors and face collections in this YAML file need. Repeatable. Default: the default
+    /// model for objects.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     files: Vec<PathBuf>,
     /// The --data-dir of `leat standalone`.
@@ -52,13 +53,23 @@ fn detectors(files: &[PathBuf]) -> anyhow::Result<Vec<ModelDetector>> {
         let yaml = Manifest::decode(&content.0).map_err(|error| refuse(vec![error.to_string()]))?;
         let manifests = parse_manifests(&yaml).map_err(|all| refuse(texts(&all)))?;
         for manifest in manifests {
-            let Manifest::VideoStream(stream) = manifest else { continue };
-            resource_rules::validate_video_stream(&stream).map_err(|all| refuse(texts(&all)))?;
-            detectors.extend(stream.spec.detectors.into_iter().flatten().filter_map(|it| it.model));
+            let models: Vec<_> = match &manifest {
+                Manifest::VideoStream(it) => {
+                    it.spec.detectors.iter().flatten().map(|it| it.model.clone()).collect()
+                }
+                Manifest::FaceCollection(it) => {
+                    model_files::face_models(&it.spec).map(|(_, file)| file).into()
+                }
+                _ => continue,
+            };
+            manifest.validate().map_err(|all| refuse(texts(&all)))?;
+            detectors.extend(models.into_iter().flatten());
         }
     }
     if detectors.is_empty() {
-        note("warning: no detector in the files has the field model");
+        note(
+            "warning: no detector in the files has the field model, and no FaceCollection needs a file",
+        );
     }
     Ok(detectors)
 }

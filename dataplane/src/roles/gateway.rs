@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use prometheus_client::registry::Registry;
+use rekognition_api::PhotoQueue;
 use shard_manager::RetentionClock;
 use streams_api::{LoadCounters, SubscriberPositions};
 use telemetry::Readiness;
@@ -28,7 +29,7 @@ use crate::host;
 use crate::kinds::Caches;
 use crate::roles::stream::read_keys;
 use crate::server::{Channels, Console, Dashboards, Gateways, Server, ServerOptions};
-use crate::services::{Companions, Shared};
+use crate::services::{Companions, Shared, video};
 use crate::tls::{EndpointTls, NodeTls};
 use accounts::{AccountsOptions, Namespaces};
 
@@ -87,6 +88,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         None => None,
     };
     let connector = Channels { rooms: rooms.clone(), gateways };
+    let models = video::models(&args.catalog_copy.clone().unwrap_or_else(std::env::temp_dir));
     let valid_keys = access_keys::ValidKeys::watch(client.clone()).await?;
     signing_key::start(client.clone(), args.namespace.as_deref(), valid_keys.clone()).await;
     let accounts = Arc::new(Namespaces::new(AccountsOptions {
@@ -101,6 +103,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
         dashboards: dashboards.clone(),
+        photos: Arc::new(PhotoQueue::new(Arc::new(models.shared()))),
         companions: Companions::new(&shards, Budgets::of_pod(), &mut registry),
         shared: Shared {
             shards,

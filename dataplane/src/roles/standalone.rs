@@ -14,6 +14,7 @@
 //!  data-dir/video-streams/NAME.json         the video streams
 //!  data-dir/video-media/UID.json            the streams that store their fragments
 //!  data-dir/signaling-channels/NAME.json    the signaling channels
+//!  data-dir/face-collections/NAME.json      the face collections, with their encrypted faces
 //!  data-dir/lease-tables/NAME.json          the lease tables
 //!  data-dir/table-streams/UID.json          the streams that store their items
 //!  data-dir/config-objects/objects.json     the Secrets and ConfigMaps of `leat apply`
@@ -160,7 +161,8 @@ pub(crate) async fn serve(
     let shards = Shards::default();
     let video_media = Arc::new(LocalCatalog::open(&args.data_dir.join("video-media"))?);
     let table_streams = Arc::new(LocalCatalog::open(&args.data_dir.join("table-streams"))?);
-    let keys = Arc::new(master_keys(&args, &[&catalog, &sources, &video_media, &table_streams])?);
+    let all_streams = [&*catalog, &sources, &video_media, &table_streams];
+    let keys = Arc::new(master_keys(&args, &all_streams, &*catalogs.face_collections)?);
     let videos =
         Videos { catalog: Arc::clone(&catalogs.video_streams), media: Arc::clone(&video_media) };
     let load_counters = LoadCounters::default();
@@ -218,6 +220,8 @@ pub(crate) async fn serve(
     let video_store = videos.store(&shared, Arc::clone(&context.stores));
     let video_reports = video_tasks::Reports::default();
     let connector = Channels::default();
+    let available_bytes = crate::budgets::available_bytes() as u64;
+    let models = Arc::new(model_pool::Models::new(&args.data_dir, &files_dir, available_bytes));
     let applier = Applier {
         streams: Arc::clone(&catalog),
         sources: Arc::clone(&sources),
@@ -294,6 +298,8 @@ pub(crate) async fn serve(
             session_key: Arc::new(|stream| stream.session_key),
             connector: Arc::new(connector.clone()),
             turn: args.turn.open()?,
+            face_keys: Arc::new(keys.of_faces()),
+            photos: Arc::new(rekognition_api::PhotoQueue::new(Arc::clone(&models))),
             progress: {
                 let reports = video_reports.clone();
                 Arc::new(move |stream| reports.borrow().get(&stream.uid).cloned())
@@ -371,11 +377,9 @@ pub(crate) async fn serve(
             announce: Arc::new(|stream, alert, message| {
                 tracing::warn!(video_stream = %stream.name, alert, "alert: {message}");
             }),
-            models: video_analysis::Models::new(
-                &args.data_dir,
-                &files_dir,
-                crate::budgets::available_bytes() as u64,
-            ),
+            models,
+            collections: Arc::clone(&account.catalogs.face_collections),
+            face_keys: Box::new(move || Ok(keys.of_faces())),
             console_url: (!args.no_console).then(|| format!("{}/console/", video_endpoint.get())),
         },
         video_reports,
@@ -459,7 +463,11 @@ fn local_clients(args: &StandaloneArgs) -> Option<LocalClients> {
 
 /// The master keys from --encryption-key-file. Without this option, the first start generates a key file in the data
 /// directory.
-fn master_keys(args: &StandaloneArgs, catalogs: &[&LocalCatalog]) -> anyhow::Result<MasterKeys> {
+fn master_keys(
+    args: &StandaloneArgs,
+    catalogs: &[&LocalCatalog],
+    collections: &resource_catalog::CollectionCatalog,
+) -> anyhow::Result<MasterKeys> {
     let named = args.encryption_key_file.clone();
     let file = named.clone().unwrap_or_else(|| args.data_dir.join("encryption.keys"));
     let streams = || catalogs.iter().flat_map(|catalog| catalog.list(None, usize::MAX));
@@ -470,6 +478,15 @@ fn master_keys(args: &StandaloneArgs, catalogs: &[&LocalCatalog]) -> anyhow::Res
                  the file. A new key file could not decrypt the records",
                 file.display(),
                 stream.name
+            );
+        }
+        if let Some(collection) =
+            collections.list(None, usize::MAX).iter().find(|it| it.faces.is_some())
+        {
+            bail!(
+                "the key file {} is missing, but the faces of collection {} are encrypted with its keys: restore the file",
+                file.display(),
+                collection.name
             );
         }
         crashsafe::write_secret_file(&file, MasterKeys::new_file().as_bytes())

@@ -1,9 +1,11 @@
 //! Kinesis Video Streams of a namespace.
 
+use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
 use catalog_kube::{HiddenStreams, Namespace, ResourceCache, Streams};
 use encryption::MasterKeys;
+use model_pool::Models;
 use resource_catalog::{SessionKey, VideoStream};
 use video_store::{Buckets, VideoMemory, VideoStore, VideoStoreOptions};
 
@@ -42,4 +44,9 @@ pub(crate) fn session_key(keys: &MasterKeys, namespace: &str, stream: &VideoStre
         *part = u64::from_le_bytes(*bytes);
     }
     SessionKey(parts)
+}
+
+/// The models of a pod. An image that users build from Leat's has their files in `/models`.
+pub(crate) fn models(data_dir: &Path) -> Models {
+    Models::new(data_dir, Path::new("/models"), crate::budgets::available_bytes() as u64)
 }

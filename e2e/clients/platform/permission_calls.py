@@ -32,6 +32,7 @@ HARMLESS = {"Effect": "Deny", "Principal": {"AWS": "999999999999"}, "Action": "k
 # The values of required members for which any text or the smallest number is not valid.
 VALUES: dict[str, object] = {
     **dict.fromkeys(["RoleARN", "ReferenceRoleARN", "ServiceExecutionRole", "ExportRoleArn", "ImportRoleArn"], ROLE),
+    **dict.fromkeys(["FaceId", "FaceIds"], "00000000-0000-4000-8000-000000000000"),
     **dict.fromkeys(["ShardId", "ShardToSplit", "ShardToMerge", "AdjacentShardToMerge"], SHARD),
     **dict.fromkeys(["ChannelARN", "channelArn"], "<door>"),
     **dict.fromkeys(["NewStartingHashKey", "CurrentDeliveryStreamVersionId", "Fragments"], "1"),
@@ -39,6 +40,7 @@ VALUES: dict[str, object] = {
     "ApplicationName": "sql",
     "BucketARN": "arn:aws:s3:::lake",
     "ChannelName": "door",
+    "CollectionId": "staff",
     "ConsumerARN": "<reader>",
     "DeliveryStreamName": "direct",
     "DestinationId": "destinationId-000000000001",
@@ -52,6 +54,7 @@ VALUES: dict[str, object] = {
     "Policy": json.dumps({"Version": "2012-10-17", "Statement": [HARMLESS]}),
     "RecordFormatType": "CSV",
     "RetentionPeriodHours": 24,
+    "RoleArn": ROLE,
     "RuntimeEnvironment": "SQL-1_0",
     "SamplingInterval": 1000,
     "ShardIterator": "<iterator>",

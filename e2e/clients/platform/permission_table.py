@@ -8,7 +8,7 @@ from e2e.clients.tables.connection import definition
 STREAMS, FIREHOSE, SQL_V1, ANALYTICS = "kinesis", "firehose", "kinesisanalytics", "kinesisanalyticsv2"
 VIDEO, MEDIA, ARCHIVE = "kinesisvideo", "kinesis-video-media", "kinesis-video-archived-media"
 SIGNALING, STORAGE = "kinesis-video-signaling", "kinesis-video-webrtc-storage"
-TABLES, METRICS = "dynamodb", "cloudwatch"
+TABLES, METRICS, FACES = "dynamodb", "cloudwatch", "rekognition"
 # Requests for which botocore has no operation.
 ROUTES = "routes"
 
@@ -232,6 +232,41 @@ def of_channels() -> list[Case]:
     ]
 
 
+PROCESSOR = {
+    "Name": "watch",
+    "Input": {"KinesisVideoStream": {"Arn": "<gate>"}},
+    "Output": {"KinesisDataStream": {"Arn": "<sink>"}},
+    "Settings": {"FaceSearch": {"CollectionId": "staff"}},
+}
+
+
+def of_faces() -> list[Case]:
+    def on(operations: str, right: str, **members: object) -> list[Case]:
+        return cases(FACES, operations, f"{right} staff", **members)
+
+    image, change = {"Bytes": b"?"}, "update videostreams gate"
+    data = [READ_GATE, WRITE_SINK, "get facecollections/faces staff"]
+    return [
+        *on("IndexFaces", "create facecollections/faces", Image=image),
+        *on("SearchFacesByImage", "get facecollections/faces", Image=image),
+        *on("SearchFaces", "get facecollections/faces"),
+        *on("ListFaces", "list facecollections/faces"),
+        *on("DeleteFaces", "delete facecollections/faces"),
+        *on("ListTagsForResource", "get facecollections/tags", ResourceArn="<staff>"),
+        *on("TagResource", "update facecollections/tags", ResourceArn="<staff>", Tags={}),
+        *on("UntagResource", "update facecollections/tags", ResourceArn="<staff>"),
+        *on("DescribeCollection", "get facecollections"),
+        *on("CreateCollection", "create facecollections"),
+        *on("DeleteCollection", "delete facecollections"),
+        *cases(FACES, "ListCollections", "list facecollections"),
+        *cases(FACES, "CreateStreamProcessor", change, *data, **PROCESSOR),
+        *cases(FACES, "StartStreamProcessor", change, *data, Name="watch"),
+        *cases(FACES, "StopStreamProcessor DeleteStreamProcessor", change, Name="watch"),
+        *cases(FACES, "DescribeStreamProcessor", "get videostreams gate", Name="watch"),
+        *cases(FACES, "ListStreamProcessors", "list videostreams"),
+    ]
+
+
 NEW_CODE = {
     "ApplicationConfigurationUpdate": {
         "ApplicationCodeConfigurationUpdate": {"CodeContentUpdate": {"TextContentUpdate": "-- other code"}}
@@ -251,6 +286,7 @@ TABLE = [
     *of_sql_applications(SQL_V1),
     *of_sql_applications(ANALYTICS),
     *of_flink_applications(),
+    *of_faces(),
     *of_video_streams(),
     *of_channels(),
     *of_lease_tables(),

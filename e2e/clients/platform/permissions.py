@@ -16,8 +16,10 @@ from e2e.clients.platform.permission_calls import REGION, SECRET, SESSION, Api
 from e2e.clients.platform.permission_table import (
     ANALYTICS,
     ARCHIVE,
+    FACES,
     FIREHOSE,
     METRICS,
+    PROCESSOR,
     READ_ALL,
     READ_CLICKS,
     ROUTES,
@@ -57,6 +59,8 @@ def create_resources(api: Api, key: str) -> None:
     api.arns["reader"] = call(STREAMS, "RegisterStreamConsumer", ConsumerName="reader")["Consumer"]["ConsumerARN"]
     api.arns["gate"] = call(VIDEO, "CreateStream", DataRetentionInHours=1)["StreamARN"]
     api.arns["door"] = call(VIDEO, "CreateSignalingChannel")["ChannelARN"]
+    api.arns["staff"] = call(FACES, "CreateCollection")["CollectionArn"]
+    call(FACES, "CreateStreamProcessor", **PROCESSOR)
     # Nothing listens there, and no record is sent before the test ends.
     endpoint = {
         "EndpointConfiguration": {"Url": "https://127.0.0.1:9"},
@@ -72,14 +76,14 @@ def create_resources(api: Api, key: str) -> None:
 
 def check_table_is_complete(api: Api, key: str) -> None:
     """Leat must not know an operation of botocore that the table lacks."""
-    for service in {case.service for case in TABLE} - {ROUTES, TABLES, METRICS}:
+    for service in {case.service for case in TABLE} - {ROUTES, TABLES, METRICS, FACES}:
         listed = {case.operation for case in TABLE if case.service == service}
         for operation in set(SESSION.get_service_model(service).operation_names) - listed:
             assert "Channel" in operation or "Queue" in operation, f"the table lacks {service} {operation}"
             answer = api.answer(Case(service, operation, ()), key)
             assert answer.startswith("UnknownOperationException"), (operation, answer)
     # Leat has only a part of these services, and its refusal lists that part.
-    for service, other in ((TABLES, "DescribeLimits"), (METRICS, "ListMetrics")):
+    for service, other in ((TABLES, "DescribeLimits"), (METRICS, "ListMetrics"), (FACES, "DescribeProjects")):
         served = api.answer(Case(service, other, ()), key).rpartition(": ")[2].rstrip(".").split(", ")
         assert set(served) == {case.operation for case in TABLE if case.service == service}, served
 

@@ -30,6 +30,12 @@ def encode(*inputs: str) -> bytes:
     return subprocess.check_output(["ffmpeg", "-nostdin", "-v", "error", *inputs, *output.split()])
 
 
+def encode_photo(*inputs: str) -> bytes:
+    return subprocess.check_output(
+        ["ffmpeg", "-nostdin", "-v", "error", *inputs, *"-frames:v 1 -q:v 2 -f mjpeg -".split()]
+    )
+
+
 class Site:
     def __init__(self, endpoint: str, program: str) -> None:
         self.endpoint, self.program = endpoint, program

@@ -117,6 +117,57 @@ fn a_pod_downloads_its_model_and_runs_it_with_the_runtime_of_the_image() {
     alerted.unwrap();
 }
 
+#[test]
+fn a_gateway_enrols_a_face_and_a_pod_finds_it() {
+    let fixture = Fixture::new("faces");
+    let (host, port) = (host(), e2e::free_port().unwrap().to_string());
+    let mut hub = python(&fixture, "video/model_hub.py");
+    let mut hub = hub.args([&host, &port]).arg(e2e::face_files().join("models")).spawn().unwrap();
+    let model = |file| {
+        format!(
+            "{{huggingFace: {{repository: owner/faces, file: {file}.onnx, endpoint: 'http://{host}:{port}'}}}}"
+        )
+    };
+    let (detection, recognition) =
+        (model("face_detection_yunet_2023mar"), model("face_recognition_sface_2021dec"));
+    let yaml = format!(
+        "apiVersion: leat.dev/v1alpha1\nkind: FaceCollection\nmetadata: {{name: staff}}\n\
+         spec: {{detection: {detection}, recognition: {recognition}}}\n"
+    );
+    fixture.namespace.apply(&yaml).unwrap();
+    let key = e2e::cluster::leat::access_key(&fixture.namespace, "guard", "ClusterRole/leat-edit")
+        .unwrap();
+    let account = format!("{}:guard", fixture.namespace.name());
+    let user = format!("--as=system:serviceaccount:{account}");
+    let may_list = fixture.namespace.kubectl(&[
+        "auth",
+        "can-i",
+        "list",
+        "facecollections",
+        "--subresource=faces",
+        &user,
+    ]);
+    fixture.kubectl(&[
+        "create",
+        "rolebinding",
+        "faces",
+        "--clusterrole=leat-faces",
+        "--serviceaccount",
+        &account,
+    ]);
+    let mut script = python(&fixture, "video/video_faces_on_kubernetes.py");
+    script.envs([("AWS_ACCESS_KEY_ID", &key.id), ("AWS_SECRET_ACCESS_KEY", &key.secret)]);
+    std::thread::sleep(Duration::from_secs(2));
+    let output = script.arg(e2e::face_files()).output().unwrap();
+    hub.kill().and_then(|()| hub.wait()).unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    assert!(may_list.is_err(), "leat-edit must not include faces");
+    // The manifest leaves the faces alone, and its readers learn no name.
+    fixture.namespace.apply(&yaml).unwrap();
+    let stored = fixture.kubectl(&["get", "facecollection/staff", "-o", "yaml"]);
+    assert!(stored.contains("count: 1") && !stored.contains("Grace"), "{stored}");
+}
+
 /// Sends a sample to the video stream `gate`, and returns its file.
 fn send_to_gate(fixture: &Fixture) -> tempfile::NamedTempFile {
     let media = tempfile::NamedTempFile::new().unwrap();

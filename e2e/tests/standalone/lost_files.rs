@@ -53,6 +53,11 @@ metadata: {name: door}
 spec: {}
 ---
 apiVersion: leat.dev/v1alpha1
+kind: FaceCollection
+metadata: {name: staff}
+spec: {}
+---
+apiVersion: leat.dev/v1alpha1
 kind: LeaseTable
 metadata: {name: leases}
 spec: {partitionKey: {name: leaseKey, type: String}}

@@ -14,6 +14,7 @@ mod crash;
 mod directory;
 mod docs;
 mod egress;
+mod faces;
 mod flink_sql;
 mod lost_files;
 mod models;

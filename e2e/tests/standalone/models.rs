@@ -1,10 +1,12 @@
 //! Detectors whose ONNX models Leat runs itself.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use e2e::manual::{Block, Page};
 use e2e::{Leat, Start, onnx_runtime, program};
 
 use crate::clients::succeeds;
+use crate::docs::run_blocks;
 use crate::video::{script, video_stream};
 
 fn leat_with_runtime(data_dir: &Path) -> Leat {
@@ -38,13 +40,56 @@ fn the_log_has_the_command_that_installs_the_runtime() {
     assert!(!log.contains("panicked"), "{log}");
 }
 
+/// A section of the manual with one manifest, a camera and commands.
+pub(crate) struct Tutorial {
+    /// The file and the title.
+    pub(crate) page: (&'static str, &'static str),
+    /// The file name that the commands use.
+    pub(crate) manifest: &'static str,
+    /// The folder that a mirror of the hub serves.
+    pub(crate) models: PathBuf,
+    /// Commands for the files that the reader has.
+    pub(crate) before: String,
+    /// The inputs and filters of ffmpeg.
+    pub(crate) camera: String,
+}
+
+impl Tutorial {
+    /// Runs the first `commands`, and then `check`, which must print `yes`.
+    pub(crate) fn run(&self, commands: usize, check: &str) {
+        let Tutorial { page: (page, section), manifest: file, models, before, camera: inputs } =
+            self;
+        let [hub, camera] = e2e::free_ports().unwrap();
+        let (models, clients) = (models.display(), concat!(env!("CARGO_MANIFEST_DIR"), "/clients"));
+        let page = Page::read(page)
+            .section(section)
+            .replace("192.168.1.20", &format!("127.0.0.1:{camera}"));
+        let [manifest] = page.code("yaml").collect::<Vec<_>>()[..] else { panic!("one manifest") };
+        let lines =
+            page.code("sh").flat_map(str::lines).take(commands).collect::<Vec<_>>().join("\n");
+        let script = format!(
+            "cat > {file} <<'END'\n{manifest}\nEND
+            {before}
+            python {clients}/video/model_hub.py 127.0.0.1 {hub} {models} &
+            export HF_ENDPOINT=http://127.0.0.1:{hub}
+            echo '{{rtspAddress: \"127.0.0.1:{camera}\", rtspTransports: [tcp], rtmp: no, hls: no, webrtc: no, srt: no,
+                paths: {{stream: }}}}' > camera.yml
+            mediamtx camera.yml > camera.log &
+            timeout 60 sh -c 'until grep -qs RTSP camera.log; do sleep 1; done'
+            ffmpeg -nostdin -v error {inputs} -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 20 \
+                -f rtsp -rtsp_transport tcp rtsp://127.0.0.1:{camera}/stream &
+            {lines}"
+        );
+        let block = |language, text| Block { language, text };
+        run_blocks(&[block("sh", &script), block("sh", check), block("text", "yes")]);
+    }
+}
+
 /// The tests with a real model.
 mod detr {
     use e2e::destinations::servers;
-    use e2e::manual::{Block, Page};
 
     use super::*;
-    use crate::docs::run_blocks;
 
     #[test]
     fn boxes_equal_those_of_its_own_code_and_a_slow_model_skips_pictures() {
@@ -57,38 +102,27 @@ mod detr {
         assert!(leat.stop().unwrap().contains("the model skips pictures: it needs"));
     }
 
-    /// Runs the first `commands` of the tutorial, and then `check`, which must print `yes`. The camera sends the footage of
-    /// pedestrians through ffmpeg's `filter`. A mirror serves DETR in place of the default model.
-    fn run_tutorial(filter: &str, commands: usize, check: &str) {
-        let [hub, camera] = e2e::free_ports().unwrap();
-        let (servers, clients) = (servers(), concat!(env!("CARGO_MANIFEST_DIR"), "/clients"));
-        let page = Page::read("docs/video/models.md").section("Tutorial: a person in the yard");
-        let page = page.replace("192.168.1.20", &format!("127.0.0.1:{camera}"));
-        let [manifest] = page.code("yaml").collect::<Vec<_>>()[..] else { panic!("one manifest") };
-        let lines: Vec<&str> = page.code("sh").flat_map(str::lines).collect();
-        assert_eq!(lines.len(), 3);
-        let (servers, lines) = (servers.display(), lines[..commands].join("\n"));
-        let script = format!(
-            "cat > yard.yaml <<'END'\n{manifest}\nEND
-            python {clients}/video/model_hub.py 127.0.0.1 {hub} {servers}/detr-onnx &
-            export HF_ENDPOINT=http://127.0.0.1:{hub}
-            echo '{{rtspAddress: \"127.0.0.1:{camera}\", rtspTransports: [tcp], rtmp: no, hls: no, webrtc: no, srt: no,
-                paths: {{stream: }}}}' > camera.yml
-            mediamtx camera.yml > camera.log &
-            timeout 60 sh -c 'until grep -qs RTSP camera.log; do sleep 1; done'
-            ffmpeg -nostdin -v error -re -stream_loop 3 -i {servers}/vtest.avi -filter_complex \"{filter}\" -c:v libx264 \
-                -preset ultrafast -pix_fmt yuv420p -g 20 -f rtsp -rtsp_transport tcp rtsp://127.0.0.1:{camera}/stream &
-            {lines}"
-        );
-        let block = |language, text| Block { language, text };
-        run_blocks(&[block("sh", &script), block("sh", check), block("text", "yes")]);
+    /// The camera sends the footage of pedestrians through ffmpeg's `filter`. DETR takes the place of the default model.
+    fn tutorial(filter: &str) -> Tutorial {
+        Tutorial {
+            page: ("docs/video/models.md", "Tutorial: a person in the yard"),
+            manifest: "yard.yaml",
+            models: servers().join("detr-onnx"),
+            before: String::new(),
+            camera: format!(
+                "-re -stream_loop 3 -i {}/vtest.avi -filter_complex \"{filter}\"",
+                servers().display()
+            ),
+        }
     }
 
     #[test]
     fn the_tutorial_saves_the_picture_of_a_person() {
         let check = "ffprobe -v error -show_entries stream=codec_name,width -of csv visitor.jpg | grep -q mjpeg,640
             leat tail alerts --no-follow | jq -r .message | grep -Eq '^visitor: [0-9]+ (person|people)$' && echo yes";
-        run_tutorial("null", 3, check);
+        let (page, section) = tutorial("").page;
+        assert_eq!(Page::read(page).section(section).code("sh").flat_map(str::lines).count(), 3);
+        tutorial("null").run(3, check);
     }
 
     #[test]
@@ -100,6 +134,6 @@ mod detr {
             [dry]setsar=1[c];[rain]setsar=1[d];[c][d]blend=all_mode=screen";
         let check = "timeout 180 sh -c 'until curl -s 127.0.0.1:4567/metrics | grep -Eq \"analysed_pictures_total.* [0-9]{2}\"; do sleep 1; done'
             [ -z \"$(leat tail alerts --no-follow)\" ] && echo yes";
-        run_tutorial(filter, 2, check);
+        tutorial(filter).run(2, check);
     }
 }

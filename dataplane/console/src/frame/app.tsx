@@ -8,6 +8,8 @@ import { ApplicationPage } from "../applications/application-page";
 import { ConsumerPage } from "../consumers/consumer-page";
 import { DeliveryList } from "../deliveries/delivery-list";
 import { DeliveryPage } from "../deliveries/delivery-page";
+import { CollectionList } from "../faces/collection-list";
+import { CollectionPage } from "../faces/collection-page";
 import { isSection } from "../manifests/kinds";
 import { ManifestPage } from "../manifests/manifest-page";
 import { Overview } from "../overview/overview";
@@ -85,6 +87,7 @@ function View(): VNode {
     if (section === "consumers" && name) return <ConsumerPage key={name} name={name} />;
     if (section === "deliveries") return name ? <DeliveryPage key={name} name={name} /> : <DeliveryList />;
     if (section === "applications") return name ? <ApplicationPage key={name} name={name} /> : <ApplicationList />;
+    if (section === "faces") return name ? <CollectionPage key={name} name={name} /> : <CollectionList />;
     if (section === "video")
       return name ? <CameraPage key={name} name={name} parameters={parameters} /> : <CameraGrid />;
   }

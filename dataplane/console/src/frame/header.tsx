@@ -10,6 +10,11 @@ const SECTIONS: [title: string, ...path: string[]][] = [
   ["Video", "video"],
 ];
 
+const PARENTS = new Map<string | undefined, string>([
+  ["query", "applications"],
+  ["faces", "video"],
+]);
+
 interface Props {
   onUtcChange: (isUtc: boolean) => void;
   onSignOut: () => void;
@@ -18,7 +23,7 @@ interface Props {
 export function Header({ onUtcChange, onSignOut }: Props): VNode {
   const { client, isUtc } = useSession();
   const [first, second] = useRoute().path;
-  const section = first === "query" ? "applications" : first === "new" || first === "edit" ? second : first;
+  const section = first === "new" || first === "edit" ? second : (PARENTS.get(first) ?? first);
   return (
     <header class="top-bar">
       <a class="brand" href={link([])}>

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { listCameras } from "../api/video";
+import { link } from "../frame/route";
 import { type ListedKind, ResourceList } from "../ui/resource-list";
 import { CameraTile } from "./camera-tile";
 
@@ -16,7 +17,14 @@ const CAMERAS: ListedKind<string> = {
 
 export function CameraGrid(): VNode {
   return (
-    <ResourceList kind={CAMERAS}>
+    <ResourceList
+      kind={CAMERAS}
+      actions={
+        <a class="button" href={link(["faces"])}>
+          Faces
+        </a>
+      }
+    >
       {(names, pager) => (
         <>
           <div class="cameras">

@@ -60,8 +60,14 @@ export function parseEvent(id: string, json: string, camera: string): VideoEvent
   const objects = (Array.isArray(listed) ? listed.slice(0, OBJECTS_MAX) : [record]).flatMap((object) =>
     parseObject(object, text(record, "detector")),
   );
-  const what = [text(record, "class"), event.toLowerCase(), text(record, "zone") || text(record, "line")];
+  const what = [nameOf(record), event.toLowerCase(), text(record, "zone") || text(record, "line")];
   return { id, millis, type: alert ? "alert" : event, title: alert || what.filter(Boolean).join(" "), objects };
+}
+
+/** The name of a known person, or else the class. */
+function nameOf(object: unknown): string {
+  const face = member(object, "face");
+  return text(face, "name") || (text(face, "result") === "Stranger" ? "stranger" : text(object, "class"));
 }
 
 function parseObject(object: unknown, detector: string): SeenObject[] {
@@ -73,7 +79,7 @@ function parseObject(object: unknown, detector: string): SeenObject[] {
     top: number(place, "topPercent"),
     width: number(place, "widthPercent"),
     height: number(place, "heightPercent"),
-    label: text(object, "class") + (confidence ? ` ${Math.round(confidence)} %` : ""),
+    label: nameOf(object) + (confidence ? ` ${Math.round(confidence)} %` : ""),
   };
   const track = `${detector} ${number(object, "trackId")}`;
   return [{ track, box, speed: [number(speed, "xPercentPerSecond"), number(speed, "yPercentPerSecond")] }];

@@ -1,6 +1,7 @@
 //! A call of an operation.
 
 use auth::Caller;
+use aws_protocol::shapes::{Checks, Shape};
 use aws_protocol::{ApiError, Encoding, RequestBody, codec};
 use serde::Deserialize;
 
@@ -63,6 +64,16 @@ impl<'a, S: Service, const TAKES_CBOR: bool> Call<'a, S, TAKES_CBOR> {
             );
             codec::decode_json(self.body().bytes())
         }
+    }
+
+    /// Decodes the body as a shape, and checks its constraints.
+    ///
+    /// # Errors
+    /// `SerializationException` or `ValidationException`.
+    pub fn checked<T: Shape + Deserialize<'a>>(&self) -> Result<T, ApiError> {
+        let (input, mut checks) = (self.decode::<T>()?, Checks::default());
+        input.check(&mut checks, "");
+        checks.finish().map(|()| input)
     }
 
     /// The account of the caller, if it does not own the service's resources.

@@ -11,6 +11,7 @@ mod application;
 mod aws_only;
 mod channel;
 mod delivery_stream;
+mod face_collection;
 mod file;
 mod kind;
 mod lease_table;
@@ -23,6 +24,7 @@ pub use channel::{ChannelCatalog, LocalChannelCatalog, SignalingChannel};
 pub use delivery_stream::{
     DeliveryCatalog, DeliveryPhase, DeliveryStream, LocalDeliveryCatalog, NAME_CHARS_MAX,
 };
+pub use face_collection::{CollectionCatalog, FaceCollection};
 pub use kind::{CatalogResource, Header, LocalResource, ResourceEdit};
 pub use lease_table::{LeaseTable, TableCatalog};
 pub use snapshot::{EnhancedSnapshot, SnapshotCatalog};

@@ -107,7 +107,17 @@ impl MasterKeys {
     /// namespace. Stored data keys depend on this derivation, so it never changes.
     #[must_use]
     pub fn of_namespace(&self, namespace: &str) -> MasterKeys {
-        let derive = |key: &[u8]| sign(key, format!("leat: namespace {namespace}").as_bytes());
+        self.derived(&format!("leat: namespace {namespace}"))
+    }
+
+    /// The keys for face collections. They decrypt no records, and never change either.
+    #[must_use]
+    pub fn of_faces(&self) -> MasterKeys {
+        self.derived("leat: faces")
+    }
+
+    fn derived(&self, purpose: &str) -> MasterKeys {
+        let derive = |key: &[u8]| sign(key, purpose.as_bytes());
         let keys = self.keys.iter().map(|(id, key)| (id.clone(), derive(key))).collect();
         MasterKeys { keys, seed: derive(&self.seed) }
     }
@@ -123,6 +133,12 @@ impl MasterKeys {
     #[must_use]
     pub fn derive(&self, purpose: &[u8]) -> [u8; KEY_BYTES] {
         sign(&self.seed, purpose)
+    }
+
+    /// The id on the first line of the key file.
+    #[must_use]
+    pub fn first_id(&self) -> &str {
+        self.keys.first().map_or(DEFAULT_ID, |(id, _)| id)
     }
 
     /// True if there is a key with this id, alias or ARN.
@@ -141,17 +157,29 @@ impl MasterKeys {
         context: &[u8],
         key: &DataKey,
     ) -> Result<Vec<u8>, UnwrapError> {
+        self.seal(key_id, context, key.0.to_vec())
+    }
+
+    /// Like [`wrap`](Self::wrap), for any data that is rarely written: the nonce is random.
+    ///
+    /// # Errors
+    /// `NoSuchKey`.
+    pub fn seal(
+        &self,
+        key_id: &str,
+        context: &[u8],
+        mut data: Vec<u8>,
+    ) -> Result<Vec<u8>, UnwrapError> {
         let master = self.find(key_id).ok_or_else(|| UnwrapError::NoSuchKey(key_id.to_owned()))?;
         let nonce: [u8; NONCE_LEN] = crate::random();
-        let mut sealed = key.0.to_vec();
         master
             .seal_in_place_append_tag(
                 Nonce::assume_unique_for_key(nonce),
                 Aad::from(context),
-                &mut sealed,
+                &mut data,
             )
-            .expect("32 bytes are not too long for AES-GCM");
-        Ok([&[VERSION], &nonce[..], &sealed].concat())
+            .expect("AES-GCM takes 64 GiB");
+        Ok([&[VERSION], &nonce[..], &data].concat())
     }
 
     /// The inverse of [`wrap`](Self::wrap).
@@ -164,9 +192,23 @@ impl MasterKeys {
         context: &[u8],
         wrapped: &[u8],
     ) -> Result<DataKey, UnwrapError> {
+        let key = self.open(key_id, context, wrapped)?.try_into();
+        key.map(DataKey).map_err(|_| UnwrapError::Refused(key_id.to_owned()))
+    }
+
+    /// The inverse of [`seal`](Self::seal).
+    ///
+    /// # Errors
+    /// See [`UnwrapError`].
+    pub fn open(
+        &self,
+        key_id: &str,
+        context: &[u8],
+        sealed: &[u8],
+    ) -> Result<Vec<u8>, UnwrapError> {
         let master = self.find(key_id).ok_or_else(|| UnwrapError::NoSuchKey(key_id.to_owned()))?;
         let refused = || UnwrapError::Refused(key_id.to_owned());
-        let [VERSION, rest @ ..] = wrapped else {
+        let [VERSION, rest @ ..] = sealed else {
             return Err(refused());
         };
         let (nonce, sealed) = rest.split_first_chunk::<NONCE_LEN>().ok_or_else(refused)?;
@@ -176,8 +218,7 @@ impl MasterKeys {
             Aad::from(context),
             &mut sealed,
         );
-        let key = <[u8; KEY_BYTES]>::try_from(&*opened.map_err(|_| refused())?);
-        key.map(DataKey).map_err(|_| refused())
+        opened.map(|data| data.to_vec()).map_err(|_| refused())
     }
 
     fn find(&self, key_id: &str) -> Option<LessSafeKey> {

@@ -12,6 +12,8 @@ pub const FILE: &str = "node.json";
 /// The entry of the pods' Secret with the credentials of their bindings: Base64 in JSON, by the names of the
 /// administrator's Secrets and of their entries.
 pub const BOUND_SECRETS_FILE: &str = "bound-secrets.json";
+/// The entry of the video pods' Secret with the key file for the face collections of their namespace.
+pub const FACE_KEYS_FILE: &str = "face.keys";
 /// The port of the node-to-node protocol.
 pub const WIRE_PORT: u16 = 7400;
 /// The port on which gateways accept signaling clients from other gateways.

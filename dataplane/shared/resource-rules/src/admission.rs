@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use resources::analytics_app::Runtime;
 use resources::{
-    AnalyticsApp, AnalyticsSnapshot, DeliveryStream, LeaseTable, SignalingChannel, Stream,
-    VideoStream,
+    AnalyticsApp, AnalyticsSnapshot, DeliveryStream, FaceCollection, LeaseTable, SignalingChannel,
+    Stream, VideoStream,
 };
 
 use crate::bindings::Bindings;
@@ -15,7 +15,8 @@ use crate::status_size::{ReplicaTarget, no_room};
 use crate::topology::Topology;
 use crate::validate::{
     SpecError, ValidMode, validate, validate_analytics_app, validate_analytics_snapshot,
-    validate_delivery_stream, validate_lease_table, validate_video_stream,
+    validate_delivery_stream, validate_face_collection, validate_lease_table,
+    validate_video_stream,
 };
 
 /// The values of the chart on which rules depend.
@@ -108,6 +109,12 @@ impl Admission for VideoStream {
 impl Admission for LeaseTable {
     fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
         validate_lease_table(self)
+    }
+}
+
+impl Admission for FaceCollection {
+    fn admit(&self, _: &Installation) -> Result<(), Vec<SpecError>> {
+        validate_face_collection(self)
     }
 }
 

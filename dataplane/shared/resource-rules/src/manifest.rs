@@ -118,6 +118,7 @@ manifests! {
     VideoStream: validate::validate_video_stream,
     SignalingChannel: validate::validate_by_schema,
     LeaseTable: validate::validate_lease_table,
+    FaceCollection: validate::validate_face_collection,
 }
 
 impl Manifest {
@@ -170,7 +171,20 @@ impl Manifest {
         let models = detectors.iter().enumerate().filter_map(|(at, detector)| {
             Some((format!("detectors[{at}].model"), detector.model.as_ref()?.path.as_ref()?))
         });
-        found.chain(models).map(|(field, path)| (format!("spec.{field}.path"), &**path)).collect()
+        let face_models = match self {
+            Manifest::FaceCollection(it) => {
+                vec![("detection", &it.spec.detection), ("recognition", &it.spec.recognition)]
+            }
+            _ => Vec::new(),
+        };
+        let face_models = face_models
+            .into_iter()
+            .filter_map(|(field, model)| Some((field.to_owned(), model.as_ref()?.path.as_ref()?)));
+        found
+            .chain(models)
+            .chain(face_models)
+            .map(|(field, path)| (format!("spec.{field}.path"), &**path))
+            .collect()
     }
 
     /// The kind in lower case, as `kubectl` writes it before a name.

@@ -5,6 +5,7 @@ mod analytics_snapshot;
 mod bounds;
 mod delivery_stream;
 mod destination;
+mod face_collection;
 mod function;
 mod lease_table;
 mod prefix;
@@ -24,6 +25,7 @@ pub use analytics_app::validate_analytics_app;
 pub use analytics_snapshot::validate_analytics_snapshot;
 pub use bounds::{spec_schema, validate_by_schema};
 pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_delivery_stream};
+pub use face_collection::validate_face_collection;
 pub use lease_table::validate_lease_table;
 pub use video_stream::validate_video_stream;
 

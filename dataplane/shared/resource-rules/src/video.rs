@@ -25,7 +25,9 @@ pub fn unsupported_video_fields(spec: &VideoStreamSpec) -> Vec<SpecError> {
 pub fn missing_identities(spec: &VideoStreamSpec) -> Option<SpecError> {
     let mut detectors = spec.detectors.iter().flatten();
     let at = detectors.position(|it| {
-        it.record_format == Some(RecordFormat::Rekognition) && it.identities.is_none()
+        it.record_format == Some(RecordFormat::Rekognition)
+            && it.identities.is_none()
+            && it.faces.is_none()
     })?;
     let what = "is not set, so MatchedFaces reports every object as a known face, also a stranger; list the classes \
         that stand for known people, or set [] for none";

@@ -10,6 +10,7 @@ pub mod analytics_app;
 pub mod analytics_snapshot;
 pub mod conditions;
 pub mod delivery_stream;
+pub mod face_collection;
 pub mod lease_table;
 pub mod pods;
 mod schemas;
@@ -25,6 +26,7 @@ use kube_core::CustomResourceExt;
 pub use analytics_app::{AnalyticsApp, AnalyticsAppSpec, AnalyticsAppStatus};
 pub use analytics_snapshot::{AnalyticsSnapshot, AnalyticsSnapshotSpec, AnalyticsSnapshotStatus};
 pub use delivery_stream::{DeliveryStream, DeliveryStreamSpec, DeliveryStreamStatus};
+pub use face_collection::FaceCollection;
 pub use lease_table::{LeaseTable, LeaseTableSpec, LeaseTableStatus};
 pub use signaling_channel::{SignalingChannel, SignalingChannelSpec};
 pub use stream::{
@@ -49,7 +51,8 @@ pub fn definitions() -> Vec<CustomResourceDefinition> {
         SignalingChannel::crd(),
         LeaseTable::crd(),
     ];
-    all.map(with_default_status).into()
+    // No operator reconciles a face collection, so nobody must wait for its status.
+    all.map(with_default_status).into_iter().chain([FaceCollection::crd()]).collect()
 }
 
 /// Only a rule at the root can see the name of a resource, and no rule can see its owner.

@@ -139,6 +139,8 @@ fn a_resource_that_the_operator_has_not_seen_has_an_old_generation_in_its_status
         let is_status = path.split_once('.').is_some_and(|(_, field)| field == "status");
         let is_old = node.get("default").is_some_and(|status| status["observedGeneration"] == 0)
             && node["properties"].get("observedGeneration").is_some();
-        (is_status && !is_old).then(|| "has no default for observedGeneration".to_owned())
+        let is_reconciled = !path.to_lowercase().starts_with("facecollection");
+        (is_status && is_reconciled != is_old)
+            .then(|| "has the wrong default for observedGeneration".to_owned())
     });
 }

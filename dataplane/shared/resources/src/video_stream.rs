@@ -2,6 +2,7 @@
 
 mod alerts;
 mod detectors;
+mod faces;
 mod models;
 mod motion;
 mod notifications;
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 pub use alerts::*;
 pub use detectors::*;
+pub use faces::*;
 pub use models::*;
 pub use motion::*;
 pub use notifications::*;
@@ -383,6 +385,9 @@ pub struct VideoAnalysisProgress {
     /// The number of pictures that models have skipped, because they were too slow or failed.
     #[serde(default)]
     pub skipped_pictures: u64,
+    /// The detectors of stream processors that have loaded their models, and read fragments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub running_processors: Vec<String>,
     /// Why the analysis does not go on. Not set while it does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,

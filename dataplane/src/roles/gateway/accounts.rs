@@ -44,6 +44,7 @@ pub(super) struct AccountsOptions {
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
+    pub(super) photos: Arc<rekognition_api::PhotoQueue>,
     pub(super) companions: Companions,
     pub(super) shared: Shared,
     pub(super) client: kube::Client,
@@ -155,6 +156,8 @@ impl Namespaces {
             session_key: Arc::new(move |stream| video::session_key(&keys, &own, stream)),
             connector: Arc::clone(&self.options.connector),
             turn: self.options.turn.clone(),
+            face_keys: Arc::new(shared.keys.of_namespace(namespace).of_faces()),
+            photos: Arc::clone(&self.options.photos),
             progress: {
                 let (cache, own) = (Arc::clone(&caches.video_streams), namespace.to_owned());
                 Arc::new(move |it| {

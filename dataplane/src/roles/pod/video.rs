@@ -3,28 +3,27 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use catalog_kube::{Cached, ResourceCache};
+use catalog_kube::{Cached, Namespace, ResourceCache};
+use encryption::MasterKeys;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 use resource_rules::names;
-use resources::VideoStream;
 use resources::video_stream::VideoAnalysisProgress;
+use resources::{FaceCollection, VideoStream};
 use serde_json::{Value, json};
-use video_analysis::{Announce, Models, VideoTasks};
+use video_analysis::{Announce, VideoTasks};
 
 use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
 use crate::services::buckets::BucketReader;
 use crate::services::video;
 
-/// Where an image that users build from Leat's has its models.
-const MODELS_DIR: &str = "/models";
-
 /// Runs until the process receives a stop signal.
 pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let config = args.pod.read_config()?;
+    let key_file = Path::new(&config.tls_dir).join(node_config::FACE_KEYS_FILE);
     let pod = Pod::start(args, config).await?;
-    let videos = pod.watch().await?;
+    let (videos, collections) = (pod.watch().await?, pod.watch::<FaceCollection>().await?);
     let buckets = Arc::new(BucketReader::of_stores(Arc::clone(&pod.context.stores)));
     let tasks = VideoTasks::new(video_analysis::Context {
         video: video::of_namespace(
@@ -39,11 +38,15 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         account: pod.context.account.clone(),
         holder: rand::random(),
         announce: events(&pod, Arc::clone(&videos)),
-        models: Models::new(
-            &pod.data_dir,
-            Path::new(MODELS_DIR),
-            crate::budgets::available_bytes() as u64,
-        ),
+        models: Arc::new(video::models(&pod.data_dir)),
+        collections: Arc::new(Namespace::new(&collections, pod.namespace())),
+        // The operator can add the file after the start.
+        face_keys: Box::new(move || {
+            let text = std::fs::read_to_string(&key_file).map_err(|error| error.to_string());
+            let keys =
+                text.and_then(|text| MasterKeys::parse(&text).map_err(|error| error.to_string()));
+            keys.map_err(|why| format!("{}: {why}", key_file.display()))
+        }),
         console_url: None,
     });
     pod.run(&videos, tasks).await
@@ -73,7 +76,13 @@ impl Worker for VideoTasks {
     }
 
     fn state(it: &VideoAnalysisProgress) -> Value {
-        json!([it.observed_generation, it.last_error, it.left_out, 0 < it.skipped_pictures])
+        json!([
+            it.observed_generation,
+            it.last_error,
+            it.left_out,
+            it.running_processors,
+            0 < it.skipped_pictures
+        ])
     }
 
     fn to_status(progress: &VideoAnalysisProgress) -> Value {

@@ -3,13 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aws_protocol::shapes::{Checks, Shape};
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Authorizer, Changes, Identity, ResourceTarget};
 use catalog::{Phase, Stream};
 use model::{Clock, StreamName};
 use resource_catalog::{CatalogResource, LeaseTable, TableCatalog};
-use serde::de::DeserializeOwned;
 use shard::ShardKey;
 use table_store::{StoredItems, TableError};
 use tokio::time::Instant;
@@ -147,11 +145,4 @@ impl TableService {
             .await
             .map_err(|error| storage_error(table, &error))
     }
-}
-
-/// Decodes a request, and checks the constraints of its shape.
-pub(crate) fn checked<T: Shape + DeserializeOwned>(call: &Call<'_>) -> Result<T, ApiError> {
-    let (input, mut checks) = (call.decode::<T>()?, Checks::default());
-    input.check(&mut checks, "");
-    checks.finish().map(|()| input)
 }

@@ -6,7 +6,9 @@ use std::os::fd::AsFd;
 
 use child_process::message;
 use media::Fragment;
-use pictures::{Accuracy, Colours, DecodeError, Decoder, Footage, Picture, Shown, VideoFragment};
+use pictures::{
+    Accuracy, Colours, DecodeError, Decoder, Footage, PhotoError, Picture, Shown, VideoFragment,
+};
 use sound::Power;
 
 use crate::message::{Job, Reply, TIME_MAX};
@@ -47,7 +49,7 @@ fn decode(
     output: &mut impl Write,
 ) -> io::Result<Result<(), String>> {
     let mut written = Ok(());
-    let mut send = |reply: Reply, planes: &[Vec<u8>]| {
+    let mut send = |(reply, planes): (Reply, Vec<Vec<u8>>)| {
         if written.is_ok() {
             written = message::write(output, &reply)
                 .and_then(|()| planes.iter().try_for_each(|plane| output.write_all(plane)));
@@ -56,20 +58,22 @@ fn decode(
     let decoded = match job {
         Job::Pictures { fragments, times, is_exact } => {
             let accuracy = if *is_exact { Accuracy::Exact } else { Accuracy::Approximate };
-            let each = |Shown { time_ms, picture }| {
-                let Picture { width, height, y, u, v, colours } = picture;
-                let Colours { matrix, is_full_range } = colours;
-                let (width, height) = (width as u32, height as u32);
-                send(Reply::Picture { time_ms, width, height, matrix, is_full_range }, &[y, u, v]);
-            };
+            let each = |Shown { time_ms, picture }| send(picture_reply(time_ms, picture));
             let footage = footage(fragments, bytes);
             let decoded =
                 footage.and_then(|footage| decoder.decode(&footage, times, accuracy, each));
             decoded.map_err(|error| error.to_string())
         }
+        Job::Photo(_) => {
+            let decoded = Picture::from_photo(bytes).map(|picture| send(picture_reply(0, picture)));
+            if matches!(decoded, Err(PhotoError::TooLarge(..))) {
+                send((Reply::TooLarge, Vec::new()));
+            }
+            decoded.map_err(|error| error.to_string())
+        }
         Job::Sound(_) => {
             let each = |time_ms, Power { squares, samples }| {
-                send(Reply::Power { time_ms, squares, samples: samples as u32 }, &[]);
+                send((Reply::Power { time_ms, squares, samples: samples as u32 }, Vec::new()));
             };
             Fragment::parse(bytes).map_err(|error| error.to_string()).and_then(|fragment| {
                 sound::decode(&fragment, bytes, each).map_err(|error| error.to_string())
@@ -77,6 +81,12 @@ fn decode(
         }
     };
     written.map(|()| decoded)
+}
+
+fn picture_reply(time_ms: i64, picture: Picture) -> (Reply, Vec<Vec<u8>>) {
+    let Picture { width, height, y, u, v, colours: Colours { matrix, is_full_range } } = picture;
+    let (width, height) = (width as u32, height as u32);
+    (Reply::Picture { time_ms, width, height, matrix, is_full_range }, vec![y, u, v])
 }
 
 fn footage(fragments: &[(i64, usize)], bytes: &[u8]) -> Result<Footage, DecodeError> {

@@ -1,6 +1,7 @@
-//! The server's side: it asks a child process for the pictures or the sound of a fragment, and checks each reply.
+//! The server's side: it asks a child process for the pictures or the sound of a fragment, or for a photo, and checks each reply.
 
 use std::collections::BTreeSet;
+use std::io::{self, Read};
 
 use child_process::message::{invalid, read_bytes};
 use media::Fragment;
@@ -92,23 +93,53 @@ fn pictures_from(
     let is_exact = accuracy == Accuracy::Exact;
     let job = Job::Pictures { fragments, times: times.clone(), is_exact };
     running.run(&job, &bytes, |reply, input| {
-        let Reply::Picture { time_ms, width, height, matrix, is_full_range } = reply else {
-            return Err(invalid("it is no picture"));
-        };
-        if !times.remove(&time_ms) {
-            return Err(invalid("nobody has asked for this picture"));
-        }
-        if !(1..=PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
-            return Err(invalid(format!("a picture has {width} × {height} pixels")));
-        }
-        let (width, height) = (width as usize, height as usize);
-        let colours = width.div_ceil(2) * height.div_ceil(2);
-        let y = read_bytes(input, width * height)?;
-        let (u, v) = (read_bytes(input, colours)?, read_bytes(input, colours)?);
-        let colours = Colours { matrix, is_full_range };
-        each(Shown { time_ms, picture: Picture { width, height, y, u, v, colours } });
+        each(read_picture(&reply, input, &mut times)?);
         Ok(())
     })
+}
+
+/// `times` has the pictures that are still expected.
+fn read_picture(
+    reply: &Reply,
+    input: &mut impl Read,
+    times: &mut BTreeSet<i64>,
+) -> io::Result<Shown> {
+    let &Reply::Picture { time_ms, width, height, matrix, is_full_range } = reply else {
+        return Err(invalid("it is no picture"));
+    };
+    if !times.remove(&time_ms) {
+        return Err(invalid("nobody has asked for this picture"));
+    }
+    if !(1..=PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
+        return Err(invalid(format!("a picture has {width} × {height} pixels")));
+    }
+    let (width, height) = (width as usize, height as usize);
+    let colours = width.div_ceil(2) * height.div_ceil(2);
+    let y = read_bytes(input, width * height)?;
+    let (u, v) = (read_bytes(input, colours)?, read_bytes(input, colours)?);
+    let colours = Colours { matrix, is_full_range };
+    Ok(Shown { time_ms, picture: Picture { width, height, y, u, v, colours } })
+}
+
+/// Decodes a JPEG or PNG file.
+///
+/// # Errors
+/// See [`DecodeError`].
+pub fn photo(file: &[u8]) -> Result<Picture, DecodeError> {
+    let (mut times, mut picture, mut is_too_large) = (BTreeSet::from([0]), None, false);
+    let decoded = Program::own().start()?.run(&Job::Photo(file.len()), &[file], |reply, input| {
+        match reply {
+            Reply::TooLarge => is_too_large = true,
+            _ => picture = Some(read_picture(&reply, input, &mut times)?.picture),
+        }
+        Ok(())
+    });
+    match decoded {
+        Err(DecodeError::Media(why)) if is_too_large => Err(DecodeError::TooLarge(why)),
+        _ => decoded.and_then(|()| {
+            picture.ok_or_else(|| DecodeError::Invalid(invalid("it has no picture")))
+        }),
+    }
 }
 
 /// Calls `each` for the frames of the first audio track, with their times after the start of the fragment.

@@ -1,4 +1,4 @@
-//! Runs the decoders of video and sound in a child process.
+//! Runs the decoders of video, sound and photos in a child process.
 //!
 //! The decoders have unsafe code, and producers can send any bytes. So a process decodes the media of only one video stream.
 //! It has no credentials, cannot open files or sockets, and has limits on memory and time. The server trusts none of its output.
@@ -16,5 +16,5 @@ mod message;
 mod process;
 
 pub use child::serve;
-pub use decode::{Decoder, sound};
+pub use decode::{Decoder, photo, sound};
 pub use process::{COMMAND, DecodeError};

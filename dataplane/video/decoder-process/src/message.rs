@@ -17,6 +17,8 @@ pub(crate) enum Job {
     Pictures { fragments: Vec<(i64, usize)>, times: BTreeSet<i64>, is_exact: bool },
     /// The size of the fragment.
     Sound(usize),
+    /// The size of a JPEG or PNG file. Its picture has the time 0.
+    Photo(usize),
 }
 
 impl Job {
@@ -24,7 +26,7 @@ impl Job {
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Job::Pictures { fragments, .. } => fragments.iter().map(|(_, size)| size).sum(),
-            Job::Sound(size) => *size,
+            Job::Sound(size) | Job::Photo(size) => *size,
         }
     }
 }
@@ -35,6 +37,8 @@ pub(crate) enum Reply {
     Unrestricted(String),
     /// The planes Y, U and V follow it.
     Picture { time_ms: i64, width: u32, height: u32, matrix: u8, is_full_range: bool },
+    /// The photo has too many pixels.
+    TooLarge,
     /// The sound of one frame.
     Power { time_ms: i64, squares: f64, samples: u32 },
     /// The last reply to a job. The error is a message for people.

@@ -18,6 +18,9 @@ pub enum DecodeError {
     /// The decoder has refused the media.
     #[error("{0}")]
     Media(String),
+    /// A photo has too many pixels.
+    #[error("{0}")]
+    TooLarge(String),
     #[error("the decoder's process cannot be started: {0}")]
     Start(io::Error),
     #[error("the decoder needed more than {} seconds", TIME_MAX.as_secs())]

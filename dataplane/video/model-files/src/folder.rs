@@ -1,5 +1,6 @@
 //! Writes a folder of downloads, all or nothing.
 
+use std::cmp::Reverse;
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::os::unix::fs::PermissionsExt;
@@ -49,6 +50,16 @@ impl NewFolder {
             fs::rename(target, old.path())?;
         }
         fs::rename(self.path(), target)
+    }
+}
+
+/// Deletes all downloads but the newest ones.
+pub fn remove_oldest(downloads: &Path, kept: usize) {
+    let mut folders: Vec<_> = fs::read_dir(downloads).into_iter().flatten().flatten().collect();
+    folders.sort_by_cached_key(|it| Reverse(it.metadata().and_then(|it| it.modified()).ok()));
+    for old in folders.iter().skip(kept) {
+        // It only takes space.
+        let _ = fs::remove_dir_all(old.path());
     }
 }
 

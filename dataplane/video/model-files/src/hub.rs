@@ -51,6 +51,8 @@ fn innermost(error: &(dyn std::error::Error + 'static)) -> String {
 /// A model on a hub, and its place on the disk.
 pub struct HubModel {
     pub repository: String,
+    /// A lower limit than the usual one for the size of all files.
+    pub bytes_max: Option<u64>,
     revision: String,
     file: Option<String>,
     endpoint: String,
@@ -72,6 +74,7 @@ impl HubModel {
         let variable = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
         settings.path.is_none().then(|| HubModel {
             repository,
+            bytes_max: None,
             revision: revision.unwrap_or_else(|| "main".to_owned()),
             file,
             // The token of the server must not reach an address that a resource names.
@@ -113,8 +116,14 @@ impl HubModel {
         if blocking(is_current).await? {
             return Ok(());
         }
+        let (mut done, total) = (0, files.iter().map(|(_, entry)| entry.size).sum::<u64>());
+        if let Some(limit) = self.bytes_max.filter(|limit| *limit < total) {
+            let (total, limit) = (total >> 20, limit >> 20);
+            return Err(DownloadError::Files(format!(
+                "it has {total} MiB, and the limit is {limit}; use a model server"
+            )));
+        }
         let new = NewFolder::create(&self.downloads)?;
-        let (mut done, total) = (0, files.iter().map(|(_, entry)| entry.size).sum());
         for (name, entry) in files {
             let url = self.url(&[], &["resolve", &self.revision], &entry.path)?;
             let (mut file, mut hasher) = (File::create(new.path().join(name))?, entry.hasher());

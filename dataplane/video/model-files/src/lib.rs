@@ -7,6 +7,7 @@
 //!
 //! A folder gets its name only when all its files are complete, durable and have the right checksums.
 
+mod faces;
 mod folder;
 mod hub;
 mod listing;
@@ -14,6 +15,8 @@ pub mod runtime;
 
 use std::path::{Path, PathBuf};
 
+pub use faces::face_models;
+pub use folder::remove_oldest;
 pub use hub::{DownloadError, HubModel};
 
 /// The folder for downloads.

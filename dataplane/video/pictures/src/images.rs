@@ -25,6 +25,16 @@ pub struct ImageSettings {
 }
 
 impl ImageSettings {
+    /// The settings that scale a picture down, if a side of it is longer.
+    #[must_use]
+    pub fn within(format: ImageFormat, picture: &Picture, side_max: usize) -> ImageSettings {
+        let side = |pixels: usize| Some(pixels.min(side_max));
+        match picture.width < picture.height {
+            true => ImageSettings { format, width: None, height: side(picture.height) },
+            false => ImageSettings { format, width: side(picture.width), height: None },
+        }
+    }
+
     /// Only PNG is lossless.
     #[must_use]
     pub fn accuracy(&self) -> Accuracy {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  Footage ─► Decoder ─► Picture ─► scaled ─► jpeg, png, Rgb
-//!                               └─► resampled, for models
+//!  JPEG, PNG ─► from_photo ─┘  └─► resampled or cut, for models
 //! ```
 //!
 //! The crate uses no sockets, files or clocks. Before a decoder receives a header, its sizes are checked, because producers
@@ -14,12 +14,16 @@ mod error;
 mod footage;
 mod images;
 mod jpeg;
+mod photo;
 mod picture;
 mod png;
 mod resample;
+mod warp;
 
 pub use decode::{Accuracy, Decoder, Shown};
 pub use error::{DecodeError, EncodeError, PIXELS_MAX};
 pub use footage::{Footage, VideoFragment};
 pub use images::{ImageFormat, ImageSettings};
+pub use photo::{PHOTO_PIXELS_MAX, PhotoError};
 pub use picture::{Colours, Picture, Rgb};
+pub use warp::Square;

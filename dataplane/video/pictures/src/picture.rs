@@ -62,6 +62,20 @@ impl Colours {
 }
 
 impl Picture {
+    /// A grey picture.
+    #[must_use]
+    pub fn blank(width: usize, height: usize) -> Picture {
+        let none = vec![128; width.div_ceil(2) * height.div_ceil(2)];
+        Picture {
+            width,
+            height,
+            y: vec![128; width * height],
+            u: none.clone(),
+            v: none,
+            colours: Colours::default(),
+        }
+    }
+
     /// Scales the picture. Each new pixel is the mean of the pixels that it covers.
     ///
     /// # Panics

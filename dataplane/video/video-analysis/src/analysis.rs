@@ -35,14 +35,18 @@ pub(crate) fn is_analysed(spec: &VideoStreamSpec) -> bool {
 fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
     let detectors = spec.detectors.as_deref().unwrap_or_default();
     let select = |is_of_kind: fn(&&Detector) -> bool| {
-        detectors.iter().filter(is_of_kind).collect::<Vec<_>>()
+        detectors
+            .iter()
+            .filter(|it| it.enabled != Some(false))
+            .filter(is_of_kind)
+            .collect::<Vec<_>>()
     };
     let mut parts = vec![
         (MOTION.to_owned(), select(|it| it.motion.is_some())),
         (AUDIO.to_owned(), select(|it| it.audio.is_some())),
     ];
     parts.retain(|(_, detectors)| !detectors.is_empty());
-    let models = select(|it| it.model.is_some() || it.open_inference.is_some()).into_iter();
+    let models = select(|it| it.has_object_model() || it.faces.is_some()).into_iter();
     parts.extend(models.map(|model| (format!("{MODEL_PREFIX}{}", model.name), vec![model])));
     if spec.warm_storage.is_some() {
         parts.push((WARM_STORAGE.to_owned(), Vec::new()));

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use connectors::Environment;
-use resource_catalog::VideoStream;
+use encryption::MasterKeys;
+use model_pool::Models;
+use resource_catalog::{CollectionCatalog, VideoStream};
 use video_store::VideoStore;
-
-use crate::models::Models;
 
 /// Tells people about an alert of a video stream: its name and its text.
 pub type Announce = Arc<dyn Fn(&VideoStream, &str, &str) + Send + Sync>;
@@ -20,7 +20,10 @@ pub struct Context {
     /// The id of this process as a holder of leases. It is unique among all processes.
     pub holder: u64,
     pub announce: Announce,
-    pub models: Models,
+    pub models: Arc<Models>,
+    pub collections: Arc<CollectionCatalog>,
+    /// Reads the keys of the collections. The error is a message for people.
+    pub face_keys: Box<dyn Fn() -> Result<MasterKeys, String> + Send + Sync>,
     /// The address of the console, for alerts that name none.
     pub console_url: Option<String>,
 }

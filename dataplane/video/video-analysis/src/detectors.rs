@@ -14,7 +14,7 @@ use vision::{Alerts, Detection, DueAlert, Event, InvalidDetector, Method, Seen, 
 
 use crate::context::Context;
 use crate::decoding::Decoding;
-use crate::local_model::LocalModel;
+use crate::inference::Inference;
 use crate::model_server::ModelServer;
 use crate::receivers::{Message, Receivers};
 use crate::sampling::{Sampler, interval_ms};
@@ -45,7 +45,7 @@ struct RunningDetector {
     settings: Detector,
     detection: Detection,
     server: Option<ModelServer>,
-    local: Option<LocalModel>,
+    inference: Option<Inference>,
     meter: LevelMeter,
     receivers: Receivers,
 }
@@ -74,12 +74,6 @@ impl Detectors {
         let notifications = spec.notifications.as_ref();
         let run = |settings: &&Detector| {
             let detection = Detection::new(settings)?;
-            let server = match (&detection.method, &settings.open_inference) {
-                (Method::Model(endpoint), Some(model)) => {
-                    Some(ModelServer::new(environment, model, (**endpoint).clone()))
-                }
-                _ => None,
-            };
             let default = || notifications.and_then(|it| it.stream.as_ref());
             let stream = settings.stream.as_ref().or_else(default);
             let webhook = notifications.and_then(|it| it.webhook.as_ref());
@@ -88,11 +82,11 @@ impl Detectors {
             Ok(RunningDetector {
                 settings: (*settings).clone(),
                 detection,
-                server,
-                local: settings
-                    .model
+                server: settings
+                    .open_inference
                     .as_ref()
-                    .map(|it| LocalModel::new(shared.context, shared.stream, it)),
+                    .map(|it| ModelServer::new(environment, it)),
+                inference: Inference::new(shared.context, shared.stream, settings),
                 meter,
                 receivers,
             })
@@ -117,7 +111,15 @@ impl Detectors {
 
     /// Loads the models. It blocks the thread until they are ready.
     pub(crate) fn prepare(&mut self, waiting: &Waiting<'_>) {
-        self.detectors.iter_mut().flat_map(|it| &mut it.local).for_each(|it| it.prepare(waiting));
+        self.detectors
+            .iter_mut()
+            .flat_map(|it| &mut it.inference)
+            .for_each(|it| it.prepare(waiting));
+        let processors =
+            self.detectors.iter().map(|it| &it.settings).filter(|it| it.stream_processor.is_some());
+        waiting
+            .status
+            .update(|status| status.processors = processors.map(|it| it.name.clone()).collect());
     }
 
     /// Analyses a fragment. It blocks the thread while it decodes, and while it waits for a model.
@@ -165,7 +167,10 @@ impl Detectors {
         let times = selected.keys().copied().collect();
         let (reporter, arrived) =
             (&self.reporter, UnixMillis(fragment.server_ms + fragment.length_ms));
-        let mut follow = |detector: &mut RunningDetector, shown: &Shown, objects| {
+        let mut follow = |detector: &mut RunningDetector, shown: &Shown, mut objects| {
+            if let (Some(_), Some(inference)) = (&detector.server, &mut detector.inference) {
+                objects = inference.add_votes(objects, shown, arrived, waiting);
+            }
             let events = detector.detection.follow(shown.time_ms, objects);
             let source = reporter.source(fragment, shown.time_ms.saturating_sub(start_ms));
             reporter.report(&source, detector, &events, Some(&shown.picture), found);
@@ -173,9 +178,11 @@ impl Detectors {
         let each = |shown: Shown| {
             for at in selected.remove(&shown.time_ms).unwrap_or_default() {
                 let detector = &mut self.detectors[at];
-                let objects = match (&mut detector.detection.method, &mut detector.local) {
+                let objects = match (&mut detector.detection.method, &mut detector.inference) {
                     (Method::Motion(motion), _) => Some(motion.find(shown.time_ms, &shown.picture)),
-                    (Method::Onnx(gate), Some(model)) => model.find(gate, &shown, arrived, waiting),
+                    (Method::Gated(gate), Some(inference)) => {
+                        inference.find(gate, &shown, arrived, waiting)
+                    }
                     _ => None,
                 };
                 objects.into_iter().for_each(|objects| follow(detector, &shown, objects));
@@ -256,7 +263,15 @@ impl Reporter {
         picture: Option<&Picture>,
         found: &mut Found,
     ) {
-        for record in events.iter().filter_map(|event| detector.detection.record(source, event)) {
+        let of_picture = detector
+            .inference
+            .as_ref()
+            .and_then(|it| detector.detection.picture_record(source, &it.faces));
+        for record in events
+            .iter()
+            .filter_map(|event| detector.detection.record(source, event))
+            .chain(of_picture)
+        {
             found.messages.push(Message { receivers: detector.receivers.clone(), record });
         }
         let mut alerts = self.alerts.lock().unwrap_or_else(PoisonError::into_inner);

@@ -13,17 +13,19 @@
 //! detector, and never the producers. The position moves on when the results of a fragment have been accepted. After a crash,
 //! the results of one fragment can therefore repeat.
 
+mod amazon;
 mod analysis;
 mod camera_task;
 mod cameras;
 mod context;
 mod decoding;
 mod detectors;
+mod faces;
+mod finders;
 mod follow;
 mod images;
-mod local_model;
+mod inference;
 mod model_server;
-mod models;
 mod receivers;
 mod sampling;
 mod skipping;
@@ -33,5 +35,4 @@ mod tasks;
 mod warm_storage;
 
 pub use context::{Announce, Context};
-pub use models::Models;
 pub use tasks::VideoTasks;

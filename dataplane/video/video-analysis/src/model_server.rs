@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use connectors::{Environment, HttpService};
+use connectors::Environment;
+use model_pool::ServerConnection;
 use pictures::{Picture, Shown};
 use resources::video_stream::OpenInferenceDetector;
-use vision::{DetectedObject, Endpoint, InferRequest, Model, RESPONSE_BYTES_MAX};
+use vision::{DetectedObject, Model};
 
 use crate::status::Waiting;
 
@@ -14,9 +15,6 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const REFUSALS_MAX: u32 = 10;
 /// Limits the memory of a batch: four pictures of 4K reach it.
 const BATCH_PIXELS_MAX: usize = 30_000_000;
-const TIMEOUT_MS: u32 = 1_000;
-const METADATA_BYTES_MAX: usize = 1 << 20;
-const JSON_LENGTH: &str = "inference-header-content-length";
 
 /// The objects in a picture were not found. The texts are for people.
 #[derive(Debug, thiserror::Error)]
@@ -30,8 +28,7 @@ enum FindError {
 
 /// The connection to a model.
 pub(crate) struct ModelServer {
-    service: HttpService,
-    endpoint: Endpoint,
+    server: ServerConnection,
     /// `None` until the server has described the model, and after each failure.
     model: Option<Model>,
     /// The pictures that wait for the server.
@@ -39,16 +36,12 @@ pub(crate) struct ModelServer {
 }
 
 impl ModelServer {
-    pub(crate) fn new(
-        environment: &Environment,
-        settings: &OpenInferenceDetector,
-        endpoint: Endpoint,
-    ) -> ModelServer {
-        let timeout = settings.timeout_milliseconds.unwrap_or(TIMEOUT_MS);
-        let timeout = Duration::from_millis(timeout.into());
-        let (token, tls) = (settings.token_ref.as_ref(), settings.tls.as_ref());
-        let service = HttpService::new(environment, &settings.url, token, tls, timeout);
-        ModelServer { service, endpoint, model: None, batch: Vec::new() }
+    pub(crate) fn new(environment: &Environment, settings: &OpenInferenceDetector) -> ModelServer {
+        ModelServer {
+            server: ServerConnection::new(environment, settings),
+            model: None,
+            batch: Vec::new(),
+        }
     }
 
     /// Adds a picture to the batch, and analyses the batch if it is full.
@@ -59,7 +52,8 @@ impl ModelServer {
     ) -> Vec<(Shown, Vec<DetectedObject>)> {
         self.batch.push(shown.clone());
         let pixels: usize = self.batch.iter().map(|it| it.picture.width * it.picture.height).sum();
-        let is_full = BATCH_PIXELS_MAX <= pixels || self.endpoint.batch_size() <= self.batch.len();
+        let is_full =
+            BATCH_PIXELS_MAX <= pixels || self.server.endpoint.batch_size() <= self.batch.len();
         if is_full { self.analyse_batch(waiting) } else { Vec::new() }
     }
 
@@ -121,25 +115,18 @@ impl ModelServer {
         model: Model,
         pictures: &[Picture],
     ) -> Result<Vec<Vec<DetectedObject>>, String> {
-        let InferRequest { path, json_length, body, placements } = model.request(pictures);
-        let content = if json_length.is_some() { "octet-stream" } else { "json" };
-        let mut headers = vec![("content-type", format!("application/{content}"))];
-        headers.extend(json_length.map(|length| (JSON_LENGTH, length.to_string())));
-        let reply = self.service.post(&path, &headers, body.into(), RESPONSE_BYTES_MAX).await;
-        let reply = reply.map_err(|failure| failure.to_string())?;
-        let length = reply.headers.get(JSON_LENGTH).and_then(|it| it.to_str().ok()?.parse().ok());
-        let objects = model.read(&placements, length, &reply.body);
+        let request = model.request(pictures);
+        let placements = request.placements.clone();
+        let objects = model.read(&placements, &self.server.infer(request).await?);
         let objects = objects.map_err(|error| error.to_string())?;
         self.model = Some(model);
         Ok(objects)
     }
 
     async fn connect(&self) -> Result<Model, String> {
-        // Not all servers describe themselves.
-        let server = self.service.get(Endpoint::SERVER_PATH, METADATA_BYTES_MAX).await;
-        let server = server.map(|reply| reply.body).unwrap_or_default();
-        let model = self.service.get(&self.endpoint.model_path(), METADATA_BYTES_MAX).await;
-        let model = model.map_err(|failure| failure.to_string())?;
-        self.endpoint.connect(&server, &model.body).map_err(|error| error.to_string())
+        self.server
+            .endpoint
+            .connect(self.server.describe().await?)
+            .map_err(|error| error.to_string())
     }
 }

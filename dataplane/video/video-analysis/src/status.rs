@@ -16,6 +16,8 @@ pub(crate) struct Status {
     pub(crate) fragments: u64,
     pub(crate) detections: u64,
     pub(crate) skipped_pictures: u64,
+    /// The detectors of stream processors that read fragments.
+    pub(crate) processors: Vec<String>,
     /// Why the analysis does not go on. `None` while it does.
     pub(crate) error: Option<String>,
 }
@@ -51,6 +53,7 @@ impl Status {
             fragments: self.fragments.max(other.fragments),
             detections: self.detections + other.detections,
             skipped_pictures: self.skipped_pictures + other.skipped_pictures,
+            processors: [self.processors, other.processors].concat(),
             error: self.error.or(other.error),
         }
     }
@@ -66,10 +69,6 @@ pub(crate) struct Waiting<'a> {
 }
 
 impl Waiting<'_> {
-    pub(crate) fn is_stopped(&self) -> bool {
-        *self.is_stopped.borrow() || self.is_stopped.has_changed().is_err()
-    }
-
     /// Returns `None` if the analysis is stopped first.
     pub(crate) fn run<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         let mut is_stopped = self.is_stopped.clone();

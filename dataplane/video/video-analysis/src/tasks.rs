@@ -81,8 +81,14 @@ impl VideoTasks {
     /// its camera has ended.
     pub fn progress(&self, stream: StreamUid) -> Option<VideoAnalysisProgress> {
         let analysis = self.analyses.get(&stream).map(|(_, analysis)| analysis.status());
-        let Status { waiting_since, fragments, detections, skipped_pictures, mut error } =
-            analysis.unwrap_or_default();
+        let Status {
+            waiting_since,
+            fragments,
+            detections,
+            skipped_pictures,
+            processors,
+            mut error,
+        } = analysis.unwrap_or_default();
         let camera = self.cameras.status(stream);
         if let Some(camera) = camera.as_ref().filter(|it| it.connected_since.is_none()) {
             error = Some(format!("no media from the camera: {}", camera.last_error.as_ref()?));
@@ -93,6 +99,7 @@ impl VideoTasks {
             fragments,
             detections,
             skipped_pictures,
+            running_processors: processors,
             last_error: error,
             left_out: omissions.iter().map(ToString::to_string).collect(),
             ..VideoAnalysisProgress::default()

@@ -79,7 +79,8 @@ impl VideoService {
         }
     }
 
-    pub(crate) fn catalog(&self) -> &Arc<VideoCatalog> {
+    #[must_use]
+    pub fn catalog(&self) -> &Arc<VideoCatalog> {
         &self.options.store.options.catalog
     }
 
@@ -98,7 +99,10 @@ impl VideoService {
     }
 
     /// Changes the settings of a video stream, which raises its version in the API.
-    pub(crate) async fn change(
+    ///
+    /// # Errors
+    /// See [`Changes::change`].
+    pub async fn change(
         &self,
         name: &StreamName,
         decide: impl Fn(&mut VideoStream) -> Result<bool, ApiError>,

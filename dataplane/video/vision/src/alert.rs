@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use percent_encoding::utf8_percent_encode;
 use pictures::{ImageFormat, ImageSettings, Picture};
-use resources::video_stream::{Alert, Detector, VideoStreamSpec};
+use resources::video_stream::{Alert, Detector, FaceResult, VideoStreamSpec};
 use serde::Serialize;
 
+use crate::faces::Verdict;
 use crate::geometry::BoundingBox;
 use crate::inference::IN_PATH;
 use crate::object::{Stay, TrackedObject};
@@ -106,7 +107,9 @@ impl Alerts {
     /// one alert.
     pub fn check(&mut self, source: &Source, seen: Seen) -> Vec<DueAlert> {
         let now_ms = source.server_ms.saturating_add(source.offset_ms);
-        let usually_has_picture = seen.detector.model.is_some() && !self.is_encrypted;
+        let Detector { model, detect_labels, faces, .. } = seen.detector;
+        let usually_has_picture =
+            (model.is_some() || detect_labels.is_some() || faces.is_some()) && !self.is_encrypted;
         let due = self.rules.iter_mut().enumerate().filter_map(|(index, rule)| {
             let objects = rule.check(now_ms, &seen.detector.name, seen.objects)?;
             let message = message(&rule.settings, &objects);
@@ -136,17 +139,13 @@ fn link(console_url: &str, video_stream: &str, time_ms: i64) -> String {
 
 /// A JPEG file in base64.
 fn with_boxes(picture: &Picture, objects: &[&TrackedObject]) -> Option<String> {
-    let side = |pixels: usize| Some(pixels.min(PICTURE_SIDE_MAX));
-    let (width, height) = match picture.width < picture.height {
-        true => (None, side(picture.height)),
-        false => (side(picture.width), None),
-    };
     // The box of an object that this picture lacks would show nothing.
     let edges = objects.iter().filter(|object| object.missed_ms == 0).map(|object| {
         let BoundingBox { left, top, width, height } = object.bounds;
         [left, top, left + width, top + height].map(|percent| percent / 100.0)
     });
-    let settings = ImageSettings { format: ImageFormat::Jpeg(PICTURE_QUALITY), width, height };
+    let settings =
+        ImageSettings::within(ImageFormat::Jpeg(PICTURE_QUALITY), picture, PICTURE_SIDE_MAX);
     let file = settings.write_with_rectangles(picture, &edges.collect::<Vec<_>>()).ok()?;
     Some(base64_simd::STANDARD.encode_to_string(file))
 }
@@ -194,7 +193,14 @@ fn fulfils(alert: &Alert, object: &TrackedObject) -> bool {
     } else {
         is_long_in(&alert.zones, &object.zones) || is_long_in(&alert.lines, &object.lines)
     };
+    let is_selected = |results: &Vec<FaceResult>| {
+        object.verdict.as_ref().map(Verdict::result).is_some_and(|(result, name)| {
+            let is_named = |(names, name): (&Vec<String>, &str)| names.iter().any(|it| it == name);
+            results.contains(&result) && alert.names.as_ref().zip(name).is_none_or(is_named)
+        })
+    };
     is_there
+        && alert.faces.as_ref().is_none_or(is_selected)
         && alert.classes.as_ref().is_none_or(|classes| classes.contains(&object.class))
         && (alert.moving != Some(true) || object.speed.direction().is_some())
 }

@@ -92,6 +92,7 @@ fn object(time_ms: i64, class: &str) -> TrackedObject {
         missed_ms: 0,
         zones: Vec::new(),
         lines: Vec::new(),
+        verdict: None,
     }
 }
 

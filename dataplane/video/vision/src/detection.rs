@@ -1,15 +1,16 @@
 //! One detector of a video stream.
 
-use resources::video_stream::{Detector, RecordFormat};
+use resources::video_stream::{Detector, MotionDetector, RecordFormat};
 
 use crate::audio::Audio;
 use crate::event::{Event, Events};
+use crate::faces::SeenFace;
 use crate::gate::MotionGate;
-use crate::geometry::Polygon;
-use crate::inference::Endpoint;
+use crate::geometry::{BoundingBox, Polygon};
 use crate::motion::Motion;
 use crate::object::{DetectedObject, TrackedObject};
-use crate::record::{Source, event_record, level_record, rekognition_record};
+use crate::record::{Source, event_record, level_record};
+use crate::rekognition::{object_record, picture_record};
 use crate::track::Tracker;
 
 /// A detector of a video stream, with what it knows from earlier pictures.
@@ -19,6 +20,7 @@ pub struct Detection {
     name: String,
     format: RecordFormat,
     identities: Option<Vec<String>>,
+    follows_faces: bool,
     /// Areas without objects. Motion detection excludes their pixels itself.
     excluded: Vec<Polygon>,
     tracker: Tracker,
@@ -36,9 +38,9 @@ pub enum Method {
     Motion(Motion),
     /// Connect to the model, and call [`Model::request`](crate::Model::request) and [`Model::read`](crate::Model::read) for
     /// each picture.
-    Model(Box<Endpoint>),
-    /// Call [`MotionGate::known`] for each picture, and run the [`OnnxModel`](crate::OnnxModel) if it knows no objects.
-    Onnx(Box<MotionGate>),
+    Model,
+    /// Call [`MotionGate::known`] for each picture, and run a model if it knows no objects.
+    Gated(Box<MotionGate>),
     /// Call [`Audio::follow`] for each level of the sound.
     Audio(Box<Audio>),
 }
@@ -46,7 +48,7 @@ pub enum Method {
 /// The detector cannot run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidDetector {
-    #[error("motion, model, openInference and audio are not set; set one")]
+    #[error("motion, model, openInference, detectLabels, faces and audio are not set; set one")]
     NoMethod,
     #[error(
         "openInference.url: gRPC is not supported; use the server's HTTP port, as in http://triton:8000"
@@ -64,17 +66,23 @@ impl Detection {
         let excluded: Vec<Polygon> = excluded.into_iter().map(Polygon::from).collect();
         let lines = detector.lines.as_deref().unwrap_or_default();
         let cooldown_seconds = detector.cooldown_seconds.unwrap_or(0);
+        let gated = |motion: &Option<MotionDetector>, always| {
+            (
+                Method::Gated(Box::new(MotionGate::new(motion.as_ref(), always, excluded.clone()))),
+                excluded.clone(),
+            )
+        };
         let (method, excluded) = match detector {
             Detector { motion: Some(motion), .. } => {
                 (Method::Motion(Motion::new(motion, excluded)), Vec::new())
             }
-            Detector { model: Some(model), .. } => {
-                (Method::Onnx(Box::new(MotionGate::new(model, excluded.clone()))), excluded)
-            }
+            Detector { model: Some(model), .. } => gated(&model.motion, model.always),
+            Detector { detect_labels: Some(labels), .. } => gated(&labels.motion, labels.always),
             Detector { open_inference: Some(model), .. } => match model.url.starts_with("grpc") {
                 true => return Err(InvalidDetector::Grpc),
-                false => (Method::Model(Box::new(Endpoint::new(model))), excluded),
+                false => (Method::Model, excluded),
             },
+            Detector { faces: Some(faces), .. } => gated(&faces.motion, faces.always),
             Detector { audio, .. } => {
                 let audio = audio.as_ref().ok_or(InvalidDetector::NoMethod)?;
                 (Method::Audio(Box::new(Audio::new(audio, cooldown_seconds))), Vec::new())
@@ -86,8 +94,14 @@ impl Detection {
             name: detector.name.clone(),
             format: detector.record_format.unwrap_or(RecordFormat::Leat),
             identities: detector.identities.clone(),
+            follows_faces: detector.follows_faces(),
             excluded,
-            events: Events::new(included.into_iter(), lines, cooldown_seconds),
+            events: Events::new(
+                included.into_iter(),
+                lines,
+                cooldown_seconds,
+                detector.faces.is_some(),
+            ),
             objects: Vec::new(),
             time_ms: None,
             now_ms: 0,
@@ -101,11 +115,20 @@ impl Detection {
         let elapsed_ms = self.time_ms.map_or(0, |before| time_ms.saturating_sub(before).max(0));
         self.time_ms = Some(time_ms);
         self.now_ms = self.now_ms.saturating_add(elapsed_ms);
-        objects.retain(|it| !self.excluded.iter().any(|zone| zone.contains(it.bounds.foot())));
+        objects.retain(|it| !self.is_excluded(&it.bounds));
         let ended = self.tracker.follow(time_ms, elapsed_ms, objects);
         let (events, objects) = self.events.find(self.now_ms, &self.tracker.tracks, &ended);
         self.objects = objects;
+        if let Method::Gated(gate) = &mut self.method
+            && self.tracker.tracks.iter().any(|track| self.events.is_undecided(track))
+        {
+            gate.open();
+        }
         events
+    }
+
+    fn is_excluded(&self, bounds: &BoundingBox) -> bool {
+        self.excluded.iter().any(|zone| zone.contains(bounds.foot()))
     }
 
     /// The objects that are there, also outside the zones of the detector.
@@ -128,9 +151,18 @@ impl Detection {
     pub fn record(&self, source: &Source, event: &Event) -> Option<Vec<u8>> {
         match self.format {
             RecordFormat::Leat => Some(event_record(source, &self.name, event)),
-            RecordFormat::Rekognition => {
-                rekognition_record(source, event, self.identities.as_deref())
-            }
+            RecordFormat::Rekognition if self.follows_faces => None,
+            RecordFormat::Rekognition => object_record(source, event, self.identities.as_deref()),
         }
+    }
+
+    /// Writes the record of the faces in a picture as JSON. `None` when the format has records for events instead.
+    #[must_use]
+    pub fn picture_record(&self, source: &Source, faces: &[SeenFace]) -> Option<Vec<u8>> {
+        let is_reported = |face: &&SeenFace| {
+            self.events.is_analysed(face.bounds.foot()) && !self.is_excluded(&face.bounds)
+        };
+        (self.follows_faces && self.format == RecordFormat::Rekognition)
+            .then(|| picture_record(source, faces.iter().filter(is_reported)))
     }
 }

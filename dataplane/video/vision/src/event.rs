@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use resources::video_stream::{Line, Zone};
 
+use crate::faces::{Verdict, has_face};
 use crate::geometry::{Polygon, Position, Segment};
 use crate::object::{Stay, TrackedObject};
 use crate::track::Track;
@@ -33,6 +34,8 @@ pub enum EventType {
         line: String,
         direction: Crossing,
     },
+    /// The search for the face of the object has a first result, or another one.
+    Identified,
     /// The object is not seen any more.
     Ended,
 }
@@ -50,6 +53,7 @@ pub(crate) struct Events {
     zones: Vec<(String, Polygon)>,
     lines: Vec<(String, Segment)>,
     cooldown_ms: i64,
+    searches_faces: bool,
     /// The times of the last events.
     last: BTreeMap<(EventType, String, Vec<String>), i64>,
     visits: BTreeMap<u64, Visit>,
@@ -63,6 +67,20 @@ struct Visit {
     lines: Vec<AtLine>,
     /// Crossed lines and left zones. They wait until the object is confirmed.
     moves: Vec<EventType>,
+    /// The last reported one.
+    verdict: Option<Verdict>,
+}
+
+impl Visit {
+    /// Returns true if the object has a result that was not reported yet.
+    fn is_identified(&mut self, object: &TrackedObject) -> bool {
+        let Some(verdict) = object.verdict.as_ref().filter(|_| self.has_appeared) else {
+            return false;
+        };
+        self.verdict
+            .replace(verdict.clone())
+            .is_none_or(|before| before.result() != verdict.result())
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -84,11 +102,13 @@ impl Events {
         zones: impl Iterator<Item = &'a Zone>,
         lines: &[Line],
         cooldown_seconds: u32,
+        searches_faces: bool,
     ) -> Events {
         Events {
             zones: zones.map(|zone| (zone.name.clone(), Polygon::from(zone))).collect(),
             lines: lines.iter().map(|line| (line.name.clone(), Segment::from(line))).collect(),
             cooldown_ms: i64::from(cooldown_seconds) * 1000,
+            searches_faces,
             last: BTreeMap::new(),
             visits: BTreeMap::new(),
         }
@@ -115,8 +135,9 @@ impl Events {
             visit.moves.extend(moves);
             if track.is_confirmed {
                 let moves = std::mem::take(&mut visit.moves);
-                let object = self.object(&visit, now_ms, track);
-                let happened = self.happened(&mut visit, now_ms, &object, moves);
+                let object = self.object(&visit, now_ms, track, false);
+                let mut happened = self.happened(&mut visit, now_ms, &object, moves);
+                happened.extend(visit.is_identified(&object).then_some(EventType::Identified));
                 let event = |event_type| Event { event_type, object: object.clone() };
                 events.extend(happened.into_iter().map(event));
                 objects.push(object);
@@ -124,13 +145,38 @@ impl Events {
             self.visits.insert(track.id, visit);
         }
         for track in ended {
-            let visit = visits.remove(&track.id).unwrap_or_default();
+            let mut visit = visits.remove(&track.id).unwrap_or_default();
+            let object = self.object(&visit, now_ms, track, true);
+            if visit.is_identified(&object) {
+                events.push(Event { event_type: EventType::Identified, object: object.clone() });
+            }
+            // Alerts must not miss a person who has left before the search had a result.
+            if object.verdict.is_some() {
+                objects.push(object.clone());
+            }
             if visit.has_appeared {
-                let object = self.object(&visit, now_ms, track);
                 events.push(Event { event_type: EventType::Ended, object });
             }
         }
         (events, objects)
+    }
+
+    /// True if the place is in a zone, or there are none.
+    pub(crate) fn is_analysed(&self, place: Position) -> bool {
+        self.zones.is_empty() || self.zones.iter().any(|(_, zone)| zone.contains(place))
+    }
+
+    /// True while the search for the face of a person needs more pictures.
+    pub(crate) fn is_undecided(&self, track: &Track) -> bool {
+        self.has_face(track) && self.verdict(track, false).is_none()
+    }
+
+    fn has_face(&self, track: &Track) -> bool {
+        self.searches_faces && has_face(&track.object.class)
+    }
+
+    fn verdict(&self, track: &Track, has_ended: bool) -> Option<Verdict> {
+        track.votes.verdict(track.seen_ms, has_ended).filter(|_| self.has_face(track))
     }
 
     /// Finds the zones in which an object is. Returns the lines that it has crossed and the zones that it has left since the
@@ -220,7 +266,7 @@ impl Events {
         is_due
     }
 
-    fn object(&self, visit: &Visit, now_ms: i64, track: &Track) -> TrackedObject {
+    fn object(&self, visit: &Visit, now_ms: i64, track: &Track, has_ended: bool) -> TrackedObject {
         let stay = |name: &String, since_ms: i64| Stay {
             name: name.clone(),
             duration_ms: now_ms - since_ms,
@@ -232,6 +278,7 @@ impl Events {
             class: track.object.class.clone(),
             confidence_percent: track.object.confidence_percent,
             decibels: None,
+            verdict: self.verdict(track, has_ended),
             bounds: track.object.bounds,
             speed: track.speed(),
             seen_ms: track.seen_ms,

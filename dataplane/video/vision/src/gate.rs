@@ -1,7 +1,7 @@
 //! Decides which pictures a model analyses: those with motion, and those that open tracks need.
 
 use pictures::Picture;
-use resources::video_stream::ModelDetector;
+use resources::video_stream::MotionDetector;
 
 use crate::geometry::Polygon;
 use crate::motion::Motion;
@@ -24,10 +24,14 @@ pub struct MotionGate {
 }
 
 impl MotionGate {
-    pub(crate) fn new(settings: &ModelDetector, excluded: Vec<Polygon>) -> MotionGate {
-        let motion = Motion::new(&settings.motion.clone().unwrap_or_default(), excluded);
+    pub(crate) fn new(
+        motion: Option<&MotionDetector>,
+        always: Option<bool>,
+        excluded: Vec<Polygon>,
+    ) -> MotionGate {
+        let motion = Motion::new(&motion.cloned().unwrap_or_default(), excluded);
         MotionGate {
-            motion: (settings.always != Some(true)).then_some(motion),
+            motion: (always != Some(true)).then_some(motion),
             has_changed: false,
             is_moving: false,
             analysed_ms: 0,
@@ -53,6 +57,13 @@ impl MotionGate {
         // Repeating an object that the model saw only once would confirm its track. An object that it missed once can be there.
         self.has_changed = self.is_moving || objects.len() != self.objects.len();
         (self.analysed_ms, self.objects) = (time_ms, objects.to_vec());
+        // A picture has only one vote.
+        self.objects.iter_mut().for_each(|object| object.vote = None);
+    }
+
+    /// Makes the model analyse the next picture.
+    pub(crate) fn open(&mut self) {
+        self.has_changed = true;
     }
 }
 
@@ -64,14 +75,8 @@ mod tests {
     /// Each character is a second. In `scene`, `.` is empty, `r` rain, `W` a person who walks and `S` one who stands. In the
     /// result, `A` is an analysed picture, `-` a skipped one, and a digit the number of objects that are repeated.
     fn decisions(scene: &str, skipped: &[usize]) -> String {
-        let mut gate = MotionGate::new(&ModelDetector::default(), Vec::new());
-        let person = DetectedObject {
-            class: "person".to_owned(),
-            confidence_percent: Some(90.0),
-            bounds: BoundingBox::PICTURE,
-            is_distinct: true,
-            is_bright: false,
-        };
+        let mut gate = MotionGate::new(None, None, Vec::new());
+        let person = DetectedObject::new("person".to_owned(), 90.0, BoundingBox::PICTURE);
         let decide = |(at, shown): (usize, char)| {
             let time_ms = 1000 * at as i64;
             match gate.known_by_motion(time_ms, "rW".contains(shown)) {

@@ -4,6 +4,7 @@
 
 mod description;
 mod error;
+mod face_models;
 mod grid;
 mod input;
 mod metadata;
@@ -15,12 +16,13 @@ mod tensor;
 
 pub use description::Description;
 pub use error::InferenceError;
+pub use face_models::{FaceDetector, FaceRecognizer, ModelJob};
 pub use input::Placement;
 pub use metadata::TensorMetadata;
 pub use onnx::{InputTensor, OnnxModel, Signature};
 pub(crate) use server::IN_PATH;
-pub use server::{Endpoint, InferRequest, Model, RESPONSE_BYTES_MAX};
-pub use tensor::Tensor;
+pub use server::{Endpoint, InferRequest, Model, RESPONSE_BYTES_MAX, ServedModel};
+pub use tensor::{Tensor, read_tensors};
 
 #[cfg(test)]
 mod tests;

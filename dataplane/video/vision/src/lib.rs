@@ -8,6 +8,7 @@
 //!         └─► MotionGate ─► OnnxModel::inputs
 //!               ─► ONNX Runtime             │
 //!               ─► OnnxModel::objects ──────┘
+//!  objects, Picture ─► faces ─► objects with votes
 //!  level of sound ─► Audio::follow ─► events, and objects that are there
 //! ```
 //!
@@ -17,12 +18,14 @@ mod alert;
 mod audio;
 mod detection;
 mod event;
+mod faces;
 mod gate;
 mod geometry;
 mod inference;
 mod motion;
 mod object;
 mod record;
+pub mod rekognition;
 mod track;
 
 #[cfg(test)]
@@ -32,11 +35,16 @@ pub use alert::{Alerts, DueAlert, Seen};
 pub use audio::Audio;
 pub use detection::{Detection, InvalidDetector, Method};
 pub use event::{Crossing, Event, EventType};
+pub use faces::{
+    AlignedFace, EnrolledFace, FaceDetails, FaceMatch, FaceVector, Flaw, FoundFace, Gallery,
+    SeenFace, Verdict, Vote, add_votes, face_objects, has_people,
+};
 pub use gate::MotionGate;
 pub use geometry::BoundingBox;
 pub use inference::{
-    Description, Endpoint, InferRequest, InferenceError, InputTensor, Model, OnnxModel, Placement,
-    RESPONSE_BYTES_MAX, Signature, Tensor, TensorMetadata,
+    Description, Endpoint, FaceDetector, FaceRecognizer, InferRequest, InferenceError, InputTensor,
+    Model, ModelJob, OnnxModel, Placement, RESPONSE_BYTES_MAX, ServedModel, Signature, Tensor,
+    TensorMetadata, read_tensors,
 };
 pub use motion::Motion;
 pub use object::{DetectedObject, MOTION, Speed, Stay, TrackedObject};

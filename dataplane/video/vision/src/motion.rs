@@ -156,5 +156,6 @@ fn object(region: &Region, picture: &Plane, background: &Plane, change: Change) 
         bounds,
         is_distinct: change == Change::Distinct,
         is_bright: is_bright(region, picture, background),
+        vote: None,
     }
 }

@@ -1,5 +1,6 @@
 //! Objects in pictures.
 
+use crate::faces::{Verdict, Vote};
 use crate::geometry::BoundingBox;
 
 /// The class of what motion detection finds.
@@ -16,6 +17,24 @@ pub struct DetectedObject {
     pub is_distinct: bool,
     /// True for motion that is only brighter than its background, as rain and snow are.
     pub is_bright: bool,
+    /// What the face of the object says, if it has a usable one.
+    pub vote: Option<Vote>,
+}
+
+impl DetectedObject {
+    /// An object that a model has found.
+    #[must_use]
+    pub fn new(class: String, confidence_percent: f64, bounds: BoundingBox) -> DetectedObject {
+        let confidence_percent = Some(confidence_percent);
+        DetectedObject {
+            class,
+            confidence_percent,
+            bounds,
+            is_distinct: true,
+            is_bright: false,
+            vote: None,
+        }
+    }
 }
 
 /// An object that was found again in later pictures.
@@ -37,6 +56,8 @@ pub struct TrackedObject {
     pub zones: Vec<Stay>,
     /// The lines that the object has crossed.
     pub lines: Vec<Stay>,
+    /// Who the person is. `None` without a search for faces, and until it has a result.
+    pub verdict: Option<Verdict>,
 }
 
 /// How long an object has been in a zone, or beyond a line.

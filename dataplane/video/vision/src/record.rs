@@ -1,11 +1,12 @@
 //! The JSON objects that describe events.
 
 use jiff::Timestamp;
+use resources::video_stream::FaceResult;
 use serde::Serialize;
 use serde_json::json;
 
 use crate::event::{Crossing, Event, EventType};
-use crate::geometry::BoundingBox;
+use crate::faces::Verdict;
 use crate::object::TrackedObject;
 
 /// Where a picture comes from.
@@ -61,6 +62,29 @@ pub(crate) struct ObjectRecord<'a> {
     #[serde(flatten)]
     place: Option<PlaceRecord<'a>>,
     seconds_seen: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    face: Option<FaceRecord<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct FaceRecord<'a> {
+    result: FaceResult,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    similarity_percent: Option<f64>,
+}
+
+impl<'a> From<&'a Verdict> for FaceRecord<'a> {
+    fn from(verdict: &'a Verdict) -> FaceRecord<'a> {
+        let (result, name) = verdict.result();
+        let similarity_percent = match verdict {
+            Verdict::Known { similarity_percent, .. } => Some(rounded(*similarity_percent)),
+            _ => None,
+        };
+        FaceRecord { result, name, similarity_percent }
+    }
 }
 
 #[derive(Serialize)]
@@ -112,12 +136,13 @@ impl<'a> From<&'a TrackedObject> for ObjectRecord<'a> {
                 zones: object.zones.iter().map(|stay| stay.name.as_str()).collect(),
             }),
             seconds_seen: object.seen_ms as f64 / 1000.0,
+            face: object.verdict.as_ref().map(FaceRecord::from),
         }
     }
 }
 
 /// Two decimals are less than a pixel.
-fn rounded(value: f64) -> f64 {
+pub(crate) fn rounded(value: f64) -> f64 {
     // Adding 0 turns -0 into 0.
     (value * 100.0).round() / 100.0 + 0.0
 }
@@ -160,6 +185,7 @@ pub(crate) fn event_record(source: &Source, detector: &str, event: &Event) -> Ve
             });
             "Crossed"
         }
+        EventType::Identified => "Identified",
         EventType::Ended => "Ended",
     };
     let record = EventRecord {
@@ -179,53 +205,4 @@ pub(crate) fn level_record(source: &Source, detector: &str, decibels: f64) -> Ve
     record["event"] = json!("Level");
     record["decibels"] = json!(rounded(decibels));
     record.to_string().into_bytes()
-}
-
-/// The format of Amazon Rekognition's face search. It only says that an object was found. Without `identities`, each
-/// class counts as one.
-pub(crate) fn rekognition_record(
-    source: &Source,
-    event: &Event,
-    identities: Option<&[String]>,
-) -> Option<Vec<u8>> {
-    if event.event_type != EventType::Appeared {
-        return None;
-    }
-    let seconds = |millis: i64| millis as f64 / 1000.0;
-    let BoundingBox { left, top, width, height } = event.object.bounds;
-    let part = |percent: f64| (percent * 1000.0).round() / 100_000.0;
-    let bounds = json!({
-        "Width": part(width), "Top": part(top), "Height": part(height), "Left": part(left)
-    });
-    let confidence = rounded(event.object.confidence_percent.unwrap_or(100.0));
-    let class = &event.object.class;
-    let matched = identities.is_none_or(|identities| identities.contains(class)).then(|| {
-        json!({
-            "Similarity": confidence,
-            "Face": {
-                "BoundingBox": bounds,
-                "FaceId": class,
-                "Confidence": confidence,
-                "ImageId": class,
-                "ExternalImageId": class,
-            },
-        })
-    });
-    let record = json!({
-        "InputInformation": {"KinesisVideo": {
-            "StreamArn": source.arn,
-            "FragmentNumber": source.fragment_number,
-            "ServerTimestamp": seconds(source.server_ms),
-            "ProducerTimestamp": seconds(source.producer_ms),
-            "FrameOffsetInSeconds": seconds(source.offset_ms),
-        }},
-        "StreamProcessorInformation": {"Status": "RUNNING"},
-        "FaceSearchResponse": [{
-            "DetectedFace": {
-                "BoundingBox": bounds, "Confidence": confidence, "Landmarks": []
-            },
-            "MatchedFaces": matched.as_slice(),
-        }],
-    });
-    Some(record.to_string().into_bytes())
 }

@@ -4,6 +4,7 @@ mod axis;
 mod blobs;
 mod confirm;
 
+use crate::faces::Votes;
 use crate::geometry::BoundingBox;
 use crate::object::{DetectedObject, Speed};
 use axis::Axis;
@@ -48,6 +49,7 @@ pub(crate) struct Track {
     pub(crate) seen_ms: i64,
     /// The time since the last picture with the object: 0 if it is in the current one.
     pub(crate) missed_ms: i64,
+    pub(crate) votes: Votes,
     /// The time since the object was found by itself, and not together with others.
     guessed_ms: i64,
     misses: u32,
@@ -61,7 +63,9 @@ pub(crate) struct Track {
 }
 
 impl Track {
-    fn new(id: u64, object: DetectedObject) -> Track {
+    fn new(id: u64, mut object: DetectedObject) -> Track {
+        let mut votes = Votes::default();
+        votes.add(object.vote.take());
         let centre = object.bounds.centre();
         let size = object.bounds.area().sqrt();
         let (x, y) = (Axis::new(centre.x, size), Axis::new(centre.y, size));
@@ -74,6 +78,7 @@ impl Track {
             is_confirmed: false,
             seen_ms: 0,
             missed_ms: 0,
+            votes,
             guessed_ms: 0,
             misses: 0,
             sightings: 1,
@@ -132,7 +137,8 @@ impl Track {
         is_possible.then_some(x.value + y.value + growth + doubt + contrast)
     }
 
-    fn see(&mut self, Blob { object, is_guess }: Blob) {
+    fn see(&mut self, Blob { mut object, is_guess }: Blob) {
+        self.votes.add(object.vote.take());
         let centre = object.bounds.centre();
         self.x.correct(centre.x, error(object.bounds.width));
         self.y.correct(centre.y, error(object.bounds.height));

@@ -42,7 +42,7 @@ pub(super) fn role(set: &NodeSet, settings: &Settings) -> Role {
             rules.push(rule(&["analyticsapps/status"], &["patch"]));
         }
         PodRole::Video => {
-            rules.push(rule(&["streams", "videostreams"], &look));
+            rules.push(rule(&["streams", "videostreams", "facecollections"], &look));
             rules.push(rule(&["videostreams/status"], &["patch"]));
             // Alerts are events of the video stream.
             rules.push(PolicyRule {

@@ -64,6 +64,19 @@ fn video_streams() {
 }
 
 #[test]
+fn face_collections() {
+    check::<resources::FaceCollection>(
+        json!({"spec": {"tags": {"a": "b"}}, "faces": null}),
+        &[|it| it.spec.tags.clear()],
+    );
+    let empty: crate::FaceCollection = entry(json!({"spec": {}, "faces": null}));
+    let full = entry(json!({"spec": {}, "faces": {"count": 1, "keyId": "a", "data": "AA=="}}));
+    let ResourceEdit { status, rest } =
+        resources::FaceCollection::new_in("shop", &empty).edit(&empty, &full);
+    assert_eq!((status.unwrap().status.unwrap().faces, rest.is_none()), (full.faces, true));
+}
+
+#[test]
 fn signaling_channels() {
     let file = json!({"revision": 1, "message_ttl_seconds": 30, "tags": {"site": "north"}});
     check::<resources::SignalingChannel>(

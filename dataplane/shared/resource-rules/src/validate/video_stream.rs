@@ -9,9 +9,12 @@ use resources::video_stream::{
 use super::{Refusals, SpecError, bounds};
 
 mod alerts;
+mod faces;
 mod models;
 #[cfg(test)]
 mod tests;
+
+pub(super) use models::{check_hub, check_input};
 
 /// Validates a video stream.
 ///
@@ -116,7 +119,12 @@ fn check_detector(path: &str, detector: &Detector, has_receiver: bool, refusals:
         ("motion", detector.motion.is_some()),
         ("model", detector.model.is_some()),
         ("openInference", detector.open_inference.is_some()),
+        ("detectLabels", detector.detect_labels.is_some()),
         ("audio", detector.audio.is_some()),
+        (
+            "faces",
+            detector.follows_faces() && detector.motion.is_none() && detector.audio.is_none(),
+        ),
     ];
     refusals.exactly_one(path, &parts);
     let stream = format!("{path}.stream");
@@ -136,6 +144,15 @@ fn check_detector(path: &str, detector: &Detector, has_receiver: bool, refusals:
     if let Some(model) = &detector.open_inference {
         models::check_served(&format!("{path}.openInference"), model, refusals);
     }
+    if let Some(labels) = &detector.detect_labels {
+        models::check_gate(
+            &format!("{path}.detectLabels"),
+            labels.motion.as_ref(),
+            labels.always,
+            refusals,
+        );
+    }
+    faces::check(path, detector, refusals);
     detector.sampling.iter().for_each(|sampling| check_sampling(path, sampling, refusals));
     check_zones(path, detector.zones.as_deref().unwrap_or_default(), refusals);
     check_identities(path, detector, refusals);

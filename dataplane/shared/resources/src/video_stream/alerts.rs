@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::faces::FaceResult;
 use super::notifications::Webhook;
 use crate::pods::StreamRef;
 
@@ -28,6 +29,17 @@ pub struct Alert {
     #[schemars(length(min = 1, max = 100), inner(length(min = 1, max = 128)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub classes: Option<Vec<String>>,
+
+    /// For detectors with faces: the results that count, of Known, Stranger and NoUsableFace. When
+    /// not set, an alert does not wait for the result.
+    #[schemars(length(min = 1, max = 3))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub faces: Option<Vec<FaceResult>>,
+
+    /// The known people that count, by the ExternalImageId of their faces. All when not set.
+    #[schemars(length(min = 1, max = 100), inner(length(min = 1, max = 255)))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub names: Option<Vec<String>>,
 
     /// The names of zones. An object must be in one of them. The whole picture when neither zones
     /// nor lines are set.
@@ -76,7 +88,8 @@ pub struct Alert {
     pub event: Option<bool>,
 
     /// True to add a JPEG picture with the boxes of the objects, which all readers of the receivers
-    /// can see. When not set: true for detectors with model, unless the video stream is encrypted.
+    /// can see. When not set: true for detectors with model, detectLabels or faces, unless the video
+    /// stream is encrypted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub picture: Option<bool>,
 

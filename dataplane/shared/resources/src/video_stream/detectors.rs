@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::faces::{FaceSearch, LabelDetector, StreamProcessor};
 use super::models::{ModelDetector, OpenInferenceDetector};
 use super::motion::MotionDetector;
 use crate::pods::StreamRef;
@@ -12,13 +13,14 @@ use crate::pods::StreamRef;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-kubernetes-validations" = [
     {
-        "rule": "[has(self.motion), has(self.model), has(self.openInference), has(self.audio)]\
-            .exists_one(set, set)",
-        "message": "set exactly one of motion, model, openInference and audio"
+        "rule": "[has(self.motion), has(self.audio), has(self.model), has(self.openInference), \
+            has(self.detectLabels), has(self.faces) && !has(self.model) && \
+            !has(self.openInference) && !has(self.detectLabels)].exists_one(set, set)",
+        "message": "set exactly one of motion, model, openInference, detectLabels and audio, or faces"
     },
     {
         "rule": "!has(self.recordFormat) || self.recordFormat != 'Rekognition' || \
-            has(self.openInference) || has(self.model)",
+            has(self.openInference) || has(self.model) || has(self.detectLabels) || has(self.faces)",
         "message": "recordFormat Rekognition is for models: motion has no confidence"
     }
 ]))]
@@ -26,6 +28,10 @@ pub struct Detector {
     /// The name of the detector. Its detections contain this name.
     #[schemars(length(min = 1, max = 63), extend("pattern" = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
     pub name: String,
+
+    /// True to run the detector. After a pause, it continues with new fragments. true when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub enabled: Option<bool>,
 
     /// Built-in motion detection: finds objects that move in front of a fixed camera.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -38,6 +44,14 @@ pub struct Detector {
     /// A model on a server with version 2 of the Open Inference Protocol.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_inference: Option<OpenInferenceDetector>,
+
+    /// Objects that Amazon Rekognition finds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub detect_labels: Option<LabelDetector>,
+
+    /// Tells known people from strangers. Off when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub faces: Option<FaceSearch>,
 
     /// Built-in detection of loud sound and of silence.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -72,11 +86,34 @@ pub struct Detector {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record_format: Option<RecordFormat>,
 
-    /// For recordFormat Rekognition: the classes that stand for known people. MatchedFaces is empty
-    /// for all other classes. When not set, every object is reported as a match, also a stranger.
+    /// For recordFormat Rekognition without faces: the classes that stand for known people. MatchedFaces
+    /// is empty for all other classes. When not set, every object is reported as a match, also a stranger.
     #[schemars(length(max = 2000), inner(length(min = 1, max = 128)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identities: Option<Vec<String>>,
+
+    /// The stream processor that this detector is in the AWS API.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stream_processor: Option<StreamProcessor>,
+}
+
+impl Detector {
+    /// The class of the objects that have faces, in any case.
+    pub const PERSON: &str = "person";
+    /// The class of the objects of a detector that follows faces.
+    pub const FACE: &str = "face";
+
+    /// True if the objects of the detector are faces.
+    #[must_use]
+    pub fn follows_faces(&self) -> bool {
+        self.faces.is_some() && !self.has_object_model()
+    }
+
+    /// True if a model finds objects other than faces.
+    #[must_use]
+    pub fn has_object_model(&self) -> bool {
+        self.model.is_some() || self.open_inference.is_some() || self.detect_labels.is_some()
+    }
 }
 
 /// The format of the records. Leat: one JSON object for each detection. Rekognition: the format in

@@ -16,7 +16,7 @@ use crate::definition::{
 };
 use crate::description::describe;
 use crate::errors::{TABLES, ensure, unsupported};
-use crate::service::{Call, TableOptions, TableService, checked};
+use crate::service::{Call, TableOptions, TableService};
 
 pub(super) const PERMISSION: Permission = Permission::new("create");
 
@@ -35,7 +35,8 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, LeaseTable), ApiError> {
-    let (input, mut settings): (CreateTableInput, TableSettings) = (checked(call)?, checked(call)?);
+    let (input, mut settings): (CreateTableInput, TableSettings) =
+        (call.checked()?, call.checked()?);
     unsupported(&[
         ("LocalSecondaryIndexes", input.LocalSecondaryIndexes.is_some_and(|list| !list.is_empty())),
         ("ResourcePolicy", input.ResourcePolicy.is_some()),

@@ -9,7 +9,7 @@ use resource_catalog::LeaseTable;
 use serde_json::{Value, json};
 
 use crate::description::describe;
-use crate::service::{Call, TableService, TableTarget, checked};
+use crate::service::{Call, TableService, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("get");
 
@@ -20,7 +20,7 @@ shapes! {
 }
 
 pub(crate) fn check(call: &Call<'_>) -> Result<(TableTarget, ()), ApiError> {
-    Ok((call.service.target(checked::<NamedTableInput>(call)?.TableName.as_deref())?, ()))
+    Ok((call.service.target(call.checked::<NamedTableInput>()?.TableName.as_deref())?, ()))
 }
 
 pub(super) async fn run(

@@ -6,7 +6,7 @@ use aws_service::{Body, Permission, ResourceTarget};
 use serde_json::{Value, json};
 
 use crate::errors::TABLES;
-use crate::service::{Call, TableService, checked};
+use crate::service::{Call, TableService};
 
 pub(super) const PERMISSION: Permission = Permission::new("list");
 
@@ -18,7 +18,7 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<()>, ListTablesInput), ApiError> {
-    Ok((TABLES.all(), checked(call)?))
+    Ok((TABLES.all(), call.checked()?))
 }
 
 pub(super) async fn run(

@@ -8,7 +8,7 @@ use aws_service::{Body, Permission};
 use resource_catalog::LeaseTable;
 use serde_json::{Value, json};
 
-use crate::service::{Call, TableService, TableTarget, checked};
+use crate::service::{Call, TableService, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("get").on("tags");
 
@@ -19,7 +19,7 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(TableTarget, ListTagsOfResourceInput), ApiError> {
-    let input: ListTagsOfResourceInput = checked(call)?;
+    let input: ListTagsOfResourceInput = call.checked()?;
     Ok((call.service.target(input.ResourceArn.as_deref())?, input))
 }
 

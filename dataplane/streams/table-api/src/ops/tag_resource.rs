@@ -8,7 +8,7 @@ use aws_service::Permission;
 use resource_catalog::LeaseTable;
 
 use crate::definition::{TableTag, add_tags};
-use crate::service::{Call, TableService, TableTarget, checked};
+use crate::service::{Call, TableService, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("update").on("tags");
 
@@ -20,7 +20,7 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(TableTarget, TagResourceInput), ApiError> {
-    let input: TagResourceInput = checked(call)?;
+    let input: TagResourceInput = call.checked()?;
     Ok((call.service.target(input.ResourceArn.as_deref())?, input))
 }
 

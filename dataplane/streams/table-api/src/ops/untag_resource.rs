@@ -7,7 +7,7 @@ use aws_protocol::shapes::{Anything, Counted, TextRule, shapes};
 use aws_service::Permission;
 use resource_catalog::LeaseTable;
 
-use crate::service::{Call, TableService, TableTarget, checked};
+use crate::service::{Call, TableService, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("update").on("tags");
 
@@ -19,7 +19,7 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(TableTarget, UntagResourceInput), ApiError> {
-    let input: UntagResourceInput = checked(call)?;
+    let input: UntagResourceInput = call.checked()?;
     Ok((call.service.target(input.ResourceArn.as_deref())?, input))
 }
 

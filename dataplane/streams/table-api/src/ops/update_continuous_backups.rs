@@ -6,7 +6,7 @@ use aws_service::Permission;
 
 pub(super) use super::describe_continuous_backups::run;
 use crate::errors::ensure;
-use crate::service::{Call, TableTarget, checked};
+use crate::service::{Call, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("update");
 
@@ -21,7 +21,7 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(TableTarget, ()), ApiError> {
-    let input: UpdateContinuousBackupsInput = checked(call)?;
+    let input: UpdateContinuousBackupsInput = call.checked()?;
     let recovery = input.PointInTimeRecoverySpecification.unwrap_or_default();
     // Terraform would retry a ContinuousBackupsUnavailableException.
     ensure(

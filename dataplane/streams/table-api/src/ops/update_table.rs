@@ -12,7 +12,7 @@ use crate::billing::forget_index;
 use crate::definition::{GlobalSecondaryIndex, TableSettings};
 use crate::description::describe;
 use crate::errors::{invalid, unsupported};
-use crate::service::{Call, TableService, TableTarget, checked};
+use crate::service::{Call, TableService, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("update");
 
@@ -33,7 +33,7 @@ shapes! {
 pub(super) fn check(
     call: &Call<'_>,
 ) -> Result<(TableTarget, (TableSettings, Vec<IndexUpdate>)), ApiError> {
-    let (input, settings): (UpdateTableInput, TableSettings) = (checked(call)?, checked(call)?);
+    let (input, settings): (UpdateTableInput, TableSettings) = (call.checked()?, call.checked()?);
     unsupported(&[
         ("ReplicaUpdates", input.ReplicaUpdates.is_some()),
         ("GlobalTableWitnessUpdates", input.GlobalTableWitnessUpdates.is_some()),

@@ -9,7 +9,7 @@ use resource_catalog::LeaseTable;
 use serde_json::{Value, json};
 
 use crate::errors::invalid;
-use crate::service::{Call, TableService, TableTarget, checked};
+use crate::service::{Call, TableService, TableTarget};
 
 pub(super) const PERMISSION: Permission = Permission::new("update");
 
@@ -25,7 +25,7 @@ shapes! {
 }
 
 pub(super) fn check(call: &Call<'_>) -> Result<(TableTarget, TimeToLiveSpecification), ApiError> {
-    let input: UpdateTimeToLiveInput = checked(call)?;
+    let input: UpdateTimeToLiveInput = call.checked()?;
     Ok((
         call.service.target(input.TableName.as_deref())?,
         input.TimeToLiveSpecification.unwrap_or_default(),

@@ -1,9 +1,10 @@
 //! Describes an alert in English.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use resources::video_stream::Alert;
 
+use crate::faces::Verdict;
 use crate::object::{MOTION, TrackedObject};
 
 /// The irregular plurals among the labels of COCO, and among other labels for people.
@@ -21,16 +22,30 @@ const PLURALS: [(&str, &str); 9] = [
 
 /// For example: `night-visitor: 2 cars and 1 person in yard, for 5 seconds or more`.
 pub(super) fn message(alert: &Alert, objects: &[&TrackedObject]) -> String {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    objects.iter().for_each(|object| *counts.entry(&object.class).or_default() += 1);
+    let (mut names, mut counts) = (BTreeSet::new(), BTreeMap::new());
+    for object in objects {
+        let kind = match &object.verdict {
+            Some(Verdict::Known { name, .. }) => {
+                names.insert(name.clone());
+                continue;
+            }
+            Some(Verdict::Stranger) => ("stranger", ""),
+            Some(Verdict::NoUsableFace) => ("person", " without a usable face"),
+            None => (object.class.as_str(), ""),
+        };
+        *counts.entry(kind).or_insert(0) += 1;
+    }
     let is_sound = objects.iter().any(|object| object.decibels.is_some());
-    let describe = |(class, count)| match class {
+    let describe = |((class, more), count)| match class {
         "loud" if is_sound => "loud sound".to_owned(),
         _ if is_sound => class.to_owned(),
-        _ => counted(count, class),
+        _ => counted(count, class) + more,
     };
-    let mut message =
-        format!("{}: {}", alert.name, listed(counts.into_iter().map(describe).collect()));
+    let mut message = format!(
+        "{}: {}",
+        alert.name,
+        listed(names.into_iter().chain(counts.into_iter().map(describe)).collect())
+    );
     if let Some(zones) = &alert.zones {
         message += &format!(" in {}", zones.join(" or "));
     }

@@ -2,7 +2,7 @@
 //! grids: the centre in cells from the corner of its cell, and the logarithm of the size in cells.
 
 /// The sides of the cells, in pixels.
-const STRIDES: [usize; 3] = [8, 16, 32];
+pub(super) const STRIDES: [usize; 3] = [8, 16, 32];
 /// Larger values are pixels.
 const RELATIVE_MAX: f32 = 16.0;
 /// In parts of the input, a centre within this distance is near its cell.

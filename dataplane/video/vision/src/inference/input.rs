@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::error::InferenceError;
 use super::metadata::{TensorMetadata, names};
-use crate::geometry::BoundingBox;
+use crate::geometry::{BoundingBox, Position};
 
 const CHANNELS: usize = 3;
 /// The limit for the pixels of a tensor. As JSON, it has about 100 MB.
@@ -49,9 +49,15 @@ pub struct Placement {
 impl Placement {
     /// Converts edges in pixels of the tensor to a box of the picture. `None` when it is outside.
     pub(super) fn to_picture(self, [left, top, right, bottom]: [f64; 4]) -> Option<BoundingBox> {
-        let x = |pixels: f64| (pixels - self.left as f64) / self.width as f64 * 100.0;
-        let y = |pixels: f64| (pixels - self.top as f64) / self.height as f64 * 100.0;
-        BoundingBox::from_edges(x(left), y(top), x(right), y(bottom)).within_picture()
+        let (start, end) = (self.position([left, top]), self.position([right, bottom]));
+        BoundingBox::from_edges(start.x, start.y, end.x, end.y).within_picture()
+    }
+
+    /// The same for a point, which can be outside.
+    pub(super) fn position(self, [x, y]: [f64; 2]) -> Position {
+        let percent =
+            |pixels: f64, start: usize, size: usize| (pixels - start as f64) / size as f64 * 100.0;
+        Position { x: percent(x, self.left, self.width), y: percent(y, self.top, self.height) }
     }
 }
 

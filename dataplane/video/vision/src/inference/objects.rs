@@ -1,6 +1,7 @@
 //! Selects the objects to report from the candidates of a model.
 
 use super::input::Placement;
+use crate::faces::has_face;
 use crate::geometry::BoundingBox;
 use crate::object::DetectedObject;
 
@@ -59,6 +60,10 @@ impl Selection {
         has(&self.classes) && has(&self.labels)
     }
 
+    pub(super) fn reports_people(&self) -> bool {
+        self.labels.iter().flatten().any(|label| has_face(label) && self.reports(label))
+    }
+
     /// The name of a class, if it is reported.
     fn class(&self, class: usize) -> Option<String> {
         let label = self.labels.as_ref().and_then(|labels| labels.get(class)).cloned();
@@ -88,14 +93,7 @@ impl Selection {
                 other.class == class && self.overlap_max < other.bounds.overlap(&bounds)
             });
             if !is_duplicate && objects.len() < OBJECTS_MAX {
-                let confidence_percent = Some(percent(candidate.confidence));
-                objects.push(DetectedObject {
-                    class,
-                    confidence_percent,
-                    bounds,
-                    is_distinct: true,
-                    is_bright: false,
-                });
+                objects.push(DetectedObject::new(class, percent(candidate.confidence), bounds));
             }
         }
         objects
@@ -114,14 +112,7 @@ impl Selection {
         let object = |(class, score): (usize, &f32)| {
             let confidence = probability(*score);
             let class = self.class(class).filter(|_| self.is_certain(confidence))?;
-            let confidence_percent = Some(percent(confidence));
-            Some(DetectedObject {
-                class,
-                confidence_percent,
-                bounds: BoundingBox::PICTURE,
-                is_distinct: true,
-                is_bright: false,
-            })
+            Some(DetectedObject::new(class, percent(confidence), BoundingBox::PICTURE))
         };
         scores.iter().enumerate().filter_map(object).take(OBJECTS_MAX).collect()
     }

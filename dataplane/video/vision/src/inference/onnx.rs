@@ -119,6 +119,12 @@ impl OnnxModel {
         self.output.selection.reports(class)
     }
 
+    /// False if no class of the model gets a search for faces.
+    #[must_use]
+    pub fn reports_people(&self) -> bool {
+        self.output.selection.reports_people()
+    }
+
     /// The names of the outputs that [`OnnxModel::objects`] needs.
     #[must_use]
     pub fn output_names(&self) -> Vec<String> {

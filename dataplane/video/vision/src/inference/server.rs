@@ -4,8 +4,8 @@
 //!
 //! | request | what for |
 //! |---|---|
-//! | `GET v2`, `GET v2/models/M` | [`Endpoint::connect`] reads the format of the model's inputs and outputs |
-//! | `POST v2/models/M/infer` | [`Model::request`] writes the body, [`Model::read`] reads the response |
+//! | `GET v2`, `GET v2/models/M` | [`Endpoint::describe`] reads the format of the model's inputs and outputs |
+//! | `POST v2/models/M/infer` | [`Model::request`] writes the body, [`read_tensors`](super::read_tensors) reads the response |
 
 use std::fmt::Write as _;
 
@@ -18,8 +18,9 @@ use super::error::InferenceError;
 use super::input::{Input, Placement};
 use super::metadata::{ModelMetadata, ServerMetadata, parse};
 use super::objects::Selection;
+use super::onnx::Signature;
 use super::output::Output;
-use super::tensor::read_tensors;
+use super::tensor::Tensor;
 use crate::object::DetectedObject;
 
 /// The field of the detector that has the settings.
@@ -42,7 +43,8 @@ impl Endpoint {
     /// The path of the server's metadata.
     pub const SERVER_PATH: &str = "v2";
 
-    pub(crate) fn new(settings: &OpenInferenceDetector) -> Endpoint {
+    #[must_use]
+    pub fn new(settings: &OpenInferenceDetector) -> Endpoint {
         Endpoint { settings: settings.clone() }
     }
 
@@ -67,14 +69,25 @@ impl Endpoint {
     /// servers understand.
     ///
     /// # Errors
-    /// The metadata cannot be read, or the settings do not fit the model.
-    pub fn connect(&self, server: &[u8], model: &[u8]) -> Result<Model, InferenceError> {
+    /// The metadata cannot be read.
+    pub fn describe(&self, server: &[u8], model: &[u8]) -> Result<ServedModel, InferenceError> {
         let server: ServerMetadata = parse(server).unwrap_or_default();
-        let model: ModelMetadata = parse(model)?;
-        let is_binary = server.extensions.iter().any(|it| it == "binary_tensor_data");
-        let settings = &self.settings;
+        let ModelMetadata { inputs, outputs } = parse(model)?;
+        Ok(ServedModel {
+            path: format!("{}/infer", self.model_path()),
+            signature: Signature { inputs, outputs, names: None },
+            is_binary: server.extensions.iter().any(|it| it == "binary_tensor_data"),
+        })
+    }
+
+    /// Prepares a model that finds objects.
+    ///
+    /// # Errors
+    /// The settings do not fit the model.
+    pub fn connect(&self, served: ServedModel) -> Result<Model, InferenceError> {
+        let (settings, model) = (&self.settings, &served.signature);
         let input =
-            Input::new(settings.input.as_ref(), self.batch_size(), &model.inputs, is_binary);
+            Input::new(settings.input.as_ref(), self.batch_size(), &model.inputs, served.is_binary);
         let selection = Selection::new(
             settings.labels.clone(),
             settings.classes.clone(),
@@ -84,22 +97,28 @@ impl Endpoint {
         let output = settings.output.clone().unwrap_or_default();
         let output = Output::new(output, selection, &model.outputs);
         Ok(Model {
-            path: format!("{}/infer", self.model_path()),
             input: input.map_err(|error| error.within(FIELD))?,
             output: output.map_err(|error| error.within(FIELD))?,
-            is_binary,
+            served,
         })
     }
+}
+
+/// What a server says about a model.
+#[derive(Clone, Debug)]
+pub struct ServedModel {
+    path: String,
+    pub signature: Signature,
+    /// True if tensors follow the JSON object as bytes.
+    pub is_binary: bool,
 }
 
 /// A model that is ready to analyse pictures.
 #[derive(Clone, Debug)]
 pub struct Model {
-    path: String,
+    served: ServedModel,
     input: Input,
     output: Output,
-    /// True if tensors follow the JSON object as bytes.
-    is_binary: bool,
 }
 
 /// A request to analyse pictures.
@@ -113,50 +132,58 @@ pub struct InferRequest {
     pub placements: Vec<Placement>,
 }
 
-impl Model {
-    /// Writes the request to analyse pictures.
-    #[must_use]
-    pub fn request(&self, pictures: &[Picture]) -> InferRequest {
-        let (placements, pixels): (Vec<_>, Vec<_>) =
-            pictures.iter().map(|it| self.input.place(it)).unzip();
-        let pixels = pixels.concat();
+impl ServedModel {
+    pub(super) fn request<'a>(
+        &self,
+        input: &Input,
+        (placements, pixels): (Vec<Placement>, &[u8]),
+        outputs: impl Iterator<Item = &'a String>,
+    ) -> InferRequest {
         let output = |name: &String| match self.is_binary {
             true => json!({"name": name, "parameters": {"binary_data": true}}),
             false => json!({"name": name}),
         };
-        let outputs: Vec<Value> = self.output.names().map(output).collect();
+        let outputs: Vec<Value> = outputs.map(output).collect();
         // A server returns all outputs when none is named.
         let outputs = match outputs.is_empty() {
             true => String::new(),
             false => format!(",\"outputs\":{}", Value::from(outputs)),
         };
         let (data, tensor) = if self.is_binary {
-            let tensor = self.input.to_bytes(&pixels);
+            let tensor = input.to_bytes(pixels);
             (format!("\"parameters\":{{\"binary_data_size\":{}}}", tensor.len()), tensor)
         } else {
-            (format!("\"data\":{}", self.input.to_json(&pixels)), Vec::new())
+            (format!("\"data\":{}", input.to_json(pixels)), Vec::new())
         };
-        let input = self.input.describe(pictures.len(), &data);
+        let input = input.describe(placements.len(), &data);
         let mut body = format!("{{\"inputs\":[{input}]{outputs}}}").into_bytes();
         let json_length = self.is_binary.then_some(body.len());
         body.extend(tensor);
         InferRequest { path: self.path.clone(), json_length, body, placements }
     }
+}
 
-    /// Reads the objects of each picture in a response. `json_length` is its header `Inference-Header-Content-Length`.
+impl Model {
+    /// Writes the request to analyse pictures.
+    #[must_use]
+    pub fn request(&self, pictures: &[Picture]) -> InferRequest {
+        let (placements, pixels): (Vec<_>, Vec<_>) =
+            pictures.iter().map(|it| self.input.place(it)).unzip();
+        self.served.request(&self.input, (placements, &pixels.concat()), self.output.names())
+    }
+
+    /// Reads the objects of each picture in the tensors of a response.
     ///
     /// # Errors
-    /// The server reports an error, or the response does not have the format in the settings.
+    /// The response does not have the format in the settings.
     pub fn read(
         &self,
         placements: &[Placement],
-        json_length: Option<usize>,
-        body: &[u8],
+        tensors: &[Tensor],
     ) -> Result<Vec<Vec<DetectedObject>>, InferenceError> {
-        let tensors = read_tensors(json_length, body)?;
         let objects = |(at, placement)| {
             if placements.len() == 1 {
-                return self.output.objects(placement, &tensors);
+                return self.output.objects(placement, tensors);
             }
             let own = tensors.iter().map(|tensor| tensor.of_picture(at, placements.len()));
             self.output.objects(placement, &own.collect::<Result<Vec<_>, _>>()?)

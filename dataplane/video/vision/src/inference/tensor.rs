@@ -53,8 +53,11 @@ struct Parameters {
     binary_data_size: Option<usize>,
 }
 
-/// Reads all tensors. `json_length` is the length of the JSON object when bytes follow it.
-pub(super) fn read_tensors(
+/// Reads all tensors of a response. `json_length` is its header `Inference-Header-Content-Length`.
+///
+/// # Errors
+/// The server reports an error, or the response is damaged.
+pub fn read_tensors(
     json_length: Option<usize>,
     body: &[u8],
 ) -> Result<Vec<Tensor>, InferenceError> {

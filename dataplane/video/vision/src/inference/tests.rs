@@ -24,7 +24,19 @@ fn metadata(datatype: &str, shape: &[i64], outputs: &[&str]) -> String {
 }
 
 fn connect(settings: Value, server: &str, metadata: &str) -> Result<Model, InferenceError> {
-    endpoint(settings).connect(server.as_bytes(), metadata.as_bytes())
+    let endpoint = endpoint(settings);
+    endpoint.connect(endpoint.describe(server.as_bytes(), metadata.as_bytes())?)
+}
+
+impl Model {
+    fn read_body(
+        &self,
+        placements: &[Placement],
+        json_length: Option<usize>,
+        body: &[u8],
+    ) -> Result<Vec<Vec<DetectedObject>>, InferenceError> {
+        self.read(placements, &read_tensors(json_length, body)?)
+    }
 }
 
 /// A picture of 4 × 2 pixels with a black left and a white right half.
@@ -141,7 +153,7 @@ fn read(settings: Value, outputs: Value) -> Result<Vec<DetectedObject>, Inferenc
     let model = connect(settings, "", &metadata("FP32", &[1, 3, 100, 100], &[]))?;
     let placements = model.request(&[picture()]).placements;
     model
-        .read(&placements, None, json!({"outputs": outputs}).to_string().as_bytes())
+        .read_body(&placements, None, json!({"outputs": outputs}).to_string().as_bytes())
         .map(|found| found.concat())
 }
 
@@ -278,14 +290,15 @@ fn a_binary_response_is_read_in_the_order_of_its_outputs() {
     body.extend(3_i64.to_le_bytes());
     body.extend(half::f16::from_f32(0.75).to_le_bytes());
     body.extend([0.0_f32, 0.25, 0.5, 0.5].into_iter().flat_map(f32::to_le_bytes));
-    let objects = model.read(&placements, Some(header.len()), &body).unwrap().concat();
+    let objects = model.read_body(&placements, Some(header.len()), &body).unwrap().concat();
     assert_eq!((objects.len(), objects[0].class.as_str()), (1, "3"));
-    let cut = model.read(&placements, Some(header.len()), &body[..body.len() - 1]).unwrap_err();
+    let cut =
+        model.read_body(&placements, Some(header.len()), &body[..body.len() - 1]).unwrap_err();
     assert_eq!(
         cut.to_string(),
         "the response of the inference server cannot be read: output \"b\" is incomplete"
     );
-    assert!(model.read(&placements, Some(body.len() + 1), &body).is_err());
+    assert!(model.read_body(&placements, Some(body.len() + 1), &body).is_err());
 }
 
 #[test]
@@ -318,7 +331,11 @@ fn each_picture_of_a_batch_has_its_own_objects() {
     let read = |shape: [usize; 3]| {
         let rows = json!([[0, 0, 2, 2, 0.9, 5], [2, 0, 4, 2, 0.9, 7]]);
         let output = json!({"name": "out", "datatype": "FP32", "shape": shape, "data": rows});
-        model.read(&request.placements, None, json!({"outputs": [output]}).to_string().as_bytes())
+        model.read_body(
+            &request.placements,
+            None,
+            json!({"outputs": [output]}).to_string().as_bytes(),
+        )
     };
     let found = read([2, 1, 6]).unwrap();
     assert_eq!(found.iter().map(|objects| &objects[0].class).collect::<Vec<_>>(), ["5", "7"]);

@@ -8,13 +8,7 @@ use crate::{BoundingBox, Crossing, DetectedObject, Detection, Event, EventType};
 /// An object of 10 × 20 % that stands at a point.
 fn person(x: f64, y: f64) -> DetectedObject {
     let bounds = BoundingBox::from_edges(x - 5.0, y - 20.0, x + 5.0, y);
-    DetectedObject {
-        class: "person".to_owned(),
-        confidence_percent: Some(90.0),
-        bounds,
-        is_distinct: true,
-        is_bright: false,
-    }
+    DetectedObject::new("person".to_owned(), 90.0, bounds)
 }
 
 fn name(event: &Event) -> String {
@@ -28,6 +22,7 @@ fn name(event: &Event) -> String {
         EventType::Crossed { line, direction: Crossing::RightToLeft } => {
             format!("crossed {line} to the left")
         }
+        EventType::Identified => "identified".to_owned(),
         EventType::Ended => "ended".to_owned(),
     }
 }

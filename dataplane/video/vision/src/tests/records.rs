@@ -40,13 +40,7 @@ fn record_of_person(format: &str, identities: &str) -> Value {
     for at in 0..4 {
         let left = 50.0 - 3.0 * at as f64;
         let bounds = BoundingBox { left, top: 20.0, width: 10.0, height: 25.0 };
-        let objects = vec![DetectedObject {
-            class: "person".to_owned(),
-            confidence_percent: Some(87.123),
-            bounds,
-            is_distinct: true,
-            is_bright: false,
-        }];
+        let objects = vec![DetectedObject::new("person".to_owned(), 87.123, bounds)];
         let offset_ms = 500 * at;
         for event in detection.follow(START_MS + offset_ms, objects) {
             records.extend(detection.record(&source(offset_ms), &event));
@@ -165,6 +159,7 @@ fn person(id: u64, seconds_in_yard: i64, x_speed: f64) -> TrackedObject {
         missed_ms: 0,
         zones: vec![stay],
         lines: Vec::new(),
+        verdict: None,
     }
 }
 

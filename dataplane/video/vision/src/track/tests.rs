@@ -4,13 +4,7 @@ use super::*;
 
 fn found(left: f64, top: f64, width: f64, height: f64) -> DetectedObject {
     let bounds = BoundingBox { left, top, width, height };
-    DetectedObject {
-        class: "person".to_owned(),
-        confidence_percent: None,
-        bounds,
-        is_distinct: true,
-        is_bright: false,
-    }
+    DetectedObject::new("person".to_owned(), 90.0, bounds)
 }
 
 /// The ids of the tracks that are seen, from left to right.

@@ -13,16 +13,18 @@ also need. [Compatibility](../compatibility.md) names the operations that differ
 ";
 
 /// The title, the crate, the usual resource, and the second resource if the service has one.
-const SERVICES: [(&str, &str, &str, &str); 6] = [
+const SERVICES: [(&str, &str, &str, &str); 7] = [
     ("Data Streams", "streams/streams-api", "streams", ""),
     ("Data Firehose", "delivery/firehose-api", "deliverystreams", ""),
     ("Data Analytics", "analytics/analytics-api", "analyticsapps", "analyticssnapshots"),
     ("Video Streams", "video/video-api", "videostreams", "signalingchannels"),
+    ("Rekognition", "video/rekognition-api", "facecollections", "videostreams"),
     ("Event source mappings of Lambda", "delivery/lambda-api", "deliverystreams", ""),
     ("Lease tables", "streams/table-api", "leasetables", ""),
 ];
 /// The code of an operation on the second resource has one of these texts.
-const SECOND_RESOURCE: [&str; 4] = ["(SnapshotTarget", "SNAPSHOTS.", "(ChannelTarget", "CHANNELS."];
+const SECOND_RESOURCE: [&str; 5] =
+    ["(SnapshotTarget", "SNAPSHOTS.", "(ChannelTarget", "CHANNELS.", "crate::processors"];
 
 /// The code that has the `PERMISSION` of a module.
 fn code_of(source: &Path, module: &str) -> String {

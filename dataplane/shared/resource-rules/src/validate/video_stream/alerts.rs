@@ -1,7 +1,7 @@
 //! The rules for alerts.
 
 use jiff::tz::TimeZoneDatabase;
-use resources::video_stream::{Alert, AlertSchedule, Detector};
+use resources::video_stream::{Alert, AlertSchedule, Detector, FaceResult};
 
 use crate::validate::Refusals;
 
@@ -26,6 +26,7 @@ pub(super) fn check(alerts: &[Alert], detectors: &[Detector], refusals: &mut Ref
         if !detectors.is_empty() {
             check_names(&path, alert, detectors, refusals);
             check_picture(&path, alert, detectors, refusals);
+            check_faces(&path, alert, detectors, refusals);
         }
         alert.schedule.iter().for_each(|schedule| check_schedule(&path, schedule, refusals));
     }
@@ -81,6 +82,28 @@ fn check_picture(path: &str, alert: &Alert, detectors: &[Detector], refusals: &m
         named.all(|it| it.audio.is_some()),
         &field,
         "no detector of this alert analyses pictures; remove it",
+    );
+}
+
+fn check_faces(path: &str, alert: &Alert, detectors: &[Detector], refusals: &mut Refusals) {
+    let named = || detectors.iter().filter(|it| is_named(alert, it));
+    refusals.refuse_if(
+        alert.faces.is_some() && named().all(|it| it.faces.is_none()),
+        &format!("{path}.faces"),
+        "no detector of this alert searches faces; set faces of a detector",
+    );
+    refusals.refuse_if(
+        alert.names.is_some() && !alert.faces.iter().flatten().any(|it| *it == FaceResult::Known),
+        &format!("{path}.names"),
+        "is for known people; add Known to faces",
+    );
+    let has_face = |classes: &Vec<String>| classes.iter().any(|it| it == Detector::FACE);
+    refusals.refuse_if(
+        named().next().is_some()
+            && named().all(Detector::follows_faces)
+            && !alert.classes.iter().all(has_face),
+        &format!("{path}.classes"),
+        "the detectors of this alert report only the class face; remove classes",
     );
 }
 

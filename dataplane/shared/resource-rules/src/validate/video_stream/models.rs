@@ -1,7 +1,8 @@
 //! The rules for the models of detectors.
 
 use resources::video_stream::{
-    ModelDetector, ModelInput, ModelOutput, ModelOutputFormat, OpenInferenceDetector, TensorType,
+    HuggingFaceModel, ModelDetector, ModelInput, ModelOutput, ModelOutputFormat, MotionDetector,
+    OpenInferenceDetector, TensorType,
 };
 
 use crate::validate::Refusals;
@@ -12,18 +13,8 @@ pub(super) fn check_local(path: &str, model: &ModelDetector, refusals: &mut Refu
         &format!("{path}.path"),
         "set this or huggingFace, not both",
     );
-    refusals.refuse_if(
-        model.motion.is_some() && model.always == Some(true),
-        &format!("{path}.motion"),
-        "has no effect with always: true; remove one of both",
-    );
-    let endpoint = model.hugging_face.as_ref().and_then(|it| it.endpoint.as_ref());
-    refusals.refuse_if(
-        endpoint.is_some_and(|url| url.contains(['@', '?', '#'])),
-        &format!("{path}.huggingFace.endpoint"),
-        "has a password, a query or a fragment; write it as https://HOST/PATH",
-    );
-    model.motion.iter().for_each(|motion| super::check_motion(path, motion, refusals));
+    check_gate(path, model.motion.as_ref(), model.always, refusals);
+    model.hugging_face.iter().for_each(|hub| check_hub(path, hub, refusals));
     check_classes(path, model.classes.as_deref(), model.labels.as_deref(), refusals);
     model.input.iter().for_each(|input| check_input(path, input, refusals));
     model.output.iter().for_each(|output| check_output(path, output, refusals));
@@ -33,6 +24,29 @@ pub(super) fn check_served(path: &str, model: &OpenInferenceDetector, refusals: 
     check_classes(path, model.classes.as_deref(), model.labels.as_deref(), refusals);
     model.input.iter().for_each(|input| check_input(path, input, refusals));
     model.output.iter().for_each(|output| check_output(path, output, refusals));
+}
+
+/// Checks the fields that decide which pictures are analysed.
+pub(super) fn check_gate(
+    path: &str,
+    motion: Option<&MotionDetector>,
+    always: Option<bool>,
+    refusals: &mut Refusals,
+) {
+    refusals.refuse_if(
+        motion.is_some() && always == Some(true),
+        &format!("{path}.motion"),
+        "has no effect with always: true; remove one of both",
+    );
+    motion.iter().for_each(|motion| super::check_motion(path, motion, refusals));
+}
+
+pub(crate) fn check_hub(path: &str, hub: &HuggingFaceModel, refusals: &mut Refusals) {
+    refusals.refuse_if(
+        hub.endpoint.as_ref().is_some_and(|url| url.contains(['@', '?', '#'])),
+        &format!("{path}.huggingFace.endpoint"),
+        "has a password, a query or a fragment; write it as https://HOST/PATH",
+    );
 }
 
 fn check_classes(
@@ -51,7 +65,7 @@ fn check_classes(
     }
 }
 
-fn check_input(path: &str, input: &ModelInput, refusals: &mut Refusals) {
+pub(crate) fn check_input(path: &str, input: &ModelInput, refusals: &mut Refusals) {
     refusals.refuse_if(
         input.values.is_some() && input.data_type == Some(TensorType::Uint8),
         &format!("{path}.input.values"),

@@ -126,7 +126,7 @@ fn a_detector_has_exactly_one_kind() {
     check_detector(model, "valid");
     check_detector(
         &format!("motion: {{}}, {model}"),
-        "spec.detectors[0]: motion, openInference are set; set one of motion, model, openInference or audio",
+        "spec.detectors[0]: motion, openInference are set; set one of motion, model, openInference, detectLabels, audio or faces",
     );
     check_detector(
         "motion: {areaPercentMin: 95}",
@@ -283,4 +283,52 @@ fn a_model_has_one_source_and_only_settings_with_an_effect() {
         "spec.alerts[0].picture: an event has no picture; set stream or webhook too | spec.alerts[0].picture: no detector \
          of this alert analyses pictures; remove it",
     );
+}
+
+#[test]
+fn settings_for_faces_have_an_effect_or_are_refused() {
+    let faces = "faces: {collection: staff}";
+    for others in [
+        "recordFormat: Rekognition",
+        "model: {}",
+        "detectLabels: {rekognition: {region: a}, classes: [Person]}",
+    ] {
+        check_detector(&format!("{faces}, {others}"), "valid");
+    }
+    let no_people = "faces: is for objects of the class person, which this detector does not report; add it to classes and labels";
+    for (others, want) in [
+        ("motion: {}", "faces: does not go with motion or audio; use a detector of its own"),
+        ("model: {classes: [car]}", no_people),
+        ("openInference: {url: 'http://a', model: b}", no_people),
+        (
+            "model: {}, recordFormat: Rekognition",
+            "recordFormat: Rekognition has only faces; remove recordFormat, or use a detector with only faces",
+        ),
+        (
+            "streamProcessor: {name: a}",
+            "streamProcessor: is for a detector with only faces of a FaceCollection, recordFormat Rekognition and stream; remove it",
+        ),
+    ] {
+        check_detector(&format!("{faces}, {others}"), &format!("spec.detectors[0].{want}"));
+    }
+    for (detector, alert, want) in [
+        (
+            "model: {}",
+            "faces: [Stranger]",
+            "faces: no detector of this alert searches faces; set faces of a detector",
+        ),
+        (faces, "names: [Ada]", "names: is for known people; add Known to faces"),
+        (
+            faces,
+            "classes: [person]",
+            "classes: the detectors of this alert report only the class face; remove classes",
+        ),
+    ] {
+        check(
+            &format!(
+                "detectors: [{{name: d, {detector}}}], alerts: [{{name: a, event: true, {alert}}}]"
+            ),
+            &format!("spec.alerts[0].{want}"),
+        );
+    }
 }

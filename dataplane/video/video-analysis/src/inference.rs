@@ -1,16 +1,16 @@
-//! Finds objects with an ONNX model that this process runs.
+//! Analyses the pictures of a detector with its [`Finders`]. It waits until they work, and skips pictures if they are slow.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use model::UnixMillis;
-use pictures::{Colours, Picture, Shown};
+use pictures::Shown;
 use resource_catalog::VideoStream;
-use resources::video_stream::{Detector, ModelDetector};
-use vision::{DetectedObject, MotionGate, OnnxModel};
+use resources::video_stream::Detector;
+use vision::{DetectedObject, MotionGate, OnnxModel, SeenFace, has_people};
 
 use crate::context::Context;
-use crate::models::SharedModel;
+use crate::finders::Finders;
 use crate::skipping::Skipping;
 use crate::status::Waiting;
 
@@ -22,81 +22,57 @@ const ATTEMPTS_MAX: usize = 2;
 /// The log has at most one line about skipped pictures in this time.
 const WARNING_PAUSE: Duration = Duration::from_secs(60);
 
-pub(crate) struct LocalModel {
+pub(crate) struct Inference {
     context: Arc<Context>,
     stream: Arc<VideoStream>,
-    settings: ModelDetector,
-    /// `None` until the model has analysed a picture, and after each failure.
-    ready: Option<Ready>,
+    settings: Detector,
+    /// `None` until a picture was analysed, and after each failure.
+    ready: Option<Finders>,
     skipping: Skipping,
     warned: Option<Instant>,
+    /// The faces in the last analysed picture.
+    pub(crate) faces: Vec<SeenFace>,
 }
 
-struct Ready {
-    shared: Arc<SharedModel>,
-    model: OnnxModel,
-}
-
-impl Ready {
-    /// The error is a message for people.
-    fn find(&self, picture: &Picture) -> Result<Vec<DetectedObject>, String> {
-        let (placement, inputs) = self.model.inputs(picture).map_err(|error| error.to_string())?;
-        let outputs = self.shared.with_process(|it| it.run(&inputs, self.model.output_names()))?;
-        self.model.objects(&placement, &outputs).map_err(|error| error.to_string())
-    }
-}
-
-impl LocalModel {
+impl Inference {
+    /// `None` if the detector needs none.
     pub(crate) fn new(
         context: &Arc<Context>,
         stream: &Arc<VideoStream>,
-        settings: &ModelDetector,
-    ) -> LocalModel {
-        LocalModel {
+        settings: &Detector,
+    ) -> Option<Inference> {
+        let is_needed = settings.model.is_some()
+            || settings.detect_labels.is_some()
+            || settings.faces.is_some();
+        is_needed.then(|| Inference {
             context: Arc::clone(context),
             stream: Arc::clone(stream),
             settings: settings.clone(),
             ready: None,
             skipping: Skipping::default(),
             warned: None,
-        }
+            faces: Vec::new(),
+        })
     }
 
-    /// Returns when the model is ready, or the analysis is stopped.
+    /// Returns when the models are ready, or the analysis is stopped.
     pub(crate) fn prepare(&mut self, waiting: &Waiting<'_>) {
         let mut pause = PAUSE_MIN;
         while self.ready.is_none() {
-            let Some(found) = waiting.run(self.context.models.find(&self.settings)) else { return };
-            match found.and_then(|shared| self.try_out(shared)) {
-                Ok(ready) => {
-                    self.warn_of_silent_alerts(&ready.model, waiting);
+            match waiting.run(Finders::start(&self.context, &self.settings)) {
+                None => return,
+                Some(Ok(ready)) => {
+                    ready.local().inspect(|model| self.warn_of_silent_alerts(model, waiting));
                     self.ready = Some(ready);
                     waiting.clear_error();
                 }
-                Err(why) => {
+                Some(Err(why)) => {
                     waiting.set_error(format!("waiting for the model: {why}"));
-                    waiting.pause(pause);
+                    waiting.run(wait_for_change(&self.context, pause));
                     pause = PAUSE_MAX.min(2 * pause);
                 }
             }
         }
-    }
-
-    /// A mistake in the settings shows at once, and not only when something moves.
-    fn try_out(&self, shared: Arc<SharedModel>) -> Result<Ready, String> {
-        let signature = shared.with_process(|process| Ok(process.signature().clone()))?;
-        let model = OnnxModel::new(&self.settings, signature, shared.description()?);
-        let ready = Ready { shared, model: model.map_err(|error| error.to_string())? };
-        let (y, none) = (vec![128; 32 * 18], vec![128; 16 * 9]);
-        ready.find(&Picture {
-            width: 32,
-            height: 18,
-            y,
-            u: none.clone(),
-            v: none,
-            colours: Colours::default(),
-        })?;
-        Ok(ready)
     }
 
     /// The labels of a model are not known when its resource is validated.
@@ -106,7 +82,7 @@ impl LocalModel {
             let is_named =
                 |it: &&Detector| alert.detectors.as_ref().is_none_or(|all| all.contains(&it.name));
             let mut detectors = spec.detectors.iter().flatten().filter(is_named);
-            if detectors.all(|it| it.model.as_ref() == Some(&self.settings))
+            if detectors.all(|it| it.model == self.settings.model)
                 && let Some(class) = alert.classes.iter().flatten().find(|it| !model.reports(it))
             {
                 tracing::warn!(
@@ -123,14 +99,39 @@ impl LocalModel {
     pub(crate) fn find(
         &mut self,
         gate: &mut MotionGate,
-        Shown { time_ms, picture }: &Shown,
+        shown: &Shown,
         arrived: UnixMillis,
         waiting: &Waiting<'_>,
     ) -> Option<Vec<DetectedObject>> {
-        if let Some(objects) = gate.known(*time_ms, picture) {
+        if let Some(objects) = gate.known(shown.time_ms, &shown.picture) {
             self.context.video.metrics().still_pictures.of(&self.stream).inc();
             return Some(objects);
         }
+        self.analyse(shown, &[], arrived, waiting)
+            .inspect(|objects| gate.analysed(shown.time_ms, objects))
+    }
+
+    /// Adds the votes of faces to the objects that a model server has found.
+    pub(crate) fn add_votes(
+        &mut self,
+        served: Vec<DetectedObject>,
+        shown: &Shown,
+        arrived: UnixMillis,
+        waiting: &Waiting<'_>,
+    ) -> Vec<DetectedObject> {
+        has_people(&served)
+            .then(|| self.analyse(shown, &served, arrived, waiting))
+            .flatten()
+            .unwrap_or(served)
+    }
+
+    fn analyse(
+        &mut self,
+        Shown { time_ms, picture }: &Shown,
+        served: &[DetectedObject],
+        arrived: UnixMillis,
+        waiting: &Waiting<'_>,
+    ) -> Option<Vec<DetectedObject>> {
         if self.skipping.skips(*time_ms, self.context.environment.clock.now().since(arrived)) {
             let why = format!(
                 "it needs {} ms for a picture; use a smaller model, more model.threads, or a longer \
@@ -144,13 +145,17 @@ impl LocalModel {
         for _ in 0..ATTEMPTS_MAX {
             self.prepare(waiting);
             let started = Instant::now();
-            match self.ready.as_ref().filter(|_| !waiting.is_stopped())?.find(picture) {
-                Ok(objects) => {
+            match waiting.run(self.ready.as_mut()?.find(
+                (&self.context, &self.settings),
+                picture,
+                served,
+            ))? {
+                Ok((objects, faces)) => {
                     let (metrics, took) = (self.context.video.metrics(), started.elapsed());
                     metrics.analysed_pictures.of(&self.stream).inc();
                     metrics.model_seconds.of(&self.stream).inc_by(took.as_secs_f64());
                     self.skipping.analysed(*time_ms, took);
-                    gate.analysed(*time_ms, &objects);
+                    self.faces = faces;
                     return Some(objects);
                 }
                 Err(why) => {
@@ -176,4 +181,12 @@ impl LocalModel {
             );
         }
     }
+}
+
+/// A new or corrected face collection ends the pause.
+async fn wait_for_change(context: &Context, pause: Duration) {
+    let mut changes = context.collections.changes();
+    changes.mark_unchanged();
+    tokio::time::sleep(PAUSE_MIN).await;
+    let _ = tokio::time::timeout(pause.saturating_sub(PAUSE_MIN), changes.changed()).await;
 }

@@ -1,4 +1,4 @@
-//! The ONNX models of this process. All detectors with the same file share its child process, and take turns.
+//! The ONNX models of this process. All users of a file share its child process, and take turns.
 
 use std::collections::HashMap;
 use std::io::{self, Read};
@@ -17,6 +17,10 @@ const USUAL_THREADS_MAX: usize = 4;
 /// A failed download is not repeated for this time, whatever the number of detectors.
 const DOWNLOAD_PAUSE: Duration = Duration::from_secs(30);
 
+/// With these limits, the downloads of a gateway fit into its volume of 1 GiB.
+const SHARED_MODELS_MAX: usize = 7;
+const SHARED_MODEL_BYTES_MAX: u64 = 128 << 20;
+
 /// What a child process has loaded. A file that has changed gets a new process.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Key {
@@ -32,6 +36,7 @@ pub struct Models {
     downloads: PathBuf,
     files_dir: PathBuf,
     memory_bytes: u64,
+    is_shared: bool,
     running: Mutex<HashMap<Key, Weak<SharedModel>>>,
     downloading: Mutex<HashMap<PathBuf, Arc<Download>>>,
 }
@@ -45,13 +50,24 @@ impl Models {
             files_dir: files_dir.to_owned(),
             // The rest is for the server and the decoders: Kubernetes kills all processes of a container that exceeds its limit.
             memory_bytes: MEMORY_BYTES_MAX.min(available_bytes / 2),
+            is_shared: false,
             running: Mutex::default(),
             downloading: Mutex::default(),
         }
     }
 
-    /// Returns the model, after its download if that is necessary. The error is a message for people.
-    pub(crate) async fn find(&self, settings: &ModelDetector) -> Result<Arc<SharedModel>, String> {
+    /// For a process that serves all namespaces: it limits the downloads, and has memory for two models. The caller must use
+    /// the models of one collection at a time.
+    #[must_use]
+    pub fn shared(self) -> Models {
+        Models { is_shared: true, memory_bytes: self.memory_bytes / 2, ..self }
+    }
+
+    /// Returns the model, after its download if that is necessary.
+    ///
+    /// # Errors
+    /// The runtime is missing, or the download has failed.
+    pub async fn find(&self, settings: &ModelDetector) -> Result<Arc<SharedModel>, String> {
         let runtime = model_files::runtime::find(&self.downloads).ok_or_else(|| {
             let data_dir = self.downloads.parent().unwrap_or(&self.downloads);
             format!(
@@ -60,7 +76,7 @@ impl Models {
             )
         })?;
         let path = match HubModel::new(settings, &self.downloads) {
-            Some(model) => self.download(&model).await?,
+            Some(model) => self.download(model).await?,
             None => self.files_dir.join(settings.path.as_deref().unwrap_or_default()),
         };
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
@@ -80,7 +96,8 @@ impl Models {
         }))
     }
 
-    async fn download(&self, model: &HubModel) -> Result<PathBuf, String> {
+    async fn download(&self, mut model: HubModel) -> Result<PathBuf, String> {
+        model.bytes_max = self.is_shared.then_some(SHARED_MODEL_BYTES_MAX);
         let (path, repository) = (model.path(), &model.repository);
         let download = {
             let mut all = self.downloading.lock().unwrap_or_else(PoisonError::into_inner);
@@ -92,6 +109,9 @@ impl Models {
         }
         if let Some((_, why)) = failure.as_ref().filter(|(at, _)| at.elapsed() < DOWNLOAD_PAUSE) {
             return Err(why.clone());
+        }
+        if self.is_shared {
+            model_files::remove_oldest(&self.downloads, SHARED_MODELS_MAX - 1);
         }
         let started = Once::new();
         let progress = |_, bytes| {
@@ -107,15 +127,18 @@ impl Models {
     }
 }
 
-/// Its process ends with the last detector.
-pub(crate) struct SharedModel {
+/// Its process ends with its last user.
+pub struct SharedModel {
     key: Key,
     process: Mutex<Option<ModelProcess>>,
 }
 
 impl SharedModel {
-    /// Waits until the process is free, and starts it if necessary. The error is a message for people.
-    pub(crate) fn with_process<T>(
+    /// Waits until the process is free, and starts it if necessary.
+    ///
+    /// # Errors
+    /// The process has failed. The next call starts another one.
+    pub fn with_process<T>(
         &self,
         job: impl FnOnce(&mut ModelProcess) -> Result<T, ModelError>,
     ) -> Result<T, String> {
@@ -130,8 +153,11 @@ impl SharedModel {
         })
     }
 
-    /// Reads the files beside the model. The error is a message for people.
-    pub(crate) fn description(&self) -> Result<Description, String> {
+    /// Reads the files beside the model.
+    ///
+    /// # Errors
+    /// A file is unreadable or invalid.
+    pub fn description(&self) -> Result<Description, String> {
         let read = |name: &str| {
             let path = self.key.path.with_file_name(name);
             let mut bytes = Vec::new();

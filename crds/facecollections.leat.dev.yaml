@@ -1,0 +1,1 @@
+../charts/leat/crds/facecollections.leat.dev.yaml

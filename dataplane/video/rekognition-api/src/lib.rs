@@ -1,0 +1,16 @@
+//! The part of Amazon Rekognition that goes with video streams: collections of faces, and stream processors for face search.
+//!
+//! A collection is a `FaceCollection`. A stream processor is a detector in the spec of its `VideoStream`.
+
+mod errors;
+mod ops;
+mod pages;
+mod photos;
+mod processors;
+mod service;
+mod shapes;
+mod tags;
+
+pub use ops::{DECLARATION, OPERATIONS};
+pub use photos::PhotoQueue;
+pub use service::{RekognitionOptions, RekognitionService};

@@ -1,0 +1,151 @@
+//! The collections and the stream processors of one account.
+
+use std::sync::Arc;
+
+use aws_protocol::ApiError;
+use aws_service::{Authorizer, Changes, Identity, ResourceTarget, ResourceType};
+use encryption::MasterKeys;
+use face_search::{FacesError, StoredFaces};
+use model::{Clock, StreamName};
+use resource_catalog::{CollectionCatalog, FaceCollection, VideoCatalog, VideoStream};
+use resources::video_stream::{FaceSearch, VideoAnalysisProgress};
+use serde_json::Value;
+use tokio::sync::Mutex;
+use video_api::VideoService;
+use vision::{FaceVector, Gallery, rekognition};
+
+use crate::errors::{faces_error, invalid};
+use crate::photos::{AnalysedPhoto, PhotoQueue, Selection};
+use crate::shapes::{CollectionInput, SearchInput};
+
+pub(crate) const COLLECTIONS: ResourceType =
+    ResourceType::new("Collection", "facecollections", "rekognition", "collection");
+const MATCHES_MAX: i64 = 4_096;
+
+pub(crate) type Call<'a> = aws_service::Call<'a, RekognitionService>;
+pub(crate) type CollectionTarget = ResourceTarget<Arc<FaceCollection>>;
+type FindProgress = Arc<dyn Fn(&VideoStream) -> Option<VideoAnalysisProgress> + Send + Sync>;
+
+pub struct RekognitionOptions {
+    pub collections: Arc<CollectionCatalog>,
+    /// The [keys of faces](MasterKeys::of_faces).
+    pub keys: Arc<MasterKeys>,
+    pub photos: Arc<PhotoQueue>,
+    pub video: VideoService,
+    pub progress: FindProgress,
+    pub clock: Arc<dyn Clock>,
+    pub authorizer: Arc<dyn Authorizer>,
+}
+
+pub struct RekognitionService {
+    pub(crate) options: RekognitionOptions,
+    changes: Changes,
+    photo_turn: Arc<Mutex<()>>,
+    /// Held while a stream processor is created, because its name must be unique among all video streams.
+    pub(crate) creating_processor: Mutex<()>,
+}
+
+pub(crate) fn collection_name(id: Option<&str>) -> Result<StreamName, ApiError> {
+    id.unwrap_or_default().parse().map_err(|error| invalid(format!("CollectionId: {error}")))
+}
+
+/// The collection that a request names.
+pub(crate) fn collection_target(call: &Call<'_>) -> Result<CollectionTarget, ApiError> {
+    Ok(call
+        .service
+        .collection(collection_name(call.checked::<CollectionInput>()?.CollectionId.as_deref())?))
+}
+
+/// The member `FaceMatches`, without the face `except`.
+pub(crate) fn face_matches(
+    gallery: &Gallery,
+    vector: &FaceVector,
+    input: &SearchInput,
+    except: Option<&str>,
+) -> Value {
+    let matches =
+        gallery.search(vector, input.FaceMatchThreshold.unwrap_or(FaceSearch::SIMILARITY_PERCENT));
+    let others = matches.iter().filter(|it| Some(&*it.face.id) != except);
+    others
+        .take(input.MaxFaces.unwrap_or(MATCHES_MAX) as usize)
+        .map(rekognition::face_match)
+        .collect()
+}
+
+impl RekognitionService {
+    #[must_use]
+    pub fn new(options: RekognitionOptions) -> RekognitionService {
+        RekognitionService {
+            options,
+            changes: Changes::new(COLLECTIONS.kind),
+            photo_turn: Arc::default(),
+            creating_processor: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn identity(&self) -> &Identity {
+        self.options.video.identity()
+    }
+
+    pub(crate) fn videos(&self) -> &VideoCatalog {
+        &**self.options.video.catalog()
+    }
+
+    pub(crate) fn collection(&self, name: StreamName) -> CollectionTarget {
+        let found = self.options.collections.get(&name);
+        COLLECTIONS.existing(name, found)
+    }
+
+    /// The newest version, because another gateway may just have deleted a face. While the API server is down, the last known one.
+    pub(crate) async fn newest(
+        &self,
+        collection: &FaceCollection,
+    ) -> Result<Arc<FaceCollection>, ApiError> {
+        let _ = self.options.collections.refresh().await;
+        self.options
+            .collections
+            .get(&collection.name)
+            .ok_or_else(|| COLLECTIONS.kind.not_found(&collection.name, self.identity()))
+    }
+
+    pub(crate) async fn faces(&self, collection: &FaceCollection) -> Result<StoredFaces, ApiError> {
+        StoredFaces::open(&*self.newest(collection).await?, &self.options.keys)
+            .map_err(|error| faces_error(collection, &error))
+    }
+
+    /// Changes the newest version of a collection. `decide` returns false if nothing has changed.
+    pub(crate) async fn change(
+        &self,
+        collection: &FaceCollection,
+        decide: impl Fn(&mut FaceCollection) -> Result<bool, ApiError>,
+    ) -> Result<(), ApiError> {
+        self.newest(collection).await?;
+        self.changes
+            .change(&*self.options.collections, self.identity(), &collection.name, decide)
+            .await
+            .map(drop)
+    }
+
+    pub(crate) async fn change_faces(
+        &self,
+        collection: &FaceCollection,
+        edit: impl Fn(StoredFaces) -> Result<StoredFaces, FacesError>,
+    ) -> Result<(), ApiError> {
+        let keys = &self.options.keys;
+        let decide = |newest: &mut FaceCollection| {
+            let stored = StoredFaces::open(newest, keys)
+                .and_then(&edit)
+                .and_then(|faces| faces.store(newest, keys));
+            stored.map(|()| true).map_err(|error| faces_error(collection, &error))
+        };
+        self.change(collection, decide).await
+    }
+
+    pub(crate) async fn analyse(
+        &self,
+        collection: &Arc<FaceCollection>,
+        photo: (Vec<u8>, Selection),
+    ) -> Result<AnalysedPhoto, ApiError> {
+        self.options.photos.analyse(&self.photo_turn, collection, photo).await
+    }
+}
