@@ -76,6 +76,7 @@ FLINK = [*BASE, JAVA, Setup("flink", "e2e/flink/install.sh")]
 NODES = [needs.ROOT, needs.CGROUPS, needs.KUBERNETES]
 HISTORIES = [PYTHON, GO_AND_NODE, CHECKER, THREE_NODES]
 BROWSER = [CONSOLE_TOOLS, CHROMIUM, Setup("faketime", "e2e/packages.sh faketime")]
+VIEWS = [*RUST, *BROWSER, PYTHON, ONNX_RUNTIME, FACES]
 DISKS = [*NODES, needs.LOOP_DEVICES]
 
 LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers", "tables::references")
@@ -189,7 +190,7 @@ SUITES = [
         "console",
         "every view in Chromium, and the sign-in at a gateway",
         [
-            Script("views", "npm --prefix dataplane/console test", [*RUST, *BROWSER, PYTHON, ONNX_RUNTIME, FACES], [needs.NODE_20, needs.CHROMIUM]),
+            Script("views", "npm --prefix dataplane/console test", VIEWS, [needs.NODE_20, needs.CHROMIUM]),
             RustTests("gateway", CONSOLE, [*BROWSER, CLUSTER], [needs.NODE_20, needs.CHROMIUM, *NODES]),
         ],
     ),

@@ -191,7 +191,7 @@ spec:
                 type: object
               matchCosinePercent:
                 description: |-
-                  The cosine of two vectors that counts as a similarity of 80 percent, in percent. 50 when not
+                  The cosine of two vectors that counts as a similarity of 80 percent, in percent. 60 when not
                   set, which suits SFace.
                 format: uint32
                 maximum: 95.0

@@ -500,7 +500,7 @@ spec:
                       - rekognition
                       type: object
                     enabled:
-                      description: True to run the detector. After a pause, it continues with new fragments. true when not set.
+                      description: True to run the detector. After a pause, it begins as a new one does. true when not set.
                       nullable: true
                       type: boolean
                     faces:
@@ -1350,6 +1350,10 @@ spec:
                           minimum: 0.0
                           nullable: true
                           type: integer
+                        dataSharingOptIn:
+                          description: The AWS API returns it as DataSharingPreference; Leat shares no data.
+                          nullable: true
+                          type: boolean
                         name:
                           description: The name in the AWS API.
                           maxLength: 128

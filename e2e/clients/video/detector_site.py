@@ -32,7 +32,7 @@ def encode(*inputs: str) -> bytes:
 
 def encode_photo(*inputs: str) -> bytes:
     return subprocess.check_output(
-        ["ffmpeg", "-nostdin", "-v", "error", *inputs, *"-frames:v 1 -q:v 2 -f mjpeg -".split()]
+        ["ffmpeg", "-nostdin", "-v", "error", *inputs, "-frames:v", "1", "-q:v", "2", "-f", "mjpeg", "-"]
     )
 
 

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from botocore.client import BaseClient
 from botocore.exceptions import ClientError
 
 from e2e.clients.video.detector_site import encode_photo, wait
@@ -38,17 +39,22 @@ def processor_settings(server: Server, name: str, collection: str) -> dict[str, 
         "Input": {"KinesisVideoStream": {"Arn": video}},
         "Output": {"KinesisDataStream": {"Arn": output}},
         "Settings": {"FaceSearch": {"CollectionId": collection, "FaceMatchThreshold": 85.5}},
+        "DataSharingPreference": {"OptIn": False},
         "RoleArn": "arn:aws:iam::000000000000:role/any",
     }
 
 
-def check_tags(api: Any, arn: str) -> None:
+def video_version(server: Server, name: str) -> str:
+    return server.client("kinesisvideo").describe_stream(StreamName=name)["StreamInfo"]["Version"]
+
+
+def check_tags(api: BaseClient, arn: str) -> None:
     api.tag_resource(ResourceArn=arn, Tags={"b": "2", "c": "3"})
     api.untag_resource(ResourceArn=arn, TagKeys=["b"])
     assert api.list_tags_for_resource(ResourceArn=arn)["Tags"] == {"a": "1", "c": "3"}
 
 
-def check_collections(api: Any) -> None:
+def check_collections(api: BaseClient) -> None:
     check_tags(api, api.create_collection(CollectionId="Staff_1", Tags={"a": "1"})["CollectionArn"])
     refused("ResourceAlreadyExistsException", api.create_collection, CollectionId="Staff_1")
     refused("ValidationException: collectionId", api.create_collection, CollectionId="../staff")
@@ -63,7 +69,7 @@ def check_collections(api: Any) -> None:
     refused("UnknownOperationException: IndexFaces", api.detect_text, Image={"Bytes": b"?"})
 
 
-def check_photos(api: Any) -> None:
+def check_photos(api: BaseClient) -> None:
     photo = encode_photo("-f", "lavfi", "-i", "testsrc")
     size = photo.index(b"\xff\xc0") + 5
     for error, image in [
@@ -77,8 +83,9 @@ def check_photos(api: Any) -> None:
         refused(error, api.index_faces, CollectionId="Staff_1", Image=image)
 
 
-def check_processors(server: Server, api: Any) -> None:
+def check_processors(server: Server, api: BaseClient) -> None:
     settings = processor_settings(server, "Front_Door", "Staff_1")
+    version = video_version(server, "Front_Door")
     create = api.create_stream_processor
     refused(
         "InvalidParameterException: ConnectedHome",
@@ -101,6 +108,8 @@ def check_processors(server: Server, api: Any) -> None:
     api.stop_stream_processor(Name="Front_Door")
     assert api.describe_stream_processor(Name="Front_Door")["Status"] == "STOPPED"
     api.delete_stream_processor(Name="Front_Door")
+    # Terraform deletes the video stream with the version that it has read before.
+    assert video_version(server, "Front_Door") == version
     refused("ResourceNotFoundException: Stream processor Front_Door", api.start_stream_processor, Name="Front_Door")
 
 

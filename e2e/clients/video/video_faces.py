@@ -50,7 +50,12 @@ class Faces:
     def photos_are_searched(self) -> None:
         assert (self.names("staff-again"), self.names("stranger")) == ([NAME], [])
         stranger = ["-i", str(self.photos / "stranger.jpg")]
-        for change, reason in [("scale=-2:100", "SMALL_BOUNDING_BOX"), ("scale=-2:400,gblur=sigma=6", "LOW_SHARPNESS")]:
+        turned = [(change, "EXTREME_POSE") for change in ("scale=-2:600,vflip", "scale=-2:600,transpose")]
+        for change, reason in [
+            *turned,
+            ("scale=-2:100", "SMALL_BOUNDING_BOX"),
+            ("scale=-2:400,gblur=sigma=6", "LOW_SHARPNESS"),
+        ]:
             indexed = self.api.index_faces(
                 CollectionId="staff", Image={"Bytes": encode_photo(*stranger, "-vf", change)}
             )
@@ -71,7 +76,7 @@ class Faces:
         put_media(self.site.endpoint, media, time.time(), name)
         self.site.wait_for_pictures(name, 2 * SECONDS)
         found = wait("an alert", lambda: [it for it in self.site.records(name) if "alert" in it])
-        messages = [it["message"] for it in found if it["picture"]]
+        messages = [it["message"] for it in found if "picture" in it or name == "late"]
         assert messages == [f"visitor: {message}"], messages
 
     def detectors(self, data_dir: str) -> None:
@@ -81,6 +86,9 @@ class Faces:
         people = {"model": {"path": "person.onnx", "always": True}, "faces": {"collection": "staff"}}
         self.check_alert("known", people, staff, NAME)
         self.check_alert("stranger", people, stranger, "1 stranger")
+        # The video ends before the third vote.
+        late = footage(self.photos / "stranger.jpg", "drawbox=t=fill:c=black:enable='lt(t,5)'")
+        self.check_alert("late", {"faces": {"collection": "staff", "always": True}}, late, "1 stranger")
         blurred = footage(self.photos / "staff-again.jpg", "gblur=sigma=5")
         self.check_alert("blurred", people, blurred, "1 person without a usable face")
         # Leat itself stands in for the search of Amazon Rekognition, and moto for its labels.
@@ -95,9 +103,11 @@ class Faces:
 
     def processor(self, java_folder: str) -> None:
         self.api.create_stream_processor(**processor_settings(self.server, "door", "staff"))
+        staff, stranger = footage(self.photos / "staff-again.jpg"), footage(self.photos / "stranger.jpg")
+        # The video from before the start gets no records.
+        put_media(self.site.endpoint, stranger, time.time(), "door")
         self.api.start_stream_processor(Name="door")
         wait("the start", lambda: self.api.describe_stream_processor(Name="door")["Status"] == "RUNNING")
-        staff, stranger = footage(self.photos / "staff-again.jpg"), footage(self.photos / "stranger.jpg")
         for count, media in enumerate([staff, stranger, staff], 1):
             if count == 3:
                 [face] = self.api.list_faces(CollectionId="staff")["Faces"]

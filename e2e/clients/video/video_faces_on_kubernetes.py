@@ -12,10 +12,11 @@ from pathlib import Path
 from typing import Any
 
 import boto3
+from botocore.client import BaseClient
 
 from e2e.clients.video.detector_site import wait
 from e2e.clients.video.video_analysis import records
-from e2e.clients.video.video_collections import processor_settings
+from e2e.clients.video.video_collections import processor_settings, video_version
 from e2e.clients.video.video_faces import NAME, footage
 
 
@@ -24,14 +25,16 @@ def main(photos: Path) -> None:
 
     class Gateway:
         @staticmethod
-        def client(service: str) -> Any:
+        def client(service: str) -> BaseClient:
             return boto3.client(service, endpoint_url=endpoint)
 
     api, image = Gateway.client("rekognition"), {"Bytes": (photos / "staff.jpg").read_bytes()}
     [record] = api.index_faces(CollectionId="staff", Image=image, ExternalImageId=NAME)["FaceRecords"]
     api.create_stream_processor(**processor_settings(Gateway, "door", "staff"))
+    version = video_version(Gateway, "door")
     api.start_stream_processor(Name="door")
     wait("the start", lambda: api.describe_stream_processor(Name="door")["Status"] == "RUNNING")
+    assert video_version(Gateway, "door") == version
     found = records(Gateway.client("kinesis"), "door")
 
     def next_matches() -> list[Any]:

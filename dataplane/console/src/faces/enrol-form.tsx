@@ -7,7 +7,7 @@ import { ErrorNotice } from "../ui/notices";
 const SIDE_MAX = 1600;
 const FLAWS: Record<string, string> = {
   SMALL_BOUNDING_BOX: "too small",
-  EXTREME_POSE: "turned away",
+  EXTREME_POSE: "turned away, or not upright",
   LOW_BRIGHTNESS: "too dark",
   LOW_SHARPNESS: "blurred",
 };

@@ -9,6 +9,8 @@ use serde_json::json;
 const TAGS: &str = "Tags";
 /// The number of updates through the AWS API that have not changed the spec.
 const UPDATES: &str = "Updates";
+/// The number of changes of the spec that do not count as updates.
+const UNCOUNTED: &str = "UncountedChanges";
 
 pub(crate) fn read(resource: &impl Resource) -> BTreeMap<String, String> {
     let members = resource.annotations().get(AWS_ONLY).map(|text| serde_json::from_str(text));
@@ -43,17 +45,29 @@ pub(crate) fn set_tags(resource: &mut impl Resource, tags: &BTreeMap<String, Str
 
 /// A version that rises with each update, but not with tags or the status.
 pub(crate) fn revision(resource: &impl Resource) -> u64 {
-    resource.meta().generation.map_or(1, i64::unsigned_abs).saturating_add(updates(resource))
+    let generation = resource.meta().generation.map_or(1, i64::unsigned_abs);
+    generation.saturating_add(count(resource, UPDATES)).saturating_sub(count(resource, UNCOUNTED))
 }
 
 /// Raises the [`revision`] if it is below `wanted`. Only for an update that leaves the spec as it is: for the others, the API
 /// server raises the generation.
 pub(crate) fn raise_revision(resource: &mut impl Resource, wanted: u64) {
     if revision(resource) < wanted {
-        set(resource, UPDATES, Some(updates(resource).saturating_add(1).to_string()));
+        increment(resource, UPDATES);
     }
 }
 
-fn updates(resource: &impl Resource) -> u64 {
-    read(resource).get(UPDATES).and_then(|count| count.parse().ok()).unwrap_or(0)
+/// For a change of the spec: makes up for the next generation, unless the [`revision`] is to rise.
+pub(crate) fn limit_revision(resource: &mut impl Resource, wanted: u64) {
+    if wanted <= revision(resource) {
+        increment(resource, UNCOUNTED);
+    }
+}
+
+fn increment(resource: &mut impl Resource, member: &str) {
+    set(resource, member, Some(count(resource, member).saturating_add(1).to_string()));
+}
+
+fn count(resource: &impl Resource, member: &str) -> u64 {
+    read(resource).get(member).and_then(|count| count.parse().ok()).unwrap_or(0)
 }

@@ -108,8 +108,9 @@ impl CatalogResource for resources::VideoStream {
     fn write(&mut self, entry: &VideoStream) {
         match self.spec == entry.spec {
             true => aws_only::raise_revision(self, entry.revision),
-            false => self.spec.clone_from(&entry.spec),
+            false => aws_only::limit_revision(self, entry.revision),
         }
+        self.spec.clone_from(&entry.spec);
         aws_only::set_tags(self, &entry.tags);
         aws_only::set(self, DEVICE_NAME, entry.device_name.clone());
     }

@@ -37,7 +37,7 @@ pub struct FaceCollectionSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recognition: Option<FaceModel>,
 
-    /// The cosine of two vectors that counts as a similarity of 80 percent, in percent. 50 when not
+    /// The cosine of two vectors that counts as a similarity of 80 percent, in percent. 60 when not
     /// set, which suits SFace.
     #[schemars(range(min = 10, max = 95))]
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -51,7 +51,9 @@ impl Runner {
                 let input = [job.tensor()];
                 shared.with_process(|process| process.run(&input, job.outputs.to_vec()))
             }
-            Runner::Served(server, served) => server.infer(job.request(served)).await.map_err(of_server),
+            Runner::Served(server, served) => {
+                server.infer(job.request(served)).await.map_err(of_server)
+            }
         }
     }
 }
@@ -94,6 +96,29 @@ impl FaceModels {
         let (runner, detector) = &self.detection;
         let job = detector.job(picture);
         FaceDetector::faces(&job, &runner.run(&job).await?).map_err(|error| error.to_string())
+    }
+
+    /// True if the face is found best as it is. The detection model also finds faces that are sideways or upside down, but takes
+    /// them for upright ones, and their vectors all resemble each other.
+    ///
+    /// # Errors
+    /// The model has failed.
+    pub async fn is_upright(&self, picture: &Picture, face: &FoundFace) -> Result<bool, String> {
+        let mut confidences = Vec::new();
+        for turned in face.turned(picture) {
+            let is_in_middle = |it: &FoundFace| {
+                (it.bounds.left..it.bounds.right()).contains(&50.0)
+                    && (it.bounds.top..it.bounds.bottom()).contains(&50.0)
+            };
+            confidences.push(
+                self.find(&turned)
+                    .await?
+                    .into_iter()
+                    .find(is_in_middle)
+                    .map_or(0.0, |it| it.confidence_percent),
+            );
+        }
+        Ok(confidences.iter().all(|it| *it <= confidences[0]))
     }
 
     /// Takes the picture of an [`AlignedFace`].

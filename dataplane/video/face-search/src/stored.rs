@@ -137,8 +137,11 @@ impl StoredFaces {
         }
         let plain =
             postcard::to_allocvec(&Format::First { fingerprint: self.fingerprint.0, faces });
-        let key_id =
-            collection.spec.encryption.as_ref().map_or(keys.first_id(), |it| &it.key_id).to_owned();
+        let wanted = collection.spec.encryption.as_ref().map_or(keys.first_id(), |it| &it.key_id);
+        // A wrong id in the spec must not prevent a deletion.
+        let before =
+            collection.faces.as_ref().filter(|it| count < it.count && !keys.contains(wanted));
+        let key_id = before.map_or(wanted, |it| &it.key_id).to_owned();
         let sealed =
             keys.seal(&key_id, context(collection), plain.map_err(|_| FacesError::Full)?)?;
         let data = BASE64.encode_to_string(sealed);
@@ -212,6 +215,12 @@ mod tests {
         assert_eq!(faces(1_200, 512).store(&mut staff, &keys), Ok(()));
         assert_eq!(faces(4_000, 128).store(&mut staff, &keys), Err(FacesError::Full));
         assert_eq!(staff.faces.as_ref().unwrap().count, 1_200);
+        staff.spec.encryption = Some(resources::Encryption { key_id: "typo".to_owned() });
+        assert_eq!(
+            faces(1_201, 128).store(&mut staff, &keys),
+            Err(FacesError::NoSuchKey("typo".to_owned()))
+        );
+        assert_eq!(faces(1, 128).store(&mut staff, &keys), Ok(()));
         faces(0, 128).store(&mut staff, &keys).unwrap();
         assert_eq!(staff.faces, None);
     }

@@ -16,6 +16,8 @@ const SIDE_MAX: u32 = 2_048;
 pub enum PhotoError {
     #[error("it is damaged, or is neither JPEG nor PNG ({0})")]
     Format(#[from] image::ImageError),
+    #[error("its end is missing")]
+    Truncated,
     #[error("it has {0} × {1} pixels; scale it down to at most {PHOTO_PIXELS_MAX} pixels")]
     TooLarge(u32, u32),
 }
@@ -32,6 +34,9 @@ impl Picture {
         if !(1..=PHOTO_PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
             return Err(PhotoError::TooLarge(width, height));
         }
+        if is_truncated_jpeg(file) {
+            return Err(PhotoError::Truncated);
+        }
         let orientation = decoder.orientation()?;
         let mut photo = DynamicImage::from_decoder(decoder)?;
         photo.apply_orientation(orientation);
@@ -39,6 +44,19 @@ impl Picture {
         let divisor = width.max(height).div_ceil(SIDE_MAX) as usize;
         Ok(whole.scaled(whole.width.div_ceil(divisor), whole.height.div_ceil(divisor)))
     }
+}
+
+/// The decoder would fill the missing part with grey.
+fn is_truncated_jpeg(file: &[u8]) -> bool {
+    const START_OF_SCAN: u8 = 0xda;
+    let Some(mut rest) = file.strip_prefix(b"\xff\xd8") else { return false };
+    // The segments before the scan can contain a whole thumbnail.
+    while let [0xff, marker @ 0xc0..=0xfe, high, low, ..] = *rest
+        && marker != START_OF_SCAN
+    {
+        rest = rest.get(2 + usize::from(u16::from_be_bytes([high, low]))..).unwrap_or_default();
+    }
+    !rest.windows(2).any(|bytes| bytes == b"\xff\xd9")
 }
 
 /// Converts as JPEG does: BT.601 in the full range.
@@ -103,6 +121,7 @@ mod tests {
             assert!(matches!(Picture::from_photo(file), Err(PhotoError::Format(_))));
         }
         let mut file = orange(16, 16).to_jpeg(90).unwrap();
+        assert!(matches!(Picture::from_photo(&file[..file.len() - 3]), Err(PhotoError::Truncated)));
         let header = file.windows(2).position(|it| it == b"\xff\xc0").unwrap();
         file[header + 5..header + 9].copy_from_slice(&[0x20, 0, 0x20, 0]);
         assert!(matches!(Picture::from_photo(&file), Err(PhotoError::TooLarge(8192, 8192))));

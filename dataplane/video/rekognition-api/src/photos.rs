@@ -15,7 +15,7 @@ use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
-use vision::{AlignedFace, FaceVector};
+use vision::{AlignedFace, FaceVector, Flaw};
 
 use crate::errors::unusable;
 
@@ -119,7 +119,11 @@ async fn analyse(
     let models = Arc::new(FaceModels::load(pool, spec).await?);
     let (mut faces, mut count) = (Vec::new(), 0);
     for found in models.find(picture).await?.into_iter().take(FACES_MAX) {
-        let face = AlignedFace::new(picture, found);
+        let mut face = AlignedFace::new(picture, found);
+        let is_wanted = count < selection.count_max && face.details.flaws.is_empty();
+        if is_wanted && selection.needs_quality && !models.is_upright(picture, &face.found).await? {
+            face.details.flaws.push(Flaw::TurnedAway);
+        }
         let is_selected = count < selection.count_max
             && (face.details.flaws.is_empty() || !selection.needs_quality);
         count += usize::from(is_selected);

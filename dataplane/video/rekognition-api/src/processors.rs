@@ -114,7 +114,7 @@ impl RekognitionService {
             })?;
             Ok(before != stream.spec.detectors)
         };
-        self.options.video.change(video, decide).await.map(drop)
+        self.options.video.change_without_version(video, decide).await.map(drop)
     }
 
     /// A repeated call changes nothing.

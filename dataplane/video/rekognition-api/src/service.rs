@@ -96,21 +96,33 @@ impl RekognitionService {
         COLLECTIONS.existing(name, found)
     }
 
-    /// The newest version, because another gateway may just have deleted a face. While the API server is down, the last known one.
+    /// The newest version, because another gateway may just have changed it. While the API server is down, the last known one.
     pub(crate) async fn newest(
         &self,
         collection: &FaceCollection,
     ) -> Result<Arc<FaceCollection>, ApiError> {
         let _ = self.options.collections.refresh().await;
+        self.last_known(collection)
+    }
+
+    fn last_known(&self, collection: &FaceCollection) -> Result<Arc<FaceCollection>, ApiError> {
         self.options
             .collections
             .get(&collection.name)
             .ok_or_else(|| COLLECTIONS.kind.not_found(&collection.name, self.identity()))
     }
 
-    pub(crate) async fn faces(&self, collection: &FaceCollection) -> Result<StoredFaces, ApiError> {
-        StoredFaces::open(&*self.newest(collection).await?, &self.options.keys)
+    /// The last known faces. After the analysis of a photo they are new enough, because a watch is faster than the models.
+    pub(crate) fn faces(&self, collection: &FaceCollection) -> Result<StoredFaces, ApiError> {
+        StoredFaces::open(&*self.last_known(collection)?, &self.options.keys)
             .map_err(|error| faces_error(collection, &error))
+    }
+
+    pub(crate) async fn newest_faces(
+        &self,
+        collection: &FaceCollection,
+    ) -> Result<StoredFaces, ApiError> {
+        self.faces(&*self.newest(collection).await?)
     }
 
     /// Changes the newest version of a collection. `decide` returns false if nothing has changed.
@@ -119,7 +131,6 @@ impl RekognitionService {
         collection: &FaceCollection,
         decide: impl Fn(&mut FaceCollection) -> Result<bool, ApiError>,
     ) -> Result<(), ApiError> {
-        self.newest(collection).await?;
         self.changes
             .change(&*self.options.collections, self.identity(), &collection.name, decide)
             .await

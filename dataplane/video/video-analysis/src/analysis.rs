@@ -61,7 +61,11 @@ fn parts(spec: &VideoStreamSpec) -> Vec<(String, Vec<&Detector>)> {
 /// if they are wanted again. Returns false if the storage did not respond.
 pub(crate) async fn forget_removed(context: &Context, stream: &VideoStream) -> bool {
     let kept = parts(&stream.spec);
-    for part in [MOTION, AUDIO, TAGGED, WARM_STORAGE] {
+    let paused = stream.spec.detectors.iter().flatten().filter(|it| it.enabled == Some(false));
+    let paused: Vec<_> = paused.map(|it| format!("{MODEL_PREFIX}{}", it.name)).collect();
+    for part in
+        [MOTION, AUDIO, TAGGED, WARM_STORAGE].into_iter().chain(paused.iter().map(String::as_str))
+    {
         let is_kept = kept.iter().any(|(name, _)| name == part);
         if !is_kept && context.video.forget_consumer(stream, part).await.is_err() {
             return false;
@@ -126,6 +130,7 @@ impl Analysis {
                 stream: Arc::clone(stream),
                 name: part,
                 work,
+                is_processor: detectors.iter().any(|it| it.stream_processor.is_some()),
                 status,
                 is_stopped: analysis.is_stopped.subscribe(),
             };

@@ -134,6 +134,17 @@ impl Detectors {
         found
     }
 
+    /// Gives the people in the last fragment of a video their results.
+    pub(crate) fn end_people(&mut self, last: &StoredFragment) -> Found {
+        let mut found = Found::default();
+        let source = self.reporter.source(last, last.length_ms.cast_signed());
+        for detector in self.detectors.iter_mut().filter(|it| it.settings.faces.is_some()) {
+            let events = detector.detection.end_people();
+            self.reporter.report(&source, detector, &events, None, &mut found);
+        }
+        found
+    }
+
     /// Frees the memory of the decoder, while no fragments arrive.
     pub(crate) fn end_decoder(&mut self) {
         self.decoding = Decoding::default();
@@ -266,6 +277,7 @@ impl Reporter {
         let of_picture = detector
             .inference
             .as_ref()
+            .filter(|_| picture.is_some())
             .and_then(|it| detector.detection.picture_record(source, &it.faces));
         for record in events
             .iter()

@@ -13,7 +13,7 @@ use tokio::sync::{Semaphore, watch};
 use video_store::{FragmentReaderError, StoredFragment};
 
 use crate::context::Context;
-use crate::detectors::Detectors;
+use crate::detectors::{Detectors, Found};
 use crate::receivers::Sender;
 use crate::status::{StatusReport, Waiting};
 use crate::tagged::Tagged;
@@ -45,6 +45,8 @@ pub(crate) struct Part {
     /// The name of the consumer whose position the video stream stores.
     pub(crate) name: String,
     pub(crate) work: Work,
+    /// Programs act on the records of a stream processor at once, so it must not report faces from before its start.
+    pub(crate) is_processor: bool,
     pub(crate) status: Arc<StatusReport>,
     pub(crate) is_stopped: watch::Receiver<bool>,
 }
@@ -66,12 +68,15 @@ impl Part {
         let Context { video, holder, .. } = &*self.context;
         let mut reader = match self.work {
             Work::Copy(_) => video.read_warm_fragments(&self.stream, &self.name, *holder).await?,
+            _ if self.is_processor => {
+                video.read_new_fragments(&self.stream, &self.name, *holder).await?
+            }
             _ => video.read_fragments(&self.stream, &self.name, *holder).await?,
         };
         if let Work::Detectors(detectors) = &self.work {
             self.with_detectors(detectors, Detectors::prepare).await;
         }
-        let mut waited = Duration::ZERO;
+        let (mut waited, mut last) = (Duration::ZERO, None);
         loop {
             let next = reader.next(WAIT).await?;
             let expired = reader.take_expired();
@@ -84,6 +89,11 @@ impl Part {
                 waited += WAIT;
                 if IDLE <= waited {
                     self.end_decoder();
+                    if let (Work::Detectors(detectors), Some(last)) = (&self.work, last.take()) {
+                        let found =
+                            self.with_detectors(detectors, move |it, _| it.end_people(&last));
+                        self.send_found(found.await.unwrap_or_default()).await;
+                    }
                 }
                 continue;
             };
@@ -93,6 +103,8 @@ impl Part {
             self.status.update(|status| status.waiting_since = Some(arrived));
             self.process(&fragment).await;
             reader.finish(&fragment).await?;
+            // Only its number and its times are needed later.
+            last.insert(Arc::unwrap_or_clone(fragment)).bytes = Vec::new();
             self.status.update(|status| {
                 status.fragments += 1;
                 status.error = None;
@@ -121,30 +133,12 @@ impl Part {
 
     /// Analyses a fragment, and returns when all results have been accepted.
     async fn process(&self, fragment: &Arc<StoredFragment>) {
-        let sender = Sender {
-            environment: &self.context.environment,
-            status: &self.status,
-            video_stream: self.stream.name.as_str(),
-            part: &self.name,
-        };
         match &self.work {
             Work::Detectors(detectors) => {
                 let fragment = Arc::clone(fragment);
                 let found = self
                     .with_detectors(detectors, move |it, waiting| it.analyse(&fragment, waiting));
-                let Some(found) = found.await else { return };
-                let detections = found.messages.len() as u64;
-                for alert in &found.alerts {
-                    let alerts = self.stream.spec.alerts.as_deref().unwrap_or_default();
-                    if let Some(rule) = alerts.get(alert.index).filter(|it| it.event == Some(true))
-                    {
-                        let link = alert.link.as_ref().map(|link| format!(": {link}"));
-                        let text = alert.message.clone() + &link.unwrap_or_default();
-                        (self.context.announce)(&self.stream, &rule.name, &text);
-                    }
-                }
-                sender.send(found.messages).await;
-                self.status.update(|status| status.detections += detections);
+                self.send_found(found.await.unwrap_or_default()).await;
             }
             Work::Tagged(tagged, bucket) => {
                 let Ok(parsed) = Fragment::parse(&fragment.bytes) else { return };
@@ -170,7 +164,7 @@ impl Part {
                         tokio::time::sleep(RETRY_PAUSE).await;
                     }
                 }
-                sender.send(notifications).await;
+                self.sender().send(notifications).await;
             }
             Work::Copy(storage) => {
                 while let Err(why) = storage.copy(fragment).await {
@@ -180,6 +174,29 @@ impl Part {
                 }
             }
         }
+    }
+
+    fn sender(&self) -> Sender<'_> {
+        Sender {
+            environment: &self.context.environment,
+            status: &self.status,
+            video_stream: self.stream.name.as_str(),
+            part: &self.name,
+        }
+    }
+
+    async fn send_found(&self, found: Found) {
+        let detections = found.messages.len() as u64;
+        for alert in &found.alerts {
+            let alerts = self.stream.spec.alerts.as_deref().unwrap_or_default();
+            if let Some(rule) = alerts.get(alert.index).filter(|it| it.event == Some(true)) {
+                let link = alert.link.as_ref().map(|link| format!(": {link}"));
+                let text = alert.message.clone() + &link.unwrap_or_default();
+                (self.context.announce)(&self.stream, &rule.name, &text);
+            }
+        }
+        self.sender().send(found.messages).await;
+        self.status.update(|status| status.detections += detections);
     }
 
     async fn with_detectors<T: Send + 'static>(

@@ -99,10 +99,7 @@ impl VideoService {
     }
 
     /// Changes the settings of a video stream, which raises its version in the API.
-    ///
-    /// # Errors
-    /// See [`Changes::change`].
-    pub async fn change(
+    pub(crate) async fn change(
         &self,
         name: &StreamName,
         decide: impl Fn(&mut VideoStream) -> Result<bool, ApiError>,
@@ -112,11 +109,14 @@ impl VideoService {
             stream.revision += u64::from(is_changed);
             Ok(is_changed)
         };
-        self.change_tags(name, decide).await
+        self.change_without_version(name, decide).await
     }
 
-    /// Leaves the version alone, because tools change tags between reading the version and using it.
-    pub(crate) async fn change_tags(
+    /// For tags and stream processors, which tools change between reading the version and using it.
+    ///
+    /// # Errors
+    /// See [`Changes::change`].
+    pub async fn change_without_version(
         &self,
         name: &StreamName,
         decide: impl Fn(&mut VideoStream) -> Result<bool, ApiError>,

@@ -68,6 +68,19 @@ impl VideoStore {
         self.open_reader(stream, consumer, holder, start).await
     }
 
+    /// Like [`read_fragments`](Self::read_fragments), but a new consumer gets no earlier fragment.
+    ///
+    /// # Errors
+    /// See [`FragmentReaderError`]. The call can be repeated.
+    pub async fn read_new_fragments(
+        &self,
+        stream: &VideoStream,
+        consumer: &str,
+        holder: u64,
+    ) -> Result<FragmentReader, FragmentReaderError> {
+        self.open_reader(stream, consumer, holder, Start::At(self.now())).await
+    }
+
     /// Opens a reader for the fragments that must be copied to warm storage. They stay on disk until it has finished them.
     ///
     /// # Errors

@@ -127,6 +127,16 @@ impl Detection {
         events
     }
 
+    /// Ends the tracks that get a result of the search for faces. Call it when the video has stopped, or else a stranger in its
+    /// last pictures would cause no alert.
+    pub fn end_people(&mut self) -> Vec<Event> {
+        let ended = self.tracker.tracks.extract_if(.., |track| self.events.has_face(track));
+        let ended: Vec<_> = ended.filter(|track| track.is_confirmed).collect();
+        let (events, objects) = self.events.find(self.now_ms, &self.tracker.tracks, &ended);
+        self.objects = objects;
+        events
+    }
+
     fn is_excluded(&self, bounds: &BoundingBox) -> bool {
         self.excluded.iter().any(|zone| zone.contains(bounds.foot()))
     }

@@ -171,7 +171,7 @@ impl Events {
         self.has_face(track) && self.verdict(track, false).is_none()
     }
 
-    fn has_face(&self, track: &Track) -> bool {
+    pub(crate) fn has_face(&self, track: &Track) -> bool {
         self.searches_faces && has_face(&track.object.class)
     }
 

@@ -29,7 +29,7 @@ pub struct Detector {
     #[schemars(length(min = 1, max = 63), extend("pattern" = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
     pub name: String,
 
-    /// True to run the detector. After a pause, it continues with new fragments. true when not set.
+    /// True to run the detector. After a pause, it begins as a new one does. true when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
 

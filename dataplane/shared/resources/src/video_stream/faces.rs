@@ -106,6 +106,10 @@ pub struct StreamProcessor {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role_arn: Option<String>,
 
+    /// The AWS API returns it as DataSharingPreference; Leat shares no data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_sharing_opt_in: Option<bool>,
+
     /// The time of creation, in milliseconds since 1970. That of the video stream when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub created_milliseconds: Option<u64>,

@@ -31,6 +31,11 @@ shapes! {
         NotificationChannel: Value, Never, Anything;
         KmsKeyId: String, Never, Anything;
         RegionsOfInterest: Vec<Value>, Never, Anything;
+        DataSharingPreference: DataSharing, Never, Nested;
+    }
+
+    DataSharing {
+        OptIn: bool, Always, Anything;
     }
 
     Input {
@@ -93,6 +98,7 @@ pub(super) fn check(
     let mut processor = StreamProcessor {
         name: name.clone(),
         role_arn: request.RoleArn,
+        data_sharing_opt_in: request.DataSharingPreference.and_then(|it| it.OptIn),
         created_milliseconds: Some(call.service.options.clock.now().0),
         tags: Tags::new(),
     };

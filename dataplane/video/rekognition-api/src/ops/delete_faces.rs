@@ -31,7 +31,7 @@ pub(super) async fn run(
     ids: BTreeSet<String>,
 ) -> Result<Body<Value>, ApiError> {
     let known: BTreeSet<_> = service
-        .faces(&collection)
+        .newest_faces(&collection)
         .await?
         .gallery
         .faces

@@ -32,8 +32,13 @@ pub(super) async fn run(
         "Output": {"KinesisDataStream": {"Arn": ResourceType::STREAM.arn(identity, output.name)}},
         "Settings": {"FaceSearch": {"CollectionId": faces.collection, "FaceMatchThreshold": faces.threshold()}},
     });
-    for (member, text) in [("RoleArn", settings.role_arn), ("StatusMessage", error)] {
-        text.into_iter().for_each(|text| description[member] = json!(text));
+    let optional = [
+        ("RoleArn", settings.role_arn.map(Value::from)),
+        ("StatusMessage", error.map(Value::from)),
+        ("DataSharingPreference", settings.data_sharing_opt_in.map(|it| json!({"OptIn": it}))),
+    ];
+    for (member, value) in optional {
+        value.into_iter().for_each(|value| description[member] = value);
     }
     Ok(Body(description))
 }

@@ -70,7 +70,7 @@ pub(super) async fn run(
     }
     let (mut new, details): (Vec<_>, Vec<_>) = indexed.into_iter().unzip();
     if !new.is_empty() {
-        let known = service.faces(&collection).await?;
+        let known = service.faces(&collection)?;
         new.iter_mut().for_each(|it| keep_ids(it, &known));
         let add = |faces: StoredFaces| {
             let mut faces = faces.for_models(&analysed.models)?;

@@ -40,7 +40,7 @@ pub(super) async fn run(
     collection: Arc<FaceCollection>,
     input: Input,
 ) -> Result<Body<Value>, ApiError> {
-    let mut faces = service.faces(&collection).await?.gallery.faces;
+    let mut faces = service.newest_faces(&collection).await?.gallery.faces;
     faces.retain(|(face, _)| input.FaceIds.as_ref().is_none_or(|ids| ids.contains(&face.id)));
     Ok(Body(page(
         faces,

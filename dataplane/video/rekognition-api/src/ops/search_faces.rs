@@ -34,7 +34,7 @@ pub(super) async fn run(
     collection: Arc<FaceCollection>,
     (id, search): (String, SearchInput),
 ) -> Result<Body<Value>, ApiError> {
-    let gallery = service.faces(&collection).await?.gallery;
+    let gallery = service.newest_faces(&collection).await?.gallery;
     let found = gallery.faces.iter().find(|(face, _)| face.id == id);
     let (_, vector) =
         found.ok_or_else(|| invalid(format!("FaceId {id} is not in the collection.")))?;

@@ -43,7 +43,7 @@ pub(super) async fn run(
     Search { photo, limits }: Search,
 ) -> Result<Body<Value>, ApiError> {
     let analysed = service.analyse(&collection, photo).await?;
-    let faces = service.faces(&collection).await?.for_models(&analysed.models);
+    let faces = service.faces(&collection)?.for_models(&analysed.models);
     let gallery = faces.map_err(|error| faces_error(&collection, &error))?.gallery;
     let largest =
         analysed.faces.iter().find_map(|(face, vector)| Some((&face.found, vector.as_ref()?)));

@@ -35,7 +35,7 @@ impl aws_service::Tagged<VideoService> for VideoStream {
         change: ChangeTags<'a>,
     ) -> TagsChanged<'a> {
         let change = move |stream: &mut VideoStream| change(&mut stream.tags).map(|()| true);
-        Box::pin(async move { service.change_tags(&self.name, change).await.map(drop) })
+        Box::pin(async move { service.change_without_version(&self.name, change).await.map(drop) })
     }
 }
 

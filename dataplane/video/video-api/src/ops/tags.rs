@@ -55,7 +55,7 @@ pub(super) async fn add(
         check(&stream.tags)?;
         Ok(true)
     };
-    service.change_tags(name, change).await.map(drop)
+    service.change_without_version(name, change).await.map(drop)
 }
 
 pub(super) async fn remove(
@@ -67,5 +67,5 @@ pub(super) async fn remove(
         stream.tags.retain(|key, _| !keys.contains(key));
         Ok(true)
     };
-    service.change_tags(name, change).await.map(drop)
+    service.change_without_version(name, change).await.map(drop)
 }

@@ -39,6 +39,20 @@ impl AlignedFace {
     }
 }
 
+impl FoundFace {
+    /// The surroundings of the face, turned by 0, 90, 180 and 270 degrees.
+    #[must_use]
+    pub fn turned(&self, picture: &Picture) -> [Picture; 4] {
+        let (centre, [across, down]) =
+            (self.bounds.centre(), [picture.width, picture.height].map(|it| it as f64 / 100.0));
+        let half = (self.bounds.width * across).max(self.bounds.height * down);
+        [[half, 0.0], [0.0, half], [-half, 0.0], [0.0, -half]].map(|[x, y]| {
+            let corner = [centre.x * across - x + y, centre.y * down - y - x].map(|it| it as f32);
+            picture.cut(Square { corner, side: [x, y].map(|it| 2.0 * it as f32) }, 2 * SIDE)
+        })
+    }
+}
+
 /// Fits the landmarks to the template by least squares, and returns where the template then is in the picture.
 fn square(landmarks: [[f64; 2]; 5]) -> Square {
     let mean = |points: &[[f64; 2]; 5]| {

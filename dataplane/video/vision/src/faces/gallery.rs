@@ -5,8 +5,8 @@ use resources::video_stream::FaceSearch;
 use crate::geometry::BoundingBox;
 
 /// The cosine that counts as a match of SFace. OpenCV recommends 0.363 for two faces, but each enrolled face is another chance
-/// for a stranger.
-const MATCH_COSINE_PERCENT: u32 = 50;
+/// for a stranger. Among a hundred people, two reached 0.57.
+const MATCH_COSINE_PERCENT: u32 = 60;
 
 /// The numbers that stand for a face. Only their direction counts, for which one byte each is enough.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -44,7 +44,7 @@ fn face(left: f64, similarities: Option<&[(&str, f64)]>) -> SeenFace {
 }
 
 /// Each character is half a second: `A` and `B` match a name, `?` matches both, `s` matches nobody, `u` is a person without a usable
-/// face, and `.` is an empty picture. Returns the results and the alerts, each with the number of its picture.
+/// face, and `.` is an empty picture. `|` is the end of the video. Returns the results and the alerts, each with the number of its picture.
 fn follow(pictures: &str, alert: &Value) -> (String, String) {
     let spec = json!({"detectors": [{"name": "d", "model": {}, "faces": {"collection": "c"}}], "alerts": [alert]});
     let spec = serde_json::from_value(spec).unwrap();
@@ -61,7 +61,12 @@ fn follow(pictures: &str, alert: &Value) -> (String, String) {
         };
         let mut objects = Vec::from_iter((shown != '.').then(|| person(40.0)));
         add_votes(&mut objects, &[face(40.0, similarities)]);
-        for event in detection.follow(500 * at as i64, objects) {
+        let events = if shown == '|' {
+            detection.end_people()
+        } else {
+            detection.follow(500 * at as i64, objects)
+        };
+        for event in events {
             let record: Value =
                 serde_json::from_slice(&detection.record(&SOURCE, &event).unwrap()).unwrap();
             let result = record["face"]["name"].as_str().or(record["face"]["result"].as_str());
@@ -85,7 +90,8 @@ fn the_pictures_of_a_track_vote() {
     check("sssssssss", "2 Stranger");
     check("uuuuuuuuAA", "6 NoUsableFace, 9 Ada");
     // A track that passes to a stranger loses its name.
-    check("AAAAAAAAAAAAssss", "1 Ada, 15 Stranger");
+    check("AAAAAAAAAAAAsssA", "1 Ada, 13 NoUsableFace, 14 Stranger");
+    check("AAAAAAAAsAAsAAA", "1 Ada");
 }
 
 #[test]
@@ -110,6 +116,7 @@ fn alerts_select_results_and_names() {
     check("uuuuuuuu", unknown(), "6 a: 1 person without a usable face");
     // These people leave before the search has a result.
     check("us.....", unknown(), "5 a: 1 stranger");
+    check("ss|", unknown(), "2 a: 1 stranger");
     check("uA.....", unknown(), "5 a: 1 person without a usable face");
     check("AAA", json!({"faces": ["Known"], "names": ["Ada"]}), "1 a: Ada");
     check("BBB", json!({"faces": ["Known"], "names": ["Ada"]}), "");

@@ -66,7 +66,18 @@ pub(crate) struct Votes(VecDeque<Vote>);
 impl Votes {
     pub(crate) fn add(&mut self, vote: Option<Vote>) {
         self.0.extend(vote);
-        self.0.drain(..self.0.len().saturating_sub(VOTES_MAX));
+        // Somebody else has taken the place of the person.
+        let kept = if self.last_for_nobody() == STRANGER_VOTES_MIN {
+            STRANGER_VOTES_MIN
+        } else {
+            VOTES_MAX
+        };
+        self.0.drain(..self.0.len().saturating_sub(kept));
+    }
+
+    /// The number of votes for nobody since the last one for a name.
+    fn last_for_nobody(&self) -> usize {
+        self.0.iter().rev().take_while(|vote| **vote == Vote::Nobody).count()
     }
 
     /// `None` while more pictures are needed. `age_ms` is the time since the first picture of the track.
@@ -79,6 +90,7 @@ impl Votes {
         let nobody = self.0.len() - named.len();
         if KNOWN_VOTES_MIN <= named.len()
             && nobody < named.len()
+            && self.last_for_nobody() < KNOWN_VOTES_MIN
             && named.iter().all(|it| it.0 == named[0].0)
         {
             let similarity_percent = named.iter().map(|it| it.1).sum::<f64>() / named.len() as f64;
