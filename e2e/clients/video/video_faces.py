@@ -49,6 +49,10 @@ class Faces:
 
     def photos_are_searched(self) -> None:
         assert (self.names("staff-again"), self.names("stranger")) == ([NAME], [])
+        [again] = self.api.index_faces(**self.image("staff-again"), MaxFaces=1)["FaceRecords"]
+        [first] = self.api.search_faces(CollectionId="staff", FaceId=again["Face"]["FaceId"])["FaceMatches"]
+        assert first["Face"]["ExternalImageId"] == NAME
+        self.api.delete_faces(CollectionId="staff", FaceIds=[again["Face"]["FaceId"]])
         stranger = ["-i", str(self.photos / "stranger.jpg")]
         turned = [(change, "EXTREME_POSE") for change in ("scale=-2:600,vflip", "scale=-2:600,transpose")]
         for change, reason in [
@@ -122,6 +126,9 @@ class Faces:
         def use(spec: dict[str, Any]) -> None:
             self.site.apply([resource("FaceCollection", "staff", spec)])
 
+        people = {"url": url, "model": "people", "labels": ["person"], "output": {"format": "Rows"}}
+        detector = {"openInference": people, "faces": {"collection": "staff"}}
+        self.check_alert("served", detector, footage(self.photos / "staff-again.jpg"), NAME)
         served = {field: {"openInference": {"url": url, "model": field}} for field in ("detection", "recognition")}
         use(served)
         assert (self.names("staff-again"), self.names("stranger")) == ([NAME], [])

@@ -97,7 +97,9 @@ mod real_faces {
     fn the_models_can_move_to_a_server_and_another_model_is_refused() {
         let (site, directory) = (Site::new(), tempfile::tempdir().unwrap());
         let file = |name: &str| face_files().join("models").join(name);
+        succeeds(python("video/small_models.py").arg(directory.path()));
         let models = [
+            ("people", directory.path().join("model.onnx")),
             ("detection", file("face_detection_yunet_2023mar.onnx")),
             ("recognition", file("face_recognition_sface_2021dec.onnx")),
         ];
