@@ -59,8 +59,6 @@ def create_resources(api: Api, key: str) -> None:
     api.arns["reader"] = call(STREAMS, "RegisterStreamConsumer", ConsumerName="reader")["Consumer"]["ConsumerARN"]
     api.arns["gate"] = call(VIDEO, "CreateStream", DataRetentionInHours=1)["StreamARN"]
     api.arns["door"] = call(VIDEO, "CreateSignalingChannel")["ChannelARN"]
-    api.arns["staff"] = call(FACES, "CreateCollection")["CollectionArn"]
-    call(FACES, "CreateStreamProcessor", **PROCESSOR)
     # Nothing listens there, and no record is sent before the test ends.
     endpoint = {
         "EndpointConfiguration": {"Url": "https://127.0.0.1:9"},
@@ -72,6 +70,12 @@ def create_resources(api: Api, key: str) -> None:
     call(FIREHOSE, "CreateDeliveryStream", KinesisStreamSourceConfiguration={"KinesisStreamARN": "<clicks>"}, **fed)
     created = call(ANALYTICS, "CreateApplication", **SQL_APPLICATION[ANALYTICS])
     api.arns["sql"] = created["ApplicationDetail"]["ApplicationARN"]
+
+
+def create_face_search(api: Api, key: str) -> None:
+    """leat-edit is not enough for this."""
+    api.arns["staff"] = api.call(Case(FACES, "CreateCollection", ()), key)["CollectionArn"]
+    api.call(Case(FACES, "CreateStreamProcessor", (), PROCESSOR), key)
 
 
 def check_table_is_complete(api: Api, key: str) -> None:
@@ -122,6 +126,7 @@ def policy_faults(api: Api, key: str, table: list[Case]) -> list[str]:
 
 def standalone(api: Api) -> list[str]:
     create_resources(api, "owner")
+    create_face_search(api, "owner")
     check_table_is_complete(api, "owner")
     check_urls_need_a_token(api, dashboards=False)
     # A single process has no Apache Flink, and so none of its snapshots.
@@ -183,6 +188,7 @@ def rbac(api: Api, prefix: str) -> list[str]:
     owner = key_of(prefix, EVERYTHING)
     wait("the last access key", lambda: not api.answer(Case(STREAMS, "ListStreams", ()), owner))
     create_resources(api, owner)
+    create_face_search(api, owner)
     check_urls_need_a_token(api, dashboards=True)
     faults = policy_faults(api, owner, TABLE)
     for right in RIGHTS:

@@ -54,7 +54,7 @@ class Faces:
         assert first["Face"]["ExternalImageId"] == NAME
         self.api.delete_faces(CollectionId="staff", FaceIds=[again["Face"]["FaceId"]])
         stranger = ["-i", str(self.photos / "stranger.jpg")]
-        turned = [(change, "EXTREME_POSE") for change in ("scale=-2:600,vflip", "scale=-2:600,transpose")]
+        turned = [(f"crop=iw:iw:0:0,scale=400:400,{turn}", "EXTREME_POSE") for turn in ("vflip", "transpose")]
         for change, reason in [
             *turned,
             ("scale=-2:100", "SMALL_BOUNDING_BOX"),
