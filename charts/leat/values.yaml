@@ -53,7 +53,13 @@ bindings: []
 #   - url: http://functions.shop.svc/{name}
 #   serviceAccountAnnotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/shop"}
 
-# The connections of delivery streams, SQL applications and video streams to HTTP servers and buckets.
+# The default for all streams, with the fields of a Stream's spec.tieredStorage (docs/tiered-storage.md). Each namespace has
+# a folder below the prefix. The credentials come from `bindings`, or from Secrets in the namespace of the stream.
+tieredStorage: {}
+#  s3: {bucket: leat-records}
+#  localHours: 6
+
+# The connections of streams, delivery streams, SQL applications and video streams to HTTP servers and buckets.
 egress:
   # The URL of an HTTP proxy. None when empty.
   proxy: ""

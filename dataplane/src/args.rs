@@ -8,6 +8,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
 use model::FormatLevel;
 use resource_rules::bindings::{self, Bindings, ClusterBindings};
+#[cfg(feature = "kubernetes")]
+use resource_rules::tiered_storage;
 use storage::Backend;
 use telemetry::LogFormat;
 
@@ -92,7 +94,7 @@ pub(crate) enum Command {
     /// Store shards in a pod. Only the operator runs this command.
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
-    Stream(StreamArgs),
+    Stream(Box<StreamArgs>),
     /// Deliver records from a pod. Only the operator runs this command.
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
@@ -207,6 +209,10 @@ pub(crate) struct StandaloneArgs {
     /// and credentials.
     #[arg(long, value_name = "FILE")]
     pub(crate) bindings: Option<PathBuf>,
+    /// A YAML file whose `tieredStorage` is the default for all streams. It has the fields of a Stream's
+    /// `spec.tieredStorage`.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tiered_storage: Option<PathBuf>,
     /// Listen on this address. Addresses other than loopback require --credentials-file.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:4567")]
     pub(crate) listen: SocketAddr,
@@ -321,6 +327,12 @@ pub(crate) struct StreamArgs {
     /// Raise the format level of the volume to this one, or to the highest below it that this version has.
     #[arg(long, env = FormatLevel::VARIABLE, value_name = "LEVEL", default_value_t = 1)]
     pub(crate) format_level: u32,
+    /// The tiered storage of streams that name no bucket.
+    #[arg(long, env = tiered_storage::VARIABLE, value_name = "JSON", value_parser = tiered_storage::parse_cluster_default)]
+    pub(crate) tiered_storage: Option<resources::tiered_storage::TieredStorage>,
+    /// The bindings of the namespace, for the buckets of tiered storage.
+    #[arg(long, env = bindings::VARIABLE, value_name = "JSON", default_value = "[]", value_parser = bindings::parse_json)]
+    pub(crate) bindings: Bindings,
     /// How shard logs are written: uring or blocking. Default: uring if the pod's seccomp profile allows it.
     #[arg(long)]
     pub(crate) backend: Option<Backend>,

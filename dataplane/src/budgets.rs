@@ -15,6 +15,8 @@ pub(crate) struct Budgets {
     pub(crate) reads: usize,
     /// For the pack that is being built.
     pub(crate) pack: usize,
+    /// For the objects of tiered storage that are being uploaded, and for those that have been downloaded.
+    pub(crate) tier: usize,
     /// For calls of other pods in progress, and as much for their responses.
     pub(crate) calls: usize,
     /// For messages that wait for the links to the replicas of other pods.
@@ -55,6 +57,7 @@ impl Budgets {
             tail: share(64),
             reads: share(64),
             pack: share(128).min(64),
+            tier: share(96),
             calls: share(128),
             replication_sent: share(128),
             replication_received: share(32),
@@ -96,7 +99,7 @@ mod tests {
                 it.tail + it.reads + 2 * it.calls + it.replication_sent + it.replication_received;
             let gateway = it.requests * 17 / 16 + it.lease_tables + it.events + 2 * it.playback;
             assert!(stream <= limit * 9 / 16 && it.delivery <= limit / 4, "{limit}: {it:?}");
-            assert!(stream + it.pack <= limit * 11 / 16, "{limit}: {it:?}");
+            assert!(stream + it.pack + it.tier <= limit * 25 / 32, "{limit}: {it:?}");
             assert!(gateway <= limit * 7 / 8, "{limit}: {it:?}");
         }
     }

@@ -18,6 +18,7 @@ mod kinds;
 mod roles;
 mod server;
 mod services;
+mod tiers;
 mod tls;
 mod turn;
 mod usable_fields;
@@ -87,7 +88,7 @@ fn main() -> anyhow::Result<()> {
                 Ok(())
             }
             #[cfg(feature = "kubernetes")]
-            Command::Stream(args) => roles::stream::run(args).await,
+            Command::Stream(args) => roles::stream::run(*args).await,
             #[cfg(feature = "kubernetes")]
             Command::Delivery(args) => Box::pin(roles::pod::delivery::run(args)).await,
             #[cfg(feature = "kubernetes")]

@@ -16,6 +16,11 @@ pub(crate) const POD_FIELDS: [&str; 10] = [
     "/storage/deletionPolicy",
 ];
 
+/// The exception from [`POD_FIELDS`]: the policy of a stream also applies to the objects of its tiered storage.
+pub(crate) fn works_in_standalone(kind: &str, path: &str) -> bool {
+    kind.eq_ignore_ascii_case("Stream") && path == "/storage/deletionPolicy"
+}
+
 /// Fields that this version refuses everywhere.
 const UNIMPLEMENTED_FIELDS: [&str; 4] =
     ["/destination/kafka", "/sql/inputs/processing/vrl", "/processing/transform/vrl", "/tracks"];
@@ -25,7 +30,7 @@ pub(crate) fn usable_schema(kind: &str, is_standalone: bool) -> Option<Value> {
     let mut schema = json!(resource_rules::spec_schema(kind)?);
     let is_unusable = |path: &str| match is_standalone {
         _ if UNIMPLEMENTED_FIELDS.contains(&path) => true,
-        true => POD_FIELDS.contains(&path) || path == "/flink",
+        true => POD_FIELDS.contains(&path) && !works_in_standalone(kind, path) || path == "/flink",
         false => path.ends_with("/directory"),
     };
     remove_fields(&mut schema, "", &is_unusable);

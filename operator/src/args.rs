@@ -8,8 +8,10 @@ use clap::{Parser, Subcommand};
 use model::FormatLevel;
 use operator_core::manifests::{FlinkStorage, Settings, scheduling_error};
 use resource_rules::bindings::{self, ClusterBindings};
+use resource_rules::tiered_storage;
 use resources::analytics_app::S3Location;
 use resources::pods::PodSettings;
+use resources::tiered_storage::TieredStorage;
 use telemetry::LogFormat;
 
 use crate::controllers::stream::Pace;
@@ -84,6 +86,10 @@ pub(crate) struct RunArgs {
     /// The servers and credentials for the names of AWS, in the form of the chart's value `bindings`.
     #[arg(long, env = bindings::VARIABLE, default_value = "[]", value_name = "JSON")]
     bindings: ClusterBindings,
+
+    /// The tiered storage of streams that name no bucket, in the form of the chart's value `tieredStorage`.
+    #[arg(long, env = tiered_storage::VARIABLE, value_name = "JSON", value_parser = tiered_storage::parse_cluster_default)]
+    tiered_storage: Option<TieredStorage>,
 
     /// Raise the format level of all volumes with records. Level 2 compresses older records. The level cannot be lowered,
     /// and earlier versions of Leat no longer open the volumes. Default: the current level, or 2 for a new installation.
@@ -214,6 +220,7 @@ impl RunArgs {
             image_pull_policy: self.image_pull_policy.clone(),
             pod_defaults: self.pod_defaults.clone(),
             bindings: self.bindings.clone(),
+            tiered_storage: self.tiered_storage.clone(),
             egress: EGRESS_VARIABLES
                 .into_iter()
                 .filter_map(|name| Some((name.to_owned(), std::env::var(name).ok()?)))

@@ -115,6 +115,14 @@ impl<'a> Peers<'a> {
             _ => None,
         })
     }
+
+    async fn bucket_problem(&self, shard: ShardId, pods: &[String]) -> Option<String> {
+        let answers = self.call(pods, &[Call::GetTierStatus(self.shard(shard))]).await;
+        answers.into_iter().find_map(|answer| match answer {
+            Ok(Reply::TierStatus(status)) => status.problem,
+            _ => None,
+        })
+    }
 }
 
 /// Sends all requests at once. A pod that does not reply in time counts as failed.
@@ -148,7 +156,8 @@ pub(crate) async fn send_requests(
     join_all(requests.iter().map(send)).await.into_iter().collect()
 }
 
-/// Asks the pods whether these shards would take records, whether io_uring is denied, and what a higher level would save.
+/// Asks the pods whether these shards would take records, whether their bucket works, whether io_uring is denied, and what a
+/// higher level would save.
 pub(crate) async fn check(
     shards: Vec<(ShardId, Vec<String>)>,
     location: &StreamLocation,
@@ -168,12 +177,14 @@ pub(crate) async fn check(
     };
     let pods: Vec<String> = peers.by_pod.keys().copied().cloned().collect();
     let measured = if level < FormatLevel::NEWEST { &shards[..] } else { &[] };
-    let (nodes, answers, sizes) = tokio::join!(
+    let (nodes, answers, sizes, problems) = tokio::join!(
         peers.call(&pods, &[Call::GetNodeInfo]),
         join_all(shards.iter().map(ask)),
         join_all(measured.iter().map(|(shard, pods)| peers.sizes(*shard, pods))),
+        join_all(shards.iter().map(|(shard, pods)| peers.bucket_problem(*shard, pods))),
     );
     let mut check = PodCheck { sizes: sizes.into_iter().flatten().sum(), ..PodCheck::default() };
+    check.bucket_problem = problems.into_iter().flatten().next();
     shards.iter().zip(answers).for_each(|((shard, _), answers)| check.add(*shard, &answers));
     let is_refused = |node: &PodAnswer| *node == Ok(Reply::Node { is_io_uring_refused: true });
     let refused = pods.into_iter().zip(nodes).filter(|(_, node)| is_refused(node));

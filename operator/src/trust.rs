@@ -120,31 +120,39 @@ impl Trust {
     }
 }
 
+/// What the Secret of pods has beside their certificate.
+#[derive(Default)]
+pub(crate) struct NodeSecrets {
+    pub(crate) key_file: Option<ByteString>,
+    /// The credentials of the pods' bindings.
+    pub(crate) bound: Option<ByteString>,
+}
+
 impl Material {
     pub(crate) fn tls(&self) -> Arc<ClientConfig> {
         Arc::clone(&self.tls)
     }
 
-    /// The Secret of a StatefulSet's pods, if it has to be written. Stream pods get a server certificate and, as
-    /// `secrets`, a key file. The others get a client certificate and the credentials of their bindings, and video
-    /// pods the keys of faces.
+    /// The Secret of a StatefulSet's pods, if it has to be written. Stream pods get a server certificate, and the others
+    /// a client certificate. Video pods also get the keys of faces.
     pub(crate) fn node_secret(
         &self,
-        (role, secrets): (PodRole, ByteString),
+        (role, secrets): (PodRole, NodeSecrets),
         stateful_set: &str,
         namespace: &str,
         owners: Vec<OwnerReference>,
         live: Option<&Value>,
         now: UnixMillis,
     ) -> Result<Option<ObjectChange>, PkiError> {
-        let (subject, entry) = match role {
-            PodRole::Stream => (Subject::Pods { stateful_set, namespace }, KEYS_ENTRY),
+        let subject = match role {
+            PodRole::Stream => Subject::Pods { stateful_set, namespace },
             PodRole::Delivery | PodRole::Analytics | PodRole::Video => {
-                (Subject::Delivery { stateful_set, namespace }, node_config::BOUND_SECRETS_FILE)
+                Subject::Delivery { stateful_set, namespace }
             }
         };
         let mut data = self.certificate(subject, live, now)?;
-        data.insert(entry.to_owned(), secrets);
+        data.extend(secrets.key_file.map(|it| (KEYS_ENTRY.to_owned(), it)));
+        data.extend(secrets.bound.map(|it| (node_config::BOUND_SECRETS_FILE.to_owned(), it)));
         if role == PodRole::Video {
             let keys = self.master_keys.of_namespace(namespace).of_faces().to_file();
             data.insert(node_config::FACE_KEYS_FILE.to_owned(), ByteString(keys.into()));
@@ -370,7 +378,10 @@ mod tests {
         let change = |keys: &str, live: Option<&Value>, now| {
             material
                 .node_secret(
-                    (PodRole::Stream, ByteString(keys.into())),
+                    (
+                        PodRole::Stream,
+                        NodeSecrets { key_file: Some(ByteString(keys.into())), bound: None },
+                    ),
                     "clicks-stream",
                     "shop",
                     Vec::new(),
@@ -398,7 +409,7 @@ mod tests {
     fn server_tls(material: &Material, stateful_set: &str) -> rustls::ServerConfig {
         let now = SystemClock.now();
         let change = material.node_secret(
-            (PodRole::Stream, ByteString::default()),
+            (PodRole::Stream, NodeSecrets::default()),
             stateful_set,
             "shop",
             Vec::new(),
@@ -462,11 +473,11 @@ mod tests {
         let now = UnixMillis(1_700_000_000_000);
         let (one, other) = (material(now), material(now));
         let made = one
-            .node_secret((PodRole::Stream, ByteString::default()), "a", "b", Vec::new(), None, now)
+            .node_secret((PodRole::Stream, NodeSecrets::default()), "a", "b", Vec::new(), None, now)
             .unwrap()
             .unwrap();
         let replaced = other.node_secret(
-            (PodRole::Stream, ByteString::default()),
+            (PodRole::Stream, NodeSecrets::default()),
             "a",
             "b",
             Vec::new(),

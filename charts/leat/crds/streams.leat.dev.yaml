@@ -345,8 +345,9 @@ spec:
                     type: string
                   deletionPolicy:
                     description: |-
-                      How the volumes are handled when the stream is deleted. Delete: they are deleted with all
-                      records. Retain: they stay until their PersistentVolumeClaims are deleted. Delete when not set.
+                      What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
+                      stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
+                      when not set.
                     enum:
                     - Delete
                     - Retain
@@ -384,6 +385,279 @@ spec:
                 description: The stream's tags in the AWS API.
                 maxProperties: 50
                 type: object
+              tieredStorage:
+                description: Keeps older records in a bucket. The default of the installation when not set.
+                nullable: true
+                properties:
+                  azureBlob:
+                    description: A container in Azure Blob Storage.
+                    nullable: true
+                    properties:
+                      account:
+                        description: The storage account.
+                        maxLength: 24
+                        minLength: 3
+                        pattern: ^[a-z0-9]+$
+                        type: string
+                      accountKeyRef:
+                        description: |-
+                          The Secret entry with the account key. The pod's own identity when neither this nor
+                          sasTokenRef is set; with endpoint, no authentication.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      container:
+                        description: The container.
+                        maxLength: 63
+                        minLength: 3
+                        type: string
+                      endpoint:
+                        description: The URL of an emulator, with the account if its paths contain it. Azure's when not set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      prefix:
+                        description: The start of object keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      sasTokenRef:
+                        description: The Secret entry with a shared access signature.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - account
+                    - container
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set accountKeyRef or sasTokenRef, not both
+                      rule: '!has(self.accountKeyRef) || !has(self.sasTokenRef)'
+                  deletionPolicy:
+                    description: |-
+                      What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
+                      stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
+                      when not set.
+                    enum:
+                    - Delete
+                    - Retain
+                    nullable: true
+                    type: string
+                  directory:
+                    description: A directory. Only for leat standalone.
+                    nullable: true
+                    properties:
+                      path:
+                        description: The directory. A relative path begins at --files-dir.
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      prefix:
+                        description: The start of the paths of files. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                    required:
+                    - path
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'directory is for leat standalone: on Kubernetes, use a bucket'
+                      rule: '!has(self.path)'
+                  enabled:
+                    description: |-
+                      True to upload records. With false, new records stay on disk, and earlier objects are still
+                      read and deleted. true when not set.
+                    nullable: true
+                    type: boolean
+                  gcs:
+                    description: A bucket in Google Cloud Storage.
+                    nullable: true
+                    properties:
+                      bucket:
+                        description: The bucket.
+                        maxLength: 222
+                        minLength: 3
+                        type: string
+                      endpoint:
+                        description: The URL of an emulator. Google's when not set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      prefix:
+                        description: The start of object keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      serviceAccountRef:
+                        description: |-
+                          The Secret entry with the key file of a service account, JSON. The pod's own identity when
+                          not set; with endpoint, no authentication.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - bucket
+                    type: object
+                  localBytesPerShard:
+                    description: |-
+                      While a shard is larger than this on disk, its oldest uploaded records leave the disk earlier.
+                      The size is that before packing. Unlimited when not set.
+                    format: uint64
+                    minimum: 1048576.0
+                    nullable: true
+                    type: integer
+                  localHours:
+                    description: How long uploaded records also stay on disk, in hours. 6 when not set.
+                    format: uint32
+                    maximum: 8760.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                  s3:
+                    description: |-
+                      A bucket in Amazon S3, or in another server with its API. Without any bucket, the stream uses
+                      the default of the installation.
+                    nullable: true
+                    properties:
+                      bucket:
+                        description: The bucket.
+                        maxLength: 63
+                        minLength: 3
+                        type: string
+                      credentials:
+                        description: The access key for requests to the bucket. The pod's own identity when not set.
+                        nullable: true
+                        properties:
+                          accessKeyIdRef:
+                            description: The Secret entry with the access key id.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretAccessKeyRef:
+                            description: The Secret entry with the secret access key.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          sessionTokenRef:
+                            description: The Secret entry with the session token, for temporary keys.
+                            nullable: true
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - accessKeyIdRef
+                        - secretAccessKeyRef
+                        type: object
+                      endpoint:
+                        description: |-
+                          The URL of the server, for servers other than AWS, as in http://minio:9000. AWS's when not
+                          set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      prefix:
+                        description: The start of object keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      region:
+                        description: The region that requests are signed for. us-east-1 when not set.
+                        maxLength: 64
+                        minLength: 1
+                        nullable: true
+                        type: string
+                    required:
+                    - bucket
+                    type: object
+                  uploadIntervalSeconds:
+                    description: The longest time that a record waits for its upload, in seconds. 600 when not set.
+                    format: uint32
+                    maximum: 21600.0
+                    minimum: 5.0
+                    nullable: true
+                    type: integer
+                type: object
+                x-kubernetes-validations:
+                - message: set only one of s3, gcs and azureBlob
+                  rule: '[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.directory)].filter(it, it).size() <= 1'
               warmThroughputMiBps:
                 description: |-
                   The throughput for which a stream in mode OnDemand should always have enough shards, in
@@ -409,6 +683,10 @@ spec:
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'storage.className cannot be changed, because volumes cannot: create another Stream'
               rule: (has(self.storage) && has(self.storage.className)) == (has(oldSelf.storage) && has(oldSelf.storage.className)) && (!has(self.storage) || !has(self.storage.className) || self.storage.className == oldSelf.storage.className)
+            - message: 'storage.retentionBytesPerShard deletes records: with tieredStorage, set its localBytesPerShard instead'
+              rule: '!has(self.tieredStorage) || has(self.tieredStorage.enabled) && !self.tieredStorage.enabled || !has(self.storage) || !has(self.storage.retentionBytesPerShard)'
+            - message: 'retained volumes need their objects: remove tieredStorage.deletionPolicy, or set storage.deletionPolicy to Delete'
+              rule: '!has(self.tieredStorage) || !has(self.tieredStorage.deletionPolicy) || self.tieredStorage.deletionPolicy == ''Retain'' || !has(self.storage) || !has(self.storage.deletionPolicy) || self.storage.deletionPolicy == ''Delete'''
             - message: 'pods and shardsPerPod belong to the pool: remove them, or remove pool'
               rule: '!has(self.pool) || (!has(self.pods) && !has(self.shardsPerPod))'
             - message: 'storage.className, size and deletionPolicy belong to the pool: remove them, or remove pool'

@@ -48,6 +48,18 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: Less than 15 % of a volume is free.
+  - alert: LeatBucketFails
+    expr: leat_tier_failing_shards + leat_tier_late_shards > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Tiered storage fails or is too slow, so the disks fill up. The condition Degraded of the stream has the reason.
+  - alert: LeatBucketReadsFail
+    expr: increase(leat_tier_read_errors_total[5m]) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: Records in a bucket cannot be read. The log of the pod names the object.
   - alert: LeatDeliveryIsLate
     expr: max by (namespace, DeliveryStreamName) ({__name__=~"aws_firehose_DeliveryTo.*_DataFreshness"}) > 1800
     for: 5m

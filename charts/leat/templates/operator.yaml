@@ -106,6 +106,10 @@ spec:
         {{- with include "leat.destinations" . | trim }}
         {{- . | nindent 8 }}
         {{- end }}
+        {{- with .Values.tieredStorage }}
+        - name: LEAT_TIERED_STORAGE
+          value: {{ toJson . | quote }}
+        {{- end }}
         {{- with .Values.flink.storage.secretName }}
         - name: FLINK_ACCESS_KEY_ID
           valueFrom:

@@ -63,6 +63,7 @@ impl Fixture {
             keyring: Arc::default(),
             version: 0,
             placement: None,
+            tier: None,
         };
         let opened = (0..count).map(|number| {
             let mode = OpenMode::Create(LogId(number as u64));

@@ -247,6 +247,13 @@ async fn size_cells(leat: Option<&Client>, name: &Value) -> Option<[String; 2]> 
         (disk, HumanBytes(0)) => disk.to_string(),
         (disk, reclaimable) => format!("{disk} (format level 2 would free {reclaimable})"),
     };
+    if let Some(problem) = sizes["BucketProblem"].as_str() {
+        eprintln!("warning: stream {}: {problem}", cell(name));
+    }
+    let on_disk = match bytes("BucketBytes") {
+        None | Some(HumanBytes(0)) => on_disk,
+        Some(bucket) => format!("{on_disk} ({bucket} in the bucket)"),
+    };
     (sizes["UnavailableShards"] == 0).then_some([bytes("RecordBytes")?.to_string(), on_disk])
 }
 

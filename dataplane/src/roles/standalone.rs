@@ -36,6 +36,8 @@ use encryption::MasterKeys;
 use model::{Clock, FormatLevel};
 use prometheus_client::registry::Registry;
 use resource_rules::bindings::{self, Bindings};
+use resource_rules::tiered_storage;
+use resources::tiered_storage::TieredStorage;
 use shard::Shards;
 use shard_manager::{
     EngineSettings, Reconciler, RetentionClock, ScalingIntervals, ShardManager, start_engine,
@@ -112,6 +114,12 @@ fn read_bindings(args: &StandaloneArgs) -> anyhow::Result<Bindings> {
     read().with_context(|| format!("read --bindings {}", file.display()))
 }
 
+fn read_default_tier(args: &StandaloneArgs) -> anyhow::Result<Option<TieredStorage>> {
+    let Some(file) = &args.tiered_storage else { return Ok(None) };
+    let read = || tiered_storage::parse_default(&std::fs::read(file)?).map_err(anyhow::Error::msg);
+    read().map(Some).with_context(|| format!("read --tiered-storage {}", file.display()))
+}
+
 /// Applies the files, and serves until the process receives a stop signal or `work` completes. `work` gets the address
 /// of the server.
 pub(crate) async fn serve(
@@ -124,7 +132,9 @@ pub(crate) async fn serve(
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     connectors::egress::configure()?;
     let bindings = Arc::new(read_bindings(&args)?);
-    let wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
+    let mut wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
+    let default_tier = read_default_tier(&args)?;
+    wanted.check_buckets(default_tier.as_ref())?;
     wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
     let mut lock = DataDirLock::acquire(&args.data_dir)?;
@@ -186,6 +196,11 @@ pub(crate) async fn serve(
         Arc::clone(&deliveries),
         &bindings,
     )?);
+    let stores = connectors::ObjectStores::new(Arc::clone(&config) as _, &args.region)
+        .with_bindings(Arc::clone(&bindings))
+        .with_files_dir(Some(files_dir.clone()));
+    let tiers =
+        crate::tiers::start(stores, default_tier.clone(), Budgets::of_standalone(), &mut registry);
     let parts = DeliveryParts {
         secrets: Arc::clone(&config) as Arc<dyn connectors::Secrets>,
         bindings: Arc::clone(&bindings),
@@ -232,6 +247,7 @@ pub(crate) async fn serve(
         videos: video_store.clone(),
         bindings: Arc::clone(&bindings),
         files_dir: files_dir.clone(),
+        default_tier: default_tier.clone(),
     };
     let account = Account {
         apply_files: Some(applier.into_function()),
@@ -319,17 +335,18 @@ pub(crate) async fn serve(
         quiet_for: Duration::from_secs(args.on_demand_quiet),
     };
     let scaling = start_scaling(Arc::clone(&catalog), load_counters, intervals);
-    let reconciler = |catalog: &Arc<LocalCatalog>| {
+    let manager = || {
         let directory = args.data_dir.join("shards");
-        let manager =
-            ShardManager::new(engine.clone(), shards.clone(), directory, Arc::clone(&keys));
-        Reconciler::new(Arc::clone(catalog), manager, Arc::clone(&clock))
+        ShardManager::new(engine.clone(), shards.clone(), directory, Arc::clone(&keys))
+    };
+    let reconcile = |catalog: &Arc<LocalCatalog>, manager| {
+        Reconciler::new(Arc::clone(catalog), manager, Arc::clone(&clock)).start()
     };
     let reconciling = [
-        reconciler(&catalog).start().await,
-        reconciler(&sources).start().await,
-        reconciler(&video_media).start().await,
-        reconciler(&table_streams).start().await,
+        reconcile(&catalog, manager().with_tiers(tiers)).await,
+        reconcile(&sources, manager()).await,
+        reconcile(&video_media, manager()).await,
+        reconcile(&table_streams, manager()).await,
         hidden_streams::start(Arc::clone(&videos.catalog), video_media, Arc::clone(&keys)),
         hidden_streams::start(
             Arc::clone(&account.catalogs.lease_tables),

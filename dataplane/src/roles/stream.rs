@@ -8,18 +8,23 @@
 //!  data-dir/shards/...         records
 //! ```
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use catalog::Stream;
 use catalog_kube::{ShardPlacement, Streams};
+use connectors::{ObjectStores, aws};
 use encryption::MasterKeys;
 use model::{Clock, FormatLevel, ShardId};
-use node_config::{ADMIN_PORT, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host};
+use node_config::{
+    ADMIN_PORT, BOUND_SECRETS_FILE, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host,
+};
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
+use resource_rules::{secret_names, tiered_storage};
+use resources::tiered_storage::TieredStorage;
 use rustls::server::Acceptor;
 use shard::peers::{LinkServer, Links, ServeOptions, serve};
 use shard::{Pacing, Replication, Shards};
@@ -34,6 +39,7 @@ use tokio_rustls::LazyConfigAcceptor;
 use crate::args::StreamArgs;
 use crate::budgets::Budgets;
 use crate::cluster::connect::PodConnectors;
+use crate::cluster::secrets::NamespaceSecrets;
 use crate::data_dir::DataDirLock;
 use crate::tls::{NodeTls, is_named};
 use crate::{admin, host};
@@ -42,6 +48,8 @@ use crate::{admin, host};
 const DRAIN: Duration = Duration::from_millis(500);
 /// The time for other replicas to take over the leadership, and for callers to learn of that.
 const HAND_OVER: Duration = Duration::from_secs(1);
+/// The longest time until the pod looks for changed credentials.
+const SECRETS_PAUSE: Duration = Duration::from_secs(5);
 /// The timeout for TLS handshakes.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
@@ -52,6 +60,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let config = args.pod.read_config()?;
     let data_dir = Path::new(&config.data_dir);
     host::raise_open_files_limit();
+    connectors::egress::configure()?;
     let mut lock = DataDirLock::acquire(data_dir)?;
     lock.raise(data_dir, FormatLevel::at_most(args.format_level).max(lock.level))?;
     let tls = Arc::new(NodeTls::open(Path::new(&config.tls_dir))?);
@@ -76,19 +85,28 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
         format_level: lock.level,
     };
     let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;
+    let client = kube::Client::try_default().await.context("find the API server")?;
+    let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &namespace));
+    let stores = ObjectStores::new(Arc::clone(&secrets) as _, aws::DEFAULT_REGION)
+        .with_bindings(Arc::new(args.bindings));
+    let default_tier = args.tiered_storage.map(|it| tiered_storage::for_namespace(it, &namespace));
+    let tiers = crate::tiers::start(stores, default_tier.clone(), budgets, &mut registry);
     let readiness = Readiness::default();
     let admin = peer::listen((args.pod.listen, ADMIN_PORT))?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
-    let client = kube::Client::try_default().await.context("find the API server")?;
     let streams = Streams::start(client, Some(&namespace), Some(data_dir)).await?;
     connectors.follow(Arc::clone(&streams));
     let manager =
-        ShardManager::new(engine.clone(), Shards::default(), data_dir.join("shards"), keys);
+        ShardManager::new(engine.clone(), Shards::default(), data_dir.join("shards"), keys)
+            .with_tiers(tiers);
     let own_host = pod_host(&pod, &config.stateful_set, &namespace);
-    let placements = PodPlacements { streams, stateful_set: config.stateful_set, pod: pod.clone() };
+    let placements =
+        Arc::new(PodPlacements { streams, stateful_set: config.stateful_set, pod: pod.clone() });
+    let bound_file = Path::new(&config.tls_dir).join(BOUND_SECRETS_FILE);
+    tokio::spawn(refresh_secrets(secrets, bound_file, Arc::clone(&placements), default_tier));
     let node = Node::new(NodeOptions {
-        placements: Arc::new(placements),
+        placements,
         manager,
         clock,
         random: rand::random,
@@ -124,6 +142,26 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     }
     tracing::info!("stopped");
     Ok(())
+}
+
+/// Keeps the credentials for the buckets of tiered storage up to date. Never ends.
+async fn refresh_secrets(
+    secrets: Arc<NamespaceSecrets>,
+    bound_file: PathBuf,
+    placements: Arc<PodPlacements>,
+    default: Option<TieredStorage>,
+) {
+    let mut changes = placements.changes();
+    loop {
+        changes.mark_unchanged();
+        let streams = placements.placed_here();
+        let own = streams.iter().filter_map(|(it, _)| it.settings.tiered_storage.as_deref());
+        let all: Vec<_> = own.chain(&default).collect();
+        secrets.refresh_bound(&bound_file);
+        secrets.refresh(&secret_names(&all)).await;
+        let pause = if all.is_empty() { Duration::MAX } else { SECRETS_PAUSE };
+        let _ = tokio::time::timeout(pause, changes.changed()).await;
+    }
 }
 
 pub(super) fn read_keys(file: &Path) -> anyhow::Result<Arc<MasterKeys>> {

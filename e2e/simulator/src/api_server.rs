@@ -12,6 +12,7 @@ use membership::Placement;
 use model::{ShardId, ShardState, StreamName, StreamUid, UnixMillis};
 use resource_catalog::{CatalogResource, Header};
 use resource_rules::{Topology, names};
+use resources::tiered_storage::TieredStorage;
 use resources::{Stream, StreamSpec};
 use shard::ShardKey;
 use shard_manager::Placements;
@@ -38,11 +39,12 @@ pub(crate) struct Snapshot {
     pub(crate) pods: BTreeMap<ShardId, Vec<Host>>,
 }
 
-/// Settings that bypass the resource: gateways create the data keys, and the operator refuses so small a retention.
+/// Settings that bypass the resource: gateways create the data keys, and the operator refuses such small limits.
 #[derive(Default)]
 struct Overrides {
     data_keys: Vec<DataKey>,
     retention_bytes: Option<u64>,
+    tiered_storage: Option<Arc<TieredStorage>>,
 }
 
 pub(crate) struct ApiServer {
@@ -118,6 +120,12 @@ impl ApiServer {
     pub(crate) fn retain_bytes(&self, bytes: u64) {
         trace(("retain", bytes));
         self.overrides.borrow_mut().retention_bytes = Some(bytes);
+        self.publish();
+    }
+
+    pub(crate) fn tier(&self, storage: TieredStorage) {
+        trace("tiered storage");
+        self.overrides.borrow_mut().tiered_storage = Some(Arc::new(storage));
         self.publish();
     }
 
@@ -207,6 +215,7 @@ fn snapshot(resource: &Stream, overrides: &Overrides, version: u64) -> Snapshot 
     let mut stream = stream.expect("the operator writes a valid status");
     stream.settings.encryption = overrides.data_keys.last().map(|key| key.number);
     stream.settings.retention_bytes_per_shard = overrides.retention_bytes;
+    stream.settings.tiered_storage = overrides.tiered_storage.clone();
     stream.data_keys = overrides.data_keys.clone();
     let pods = topology(resource).map(|topology| {
         let hosts = |shard| topology.pods_of(shard).map(|pod| pod_number(pod)).collect();

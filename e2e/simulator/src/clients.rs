@@ -153,7 +153,7 @@ impl Clients {
         let known_end = self.history().known_end(shard);
         let records_max = pick(&[5, 1_000]);
         let request = ReadRequest { from, bytes_max: 1 << 20, records_max, wait, charged: false };
-        let reply = handle.read(request).await?;
+        let reply = handle.read(request).await.inspect_err(check_objects)?;
         Ok(self.history().read(shard, from, known_end, &reply))
     }
 
@@ -222,6 +222,28 @@ impl Clients {
                     let _ = self.read(shard, &handle, last, Duration::ZERO).await;
                 }
                 _ => self.clone().probe_end(shard, handle).await,
+            }
+        }
+    }
+
+    /// Reads old records, by their offset and by their time.
+    pub(crate) async fn run_cold_reader(self, gateway: Gateway, interval: Duration) {
+        while self.pause(interval).await {
+            let shard = pick(gateway.catalog.get().stream.shards.shards());
+            let (shard, end) = (shard.id, self.history().known_end(shard.id));
+            if end == Offset(0) {
+                continue;
+            }
+            let (handle, offset) = (gateway.handle(shard), Offset(below(end.0 as usize) as u64));
+            let second = self.history().second_at(shard, offset);
+            if let Some(second) = second.filter(|_| per_mille(500)) {
+                let found = handle.offset_at(UnixMillis(second * 1000)).await;
+                found
+                    .inspect_err(check_objects)
+                    .into_iter()
+                    .for_each(|it| self.history().check_search(shard, second, it));
+            } else {
+                let _ = self.read(shard, &handle, offset, Duration::ZERO).await;
             }
         }
     }
@@ -323,6 +345,11 @@ impl Clients {
         }
         Ok(())
     }
+}
+
+/// No scenario removes or damages an object.
+fn check_objects(error: &ReadError) {
+    ensure!(!error.to_string().contains("the object"), "{error}");
 }
 
 fn probe_lease(holder: u64) -> Lease {

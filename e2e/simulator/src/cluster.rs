@@ -13,6 +13,7 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
 
 use crate::api_server::ApiServer;
+use crate::bucket::Bucket;
 use crate::clients::Clients;
 use crate::gateway::Gateway;
 use crate::network::{GATEWAYS, Host, Network, pod_name};
@@ -35,6 +36,7 @@ pub(crate) fn three_or_five() -> usize {
 pub(crate) struct Cluster {
     pub(crate) setup: Setup,
     pub(crate) network: Network,
+    pub(crate) bucket: Bucket,
     pub(crate) api_server: Rc<ApiServer>,
     pub(crate) operator: Rc<Operator>,
     pub(crate) pods: Rc<[Pod]>,
@@ -56,9 +58,11 @@ impl Cluster {
             StreamSpec { shard_count: Some(shards), shards_per_pod, ..StreamSpec::default() };
         let wanted = (0..replicas).filter(|_| is_replicated).collect();
         let (network, api_server) = (Network::default(), Rc::new(ApiServer::new(spec, wanted)));
+        let bucket = Bucket::default();
         let pods = (0..pods).map(|host| {
             let catalog = api_server.copies[host].clone();
-            Pod::new(host, network.clone(), setup, catalog, api_server.master_keys.clone())
+            let keys = api_server.master_keys.clone();
+            Pod::new(host, network.clone(), bucket.clone(), setup, catalog, keys)
         });
         let pods: Rc<[Pod]> = pods.collect();
         pods.iter().for_each(Pod::start);
@@ -67,6 +71,7 @@ impl Cluster {
             setup,
             gateways: GATEWAYS.map(|host| Gateway::start(host, &network, &api_server)),
             network,
+            bucket,
             api_server,
             operator: Rc::new(operator),
             pods,
@@ -261,6 +266,7 @@ impl Cluster {
     /// Removes all faults but damage.
     pub(crate) fn heal(&self) {
         self.network.heal();
+        self.bucket.heal();
         self.pods.iter().for_each(Pod::heal);
         (0..self.api_server.copies.len()).for_each(|host| self.api_server.thaw(host));
     }

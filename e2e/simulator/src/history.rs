@@ -26,6 +26,8 @@ pub(crate) enum WriteOutcome {
 pub(crate) struct History {
     /// True when the retention is so short that reads may skip records.
     pub(crate) may_expire: bool,
+    /// Reads may skip the records before this time in any case.
+    pub(crate) expired_before: UnixMillis,
     /// The first record that has to be encrypted.
     encrypted_from: Option<usize>,
     /// By the id in their data.
@@ -168,6 +170,24 @@ impl History {
         ensure!(first == end, "{shard} was closed at {first} and at {end}");
     }
 
+    /// The second in which a record arrived, if a client knows it.
+    pub(crate) fn second_at(&mut self, shard: ShardId, offset: Offset) -> Option<u64> {
+        let id = *self.shard(shard).records.get(&offset)?;
+        self.records[id].second
+    }
+
+    /// Checks that `found` is the first record from this second on.
+    pub(crate) fn check_search(&mut self, shard: ShardId, second: u64, found: Offset) {
+        let before = found.0.checked_sub(1).and_then(|it| self.second_at(shard, Offset(it)));
+        let is_late =
+            before.is_some_and(|it| second <= it && self.expired_before.as_seconds() <= it);
+        let is_early = self.second_at(shard, found).is_some_and(|it| it < second);
+        ensure!(
+            !is_early && (!is_late || self.may_expire),
+            "{shard} finds second {second} at {found}"
+        );
+    }
+
     /// Checks the reply to a read at `from`, and returns the offset after it.
     pub(crate) fn read(
         &mut self,
@@ -177,7 +197,12 @@ impl History {
         reply: &ReadReply,
     ) -> Offset {
         let mut next = reply.from();
-        ensure!(next == from || self.may_expire, "a read of {shard} skips from {from} to {next}");
+        let last_skipped = self.second_at(shard, Offset(next.0.saturating_sub(1)));
+        let has_expired = last_skipped.is_some_and(|it| it < self.expired_before.as_seconds());
+        ensure!(
+            next == from || self.may_expire || has_expired,
+            "a read of {shard} skips from {from} to {next}"
+        );
         for (record, time) in reply.records() {
             let id =
                 record.data.first_chunk().map_or(usize::MAX, |id| u64::from_le_bytes(*id) as usize);

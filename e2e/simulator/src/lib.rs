@@ -12,6 +12,7 @@
 //! (`verify.rs`).
 
 mod api_server;
+mod bucket;
 mod clients;
 mod cluster;
 mod gateway;

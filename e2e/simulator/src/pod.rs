@@ -18,6 +18,7 @@ use storage::sim::{Faults, Sim};
 use tokio::task::spawn_local;
 
 use crate::api_server::{CatalogCopy, shard_key, shard_ref};
+use crate::bucket::Bucket;
 use crate::network::{GATEWAYS, Host, Network, pod_name};
 use crate::process::Process;
 use crate::run::{self, millis, pick, trace};
@@ -54,6 +55,7 @@ impl Clock for WallClock {
 pub(crate) struct Pod {
     pub(crate) host: Host,
     network: Network,
+    bucket: Bucket,
     setup: Setup,
     catalog: Arc<CatalogCopy>,
     master_keys: Arc<MasterKeys>,
@@ -71,6 +73,7 @@ impl Pod {
     pub(crate) fn new(
         host: Host,
         network: Network,
+        bucket: Bucket,
         setup: Setup,
         catalog: Arc<CatalogCopy>,
         master_keys: Arc<MasterKeys>,
@@ -78,6 +81,7 @@ impl Pod {
         let pod = Pod {
             host,
             network,
+            bucket,
             setup,
             catalog,
             master_keys,
@@ -172,12 +176,14 @@ impl Pod {
         let links = LinkServer::new(Arc::clone(&replication), self.setup.link_bytes_max);
         self.registry.take();
         let metrics = Metrics::register(&mut self.registry.borrow_mut());
+        let tiers = self.bucket.tiers(self.host, &mut self.registry.borrow_mut());
         let started = Rc::clone(&self.started);
         self.process.replace(Some(Process::start(async move {
             spawn_local(Arc::clone(&replication).send_heartbeats(Arc::clone(&clock)));
             let engine = Engine::start_on_this_thread(storage, &options, &clock, &metrics);
             let manager =
-                ShardManager::new(engine.clone(), Shards::default(), SHARDS_DIRECTORY.into(), keys);
+                ShardManager::new(engine.clone(), Shards::default(), SHARDS_DIRECTORY.into(), keys)
+                    .with_tiers(tiers);
             let random = run::number;
             let node = Node::new(NodeOptions {
                 placements,

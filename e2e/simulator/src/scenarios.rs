@@ -14,6 +14,7 @@ mod random;
 mod recovery;
 mod settings;
 mod sleep;
+mod tiers;
 
 pub struct Scenario {
     pub name: &'static str,
@@ -102,4 +103,9 @@ scenarios! {
     settings::clock_ahead finds TrustOwnClock;
     settings::trimmed_past_follower finds ResetToLatestEntry;
     settings::stale_settings finds IgnoreReplicatedSettings;
+    tiers::random_tiering;
+    tiers::interrupted_uploads finds TrimBeforeCommit;
+    tiers::deposed_uploader finds TrustDeposedUploader;
+    tiers::interrupted_deletion finds DeleteBeforeManifest;
+    tiers::bucket_outage;
 }

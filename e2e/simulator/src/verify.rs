@@ -38,17 +38,22 @@ impl Cluster {
         }
     }
 
-    /// Reads the records and checkpoints of a shard. The history reports those that differ or are missing.
-    async fn read_all(&self, shard: &Shard) {
-        let (clients, handle) = (&self.clients, self.gateways[1].handle(shard.id));
-        let mut from = Offset(0);
+    /// Reads the records of a shard up to its end. The history reports those that differ or are missing.
+    pub(crate) async fn read_from_start(&self, shard: ShardId) -> Offset {
+        let (handle, mut from) = (self.gateways[1].handle(shard), Offset(0));
         loop {
-            match clients.read(shard.id, &handle, from, Duration::ZERO).await {
-                Ok(next) if next == from => break,
+            match self.clients.read(shard, &handle, from, Duration::ZERO).await {
+                Ok(next) if next == from => return from,
                 Ok(next) => from = next,
                 Err(_) => sleep(millis(100)).await,
             }
         }
+    }
+
+    /// Reads the records and checkpoints of a shard.
+    async fn read_all(&self, shard: &Shard) {
+        let (clients, handle) = (&self.clients, self.gateways[1].handle(shard.id));
+        let from = self.read_from_start(shard.id).await;
         match shard.state {
             ShardState::Closed { end, .. } => {
                 clients.history().close(shard.id, end);

@@ -21,8 +21,11 @@ use model::FormatLevel;
 use node_config::{ADMIN_PORT, WIRE_PORT};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
+use resource_rules::tiered_storage::TierSettings;
+use resources::Stream;
 use resources::analytics_app::S3Location;
 use resources::pods::PodSettings;
+use resources::tiered_storage::TieredStorage;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -64,6 +67,8 @@ pub struct Settings {
     /// Where applications on Flink store their state if their spec names no bucket.
     pub flink_storage: Option<FlinkStorage>,
     pub bindings: ClusterBindings,
+    /// The default for streams that name no bucket.
+    pub tiered_storage: Option<TieredStorage>,
     /// The environment variables with the proxy and the certificate authorities for connections to destinations.
     pub egress: Vec<(String, String)>,
 }
@@ -74,13 +79,15 @@ impl Settings {
         Installation { lacks_flink_bucket: self.flink_storage.is_none(), bindings }
     }
 
-    /// Stream pods connect to no destination, so they get no bindings.
+    /// True if one of these streams has tiered storage.
+    pub fn has_bucket<'a>(&self, mut streams: impl Iterator<Item = &'a Stream>) -> bool {
+        streams.any(|stream| TierSettings::of(stream, self.tiered_storage.as_ref()).is_some())
+    }
+
     fn bindings_of(&self, set: &NodeSet) -> Bindings {
-        match set.role {
-            PodRole::Stream => Bindings::default(),
-            PodRole::Delivery | PodRole::Analytics | PodRole::Video => {
-                self.bindings.of_namespace(&set.namespace)
-            }
+        match set.has_egress {
+            true => self.bindings.of_namespace(&set.namespace),
+            false => Bindings::default(),
         }
     }
 }
@@ -107,6 +114,8 @@ pub struct NodeSet {
     pub pods: u32,
     /// True if the pods have replicas of shards. The operator then restarts them for a new template.
     pub has_replicas: bool,
+    /// False for stream pods without tiered storage. They connect to no other server, so they get no bindings.
+    pub has_egress: bool,
     pub evictions: Evictions,
     /// The StorageClass of the volumes; the cluster's default when `None`.
     pub class_name: Option<String>,

@@ -28,7 +28,8 @@ use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use model::{ShardId, ShardLoad, ShardState, UnixMillis};
-use resource_rules::{Topology, names, validate};
+use resource_rules::tiered_storage::require_bucket;
+use resource_rules::{Topology, names, secret_names, validate};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::{DeletionPolicy, Stream, StreamSpec, StreamStatus};
 
@@ -213,7 +214,7 @@ pub fn decide(
     if stream.metadata.deletion_timestamp.is_some() {
         // With an inconsistent status, the pods of the shards are unknown: the deletion does not
         // wait for their logs.
-        return delete(stream, status, topology.ok().flatten(), observed, now);
+        return delete(stream, status, topology.ok().flatten(), observed, settings, now);
     }
     let is_outdated = shard_count::is_outdated(stream);
     let without_count = is_outdated.then(|| {
@@ -257,7 +258,10 @@ pub fn decide(
         );
         return refuse(stream, status, invalid(why), topology, observed, settings, now);
     }
-    if let Some(why) = scheduling::spec_error(stream.spec.pods.as_ref()) {
+    let bucket =
+        require_bucket(stream.spec.tiered_storage.as_ref(), settings.tiered_storage.as_ref());
+    let bucket_error = bucket.err().map(|error| error.to_string());
+    if let Some(why) = scheduling::spec_error(stream.spec.pods.as_ref()).or(bucket_error) {
         return refuse(stream, status, invalid(why), topology, observed, settings, now);
     }
     if let Some(why) = observed.foreign_object(stream) {
@@ -346,6 +350,11 @@ fn node_set(
 ) -> NodeSet {
     let (storage, is_pooled) =
         (stream.spec.storage.clone().unwrap_or_default(), stream.spec.pool.is_some());
+    let members = std::iter::once(stream).chain(&observed.neighbours);
+    let has_egress = settings.has_bucket(members.clone());
+    let tiers = members.filter_map(|it| it.spec.tiered_storage.as_ref());
+    let tiers: Vec<_> =
+        tiers.chain(settings.tiered_storage.as_ref().filter(|_| has_egress)).collect();
     NodeSet {
         role: PodRole::Stream,
         name: names::stateful_set(stream),
@@ -354,13 +363,14 @@ fn node_set(
         pods,
         evictions: restarts::evictions(stream, topology, observed),
         has_replicas: has_replicas(stream, &observed.neighbours),
+        has_egress,
         class_name: if is_pooled { None } else { storage.class_name },
         volume_size: match (is_pooled, storage.size) {
             (true, _) => settings.pool_volume_size.clone(),
             (false, size) => size.unwrap_or_else(|| volume_size::DEFAULT_SIZE.to_owned()),
         },
         volume_owner: None,
-        secrets: BTreeSet::new(),
+        secrets: secret_names(&tiers),
         config_maps: BTreeSet::new(),
         retains_volumes: storage.deletion_policy == Some(DeletionPolicy::Retain),
         settings: stream.spec.pods.clone().unwrap_or_default(),

@@ -156,6 +156,7 @@ impl<K: Workload> WorkloadObserved<K> {
             owners: owners.iter().map(|it| owner(&K::kind(&()), it.meta(), is_own)).collect(),
             pods,
             has_replicas: false,
+            has_egress: true,
             evictions: Evictions::OneAtATime,
             class_name: None,
             volume_size: String::new(),

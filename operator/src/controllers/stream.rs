@@ -28,6 +28,7 @@ use crate::metrics::{Outcome, ReconciledKind};
 use crate::namespace_keys;
 use crate::observe::{self, Guarded, Triggers, Watches};
 use crate::pod_requests::{self, StreamLocation};
+use crate::trust::NodeSecrets;
 use crate::trust::key_file_in;
 use crate::turns::Turns;
 
@@ -91,7 +92,8 @@ async fn reconcile(guarded: Arc<Guarded>, ctx: Arc<Context>) -> Result<Action, E
         Ok(None) => return Ok(Action::requeue(CHECK_PAUSE_MIN)),
         turn => turn.ok().flatten(),
     };
-    let result = ctx.parts.reconcile(&guarded, |stream| reconcile_stream(stream, &ctx)).await;
+    let result =
+        Box::pin(ctx.parts.reconcile(&guarded, |stream| reconcile_stream(stream, &ctx))).await;
     if let Some(next) = turn.and_then(|turn| turn.end()) {
         // If the queue is full, the regular check of that stream does the work later.
         let _ = ctx.triggers.try_send(next);
@@ -209,7 +211,7 @@ async fn carry_out(
     let has_pods = observed.children.contains_key("StatefulSet") || !changes.is_empty();
     let is_deleted = stream.metadata.deletion_timestamp.is_some();
     if has_pods && !is_deleted && observed.foreign_object(stream).is_none() {
-        let secret = secret_change(stream, observed, now, ctx)?;
+        let secret = secret_change(stream, observed, now, ctx).await?;
         changes.splice(..0, secret);
     }
     let mut refused = None;
@@ -281,7 +283,7 @@ async fn carry_out(
     Ok((Action::requeue(pause), outcome))
 }
 
-fn secret_change(
+async fn secret_change(
     stream: &Stream,
     observed: &Observed,
     now: UnixMillis,
@@ -295,8 +297,13 @@ fn secret_change(
     let current = live.as_ref().and_then(key_file_in);
     let keys =
         namespace_keys::key_file(stream, &observed.neighbours, &material.master_keys, current);
+    let mut secrets = NodeSecrets { key_file: Some(ByteString(keys.into())), bound: None };
+    if ctx.parts.settings.has_bucket(std::iter::once(stream).chain(&observed.neighbours)) {
+        let bound = super::workload::bound_secrets(&ctx.parts, &namespace).await;
+        secrets.bound = Some(bound.map_err(ExecuteError::BoundSecrets)?);
+    }
     Ok(material.node_secret(
-        (PodRole::Stream, ByteString(keys.into())),
+        (PodRole::Stream, secrets),
         &set,
         &namespace,
         owners,

@@ -22,6 +22,7 @@ use crate::events;
 use crate::execute::{self, ExecuteError};
 use crate::metrics::Outcome;
 use crate::observe::child_names;
+use crate::trust::NodeSecrets;
 
 /// A controller that also watches the StatefulSets of these components.
 pub(super) fn controller<K: Kind>(
@@ -67,10 +68,11 @@ pub(super) async fn reconcile<K: Kind + Workload>(
     if !owners.is_empty() {
         let (material, live) = (parts.trust.material(), observed.children.get("Secret"));
         let bound = bound_secrets(parts, namespace).await.map_err(ExecuteError::BoundSecrets)?;
+        let secrets = NodeSecrets { key_file: None, bound: Some(bound) };
         // The Secret is applied first, so that the pods find it when they start.
         changes.splice(
             ..0,
-            material.node_secret((K::ROLE, bound), &set, namespace, owners, live, now)?,
+            material.node_secret((K::ROLE, secrets), &set, namespace, owners, live, now)?,
         );
     }
     let before = resource.conditions();
@@ -91,7 +93,10 @@ pub(super) async fn reconcile<K: Kind + Workload>(
 }
 
 /// The entries of the administrator's Secrets that a namespace was given. Its pods report those that are missing.
-async fn bound_secrets(parts: &ControllerParts, namespace: &str) -> kube::Result<ByteString> {
+pub(super) async fn bound_secrets(
+    parts: &ControllerParts,
+    namespace: &str,
+) -> kube::Result<ByteString> {
     let api: Api<Secret> = Api::namespaced(parts.client.clone(), &parts.settings.namespace);
     let wanted = parts.settings.bindings.of_namespace(namespace).secret_entries();
     let mut found = BTreeMap::new();

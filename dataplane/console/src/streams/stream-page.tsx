@@ -77,6 +77,11 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
           </button>
         </div>
       </div>
+      {sizes?.BucketProblem && (
+        <p class="notice warning" role="alert">
+          Tiered storage: {sizes.BucketProblem}
+        </p>
+      )}
       <nav class="tabs" aria-label="Views of the stream">
         <a href={link(["streams", name])} aria-current={tab === "shards" && "page"}>
           Shards
@@ -96,9 +101,10 @@ export function StreamPage({ name, tab, parameters }: Props): VNode {
   );
 }
 
-function describeSizes({ RecordBytes, DiskBytes, ReclaimableBytes }: StreamSizes): string {
+function describeSizes({ RecordBytes, DiskBytes, ReclaimableBytes, BucketBytes }: StreamSizes): string {
   const advice = ReclaimableBytes > 0 ? ` (format level 2 would free ${formatBytes(ReclaimableBytes)})` : "";
-  return `${formatBytes(RecordBytes)} of data, ${formatBytes(DiskBytes)} on disk${advice}`;
+  const bucket = BucketBytes > 0 ? `, ${formatBytes(BucketBytes)} in the bucket` : "";
+  return `${formatBytes(RecordBytes)} of data, ${formatBytes(DiskBytes)} on disk${advice}${bucket}`;
 }
 
 function facts(summary: StreamSummary, sizes?: StreamSizes): string[] {

@@ -90,6 +90,12 @@ pub enum Bug {
     FormatBeforeLock,
     /// A follower with little free space gets old entries faster than it packs them.
     OutrunPacking,
+    /// Records leave the disk once their object is stored, before the manifest has it.
+    TrimBeforeCommit,
+    /// Expired objects are deleted while the manifest still lists them.
+    DeleteBeforeManifest,
+    /// An object is added to the manifest although another upload has overtaken it.
+    TrustDeposedUploader,
 }
 
 thread_local! {

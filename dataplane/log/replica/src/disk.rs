@@ -7,10 +7,9 @@ use std::future::pending;
 use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
-use model::{Offset, UnixMillis};
 use planted::{Bug, is_planted};
 use raft::eraftpb::{Entry, Message};
-use shard_log::{LogAppendError, TruncateError, Writer};
+use shard_log::{LogAppendError, Trim, TruncateError, Writer};
 use storage::Storage;
 use tokio::time::Instant;
 
@@ -23,14 +22,6 @@ pub(crate) const SLOW_MIN: Duration = Duration::from_secs(1);
 /// A replica whose changes wait this long stops to lead and to answer.
 const STALL_MIN: Duration = Duration::from_secs(10);
 const DISK_FULL_PAUSE: Duration = Duration::from_secs(1);
-
-/// The limits of retention, as for [`Writer::trim_before`] and [`Writer::trim_to_size`].
-#[derive(Clone, Copy, Debug)]
-pub struct Trim {
-    pub horizon: UnixMillis,
-    pub bytes_max: Option<u64>,
-    pub hold: Option<Offset>,
-}
 
 /// Changes of the log, in the order of their fields.
 pub(crate) struct LogChanges {
@@ -254,12 +245,8 @@ async fn save<S: Storage>(
     Ok(result?)
 }
 
-async fn trim<S: Storage>(writer: &mut Writer<S>, Trim { horizon, bytes_max, hold }: Trim) {
-    let mut trimmed = writer.trim_before(horizon).await;
-    if let (Ok(_), Some(bytes_max)) = (&trimmed, bytes_max) {
-        trimmed = writer.trim_to_size(bytes_max, hold).await;
-    }
-    if let Err(error) = trimmed {
+async fn trim<S: Storage>(writer: &mut Writer<S>, limits: Trim) {
+    if let Err(error) = writer.trim(limits).await {
         tracing::warn!(
             log = writer.log_id().0,
             error = format!("{error}: {}", error.source),

@@ -26,7 +26,6 @@ mod reset;
 mod scrub;
 mod store;
 
-pub use disk::Trim;
 pub use hard_state::HardState;
 pub use members::MembersFormat;
 pub use message::{MessageKind, MessageSummary};

@@ -14,7 +14,7 @@ use storage::Storage;
 use tokio::time::{Instant, Interval, MissedTickBehavior, sleep_until};
 
 use crate::clocks::Clocks;
-use crate::disk::{Disk, LogChanges, Trim};
+use crate::disk::{Disk, LogChanges};
 use crate::entry::EntryHeader;
 use crate::hard_state::HardState;
 use crate::members::MembersFormat;
@@ -256,7 +256,7 @@ impl<S: Storage> Replica<S> {
     }
 
     /// Deletes the segments that are applied and beyond the limits.
-    pub fn trim(&mut self, mut limits: Trim) {
+    pub fn trim(&mut self, mut limits: shard_log::Trim) {
         if !self.clocks.is_trusted(self.members(), self.member()) {
             limits.horizon = UnixMillis(0);
         }

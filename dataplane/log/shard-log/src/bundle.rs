@@ -47,6 +47,18 @@ pub struct EncodedBundle {
     pub(crate) buffer: AlignedBuffer,
 }
 
+impl EncodedBundle {
+    #[must_use]
+    pub fn unpadded(&self) -> &[u8] {
+        &self.buffer[..self.header.length as usize]
+    }
+
+    #[must_use]
+    pub fn checksum(&self) -> u32 {
+        self.header.checksum
+    }
+}
+
 impl BundleEntries {
     pub(crate) fn is_empty(&self) -> bool {
         self.entries.is_empty()
@@ -60,6 +72,19 @@ impl BundleEntries {
     pub(crate) fn accepts(&self, entry: &BatchHeader) -> bool {
         let fits = self.bytes + entry.length as usize <= ENTRIES_BYTES_MAX;
         self.entries.first().is_none_or(|first| fits && first.header().term == entry.term)
+    }
+
+    /// True if [`push_records`](Self::push_records) may add this batch.
+    #[must_use]
+    pub fn has_room(&self, records: &BatchHeader) -> bool {
+        self.accepts(&BatchHeader { term: 0, ..*records })
+    }
+
+    /// Adds a batch that continues the records so far, without the fields that only its replica needs.
+    pub fn push_records(&mut self, records: &Batch) {
+        let index = self.entries.len() as u64;
+        let header = BatchHeader { segment: 0, term: 0, index, ..*records.header() };
+        self.push(Batch::new(header, records.payload().clone()));
     }
 
     pub(crate) fn push(&mut self, entry: Batch) {

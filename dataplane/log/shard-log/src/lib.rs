@@ -58,11 +58,11 @@ pub use error::{Corruption, LogAppendError, OpenError, PackError, ReadError, Tri
 pub use format::{LogId, Payload};
 pub use pack::{PackCandidate, PackMode, PackOutcome, Packer};
 pub use position::Position;
-pub use read::{ReadRequest, Reader};
+pub use read::{PartialRead, ReadRequest, Reader};
 pub use record_buffer::RecordBuffer;
 pub use recover::{Command, Cut, FirstHead, OpenMode, Opened, Recovered, open, open_with};
 pub use scan::{READ_AHEAD_BYTES_MAX, ReadAhead};
-pub use trim::TruncateError;
+pub use trim::{LocalLimits, Trim, TruncateError};
 pub use witness::LostRecords;
 
 /// The segment sizes and the memory budget of a log.

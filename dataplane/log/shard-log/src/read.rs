@@ -97,6 +97,18 @@ impl<S: Storage> Reader<S> {
         is_sealed.then(|| state.segments.front().map(|oldest| oldest.end.timestamp))?
     }
 
+    /// The offset after the oldest segment, on the same condition.
+    #[must_use]
+    pub fn oldest_sealed_end(&self) -> Option<Offset> {
+        let state = self.shared.state.borrow();
+        state.segments.get(1).map(|next| next.start.offset)
+    }
+
+    /// Completes at the latest when the next segment is sealed, or when the log is closed.
+    pub async fn next_change(&self) {
+        self.shared.changed.notified().await;
+    }
+
     #[must_use]
     pub fn last_timestamp(&self) -> UnixMillis {
         self.shared.state.borrow().written().timestamp
@@ -112,7 +124,11 @@ impl<S: Storage> Reader<S> {
     #[must_use]
     pub fn read_cost_bytes(&self, request: &ReadRequest) -> usize {
         let state = self.shared.state.borrow();
-        if request.end <= request.from || state.tail.starting_at(request.from).is_some() {
+        let is_trimmed = request.from < state.start_offset();
+        if request.end <= request.from
+            || is_trimmed
+            || state.tail.starting_at(request.from).is_some()
+        {
             return 0;
         }
         let behind = state.segments.iter().filter(|segment| request.from < segment.end.offset);
@@ -393,7 +409,7 @@ fn position_of(entry: Option<&IndexEntry>) -> u64 {
 }
 
 /// The batches of an unfinished read, and the rest of its limits.
-struct PartialRead {
+pub struct PartialRead {
     batches: Vec<Batch>,
     next: Offset,
     end: Offset,
@@ -402,7 +418,8 @@ struct PartialRead {
 }
 
 impl PartialRead {
-    fn new(request: &ReadRequest) -> PartialRead {
+    #[must_use]
+    pub fn new(request: &ReadRequest) -> PartialRead {
         PartialRead {
             batches: Vec::new(),
             next: request.from,
@@ -412,12 +429,18 @@ impl PartialRead {
         }
     }
 
-    fn is_complete(&self) -> bool {
+    #[must_use]
+    pub fn into_batches(self) -> Vec<Batch> {
+        self.batches
+    }
+
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
         self.end <= self.next || self.bytes_left == 0 || self.records_left == 0
     }
 
     /// Adds a batch, unless it ends before the requested range or has no records.
-    fn push(&mut self, batch: Batch) {
+    pub fn push(&mut self, batch: Batch) {
         let header = batch.header();
         let end_offset = header.end_offset();
         if !header.kind.has_records() || end_offset <= self.next {

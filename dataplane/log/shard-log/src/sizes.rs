@@ -1,6 +1,6 @@
 //! The sizes of a log, for metrics and for users.
 
-use model::LogSizes;
+use model::{LogSizes, Offset};
 use storage::Storage;
 
 use crate::format::RECORD_HEADER_BYTES;
@@ -27,6 +27,19 @@ impl<S: Storage> Reader<S> {
         });
         let disk_bytes = self.shared.unused.bytes();
         sizes.chain([LogSizes { disk_bytes, ..LogSizes::default() }]).sum()
+    }
+
+    /// Estimates the payload of the records from `from` on. It errs on the high side for segments without a sample.
+    #[must_use]
+    pub fn payload_bytes_from(&self, from: Offset) -> u64 {
+        let segments = &self.shared.state.borrow().segments;
+        let later = segments.iter().rev().take_while(|segment| from < segment.end.offset);
+        let bytes = later.map(|segment| {
+            let records = segment.end.offset.0 - from.max(segment.start.offset).0;
+            let bytes = segment.payload_bytes.unwrap_or(segment.unpacked_bytes());
+            bytes.saturating_mul(records) / segment.record_count().max(1)
+        });
+        bytes.sum()
     }
 
     /// Completes once the sizes have begun to change since the last call. A log may have one caller.

@@ -6,6 +6,7 @@
 //! afterwards, or by recovery. A reset is the same with a head that refers to no segment.
 
 use std::rc::Rc;
+use std::time::Duration;
 use std::{io, mem};
 
 use model::{Offset, UnixMillis};
@@ -15,12 +16,73 @@ use crate::append::{Writer, fenced};
 use crate::cursor::CursorError;
 use crate::error::{Corruption, LogAppendError, ReadError, TrimError};
 use crate::position::Position;
+use crate::read::Reader;
 use crate::scan::CHUNK_BYTES_MAX;
 use crate::segment::{self, End, Segment};
 use crate::segment_cursor::SegmentCursor;
-use crate::state::Shared;
+use crate::state::{Shared, State};
+
+/// The limits of retention, as for [`Writer::trim_before`] and [`Writer::trim_to_size`].
+#[derive(Clone, Copy, Debug)]
+pub struct Trim {
+    pub horizon: UnixMillis,
+    pub bytes_max: Option<u64>,
+    pub hold: Option<Offset>,
+    pub local: Option<LocalLimits>,
+}
+
+/// The limits beyond which records leave the disk if a bucket has them.
+#[derive(Clone, Copy, Debug)]
+pub struct LocalLimits {
+    pub horizon: UnixMillis,
+    pub bytes_max: u64,
+    pub uploaded_end: Offset,
+}
+
+impl LocalLimits {
+    /// True if the oldest segment may go now.
+    fn release_oldest<F>(&self, state: &State<F>) -> bool {
+        let end = state.oldest().end;
+        end.offset <= self.uploaded_end
+            && (end.timestamp < self.horizon || self.bytes_max < state.size_bytes())
+    }
+}
+
+impl<S: Storage> Reader<S> {
+    /// Returns the time until [`Writer::trim`] removes the oldest segment, if only time passes.
+    #[must_use]
+    pub fn time_until_trim(&self, limits: &Trim) -> Option<Duration> {
+        let oldest = self.oldest_sealed_timestamp()?;
+        let state = self.shared.state.borrow();
+        let local = limits.local.filter(|it| state.oldest().end.offset <= it.uploaded_end);
+        let horizon = local.map_or(limits.horizon, |it| it.horizon.max(limits.horizon));
+        let mut sizes = limits.bytes_max.into_iter().chain(local.map(|it| it.bytes_max));
+        Some(match sizes.any(|bytes_max| bytes_max < state.size_bytes()) {
+            true => Duration::ZERO,
+            false => oldest.saturating_add(Duration::from_millis(1)).since(horizon),
+        })
+    }
+}
 
 impl<S: Storage> Writer<S> {
+    /// Removes the segments that are beyond any of the limits.
+    ///
+    /// # Errors
+    /// As [`trim_before`](Self::trim_before).
+    ///
+    /// # Cancel safety
+    /// As [`trim_before`](Self::trim_before).
+    pub async fn trim(&mut self, limits: Trim) -> Result<(), TrimError> {
+        self.trim_before(limits.horizon).await?;
+        if let Some(bytes_max) = limits.bytes_max {
+            self.trim_to_size(bytes_max, limits.hold).await?;
+        }
+        let is_released =
+            |it: &Self| limits.local.is_some_and(|local| local.release_oldest(&it.state()));
+        while is_released(self) && self.remove_oldest().await? {}
+        Ok(())
+    }
+
     /// Removes the segments in which all records are older than `horizon`, except the active segment. Returns
     /// the offset of the oldest remaining record.
     ///

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use encryption::Sealer;
 use model::Offset;
-use shard_log::{Reader, Writer};
+use shard_log::{Reader, Trim, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -29,6 +29,7 @@ use crate::machine::{RETENTION_HOLD, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
 use crate::reads::SharedShard;
 use crate::throttle::Throttle;
+use crate::uploader::Uploader;
 
 #[cfg(feature = "replication")]
 mod group;
@@ -82,6 +83,7 @@ pub(crate) struct Actor<S: Storage> {
     counted_as_full: Weak<UnwritableGuard>,
     last_append: Instant,
     next_trim: Instant,
+    uploader: Option<Uploader>,
 }
 
 struct DiskFull {
@@ -123,6 +125,7 @@ impl<S: Storage> Actor<S> {
             counted_as_full: Weak::new(),
             last_append: now,
             next_trim: now,
+            uploader: None,
         };
         actor.reopen().await;
         actor
@@ -238,6 +241,9 @@ impl<S: Storage> Actor<S> {
             let throttle = Throttle::new(options.throughput, self.state.clock.now());
             self.state.throttle.replace(throttle);
         }
+        if self.uploader.as_ref().map(Uploader::options) != options.tier.as_ref() {
+            self.uploader = options.tier.map(|tier| Uploader::start(&self.state, tier));
+        }
         self.sealer = Sealer::new(&options.keyring);
         let unavailable = self.state.progress.borrow().unavailable.clone();
         self.publish(unavailable);
@@ -246,6 +252,7 @@ impl<S: Storage> Actor<S> {
 
     async fn stop(mut self, reply: Option<oneshot::Sender<()>>) {
         self.mailbox.close();
+        self.uploader = None;
         self.state.reader.replace(None);
         self.publish(Some(Unavailable::Stopped));
         if let Some(writer) = self.writer.take()
@@ -279,17 +286,18 @@ impl<S: Storage> Actor<S> {
         Some(self.last_append + self.writer.as_ref()?.idle_work_delay()?)
     }
 
-    /// Returns the time at which the oldest sealed segment can be deleted, because of its age or the size of the
-    /// log.
+    /// Returns the time at which the oldest sealed segment can be deleted.
     fn trim_due(&self, reader: &Reader<S>) -> Option<Instant> {
-        let oldest = reader.oldest_sealed_timestamp()?;
-        let bytes_max = self.state.options.borrow().retention.bytes_max;
-        let is_too_large = bytes_max.is_some_and(|bytes_max| bytes_max < reader.size_bytes());
-        let left = match is_too_large {
-            true => Duration::ZERO,
-            false => oldest.since(self.state.horizon()),
-        };
-        Some((Instant::now() + left).max(self.next_trim))
+        Some((Instant::now() + reader.time_until_trim(&self.trim_limits())?).max(self.next_trim))
+    }
+
+    fn trim_limits(&self) -> Trim {
+        Trim {
+            horizon: self.state.horizon(),
+            bytes_max: self.state.options.borrow().retention.bytes_max,
+            hold: self.machine.checkpoint(RETENTION_HOLD),
+            local: self.state.local_limits(&self.machine),
+        }
     }
 
     async fn maintain(&mut self) {
@@ -312,16 +320,11 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    /// Deletes the segments that exceed the retention by age or by size.
     async fn trim(&mut self) {
+        let limits = self.trim_limits();
         let Some(writer) = &mut self.writer else { return };
         let size_before = writer.size_bytes();
-        let mut trimmed = writer.trim_before(self.state.horizon()).await;
-        let bytes_max = self.state.options.borrow().retention.bytes_max;
-        if let (Ok(_), Some(bytes_max)) = (&trimmed, bytes_max) {
-            trimmed = writer.trim_to_size(bytes_max, self.machine.checkpoint(RETENTION_HOLD)).await;
-        }
-        if let Err(error) = trimmed {
+        if let Err(error) = writer.trim(limits).await {
             self.state.metrics.expired_segments_errors.inc();
             tracing::warn!(
                 directory = %self.location.directory.display(),

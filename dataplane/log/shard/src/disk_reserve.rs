@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use planted::{Bug, is_planted};
@@ -15,17 +15,21 @@ const RESERVE_BYTES_MAX: u64 = 512 << 20;
 /// With less free space, packing takes precedence.
 const LOW_PERCENT: u64 = 25;
 const LOW_BYTES_MAX: u64 = 16 << 30;
+/// With little space, a shard keeps uploaded records in at most this part of what is left.
+const LOCAL_DIVISOR: u64 = 64;
 const CHECK_PAUSE: Duration = Duration::from_millis(50);
 
 #[derive(Default)]
 pub(crate) struct DiskReserve {
     is_reached: watch::Sender<bool>,
     is_space_low: AtomicBool,
+    /// The free space above the reserve, at the last check.
+    usable_bytes: AtomicU64,
     written: Notify,
 }
 
 impl DiskReserve {
-    /// The value is true while only the reserve is free.
+    /// The value is true while only the reserve is free. Receivers also wake when space becomes low.
     pub(crate) fn subscribe(&self) -> watch::Receiver<bool> {
         self.is_reached.subscribe()
     }
@@ -33,6 +37,11 @@ impl DiskReserve {
     /// True if little space was free at the last check.
     pub(crate) fn is_space_low(&self) -> bool {
         self.is_space_low.load(Ordering::Relaxed)
+    }
+
+    /// The size beyond which the uploaded records of a shard have to leave the disk, if space is low.
+    pub(crate) fn local_bytes_max(&self) -> Option<u64> {
+        self.is_space_low().then(|| self.usable_bytes.load(Ordering::Relaxed) / LOCAL_DIVISOR)
     }
 
     /// Requests a check of the free space. An idle process makes none.
@@ -48,7 +57,11 @@ impl DiskReserve {
             let is_low = space.is_some_and(|it| {
                 it.free_bytes < LOW_BYTES_MAX.min(it.total_bytes / 100 * LOW_PERCENT)
             });
-            self.is_space_low.store(is_low, Ordering::Relaxed);
+            let usable = space.map(|it| it.free_bytes.saturating_sub(free_bytes_min(it, true)));
+            self.usable_bytes.store(usable.unwrap_or(u64::MAX), Ordering::Relaxed);
+            if !self.is_space_low.swap(is_low, Ordering::Relaxed) && is_low {
+                self.is_reached.send_modify(|_| {});
+            }
             let reached = space.filter(|it| it.free_bytes < free_bytes_min(*it, was_reached));
             if reached.is_some() != was_reached {
                 self.is_reached.send_replace(reached.is_some());

@@ -26,6 +26,7 @@ use crate::reads::{self, Confirmations, ReadFailure, SharedShard};
 use crate::remove::remove_log;
 use crate::replication::Replication;
 use crate::throttle::Throttle;
+use crate::uploader::TierState;
 
 /// The maximum number of messages that wait for one shard. Further senders wait.
 const MAILBOX_MESSAGES_MAX: usize = 1_024;
@@ -359,6 +360,7 @@ impl<S: Storage> Thread<S> {
             confirmations: Confirmations::default(),
             disk_reserve: Arc::clone(&self.context.disk_reserve),
             is_pack_due: Cell::default(),
+            tier: TierState::new(writes.downgrade(), replication.clone()),
             clock: Arc::clone(clock),
             metrics: metrics.clone(),
         });

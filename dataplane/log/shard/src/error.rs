@@ -15,6 +15,9 @@ pub enum Unavailable {
     /// The request was not sent to the shard's node, or a read got no reply.
     #[error("{0}")]
     Unreachable(Arc<str>),
+    /// Only for reads: the records are in a bucket, and cannot be read from there. The shard works.
+    #[error("tiered storage: {0}")]
+    Bucket(Arc<str>),
     /// This replica does not lead the shard, or no leader was found in time.
     #[error("the shard has no leader that can be reached")]
     NotLeader,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use encryption::Keyring;
 use membership::Placement;
-use model::{LogSizes, Offset, UnixMillis};
+use model::{LogSizes, Offset, TierStatus, UnixMillis};
 use planted::{Bug, is_planted};
 use shard_log::{Batch, LogId, Record, RecordBuffer};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
@@ -28,6 +28,19 @@ pub struct ShardOptions {
     pub version: u64,
     /// `None` for a shard that has never been replicated.
     pub placement: Option<Arc<Placement>>,
+    /// `None` without tiered storage.
+    pub tier: Option<TierOptions>,
+}
+
+/// Replicas need not agree on these settings, because records leave a disk only after their upload is committed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TierOptions {
+    /// The folder of this shard alone.
+    pub folder: tier::Folder,
+    /// The longest time that a record waits for its upload. With `None`, earlier objects are still read and deleted.
+    pub upload_interval: Option<Duration>,
+    /// Uploaded records leave the disk beyond these limits.
+    pub local: Retention,
 }
 
 impl ShardOptions {
@@ -63,6 +76,7 @@ impl ShardOptions {
             keyring: Arc::new(Keyring { keys: self.keyring.keys.clone(), current }),
             version,
             placement: self.placement.clone(),
+            tier: self.tier.clone(),
         }
     }
 }
@@ -254,6 +268,8 @@ pub(crate) enum Read {
     Records { request: ReadRequest, reply: oneshot::Sender<Result<ReadReply, ReadError>> },
     OffsetAt { timestamp: UnixMillis, reply: oneshot::Sender<Result<Offset, ReadError>> },
     Sizes { reply: oneshot::Sender<Result<LogSizes, ReadError>> },
+    Prefetch { from: Offset, reply: oneshot::Sender<Result<(), ReadError>> },
+    TierStatus { reply: oneshot::Sender<Result<TierStatus, ReadError>> },
     Start { reply: oneshot::Sender<Result<Offset, ReadError>> },
 }
 
@@ -385,7 +401,28 @@ impl ShardHandle {
         if !request.wait.is_zero() {
             self.wait_beyond(request.from, request.wait).await;
         }
-        self.ask_read(|reply| Read::Records { request, reply }).await
+        let reply = self.ask_read(|reply| Read::Records { request, reply }).await;
+        let has_bucket = match &reply {
+            Ok(reply) => reply.progress.machine.manifest().is_some(),
+            Err(error) => matches!(error, ReadError::Unavailable(Unavailable::Bucket(_))),
+        };
+        if has_bucket {
+            // From now on, `prefetch` needs the progress.
+            self.follow();
+        }
+        reply
+    }
+
+    /// Downloads the first records of a read at `from`, if they are only in a bucket. Call this before you reserve memory for
+    /// the read, so that readers of newer records never wait for the bucket.
+    ///
+    /// # Errors
+    /// See [`ReadError`].
+    pub async fn prefetch(&self, from: Offset) -> Result<(), ReadError> {
+        if self.progress.borrow().machine.uploaded_end() <= from {
+            return Ok(());
+        }
+        self.ask_read(|reply| Read::Prefetch { from, reply }).await
     }
 
     /// Returns the offset of the first committed record that arrived at or after `timestamp`. Without such a
@@ -411,6 +448,14 @@ impl ShardHandle {
     /// `Unavailable`, also if the shard's pod runs a version without this call.
     pub async fn sizes(&self) -> Result<LogSizes, ReadError> {
         self.ask_read(|reply| Read::Sizes { reply }).await
+    }
+
+    /// Returns the state of tiered storage.
+    ///
+    /// # Errors
+    /// As [`sizes`](Self::sizes).
+    pub async fn tier_status(&self) -> Result<TierStatus, ReadError> {
+        self.ask_read(|reply| Read::TierStatus { reply }).await
     }
 
     /// Returns the current progress. For a shard on another node, this is the progress that was received last.

@@ -19,6 +19,9 @@
 //! - A disk error affects only one shard. This shard refuses writes with the reason, continues to serve the
 //!   records that can be read, and reopens its log with back-off. A failed sync is never retried.
 //!
+//! With tiered storage, the leader copies committed records to a bucket (`uploader.rs`), and reads them from there once they have
+//! left the disk (`cold_reads.rs`).
+//!
 //! A handle can also refer to a shard in another process ([`peers`]). It is used in the same way.
 //!
 //! This crate is independent of HTTP and the AWS APIs, and does not know which shards a stream consists of.
@@ -28,6 +31,7 @@
 mod abort;
 mod actor;
 mod by_shard;
+mod cold_reads;
 mod commit;
 mod disk_reserve;
 mod engine;
@@ -45,13 +49,14 @@ mod remove;
 mod replication;
 mod size_metrics;
 mod throttle;
+mod uploader;
 
 pub use by_shard::{ByShard, ShardKey, Shards};
 pub use engine::{Engine, EngineOptions, StartError};
 pub use error::{AppendError, CloseError, OpenError, ReadError, Unavailable};
 pub use handle::{
     Appended, OwnedRecord, Progress, ReadReply, ReadRequest, Retention, ShardHandle, ShardOptions,
-    Throughput,
+    Throughput, TierOptions,
 };
 pub use leases::{Claim, Lease};
 pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, StateMachine};

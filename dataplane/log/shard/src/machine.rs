@@ -1,5 +1,6 @@
 //! The state machine of a shard: its closing time, and the checkpoints of its consumers. A replicated shard also has
 //! its members, its settings and the holders of its leases here. Versions without replication refuse such a log.
+//! With tiered storage, it also has the manifest of the objects in the bucket.
 //!
 //! Commands are entries of the shard's log. The head of each new segment has an image (a snapshot) of the
 //! state, so that older commands can be trimmed.
@@ -10,6 +11,7 @@ use std::sync::Arc;
 use membership::Members;
 use model::{Offset, UnixMillis};
 use serde::{Deserialize, Serialize};
+use tier::{Change, Manifest};
 
 /// The maximum number of checkpoints of one shard. It bounds the size of the image. A delivery stream has three
 /// checkpoints.
@@ -31,6 +33,9 @@ pub struct StateMachine {
     checkpoints: BTreeMap<String, u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) group: Option<Arc<GroupState>>,
+    /// `None` until the first upload.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    manifest: Option<Arc<Manifest>>,
 }
 
 /// The state that only a replicated shard has. It changes rarely, so copies of the state machine share it.
@@ -76,6 +81,7 @@ pub(crate) enum Command {
     },
     Settings(Settings),
     Members(Members),
+    Manifest(Change),
 }
 
 /// True when `name` is the checkpoint `CONSUMER` or `CONSUMER/...`.
@@ -95,10 +101,25 @@ impl StateMachine {
         StateMachine { closed_at: at.map(|at| at.0), ..StateMachine::default() }
     }
 
+    pub(crate) fn with_uploaded_end(self, end: Offset) -> StateMachine {
+        let manifest = (end != Offset::FIRST).then(|| Arc::new(Manifest::with_end(end)));
+        StateMachine { manifest, ..self }
+    }
+
     /// `None` unless the shard is a replica in this process, and has applied the founding of its group.
     #[must_use]
     pub fn members(&self) -> Option<&Members> {
         self.group.as_ref().map(|group| &group.members)
+    }
+
+    /// The objects in the bucket. Other processes know only where they end.
+    #[must_use]
+    pub fn manifest(&self) -> Option<&Arc<Manifest>> {
+        self.manifest.as_ref()
+    }
+
+    pub(crate) fn uploaded_end(&self) -> Offset {
+        self.manifest.as_ref().map_or(Offset::FIRST, |manifest| manifest.end())
     }
 
     pub(crate) fn settings(&self) -> Option<Settings> {
@@ -144,6 +165,9 @@ impl StateMachine {
             }
             Command::Settings(settings) => self.group_mut().settings = Some(settings),
             Command::Members(members) => self.group_mut().members = members,
+            Command::Manifest(change) => {
+                Arc::make_mut(self.manifest.get_or_insert_default()).apply(&change);
+            }
         }
     }
 
@@ -250,7 +274,8 @@ mod tests {
             true,
             |_| true,
         );
-        let mut machine = StateMachine::default();
+        let manifest = Some(Arc::new(Manifest::largest()));
+        let mut machine = StateMachine { manifest, ..StateMachine::default() };
         machine.apply(Command::Members(members.unwrap()));
         for number in 0..CONSUMERS_MAX {
             let consumer = format!("{number:0>width$}", width = CONSUMER_NAME_BYTES_MAX);

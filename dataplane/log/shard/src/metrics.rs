@@ -197,21 +197,29 @@ impl PackMetrics {
 }
 
 /// Counts a shard as unwritable until it is dropped.
-#[derive(Debug)]
 pub(crate) struct UnwritableGuard {
-    gauge: Gauge,
+    _counted: CountedShard,
 }
 
 impl UnwritableGuard {
     pub(crate) fn new(metrics: &Metrics, cause: Cause) -> UnwritableGuard {
-        let gauge = metrics.unwritable.get_or_create(&UnwritableLabels { cause }).clone();
-        gauge.inc();
-        UnwritableGuard { gauge }
+        let gauge = metrics.unwritable.get_or_create(&UnwritableLabels { cause });
+        UnwritableGuard { _counted: CountedShard::new(&gauge) }
     }
 }
 
-impl Drop for UnwritableGuard {
+/// Counts a shard in a gauge until it is dropped.
+pub(crate) struct CountedShard(Gauge);
+
+impl CountedShard {
+    pub(crate) fn new(gauge: &Gauge) -> CountedShard {
+        gauge.inc();
+        CountedShard(gauge.clone())
+    }
+}
+
+impl Drop for CountedShard {
     fn drop(&mut self) {
-        self.gauge.dec();
+        self.0.dec();
     }
 }

@@ -5,7 +5,6 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 use std::{io, thread};
 
-use prometheus_client::metrics::gauge::Gauge;
 use shard_log::bundle::{BundleEntries, EncodedBundle};
 use shard_log::{PackCandidate, PackMode, Packer};
 use storage::Storage;
@@ -13,6 +12,7 @@ use tokio::sync::{Mutex, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::error::chain;
+use crate::metrics::CountedShard;
 use crate::reads::SharedShard;
 use pauses::Pauses;
 
@@ -27,7 +27,7 @@ const BEHIND_SEGMENTS_MIN: usize = 3;
 /// What the logs of a process share for packing.
 pub struct Packing {
     pub(crate) mode: PackMode,
-    /// The age of a segment's last record at which it is packed, in a log with a size limit. Others have no delay.
+    /// The age of a segment's last record at which it is packed, in a log with a size limit or a bucket. Others have no delay.
     delay: Duration,
     /// One pack is built at a time, which limits memory and the load on the disk.
     turn: Mutex<()>,
@@ -107,7 +107,7 @@ impl Packing {
         loop {
             let turn = async {
                 self.wait_for_candidate(&packer, &shard).await;
-                let _waiting = WaitingGuard::new(&shard.metrics.packs.waiting);
+                let _waiting = CountedShard::new(&shard.metrics.packs.waiting);
                 shard.is_pack_due.set(self.mode != PackMode::Estimate);
                 self.turn.lock().await
             };
@@ -175,8 +175,9 @@ impl Packing {
         let now = shard.clock.now();
         // The age of a timestamp in the future is unknown.
         let is_ahead = now.saturating_add(self.delay) < candidate.last_timestamp;
-        let has_size_limit = shard.options.borrow().retention.bytes_max.is_some();
-        let is_due = !has_size_limit || is_ahead || shard.disk_reserve.is_space_low();
+        let options = shard.options.borrow();
+        let may_go_soon = options.retention.bytes_max.is_some() || options.tier.is_some();
+        let is_due = !may_go_soon || is_ahead || shard.disk_reserve.is_space_low();
         let left = self.delay.saturating_sub(now.since(candidate.last_timestamp));
         Some((candidate, if is_due { Duration::ZERO } else { left }))
     }
@@ -227,21 +228,5 @@ impl Compressor {
         // This never blocks, because only the holder of the turn sends.
         self.0.send((entries, reply)).ok()?;
         encoded.await.ok()?
-    }
-}
-
-/// Counts a shard as waiting until it is dropped.
-struct WaitingGuard<'a>(&'a Gauge);
-
-impl WaitingGuard<'_> {
-    fn new(gauge: &Gauge) -> WaitingGuard<'_> {
-        gauge.inc();
-        WaitingGuard(gauge)
-    }
-}
-
-impl Drop for WaitingGuard<'_> {
-    fn drop(&mut self) {
-        self.0.dec();
     }
 }

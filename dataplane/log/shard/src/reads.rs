@@ -14,15 +14,20 @@ use shard_log::{Batch, LogId, Reader};
 use storage::Storage;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
+use crate::cold_reads::ReadSlot;
 use crate::disk_reserve::DiskReserve;
 use crate::error::{ReadError, Unavailable};
 use crate::handle::{Progress, Read, ReadReply, ReadRequest, ShardOptions};
 use crate::metrics::Metrics;
 use crate::read_ahead::ReadAheadSlot;
 use crate::throttle::Throttle;
+use crate::uploader::TierState;
 
 /// The maximum number of concurrent reads of one shard. Further reads wait in the mailbox.
 const READS_IN_FLIGHT_MAX: usize = 64;
+
+/// Batches with their part of the memory budget.
+pub(crate) type ReservedBatches = (Vec<Batch>, Option<OwnedSemaphorePermit>);
 
 /// The state that the actor and the reads of a shard share. Both run on one thread.
 pub(crate) struct SharedShard<S: Storage> {
@@ -38,6 +43,7 @@ pub(crate) struct SharedShard<S: Storage> {
     pub(crate) disk_reserve: Arc<DiskReserve>,
     /// True while a segment waits for its turn to be packed, or is being packed.
     pub(crate) is_pack_due: Cell<bool>,
+    pub(crate) tier: TierState,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) metrics: Metrics,
 }
@@ -78,21 +84,28 @@ async fn serve<S: Storage>(
     state: Rc<SharedShard<S>>,
     read: Read,
     memory: Arc<Semaphore>,
-    _slot: OwnedSemaphorePermit,
+    slot: OwnedSemaphorePermit,
 ) {
+    let slot = &mut ReadSlot::new(slot);
     // Sending a reply fails when the caller no longer waits for it.
     match read {
         Read::Records { request, reply } => {
-            let _ = reply.send(state.records(request, memory).await);
+            let _ = reply.send(state.records(request, memory, slot).await);
         }
         Read::OffsetAt { timestamp, reply } => {
-            let _ = reply.send(state.offset_at(timestamp).await);
+            let _ = reply.send(state.offset_at(timestamp, slot).await);
         }
         Read::Sizes { reply } => {
             let _ = reply.send(state.reader().map(|reader| reader.sizes()));
         }
+        Read::Prefetch { from, reply } => {
+            let _ = reply.send(state.prefetch(from, slot).await);
+        }
+        Read::TierStatus { reply } => {
+            let _ = reply.send(state.reader().map(|_| state.tier_status()));
+        }
         Read::Start { reply } => {
-            let _ = reply.send(state.offset_at(UnixMillis(0)).await);
+            let _ = reply.send(state.offset_at(UnixMillis(0), slot).await);
         }
     }
 }
@@ -107,6 +120,7 @@ impl<S: Storage> SharedShard<S> {
         &self,
         request: ReadRequest,
         memory: Arc<Semaphore>,
+        slot: &mut ReadSlot,
     ) -> Result<ReadReply, ReadError> {
         if request.charged {
             let admitted = self.throttle.borrow_mut().read(self.clock.now());
@@ -124,32 +138,10 @@ impl<S: Storage> SharedShard<S> {
             bytes_max: request.bytes_max,
             records_max: request.records_max,
         };
-        let reservation = reserve(&memory, reader.read_cost_bytes(&log_request)).await;
-        // Reads from the tail leave the read-ahead of another consumer alone.
-        let (mut ahead, ahead_memory) =
-            reservation.as_ref().and_then(|_| self.read_ahead.take()).unzip();
-        let horizon = self.horizon();
-        let batches = loop {
-            let from = log_request.from;
-            match reader.read_sequentially(&log_request, &mut ahead).await {
-                Err(shard_log::ReadError::Trimmed { start }) => log_request.from = start,
-                Err(error) => return Err(self.failed(from, &error)),
-                Ok(batches) => {
-                    let expired = batches.first().is_some_and(|b| b.header().timestamp < horizon);
-                    if !expired {
-                        break batches;
-                    }
-                    log_request.from = self.log_offset_at(&reader, horizon).await?;
-                }
-            }
-        };
-        drop(ahead_memory);
+        let (batches, reservation) = self.batches(&reader, &mut log_request, memory, slot).await?;
         // The records may have expired only by this pod's clock or settings.
         if request.from < log_request.from {
             self.confirm_leadership().await?;
-        }
-        if let Some(ahead) = ahead {
-            self.read_ahead.keep(ahead, memory);
         }
         let batches = batches.into_iter().map(|batch| self.decrypt(batch));
         let reply = ReadReply {
@@ -166,6 +158,51 @@ impl<S: Storage> SharedShard<S> {
             self.throttle.borrow_mut().read_done(bytes, self.clock.now());
         }
         Ok(reply)
+    }
+
+    /// Moves the start of the request past the records that have expired.
+    async fn batches(
+        &self,
+        reader: &Reader<S>,
+        request: &mut shard_log::ReadRequest,
+        memory: Arc<Semaphore>,
+        slot: &mut ReadSlot,
+    ) -> Result<ReservedBatches, ReadError> {
+        let horizon = self.horizon();
+        loop {
+            match self.local_batches(reader, request, &memory).await {
+                Err(shard_log::ReadError::Trimmed { start }) => {
+                    match self.cold_batches(request, start, &memory, slot).await? {
+                        Some(batches) => return Ok(batches),
+                        None => request.from = start,
+                    }
+                }
+                Err(error) => return Err(self.failed(request.from, &error)),
+                Ok(read) if read.0.first().is_some_and(|it| it.header().timestamp < horizon) => {
+                    drop(read);
+                    request.from = self.log_offset_at(reader, horizon, slot).await?;
+                }
+                Ok(read) => return Ok(read),
+            }
+        }
+    }
+
+    async fn local_batches(
+        &self,
+        reader: &Reader<S>,
+        request: &shard_log::ReadRequest,
+        memory: &Arc<Semaphore>,
+    ) -> Result<ReservedBatches, shard_log::ReadError> {
+        let reservation = reserve(memory, reader.read_cost_bytes(request)).await;
+        // Reads from the tail leave the read-ahead of another consumer alone.
+        let (mut ahead, ahead_memory) =
+            reservation.as_ref().and_then(|_| self.read_ahead.take()).unzip();
+        let batches = reader.read_sequentially(request, &mut ahead).await?;
+        drop(ahead_memory);
+        if let Some(ahead) = ahead {
+            self.read_ahead.keep(ahead, Arc::clone(memory));
+        }
+        Ok((batches, reservation))
     }
 
     /// Decrypts a batch if it is encrypted.
@@ -190,7 +227,7 @@ impl<S: Storage> SharedShard<S> {
         }
     }
 
-    async fn confirm_leadership(&self) -> Result<(), ReadError> {
+    pub(crate) async fn confirm_leadership(&self) -> Result<(), ReadError> {
         if !self.confirmations.are_needed.get() {
             return Ok(());
         }
@@ -201,10 +238,14 @@ impl<S: Storage> SharedShard<S> {
         confirmed.await.map_err(|_| Unavailable::NotLeader.into())
     }
 
-    async fn offset_at(&self, timestamp: UnixMillis) -> Result<Offset, ReadError> {
+    async fn offset_at(
+        &self,
+        timestamp: UnixMillis,
+        slot: &mut ReadSlot,
+    ) -> Result<Offset, ReadError> {
         self.confirm_leadership().await?;
         let reader = self.reader()?;
-        let offset = self.log_offset_at(&reader, timestamp.max(self.horizon())).await?;
+        let offset = self.log_offset_at(&reader, timestamp.max(self.horizon()), slot).await?;
         Ok(offset.min(self.progress.borrow().commit_end))
     }
 
@@ -212,8 +253,14 @@ impl<S: Storage> SharedShard<S> {
         &self,
         reader: &Reader<S>,
         timestamp: UnixMillis,
+        slot: &mut ReadSlot,
     ) -> Result<Offset, ReadError> {
         loop {
+            let base = reader.base();
+            if timestamp <= base.timestamp {
+                let cold = self.cold_offset_at(timestamp, slot).await?;
+                return Ok(cold.map_or(base.offset, |offset| offset.min(base.offset)));
+            }
             match reader.offset_at(timestamp).await {
                 Ok(offset) => return Ok(offset),
                 // The log was trimmed during the search. Search the remaining records.
@@ -223,7 +270,7 @@ impl<S: Storage> SharedShard<S> {
         }
     }
 
-    fn reader(&self) -> Result<Reader<S>, ReadError> {
+    pub(crate) fn reader(&self) -> Result<Reader<S>, ReadError> {
         match &*self.reader.borrow() {
             Some(reader) => Ok(reader.clone()),
             None => {
@@ -234,7 +281,7 @@ impl<S: Storage> SharedShard<S> {
     }
 
     /// Reports the failure to the actor, which refuses writes until the same offset can be read again.
-    fn failed(&self, from: Offset, error: &shard_log::ReadError) -> ReadError {
+    pub(crate) fn failed(&self, from: Offset, error: &shard_log::ReadError) -> ReadError {
         let reason: Arc<str> = crate::error::chain(error).into();
         self.metrics.read_errors.inc();
         self.read_failure.at.set(Some(from));
@@ -253,7 +300,7 @@ pub(crate) fn seal_context(log: LogId, record_count: u32) -> [u8; 12] {
 }
 
 /// Waits for memory for a cold read. Reads from the in-memory tail need none.
-async fn reserve(memory: &Arc<Semaphore>, bytes: usize) -> Option<OwnedSemaphorePermit> {
+pub(crate) async fn reserve(memory: &Arc<Semaphore>, bytes: usize) -> Option<OwnedSemaphorePermit> {
     if bytes == 0 {
         return None;
     }

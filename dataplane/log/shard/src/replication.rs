@@ -23,6 +23,11 @@ pub trait Transport: Send + Sync + 'static {
 
     /// True while so many entries wait for a pod that further ones may soon be dropped.
     fn is_congested(&self, pod: &str) -> bool;
+
+    /// The version of the protocol on the last connection to a pod, if there has been one.
+    fn version(&self, _pod: &str) -> Option<u16> {
+        None
+    }
 }
 
 pub struct Replication {

@@ -70,8 +70,10 @@ pub struct RunningOperation<'a> {
 }
 
 impl RunningOperation<'_> {
-    async fn reply(self) -> Result<Reply, ApiError> {
-        self.authorized.await?.await
+    async fn reply<M>(self, memory: impl Future<Output = M>) -> Result<(Reply, M), ApiError> {
+        let run = self.authorized.await?;
+        let memory = memory.await;
+        Ok((run.await?, memory))
     }
 }
 
@@ -117,16 +119,14 @@ pub async fn call_with_memory<M, F: Future<Output = M>>(
     let Some(running) = service.start(request) else {
         return Err(service.unknown_operation(request.operation));
     };
-    let memory = reserve().await;
     let (operation, started) = (running.operation, Instant::now());
-    let mut result = running.reply().await.map(|reply| (reply, memory));
+    let mut result = running.reply(reserve()).await;
     if result.as_ref().is_err_and(|error| error.code == ErrorCode::ResourceNotFoundException) {
         match service.refresh().await {
             Ok(false) => {}
             Ok(true) => {
                 if let Some(again) = service.start(request) {
-                    let memory = reserve().await;
-                    result = again.reply().await.map(|reply| (reply, memory));
+                    result = again.reply(reserve()).await;
                 }
             }
             Err(error) => result = Err(uncertain(service.declaration(), &error)),

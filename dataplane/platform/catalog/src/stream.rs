@@ -8,6 +8,7 @@ use membership::Placement;
 use model::{
     Boundaries, ConsumerName, ScaleLimits, ShardId, ShardMap, StreamName, StreamUid, UnixMillis,
 };
+use resources::tiered_storage::TieredStorage;
 
 /// A stream: its desired and its actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,6 +53,12 @@ pub struct Settings {
     pub limits: RecordLimits,
     /// While a shard is larger than this, its oldest records are deleted.
     pub retention_bytes_per_shard: Option<u64>,
+    /// The stream's own fields, without the default of the installation.
+    pub tiered_storage: Option<Arc<TieredStorage>>,
+    /// True if `storage.deletionPolicy` is `Retain`.
+    pub retains_data: bool,
+    /// True on Kubernetes for the storage of another resource, which gets no default bucket.
+    pub is_hidden: bool,
     pub mode: Mode,
     /// For mode OnDemand.
     pub shard_limits: ScaleLimits,
@@ -198,6 +205,9 @@ impl Default for Settings {
             record_kib_max: model::limits::RECORD_KIB_DEFAULT,
             limits: RecordLimits::Unlimited,
             retention_bytes_per_shard: None,
+            tiered_storage: None,
+            retains_data: false,
+            is_hidden: false,
             mode: Mode::Provisioned,
             shard_limits: ScaleLimits::default(),
             distribution: Distribution::UserPartitionKey,

@@ -3,6 +3,7 @@
 mod azure;
 mod directory;
 mod gcs;
+mod own_data;
 mod s3;
 
 use std::path::PathBuf;
@@ -73,18 +74,23 @@ impl ObjectStores {
     pub fn with_files_dir(self, files_dir: Option<PathBuf>) -> ObjectStores {
         ObjectStores { files_dir, ..self }
     }
+
+    /// Opens a bucket for data that Leat reads again.
+    #[must_use]
+    pub fn open_for_own_data(&self, bucket: &Bucket) -> Box<dyn tier::Bucket> {
+        Box::new(self.lazy(bucket))
+    }
+
+    fn lazy(&self, bucket: &Bucket) -> LazyBucket {
+        let (found_region, has_uploaded, client) = Default::default();
+        let (bucket, stores) = (bucket.clone(), self.clone());
+        LazyBucket { bucket, stores, found_region, has_uploaded, client }
+    }
 }
 
 impl Stores for ObjectStores {
     fn open(&self, bucket: &Bucket) -> Arc<dyn Store> {
-        let (found_region, has_uploaded, client) = Default::default();
-        Arc::new(LazyBucket {
-            bucket: bucket.clone(),
-            stores: self.clone(),
-            found_region,
-            has_uploaded,
-            client,
-        })
+        Arc::new(self.lazy(bucket))
     }
 }
 

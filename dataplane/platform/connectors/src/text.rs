@@ -37,7 +37,18 @@ pub fn one_line(error: &(dyn Error + 'static)) -> String {
         }
     }
     texts.retain(|text| !text.is_empty());
-    texts.join(": ")
+    without_signatures(&texts.join(": "))
+}
+
+/// The URLs of Azure contain the shared access signature, which is a secret.
+fn without_signatures(text: &str) -> String {
+    let mut parts = text.split("sig=");
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| {
+        let is_secret = text.ends_with(['?', '&']);
+        let end = if is_secret { part.find(['&', ' ', ')']).unwrap_or(part.len()) } else { 0 };
+        format!("{text}sig={}", &part[end..])
+    })
 }
 
 /// Iterates over an error and its causes. `source` of an I/O error skips the error that it wraps.

@@ -8,14 +8,13 @@ use catalog::{
     Consumer, DataKey, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric,
     Stream as CatalogStream,
 };
-use kube_core::ResourceExt;
 use model::{Boundaries, ScaleLimits, ShardMap, UnixMillis, limits};
 use resource_rules::{
     Topology, ValidMode, decode_boundaries, encode_boundaries, retention_hours_range, validate,
 };
 use resources::{
-    DistributionStrategy, Encryption, Limits, Mode as SpecMode, ShardLevelMetric, Stream,
-    StreamConsumer, StreamDataKey, StreamSpec, StreamStatus,
+    DeletionPolicy, DistributionStrategy, Encryption, Limits, Mode as SpecMode, ShardLevelMetric,
+    Stream, StreamConsumer, StreamDataKey, StreamSpec, StreamStatus,
 };
 
 use crate::kind::{CatalogResource, Header, ResourceEdit};
@@ -99,6 +98,10 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
             _ => RecordLimits::Unlimited,
         },
         retention_bytes_per_shard: spec.storage.as_ref().and_then(|s| s.retention_bytes_per_shard),
+        tiered_storage: spec.tiered_storage.clone().map(Arc::new),
+        retains_data: spec.storage.as_ref().and_then(|it| it.deletion_policy)
+            == Some(DeletionPolicy::Retain),
+        is_hidden: resource.is_hidden(),
         mode: match spec.mode {
             Some(SpecMode::OnDemand) => Mode::OnDemand,
             _ => Mode::Provisioned,
@@ -159,12 +162,8 @@ impl CatalogResource for Stream {
         stream.phase = Phase::Deleting;
     }
 
-    /// True for the storage of another resource.
     fn is_hidden(&self) -> bool {
-        let owners = self.owner_references();
-        owners
-            .iter()
-            .any(|owner| matches!(&*owner.kind, "DeliveryStream" | "LeaseTable" | "VideoStream"))
+        self.has_owner_resource()
     }
 
     /// Users and autoscalers own fields of the spec, so only changed ones are written.
@@ -182,6 +181,10 @@ pub fn resource_of_stream(stream: &CatalogStream) -> Stream {
     if let Some(bytes) = settings.retention_bytes_per_shard {
         spec.storage.get_or_insert_default().retention_bytes_per_shard = Some(bytes);
     }
+    if settings.retains_data {
+        spec.storage.get_or_insert_default().deletion_policy = Some(DeletionPolicy::Retain);
+    }
+    spec.tiered_storage = settings.tiered_storage.as_deref().cloned();
     if settings.mode == Mode::OnDemand && settings.shard_limits != ScaleLimits::default() {
         let ScaleLimits { min, max } = settings.shard_limits;
         (spec.min_shards, spec.max_shards) = (Some(min), Some(max));

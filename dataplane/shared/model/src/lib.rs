@@ -24,6 +24,7 @@ mod reshard;
 mod scale;
 mod sequence_number;
 mod shard_map;
+mod tier_status;
 mod time;
 
 pub use boundaries::{Boundaries, BoundariesError};
@@ -43,6 +44,7 @@ pub use sequence_number::{
     SequenceNumber, SequenceNumberError, SequenceNumberFormatter, ShardPosition,
 };
 pub use shard_map::{Reshard, Shard, ShardMap, ShardMapError, ShardState};
+pub use tier_status::TierStatus;
 pub use time::{Clock, SystemClock, UnixMillis};
 
 /// A header in all responses of Leat. Clients can then rely on what Leat guarantees beyond AWS.

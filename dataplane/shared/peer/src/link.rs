@@ -5,7 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU16, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufWriter};
@@ -81,14 +81,24 @@ struct Queued {
 pub struct Link {
     calls: mpsc::Sender<Queued>,
     memory: Arc<QueueMemory>,
+    /// 0 before the first connection.
+    version: Arc<AtomicU16>,
 }
 
 impl Link {
     #[must_use]
     pub fn new(connect: impl Connect, budget: Arc<LinkBudget>, runtime: &Handle) -> Link {
         let (calls, queue) = mpsc::channel(budget.bytes_max.div_ceil(size_of::<Queued>()));
-        runtime.spawn(run(connect, queue));
-        Link { calls, memory: Arc::new(QueueMemory { budget, used_bytes: AtomicUsize::new(0) }) }
+        let version = Arc::default();
+        runtime.spawn(run(connect, queue, Arc::clone(&version)));
+        let memory = Arc::new(QueueMemory { budget, used_bytes: AtomicUsize::new(0) });
+        Link { calls, memory, version }
+    }
+
+    /// The version of the protocol on the last connection, if there has been one.
+    #[must_use]
+    pub fn version(&self) -> Option<u16> {
+        Some(self.version.load(Ordering::Relaxed)).filter(|version| *version != 0)
     }
 
     /// Queues a call that takes `bytes` of memory, and may `linger` to be written together with later calls. Never waits.
@@ -105,10 +115,10 @@ impl Link {
     }
 }
 
-async fn run(connect: impl Connect, mut queue: mpsc::Receiver<Queued>) {
+async fn run(connect: impl Connect, mut queue: mpsc::Receiver<Queued>, version: Arc<AtomicU16>) {
     let mut next_warning = Instant::now();
     while let Some(first) = queue.recv().await {
-        if let Err(error) = send_all(&connect, first, &mut queue).await {
+        if let Err(error) = send_all(&connect, first, &mut queue, &version).await {
             if next_warning <= Instant::now() {
                 next_warning = Instant::now() + WARNING_PAUSE;
                 tracing::warn!(peer = %connect, %error, "the link to the replicas of another pod failed, will reconnect");
@@ -123,8 +133,10 @@ async fn send_all(
     connect: &impl Connect,
     first: Queued,
     queue: &mut mpsc::Receiver<Queued>,
+    last_version: &AtomicU16,
 ) -> io::Result<()> {
     let OpenConnection { connection, version, .. } = OpenConnection::connect(connect).await?;
+    last_version.store(version, Ordering::Relaxed);
     let (mut input, output) = tokio::io::split(connection);
     let mut output = BufWriter::with_capacity(WRITE_BYTES, output);
     let send = async {

@@ -10,6 +10,7 @@ mod manifest;
 pub mod names;
 mod references;
 pub mod status_size;
+pub mod tiered_storage;
 mod topology;
 mod validate;
 mod video;

@@ -144,6 +144,10 @@ impl Manifest {
     pub fn directories(&self) -> Vec<(String, &str)> {
         let mut found = Vec::new();
         match self {
+            Manifest::Stream(stream) => {
+                let tiered = stream.spec.tiered_storage.iter().flat_map(|it| &it.directory);
+                found.extend(tiered.map(|it| ("tieredStorage".to_owned(), &it.path)));
+            }
             Manifest::DeliveryStream(stream) => {
                 let backup = stream.spec.backup.as_ref().and_then(|it| it.directory.as_ref());
                 let destination = stream.spec.destination.directory.as_ref();

@@ -10,6 +10,7 @@ mod function;
 mod lease_table;
 mod prefix;
 mod refusals;
+mod tiered_storage;
 mod video_stream;
 
 use std::borrow::Cow;
@@ -19,7 +20,10 @@ use std::sync::Arc;
 
 use auth::Policy;
 use model::{Boundaries, HashKey, StreamName, limits};
-use resources::{DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, StreamSpec};
+use resources::tiered_storage::TieredStorage;
+use resources::{
+    DeletionPolicy, DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, StreamSpec,
+};
 
 pub use analytics_app::validate_analytics_app;
 pub use analytics_snapshot::validate_analytics_snapshot;
@@ -30,6 +34,7 @@ pub use lease_table::validate_lease_table;
 pub use video_stream::validate_video_stream;
 
 pub(crate) use refusals::Refusals;
+pub(crate) use tiered_storage::check_tiered_storage;
 
 /// An error in a spec: the field, the problem, and how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -55,6 +60,9 @@ pub struct ValidStream {
     pub aws_limits: bool,
     /// The oldest records of a shard are removed while it is larger than this.
     pub retention_bytes_per_shard: Option<NonZeroU64>,
+    pub tiered_storage: Option<Arc<TieredStorage>>,
+    /// True if the deletion policy is `Retain`.
+    pub retains_data: bool,
     pub mode: ValidMode,
     /// The throughput that should always have enough shards, in MiB/s. `None` keeps that of an existing stream, as for
     /// the next fields.
@@ -111,24 +119,13 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
         let (min, max) = (limits::RECORD_KIB_MIN, limits::RECORD_KIB_MAX);
         errors.refuse("spec.maxRecordSizeKiB", format!("{record_kib_max} KiB; set {min} to {max}"));
     }
-    let bytes = spec.storage.as_ref().and_then(|storage| storage.retention_bytes_per_shard);
-    if bytes.is_some_and(|bytes| bytes < 1 << 20) {
-        let what = format!("{} bytes; set at least 1048576", bytes.unwrap_or_default());
-        errors.refuse("spec.storage.retentionBytesPerShard", what);
-    }
+    let storage = spec.storage.clone().unwrap_or_default();
+    check_storage(spec, &storage, &mut errors);
     let policy = spec.resource_policy.as_deref().map(Policy::parse).transpose();
     let policy = policy.unwrap_or_else(|error| {
         errors.refuse("spec.resourcePolicy", error.to_string());
         None
     });
-    let storage = spec.storage.clone().unwrap_or_default();
-    let is_volume =
-        storage.class_name.is_some() || storage.size.is_some() || storage.deletion_policy.is_some();
-    if spec.pool.is_some() && is_volume {
-        let what = "className, size and deletionPolicy are settings of the pool's volumes: remove \
-                    them, or remove pool";
-        errors.refuse("spec.storage", what.to_owned());
-    }
     let mode = mode(spec).unwrap_or_else(|error| {
         errors.refuse(error.field, error.what);
         ValidMode::Provisioned
@@ -152,7 +149,9 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             retention_hours,
             record_kib_max,
             aws_limits: spec.limits == Some(Limits::Aws),
-            retention_bytes_per_shard: bytes.and_then(NonZeroU64::new),
+            retention_bytes_per_shard: storage.retention_bytes_per_shard.and_then(NonZeroU64::new),
+            tiered_storage: spec.tiered_storage.clone().map(Arc::new),
+            retains_data: storage.deletion_policy == Some(DeletionPolicy::Retain),
             mode,
             warm_mib_per_second: spec.warm_throughput_mibps,
             distribution: spec.record_distribution_strategy,
@@ -165,6 +164,31 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             pool: spec.pool.is_some(),
         }),
         _ => Err(errors.into_errors()),
+    }
+}
+
+fn check_storage(spec: &StreamSpec, storage: &resources::Storage, errors: &mut Refusals) {
+    const BYTES: &str = "spec.storage.retentionBytesPerShard";
+    if let Some(bytes) = storage.retention_bytes_per_shard.filter(|bytes| *bytes < 1 << 20) {
+        errors.refuse(BYTES, format!("{bytes} bytes; set at least 1048576"));
+    }
+    let is_volume =
+        storage.class_name.is_some() || storage.size.is_some() || storage.deletion_policy.is_some();
+    let what = "className, size and deletionPolicy are settings of the pool's volumes: remove them, or remove pool";
+    errors.refuse_if(spec.pool.is_some() && is_volume, "spec.storage", what);
+    if let Some(tiered) = &spec.tiered_storage {
+        check_tiered_storage("spec.tieredStorage", tiered, errors);
+        errors.refuse_if(
+            tiered.enabled != Some(false) && storage.retention_bytes_per_shard.is_some(),
+            BYTES,
+            "deletes records; with tieredStorage, set its localBytesPerShard instead",
+        );
+        errors.refuse_if(
+            (tiered.deletion_policy, storage.deletion_policy)
+                == (Some(DeletionPolicy::Delete), Some(DeletionPolicy::Retain)),
+            "spec.tieredStorage.deletionPolicy",
+            "retained volumes need their objects; remove it, or set storage.deletionPolicy to Delete",
+        );
     }
 }
 

@@ -90,6 +90,8 @@ pub mod reasons {
     pub const REPLICAS_MISSING: &str = "ReplicasMissing";
     /// Degraded is False, with a note: a detector reports each object as a known face.
     pub const IDENTITIES_MISSING: &str = "IdentitiesMissing";
+    /// Degraded is True: uploads, reads or deletions in the bucket of tiered storage fail or are late.
+    pub const BUCKET_FAILS: &str = "BucketFails";
     /// Degraded is True: a volume has not grown to `storage.size`.
     pub const VOLUME_TOO_SMALL: &str = "VolumeTooSmall";
     /// Degraded is False, with a note: a volume is larger than `storage.size`.

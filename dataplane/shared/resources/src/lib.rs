@@ -16,6 +16,7 @@ pub mod pods;
 mod schemas;
 mod signaling_channel;
 mod stream;
+pub mod tiered_storage;
 pub mod video_stream;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{

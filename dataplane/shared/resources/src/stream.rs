@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::pods::PodSettings;
 use crate::schemas;
+use crate::tiered_storage::TieredStorage;
 
 /// A Kinesis data stream: records in shards, in order within each shard, kept for a retention
 /// period.
@@ -75,6 +76,14 @@ use crate::schemas;
     {
         "rule": "(has(self.storage) && has(self.storage.className)) == (has(oldSelf.storage) && has(oldSelf.storage.className)) && (!has(self.storage) || !has(self.storage.className) || self.storage.className == oldSelf.storage.className)",
         "message": "storage.className cannot be changed, because volumes cannot: create another Stream"
+    },
+    {
+        "rule": "!has(self.tieredStorage) || has(self.tieredStorage.enabled) && !self.tieredStorage.enabled || !has(self.storage) || !has(self.storage.retentionBytesPerShard)",
+        "message": "storage.retentionBytesPerShard deletes records: with tieredStorage, set its localBytesPerShard instead"
+    },
+    {
+        "rule": "!has(self.tieredStorage) || !has(self.tieredStorage.deletionPolicy) || self.tieredStorage.deletionPolicy == 'Retain' || !has(self.storage) || !has(self.storage.deletionPolicy) || self.storage.deletionPolicy == 'Delete'",
+        "message": "retained volumes need their objects: remove tieredStorage.deletionPolicy, or set storage.deletionPolicy to Delete"
     },
     {
         "rule": "!has(self.pool) || (!has(self.pods) && !has(self.shardsPerPod))",
@@ -193,6 +202,10 @@ pub struct StreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub storage: Option<Storage>,
 
+    /// Keeps older records in a bucket. The default of the installation when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tiered_storage: Option<TieredStorage>,
+
     /// Settings of the stream's pods.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pods: Option<PodSettings>,
@@ -275,18 +288,20 @@ pub struct Storage {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<String>,
 
-    /// How the volumes are handled when the stream is deleted. Delete when not set.
+    /// How the volumes, and the objects of tiered storage, are handled when the stream is deleted.
+    /// Delete when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deletion_policy: Option<DeletionPolicy>,
 }
 
-/// How the volumes are handled when the stream is deleted. Delete: they are deleted with all
-/// records. Retain: they stay until their PersistentVolumeClaims are deleted. Delete when not set.
+/// What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
+/// stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
+/// when not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DeletionPolicy {
-    /// The volumes are deleted with all records.
+    /// The records are deleted.
     Delete,
-    /// The volumes stay, with all records, until their PersistentVolumeClaims are deleted.
+    /// Volumes stay until their PersistentVolumeClaims are deleted, and objects until you delete them.
     Retain,
 }
 
@@ -445,6 +460,13 @@ impl Stream {
     pub fn stream_name(&self) -> &str {
         let name = self.spec.stream_name.as_deref().or(self.metadata.name.as_deref());
         name.unwrap_or_default()
+    }
+
+    /// True for the storage of another resource.
+    #[must_use]
+    pub fn has_owner_resource(&self) -> bool {
+        let mut owners = self.metadata.owner_references.iter().flatten();
+        owners.any(|owner| matches!(&*owner.kind, "DeliveryStream" | "LeaseTable" | "VideoStream"))
     }
 
     /// True for the hidden stream of a LeaseTable.

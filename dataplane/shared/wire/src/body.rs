@@ -22,6 +22,8 @@ pub struct Progress {
     pub unavailable: Option<Refusal>,
     /// Only replicas of a replicated shard report a leader.
     pub leader: Option<Leader>,
+    /// The records before this offset may be only in a bucket.
+    pub uploaded_end: Offset,
 }
 
 /// The leader of a replicated shard. Among several reports, the one with the highest term counts.
@@ -67,6 +69,8 @@ const REFUSAL_TEXT_BYTES_MAX: usize = 4096;
 pub(crate) const POD_BYTES_MAX: usize = 253;
 /// Precedes the leader in a progress. No refusal has this number.
 const LEADER: u8 = 128;
+/// The same for the uploaded end.
+const UPLOADED_END: u8 = 127;
 
 pub(crate) fn put_shard(body: &mut BytesMut, shard: ShardRef) {
     body.put_u64_le(shard.stream);
@@ -127,6 +131,10 @@ pub(crate) fn put_progress(body: &mut BytesMut, progress: &Progress) {
         body.put_u64_le(*term);
         put_bytes(body, pod.as_bytes());
     }
+    if progress.uploaded_end != Offset::FIRST {
+        body.put_u8(UPLOADED_END);
+        body.put_u64_le(progress.uploaded_end.0);
+    }
     match &progress.unavailable {
         None => body.put_u8(0),
         Some(refusal) => put_refusal(body, refusal),
@@ -141,6 +149,11 @@ pub(crate) fn get_progress(body: &mut Bytes) -> Option<Progress> {
         body.advance(1);
         leader = Some(Leader { term: get_u64(body)?, pod: get_text(body, POD_BYTES_MAX)? });
     }
+    let mut uploaded_end = Offset::FIRST;
+    if body.first() == Some(&UPLOADED_END) {
+        body.advance(1);
+        uploaded_end = get_offset(body).filter(|end| *end != Offset::FIRST)?;
+    }
     let unavailable = match body.first()? {
         0 => {
             body.advance(1);
@@ -148,7 +161,7 @@ pub(crate) fn get_progress(body: &mut Bytes) -> Option<Progress> {
         }
         _ => Some(get_refusal(body)?),
     };
-    Some(Progress { commit_end, tip_timestamp, closed_at, unavailable, leader })
+    Some(Progress { commit_end, tip_timestamp, closed_at, unavailable, leader, uploaded_end })
 }
 
 /// Length-prefixed bytes.

@@ -10,7 +10,7 @@ use crate::body::{
     POD_BYTES_MAX, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text, get_u8,
     get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
-use crate::{DecodeError, REPLICATION_VERSION, SIZES_VERSION, begin, end};
+use crate::{DecodeError, REPLICATION_VERSION, SIZES_VERSION, TIER_VERSION, begin, end};
 
 const CONSUMER_BYTES_MAX: usize = 128;
 
@@ -98,6 +98,13 @@ pub enum Call {
     GetLogInfo(ShardRef),
     /// Get the sizes of the shard's log. Among replicas, only the leader answers.
     GetSizes(ShardRef),
+    /// Get the state of the shard's tiered storage. Among replicas, only the leader answers.
+    GetTierStatus(ShardRef),
+    /// Download the first records of a read at this offset, if they are only in a bucket.
+    Prefetch {
+        shard: ShardRef,
+        from: Offset,
+    },
     /// Pass a message from the replica on the calling pod to the replica of the same log.
     Deliver {
         from: String,
@@ -141,6 +148,8 @@ mod kind {
     pub(super) const GET_LOG_INFO: u8 = 18;
     pub(super) const DELIVER: u8 = 19;
     pub(super) const GET_SIZES: u8 = 20;
+    pub(super) const GET_TIER_STATUS: u8 = 21;
+    pub(super) const PREFETCH: u8 = 22;
 }
 
 const BODY_BYTES: usize = 64;
@@ -153,6 +162,7 @@ impl Call {
         match self {
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
+            Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
             _ => 1,
         }
     }
@@ -252,6 +262,12 @@ impl Call {
             }
             Call::GetLogInfo(shard) => of(kind::GET_LOG_INFO, shard),
             Call::GetSizes(shard) => of(kind::GET_SIZES, shard),
+            Call::GetTierStatus(shard) => of(kind::GET_TIER_STATUS, shard),
+            Call::Prefetch { shard, from } => {
+                let mut body = of(kind::PREFETCH, shard);
+                body.put_u64_le(from.0);
+                body
+            }
             Call::Deliver { from, log, message } => {
                 let mut body = frame(kind::DELIVER);
                 put_bytes(&mut body, from.as_bytes());
@@ -267,7 +283,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::GET_SIZES).contains(&kind) {
+    if !(kind::HELLO..=kind::PREFETCH).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -332,6 +348,8 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::CHECKPOINT => Call::Checkpoint { shard, name: get_text(body, CONSUMER_BYTES_MAX)? },
         kind::GET_LOG_INFO => Call::GetLogInfo(shard),
         kind::GET_SIZES => Call::GetSizes(shard),
+        kind::GET_TIER_STATUS => Call::GetTierStatus(shard),
+        kind::PREFETCH => Call::Prefetch { shard, from: Offset(get_u64(body)?) },
         _ => return None,
     })
 }

@@ -2,13 +2,13 @@
 
 use bytes::{BufMut, Bytes};
 use membership::{MemberId, Members};
-use model::{LogSizes, Offset, ShardLoad, UnixMillis};
+use model::{LogSizes, Offset, ShardLoad, TierStatus, UnixMillis};
 
 use crate::body::{
     Progress, ReceivedBatch, Refusal, get_bytes, get_hash_key, get_offset, get_progress,
-    get_refusal, get_u8, get_u16, get_u32, get_u64, put_bytes, put_progress, put_refusal,
+    get_refusal, get_text, get_u8, get_u16, get_u32, get_u64, put_bytes, put_progress, put_refusal,
 };
-use crate::{DecodeError, REPLICATION_VERSION, begin, end};
+use crate::{DecodeError, REPLICATION_VERSION, TIER_VERSION, begin, end};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
@@ -51,6 +51,8 @@ pub enum Reply {
     Log(LogInfo),
     /// To `GetSizes`.
     Sizes(LogSizes),
+    /// To `GetTierStatus`.
+    TierStatus(TierStatus),
     Done,
     Refused(Refusal),
 }
@@ -121,9 +123,11 @@ mod kind {
     pub(super) const CHECKPOINT: u8 = 140;
     pub(super) const LOG: u8 = 141;
     pub(super) const SIZES: u8 = 142;
+    pub(super) const TIER_STATUS: u8 = 143;
 }
 
 const BODY_BYTES: usize = 64;
+const PROBLEM_BYTES_MAX: usize = 64 << 10;
 const MEMBERS_BYTES_MAX: usize = 64 << 10;
 /// The fields around a batch's payload.
 const BATCH_HEAD_BYTES: usize = 8 + 8 + 1 + 4;
@@ -132,6 +136,11 @@ impl Reply {
     /// Removes what an older caller could not decode. It takes a replica that does not lead for a node that is starting.
     #[must_use]
     pub fn in_version(mut self, version: u16) -> Reply {
+        if let Reply::Progress(progress) | Reply::Records(Records { progress, .. }) = &mut self
+            && version < TIER_VERSION
+        {
+            progress.uploaded_end = Offset::FIRST;
+        }
         let refusal = match &mut self {
             _ if REPLICATION_VERSION <= version => None,
             Reply::Progress(progress) | Reply::Records(Records { progress, .. }) => {
@@ -226,6 +235,12 @@ impl Reply {
                 body.put_u64_le(sizes.reclaimable_bytes);
                 body
             }
+            Reply::TierStatus(status) => {
+                let mut body = frame(kind::TIER_STATUS);
+                body.put_u64_le(status.bucket_bytes);
+                put_bytes(&mut body, status.problem.as_deref().unwrap_or_default().as_bytes());
+                body
+            }
             Reply::Done => frame(kind::DONE),
             Reply::Refused(refusal) => {
                 let mut body = frame(kind::REFUSED);
@@ -267,7 +282,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::SIZES).contains(&kind) {
+    if !(kind::HELLO..=kind::TIER_STATUS).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -294,6 +309,10 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
             record_bytes: get_u64(body)?,
             disk_bytes: get_u64(body)?,
             reclaimable_bytes: get_u64(body)?,
+        }),
+        kind::TIER_STATUS => Reply::TierStatus(TierStatus {
+            bucket_bytes: get_u64(body)?,
+            problem: Some(get_text(body, PROBLEM_BYTES_MAX)?).filter(|text| !text.is_empty()),
         }),
         kind::DONE => Reply::Done,
         kind::NODE => Reply::Node { is_io_uring_refused: get_u8(body)? != 0 },

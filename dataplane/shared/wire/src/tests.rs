@@ -55,6 +55,8 @@ fn call() -> impl Strategy<Value = Call> {
         Just(Call::GetNodeInfo),
         shard().prop_map(Call::GetLogInfo),
         shard().prop_map(Call::GetSizes),
+        shard().prop_map(Call::GetTierStatus),
+        (shard(), offset()).prop_map(|(shard, from)| Call::Prefetch { shard, from }),
         (text, any::<u64>(), bytes()).prop_map(|(from, log, message)| Call::Deliver {
             from,
             log,
@@ -102,8 +104,10 @@ fn progress() -> impl Strategy<Value = Progress> {
     let closed = proptest::option::of(1u64..);
     let leader = (any::<u64>(), "[a-z0-9-]{1,63}").prop_map(|(term, pod)| Leader { term, pod });
     let leader = proptest::option::of(leader);
-    (offset(), any::<u64>(), closed, proptest::option::of(refusal()), leader).prop_map(
-        |(commit_end, tip, closed, unavailable, leader)| Progress {
+    let uploaded = prop_oneof![Just(Offset::FIRST), offset()];
+    (offset(), any::<u64>(), closed, proptest::option::of(refusal()), leader, uploaded).prop_map(
+        |(commit_end, tip, closed, unavailable, leader, uploaded_end)| Progress {
+            uploaded_end,
             leader,
             commit_end,
             tip_timestamp: UnixMillis(tip),
@@ -143,6 +147,9 @@ fn reply() -> impl Strategy<Value = Reply> {
         offset().prop_map(Reply::Offset),
         progress().prop_map(Reply::Progress),
         (offset(), any::<u64>()).prop_map(|(end, at)| Reply::Closed { end, at: UnixMillis(at) }),
+        (any::<u64>(), proptest::option::of(".{1,40}")).prop_map(|(bucket_bytes, problem)| {
+            Reply::TierStatus(model::TierStatus { bucket_bytes, problem })
+        }),
         any::<[u64; 3]>().prop_map(|[record_bytes, disk_bytes, reclaimable_bytes]| {
             Reply::Sizes(model::LogSizes { record_bytes, disk_bytes, reclaimable_bytes })
         }),

@@ -37,6 +37,7 @@ pub(super) struct Applier {
     pub(super) videos: VideoStore,
     pub(super) bindings: Arc<resource_rules::bindings::Bindings>,
     pub(super) files_dir: PathBuf,
+    pub(super) default_tier: Option<resources::tiered_storage::TieredStorage>,
 }
 
 impl Applier {
@@ -86,9 +87,10 @@ impl Applier {
     }
 
     fn check(&self, files: &[ManifestFile]) -> anyhow::Result<DesiredResources> {
-        let wanted = manifests::parse(files, &self.config.current())?;
+        let mut wanted = manifests::parse(files, &self.config.current())?;
         ensure!(wanted.count != 0, "nothing was applied: the files have no resources");
         manifests::check_master_keys(&wanted.streams, &self.keys)?;
+        wanted.check_buckets(self.default_tier.as_ref())?;
         manifests::check_deliveries(&wanted.others.delivery_streams, &self.bindings)?;
         // A client must not read or write all files of the server's user.
         for (field, path) in &wanted.directories {

@@ -5,21 +5,23 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::ensure;
 use catalog::{
     Catalog, ChangeError, Distribution, Mode, Phase, RecordLimits, Settings, ShardMetric, Stream,
 };
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::bindings::Bindings;
+use resource_rules::tiered_storage::{BucketLocation, require_bucket};
 use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
+use resources::tiered_storage::TieredStorage;
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
 
 use super::config_objects::ConfigObjects;
 use crate::kinds::{Manifests, new_entry};
 use crate::services::manifests::ManifestFile;
-use crate::usable_fields::POD_FIELDS;
+use crate::usable_fields::{POD_FIELDS, works_in_standalone};
 
 /// The timeout for applied streams to become ACTIVE.
 const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -81,10 +83,7 @@ pub(super) fn parse(
         &wanted.others.applications,
         &existing.clone().with(&wanted.config),
     ));
-    if errors.is_empty() {
-        return Ok(wanted);
-    }
-    bail!("nothing was applied:\n  {}", errors.join("\n  "))
+    refuse_all(errors).map(|()| wanted)
 }
 
 /// The name under which a single process stores a resource. It has no namespaces.
@@ -134,7 +133,7 @@ impl DesiredResources {
             return Err(vec![SpecError { field: field.into(), what }]);
         }
         let resource = format!("{}/{}", manifest.kind(), stored_name(&manifest));
-        self.notes.extend(report_pod_fields(&resource, &json!(manifest)["spec"]));
+        self.notes.extend(report_pod_fields(&manifest.kind(), &resource, &json!(manifest)["spec"]));
         let directories = manifest.directories().into_iter();
         self.directories.extend(
             directories.map(|(field, path)| (format!("{resource}: {field}"), path.to_owned())),
@@ -142,6 +141,22 @@ impl DesiredResources {
         self.count += 1;
         self.others.add(manifest);
         Ok(())
+    }
+
+    /// Checks that all streams with tiered storage have a bucket. The error lists every fault.
+    pub(super) fn check_buckets(&mut self, default: Option<&TieredStorage>) -> anyhow::Result<()> {
+        for stream in
+            self.streams.iter_mut().filter(|it| it.tiered_storage.is_none() && default.is_none())
+        {
+            if std::mem::take(&mut stream.retains_data) {
+                let note = "only Kubernetes and tiered storage use storage.deletionPolicy";
+                self.notes.push(format!("stream/{}: {note}", stream.name));
+            }
+        }
+        refuse_all(self.streams.iter().filter_map(|stream| {
+            let error = require_bucket(stream.tiered_storage.as_deref(), default).err()?;
+            Some(format!("stream/{}: {error}, or directory", stream.name))
+        }))
     }
 
     /// Lines that tell people where the files of the resources are.
@@ -154,8 +169,9 @@ impl DesiredResources {
 }
 
 /// A log line about the fields of a resource that have no effect; `None` if there are none.
-fn report_pod_fields(resource: &str, spec: &serde_json::Value) -> Option<String> {
+fn report_pod_fields(kind: &str, resource: &str, spec: &serde_json::Value) -> Option<String> {
     let set = POD_FIELDS.iter().filter(|field| spec.pointer(field).is_some());
+    let set = set.filter(|field| !works_in_standalone(kind, field));
     let set: Vec<_> = set.map(|field| field[1..].replace('/', ".")).collect();
     (!set.is_empty()).then(|| format!("{resource}: only Kubernetes uses {}", set.join(", ")))
 }
@@ -169,11 +185,7 @@ pub(super) fn check_master_keys(streams: &[ValidStream], keys: &MasterKeys) -> a
             stream.name
         ))
     });
-    let missing: Vec<_> = missing.collect();
-    if missing.is_empty() {
-        return Ok(());
-    }
-    bail!("nothing was applied:\n  {}", missing.join("\n  "))
+    refuse_all(missing)
 }
 
 /// Creates missing streams and updates changed ones. Adds a line for people about each, and a warning if some do
@@ -186,6 +198,7 @@ pub(super) async fn apply(
     warnings: &mut Vec<String>,
 ) -> anyhow::Result<()> {
     for wanted in streams {
+        let before = catalog.get(&wanted.name);
         let done = loop {
             match apply_one(catalog, wanted, keys).await {
                 Err(ApplyError::Change(ChangeError::Conflict(_))) => {}
@@ -193,17 +206,39 @@ pub(super) async fn apply(
             }
         };
         lines.push(format!("stream/{} {done}", wanted.name));
+        warnings.extend(before.and_then(|before| warning_of_change(&before, wanted)));
     }
     let mut changes = catalog.changes();
     let settled = async {
         let is_active = |wanted: &ValidStream| {
-            catalog.get(&wanted.name).is_some_and(|stream| stream.phase == Phase::Active)
+            catalog.get(&wanted.name).is_none_or(|stream| stream.phase == Phase::Active)
         };
         while !streams.iter().all(is_active) && changes.changed().await.is_ok() {}
     };
     if tokio::time::timeout(SETTLE_WAIT_MAX, settled).await.is_err() {
         warnings.push("some streams are not ACTIVE yet".to_owned());
     }
+    Ok(())
+}
+
+fn warning_of_change(before: &Stream, wanted: &ValidStream) -> Option<String> {
+    let location = |storage: Option<&TieredStorage>| BucketLocation::of(storage?.bucket_fields());
+    let what = if before.phase == Phase::Deleting {
+        "is being deleted; once it is gone, apply it again to create a new one"
+    } else {
+        let earlier = location(before.settings.tiered_storage.as_deref())?;
+        if location(wanted.tiered_storage.as_deref()).is_some_and(|it| it.is_same_place(&earlier)) {
+            return None;
+        }
+        "no longer names its earlier bucket or prefix; records that are only there cannot be read until you move the \
+         objects, or name it again"
+    };
+    Some(format!("stream/{} {what}", wanted.name))
+}
+
+fn refuse_all(errors: impl IntoIterator<Item = String>) -> anyhow::Result<()> {
+    let errors = Vec::from_iter(errors);
+    ensure!(errors.is_empty(), "nothing was applied:\n  {}", errors.join("\n  "));
     Ok(())
 }
 
@@ -268,6 +303,9 @@ fn configure(
         record_kib_max: wanted.record_kib_max,
         limits: if wanted.aws_limits { RecordLimits::Aws } else { RecordLimits::Unlimited },
         retention_bytes_per_shard: wanted.retention_bytes_per_shard.map(u64::from),
+        tiered_storage: wanted.tiered_storage.clone(),
+        retains_data: wanted.retains_data,
+        is_hidden: false,
         mode,
         shard_limits,
         // Fields that the manifest does not set stay as the API set them, from here on.
@@ -332,10 +370,7 @@ pub(super) fn check_deliveries(
             ));
         }
     }
-    if errors.is_empty() {
-        return Ok(());
-    }
-    bail!("nothing was applied:\n  {}", errors.join("\n  "))
+    refuse_all(errors)
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ mod node;
 mod on_demand;
 mod reconciler;
 mod retention_clock;
+mod tiers;
 
 pub use engine::{EngineSettings, start_engine};
 pub use manager::ShardManager;
@@ -16,3 +17,4 @@ pub use node::{Node, NodeOptions, Placements};
 pub use on_demand::{ScalingIntervals, start_scaling};
 pub use reconciler::Reconciler;
 pub use retention_clock::RetentionClock;
+pub use tiers::{OpenBucket, Tiers};

@@ -17,11 +17,14 @@ use model::{Shard, ShardId, StreamUid};
 use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
 use shard_log::OpenMode;
 
+use crate::tiers::{Tiers, shard_folder};
+
 pub struct ShardManager {
     engine: Engine,
     shards: Shards,
     directory: PathBuf,
     keys: Arc<MasterKeys>,
+    tiers: Option<Tiers>,
     configured: Mutex<HashMap<StreamUid, Configured>>,
 }
 
@@ -42,7 +45,29 @@ impl ShardManager {
         directory: PathBuf,
         keys: Arc<MasterKeys>,
     ) -> ShardManager {
-        ShardManager { engine, shards, directory, keys, configured: Mutex::default() }
+        ShardManager { engine, shards, directory, keys, tiers: None, configured: Mutex::default() }
+    }
+
+    /// Without this call, no stream has tiered storage.
+    #[must_use]
+    pub fn with_tiers(self, tiers: Tiers) -> ShardManager {
+        ShardManager { tiers: Some(tiers), ..self }
+    }
+
+    /// Deletes the objects of expired shards in the background, or all objects of a deleted stream. Returns true once there
+    /// are none left to delete.
+    pub fn delete_objects(&self, stream: &Stream) -> bool {
+        self.tiers.as_ref().is_none_or(|tiers| tiers.delete_former_shards(stream))
+    }
+
+    pub(crate) fn has_bucket(&self, stream: &Stream) -> bool {
+        self.tiers.as_ref().is_some_and(|tiers| tiers.options(stream).is_some())
+    }
+
+    /// Forgets a stream that is no longer in the catalog.
+    pub fn forget(&self, stream: StreamUid) {
+        self.lock().remove(&stream);
+        self.tiers.iter().for_each(|tiers| tiers.forget(stream));
     }
 
     pub fn get(&self, key: ShardKey) -> Option<ShardHandle> {
@@ -56,7 +81,7 @@ impl ShardManager {
         mode: OpenMode,
     ) -> (ShardId, ShardHandle) {
         let key = ShardKey { stream: stream.uid, shard: shard.id };
-        let options = with_placement(self.shard_options(stream), stream, shard.id);
+        let options = for_shard(self.shard_options(stream), stream, shard.id);
         let opened = self.engine.open(self.directory_of(key), mode, options).await;
         let handle = opened.unwrap_or_else(|_| ShardHandle::stopped());
         self.shards.insert(key, handle.clone());
@@ -81,7 +106,7 @@ impl ShardManager {
             {
                 let options = options.get_or_insert_with(|| self.shard_options(stream));
                 // A stopped shard gets its settings when it starts.
-                let _ = handle.configure(with_placement(options.clone(), stream, shard.id)).await;
+                let _ = handle.configure(for_shard(options.clone(), stream, shard.id)).await;
             }
         }
         self.mark_configured(stream);
@@ -113,7 +138,6 @@ impl ShardManager {
     pub async fn remove_stream(&self, stream: &Stream) -> io::Result<()> {
         let shards = stream.shards.shards().iter().map(|shard| shard.id).collect::<Vec<_>>();
         self.remove(stream.uid, &shards).await?;
-        self.lock().remove(&stream.uid);
         match std::fs::remove_dir(self.stream_directory(stream.uid)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -146,11 +170,16 @@ impl ShardManager {
             keyring: Arc::new(keyring(stream, &self.keys)),
             version: stream.version,
             placement: None,
+            tier: self.tiers.as_ref().and_then(|tiers| tiers.options(stream)),
         }
     }
 }
 
-fn with_placement(options: ShardOptions, stream: &Stream, shard: ShardId) -> ShardOptions {
+/// Narrows the options of a stream to one of its shards.
+fn for_shard(mut options: ShardOptions, stream: &Stream, shard: ShardId) -> ShardOptions {
+    if let Some(tier) = &mut options.tier {
+        tier.folder = shard_folder(&tier.folder, shard);
+    }
     ShardOptions { placement: stream.placements.get(&shard).cloned(), ..options }
 }
 

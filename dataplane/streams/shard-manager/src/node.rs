@@ -131,7 +131,8 @@ impl Node {
     async fn reconcile(&self) {
         let manager = self.manager();
         let streams = self.0.options.placements.placed_here();
-        self.0.removed.lock().await.retain(|uid| streams.iter().any(|(it, _)| it.uid == *uid));
+        let is_gone = |uid: &StreamUid| streams.iter().all(|(it, _)| it.uid != *uid);
+        self.0.removed.lock().await.extract_if(is_gone).for_each(|uid| manager.forget(uid));
         for (stream, placed) in streams {
             let guard = self.0.opening.lock().await;
             let is_deleted = stream.phase == Phase::Deleting && !stream.placements.is_empty();
@@ -155,6 +156,9 @@ impl Node {
             manager.configure(&stream).await;
             self.remove_expired(&stream).await;
             self.remove_released(&stream, &placed).await;
+            if stream.phase != Phase::Deleting {
+                manager.delete_objects(&stream);
+            }
         }
         self.0.load_counters.retain(|key| manager.get(*key).is_some());
     }
@@ -184,6 +188,21 @@ impl Node {
         let released: Vec<_> = released.filter(|shard| !placed.contains(shard)).collect();
         // They have no files that could be left.
         let _ = self.manager().remove(stream.uid, &released).await;
+    }
+
+    /// Fails while a deleted stream has objects in its bucket. The operator repeats its request.
+    async fn delete_objects(&self, shard: ShardRef) -> Result<(), Refusal> {
+        let stream = self.stream_of(shard).filter(|stream| self.manager().has_bucket(stream));
+        let Some(stream) = stream else { return Ok(()) };
+        // No shard of this pod may upload any more.
+        let shards: Vec<_> = stream.shards.shards().iter().map(|it| it.id).collect();
+        let running = shards
+            .into_iter()
+            .filter(|it| self.running(ShardRef { shard: *it, ..shard }).is_some());
+        let removed = self.manager().remove(stream.uid, &running.collect::<Vec<_>>()).await;
+        removed.map_err(|error| Refusal::Failed(error.to_string()))?;
+        let is_done = stream.phase == Phase::Deleting && self.manager().delete_objects(&stream);
+        is_done.then_some(()).ok_or_else(|| Refusal::Failed("the bucket still has objects".into()))
     }
 
     /// The stream of a shard, if the catalog places the shard on this pod.
@@ -280,7 +299,8 @@ impl Host for Node {
             node.0.removed.lock().await.insert(stream);
             drop(guard);
             let removed = node.manager().remove(stream, &shards).await;
-            removed.map_err(|error| Refusal::Failed(error.to_string()))
+            removed.map_err(|error| Refusal::Failed(error.to_string()))?;
+            node.delete_objects(shard).await
         })
     }
 }

@@ -40,6 +40,8 @@ enum StreamStepError {
 enum ReconcileStep {
     Done,
     Again,
+    /// The step waits for work in the background.
+    Later,
 }
 
 impl Reconciler {
@@ -59,7 +61,8 @@ impl Reconciler {
     }
 
     async fn open_existing(&self, stream: &Stream) {
-        let existing = stream.shards.shards().iter();
+        // The logs of a deleted stream may be gone.
+        let existing = stream.shards.shards().iter().filter(|_| stream.phase != Phase::Deleting);
         let existing = existing.filter(|shard| shard.state != ShardState::Pending);
         let opened = existing.map(|shard| self.manager.open(stream, shard, OpenMode::Existing));
         for (shard, handle) in join_all(opened).await {
@@ -85,7 +88,7 @@ impl Reconciler {
         }
     }
 
-    /// Carries out all steps that are possible now. Returns true when one failed and has to be retried.
+    /// Carries out all steps that are possible now. Returns true when one has to be retried.
     async fn reconcile_all(&mut self) -> bool {
         let mut failed = false;
         for stream in self.catalog.list(None, usize::MAX) {
@@ -93,6 +96,7 @@ impl Reconciler {
             while let Some(current) = stream.take() {
                 match self.step(&current).await {
                     Ok(ReconcileStep::Done) => {}
+                    Ok(ReconcileStep::Later) => failed = true,
                     Ok(ReconcileStep::Again) => stream = self.catalog.get(&current.name),
                     // The stream was changed meanwhile: read it again.
                     Err(StreamStepError::Change(ChangeError::Conflict(_))) => {
@@ -111,13 +115,11 @@ impl Reconciler {
 
     async fn step(&mut self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
         match stream.phase {
-            Phase::Deleting => {
-                self.delete(stream).await?;
-                return Ok(ReconcileStep::Done);
-            }
+            Phase::Deleting => return self.delete(stream).await,
             Phase::Creating | Phase::Updating => {}
             Phase::Active => {
                 self.manager.configure(stream).await;
+                self.manager.delete_objects(stream);
                 return Ok(ReconcileStep::Done);
             }
         }
@@ -181,11 +183,15 @@ impl Reconciler {
         Ok((shard, LogState::Closed { end, at }))
     }
 
-    async fn delete(&mut self, stream: &Stream) -> Result<(), StreamStepError> {
+    async fn delete(&mut self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
         self.manager.remove_stream(stream).await.map_err(StreamStepError::Remove)?;
+        if !self.manager.delete_objects(stream) {
+            return Ok(ReconcileStep::Later);
+        }
         self.catalog.remove(stream.name.clone(), stream.version).await?;
+        self.manager.forget(stream.uid);
         tracing::info!(stream = %stream.name, "deleted a stream");
-        Ok(())
+        Ok(ReconcileStep::Done)
     }
 
     /// Removes closed shards whose records have all expired. Their logs go first, so that a crash leaves no log

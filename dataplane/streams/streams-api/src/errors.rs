@@ -75,7 +75,13 @@ pub(crate) fn key_error(error: &dyn std::fmt::Display) -> ApiError {
 
 /// All SDKs retry after this error.
 pub(crate) fn unavailable(shard: ShardId, why: &Unavailable) -> ApiError {
-    unavailable_with_advice(shard, why, "Try again.")
+    match why {
+        Unavailable::Bucket(why) => {
+            let message = format!("Older records of shard {shard} are unavailable: {why}.");
+            ApiError::new(ErrorCode::ServiceUnavailable, message)
+        }
+        _ => unavailable_with_advice(shard, why, "Try again."),
+    }
 }
 
 pub(crate) fn not_stored(shard: ShardId, why: &Unavailable) -> ApiError {

@@ -71,6 +71,7 @@ impl RecordBatch {
         record_bytes_max: usize,
         memory: &EventMemory,
     ) -> Result<Result<RecordBatch, Offset>, ReadError> {
+        handle.prefetch(from).await?;
         let kib = |payload: usize| (payload * MEMORY_PER_PAYLOAD).div_ceil(1024);
         let most = u32::try_from(kib(record_bytes_max.max(BATCH_BYTES_MAX)));
         let mut reserved = memory.acquire(most.unwrap_or(u32::MAX)).await;

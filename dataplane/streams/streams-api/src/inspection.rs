@@ -36,7 +36,7 @@ operations! {
     GetRecentShardIterator as GetShardIterator => get_recent_shard_iterator,
     GetRecordCounts as ListShards => get_record_counts,
     GetStreamSizes as DescribeStreamSummary => get_stream_sizes,
-    SearchRecords as GetRecords => search_records,
+    SearchRecords as GetRecords => search_records after prefetch,
 }
 
 /// Leat's own operations on the streams of one account.

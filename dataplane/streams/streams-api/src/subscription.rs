@@ -320,8 +320,11 @@ impl Subscription {
                         }
                         joined = Some(feeds.join(key, &handle, next, record_bytes_max));
                     }
-                    Err(ReadError::Unavailable(Unavailable::Stopped)) => {
-                        return Err(errors::unavailable(key.shard, &Unavailable::Stopped));
+                    // A missing object needs a person, who has to learn its name.
+                    Err(ReadError::Unavailable(
+                        why @ (Unavailable::Stopped | Unavailable::Bucket(_)),
+                    )) => {
+                        return Err(errors::unavailable(key.shard, &why));
                     }
                     Err(error @ ReadError::NoKey(_)) => return Err(errors::key_error(&error)),
                     // The shard recovers without intervention. Until then, heartbeats keep the connection open.

@@ -49,6 +49,7 @@ impl TableShard {
             keyring: Arc::default(),
             version: 0,
             placement: None,
+            tier: None,
         };
         let directory = tempfile::tempdir().unwrap();
         let shard = engine

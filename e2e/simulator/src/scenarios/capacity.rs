@@ -23,7 +23,7 @@ fn is_full(pod: &Pod) -> bool {
 }
 
 /// Gives a disk room for some records beyond its reserve. Another file takes the rest, which saves the time to fill it.
-fn limit_space(pod: &Pod) {
+pub(super) fn limit_space(pod: &Pod) {
     leave_free(&pod.disk(), (1 << 20) + below(300 << 10) as u64);
 }
 
@@ -36,7 +36,7 @@ fn leave_free(disk: &Sim, free_bytes: u64) {
 }
 
 /// Returns false if the record was refused.
-async fn write(cluster: &Cluster) -> bool {
+pub(super) async fn write(cluster: &Cluster) -> bool {
     sleep(millis(100)).await;
     let id = cluster
         .clients

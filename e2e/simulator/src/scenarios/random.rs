@@ -124,7 +124,7 @@ pub(super) async fn random_replica_counts() {
     cluster.verify().await;
 }
 
-fn random_setup(setup: Setup) -> Setup {
+pub(super) fn random_setup(setup: Setup) -> Setup {
     let busy = Pacing {
         catch_up_bytes_per_second: 100 << 10,
         scrub_interval: seconds(10),
@@ -159,7 +159,7 @@ async fn run_faults(setup: Setup) -> Rc<Cluster> {
     cluster
 }
 
-async fn inject_all(cluster: Rc<Cluster>) {
+pub(super) async fn inject_all(cluster: Rc<Cluster>) {
     let mut faults = Vec::new();
     for _ in 0..FAULTS {
         sleep(up_to(millis(1_500))).await;

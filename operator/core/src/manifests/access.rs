@@ -19,8 +19,8 @@ pub(super) fn service_account(set: &NodeSet, settings: &Settings) -> ServiceAcco
     }
 }
 
-/// Stream pods can only read Streams. Other pods can also read the resources that they carry out,
-/// and the Secrets and ConfigMaps that these refer to, and write their progress into the status.
+/// Pods can read Streams, the resources that they carry out, and the Secrets and ConfigMaps that these
+/// refer to. All but stream pods write their progress into the status.
 pub(super) fn role(set: &NodeSet, settings: &Settings) -> Role {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
     let rule = |resources: &[&str], verbs: &[&str]| PolicyRule {

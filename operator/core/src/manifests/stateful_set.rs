@@ -23,6 +23,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use model::FormatLevel;
 use node_config::{ADMIN_PORT, FILE};
 use resource_rules::bindings::{self, Bindings};
+use resource_rules::tiered_storage;
 use serde_json::json;
 
 use super::scheduling::placed_pod;
@@ -240,12 +241,13 @@ fn resources() -> ResourceRequirements {
 }
 
 fn environment(set: &NodeSet, settings: &Settings) -> Vec<EnvVar> {
-    let mut values = match set.role {
-        PodRole::Stream => {
-            vec![("MIMALLOC_PURGE_DELAY".to_owned(), PURGE_DELAY_MILLISECONDS.to_string())]
-        }
-        PodRole::Delivery | PodRole::Analytics | PodRole::Video => settings.egress.clone(),
-    };
+    let mut values = if set.has_egress { settings.egress.clone() } else { Vec::new() };
+    if set.role == PodRole::Stream {
+        values.push(("MIMALLOC_PURGE_DELAY".to_owned(), PURGE_DELAY_MILLISECONDS.to_string()));
+        let default = settings.tiered_storage.as_ref().filter(|_| set.has_egress);
+        values
+            .extend(default.map(|it| (tiered_storage::VARIABLE.to_owned(), json!(it).to_string())));
+    }
     if set.role == PodRole::Stream && FormatLevel::First < settings.format_level {
         values.push((FormatLevel::VARIABLE.to_owned(), settings.format_level.to_string()));
     }

@@ -13,6 +13,8 @@ pub struct PodCheck {
     pub io_uring_refused: Vec<String>,
     /// The sum for one replica of each shard. The pods are asked only below the newest format level.
     pub sizes: LogSizes,
+    /// Why the tiered storage of a shard fails or is late.
+    pub bucket_problem: Option<String>,
     /// The shards that would take records. A shard can be neither here nor in `failures`, if its replicas name a leader
     /// on a pod that is not ready.
     pub working: BTreeSet<ShardId>,
@@ -126,6 +128,7 @@ mod tests {
             closed_at: None,
             unavailable,
             leader: has_leader.then(|| Leader { term: 2, pod: "0".to_owned() }),
+            uploaded_end: Offset(0),
         }))
     }
 

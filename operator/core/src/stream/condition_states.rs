@@ -178,10 +178,11 @@ fn degraded(
         );
     }
     let too_small = volume_size::too_small(stream, observed);
-    // Users raise the size when a disk is full, and need to see why that has no effect.
-    let with_size = |message: String| match &too_small {
-        Some(too_small) => format!("{message}; {}", too_small.message),
-        None => message,
+    let bucket = observed.check.as_ref().and_then(|check| check.bucket_problem.clone());
+    // Users of a full disk need to see why it is full, and why a larger size has no effect.
+    let with_size = |message: String| {
+        let causes = bucket.iter().chain(too_small.as_ref().map(|it| &it.message));
+        causes.fold(message, |message, cause| format!("{message}; {cause}"))
     };
     if let Some(failures) = failures(stream, topology, observed) {
         return status::degraded(reasons::SHARDS_UNAVAILABLE, with_size(failures));
@@ -191,6 +192,9 @@ fn degraded(
     }
     if all.obstacle.is_some() {
         return status::degraded(reasons::PODS_MISSING, all.message());
+    }
+    if let Some(problem) = bucket {
+        return status::degraded(reasons::BUCKET_FAILS, problem);
     }
     let note = observed.check.as_ref().and_then(|check| check.io_uring_refused.first()).map(|pod| {
         let message = format!(

@@ -5,13 +5,14 @@
 //!  other streams stay in the pool        the stream's logs on its pods ─────────────────────────► finalizer
 //! ```
 //!
-//! With `--cascade=orphan`, only the finalizer is removed.
+//! Before either, the pods delete the objects of tiered storage, because only they have the credentials. With `--cascade=orphan`, only the finalizer is removed.
 //!
 //! The order matters, because a deleted claim exists until the last pod that uses it is gone. If a
 //! new stream took over the StatefulSet too early, its pods would write to volumes that are about
 //! to disappear.
 
-use model::{ShardId, UnixMillis};
+use model::{ShardId, ShardState, UnixMillis};
+use resource_rules::tiered_storage::TierSettings;
 use resource_rules::{Topology, names};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::{DeletionPolicy, Stream, StreamStatus};
@@ -20,6 +21,7 @@ use serde_json::Value;
 use super::{
     Decision, Finalizer, Observed, PodReply, RETRY_PAUSE, ShardAction, ShardRequest, finish_status,
 };
+use crate::manifests::Settings;
 use crate::pod_owners::{is_orphaning, is_owned_by};
 
 /// Objects to delete. The operator looks them up in the API server, because its local copies may be
@@ -39,6 +41,8 @@ pub enum Removal {
 /// The next step of a deletion.
 enum RemainingWork {
     Nothing,
+    /// The objects in the bucket. There are no requests while no pod is ready.
+    Objects(Vec<ShardRequest>),
     Requests(Vec<ShardRequest>),
     Removal(Removal),
     /// Wait until these objects are deleted.
@@ -50,12 +54,21 @@ pub(super) fn delete(
     mut status: StreamStatus,
     topology: Option<Topology>,
     observed: &Observed,
+    settings: &Settings,
     now: UnixMillis,
 ) -> Decision {
-    let remaining = remaining_work(stream, topology, observed);
+    let objects =
+        topology.as_ref().and_then(|it| remaining_objects(stream, it, observed, settings));
+    let remaining =
+        objects.map_or_else(|| remaining_work(stream, topology, observed), RemainingWork::Objects);
     status.phase = Some("DELETING".to_owned());
     let message = match &remaining {
         RemainingWork::Wait(objects) => format!("waiting for the deletion of {objects}"),
+        RemainingWork::Objects(_) => {
+            "waiting until the pods have deleted the objects in the bucket; their logs have the \
+            errors. To keep the objects, set spec.tieredStorage.deletionPolicy to Retain"
+                .to_owned()
+        }
         RemainingWork::Requests(requests) => {
             format!("waiting for the deletion of the logs of {} shards", requests.len())
         }
@@ -71,11 +84,41 @@ pub(super) fn delete(
     let mut decision = Decision { status, next: Some(RETRY_PAUSE), ..Decision::default() };
     match remaining {
         RemainingWork::Nothing => decision.finalizer = Finalizer::Remove,
-        RemainingWork::Requests(requests) => decision.requests = requests,
+        RemainingWork::Objects(requests) | RemainingWork::Requests(requests) => {
+            decision.requests = requests
+        }
         RemainingWork::Removal(removal) => decision.removal = Some(removal),
         RemainingWork::Wait(_) => {}
     }
     decision
+}
+
+/// Returns the requests to delete the stream's objects, unless they are deleted or have to stay.
+fn remaining_objects(
+    stream: &Stream,
+    topology: &Topology,
+    observed: &Observed,
+    settings: &Settings,
+) -> Option<Vec<ShardRequest>> {
+    let tier = TierSettings::of(stream, settings.tiered_storage.as_ref())?;
+    let has_pods = observed.children.get("StatefulSet").is_some_and(|set| !is_being_deleted(set));
+    let had_records = topology.shards.shards().iter().any(|it| it.state != ShardState::Pending);
+    if tier.retains_objects || !has_pods || !had_records || is_orphaned(stream, observed) {
+        return None;
+    }
+    // Each pod deletes all objects of the stream, after it has stopped its uploads.
+    let request = |shard: &ShardId| {
+        let pods = observed.ready_pods(topology, *shard);
+        (!pods.is_empty()).then_some(ShardRequest {
+            pods,
+            shard: *shard,
+            action: ShardAction::Remove,
+        })
+    };
+    let requests: Vec<_> = topology.pods.keys().filter_map(request).collect();
+    let is_removed =
+        |it: &ShardRequest| observed.replies.get(&it.shard) == Some(&PodReply::Removed);
+    (requests.is_empty() || !requests.iter().all(is_removed)).then_some(requests)
 }
 
 fn remaining_work(

@@ -193,6 +193,7 @@ impl Fixture {
                 keyring: Arc::default(),
                 version: 0,
                 placement: None,
+                tier: None,
             };
             let mode = OpenMode::Create(LogId(u64::from(shard.id.0) + 1));
             let path = self.directory.path().join(format!("{}-{}", stream.uid.0, shard.id));

@@ -46,6 +46,7 @@ impl OneShard {
             keyring: Arc::default(),
             version: 0,
             placement: None,
+            tier: None,
         };
         self.engine.open(self.directory.path().join("shard"), mode, options).await.unwrap()
     }

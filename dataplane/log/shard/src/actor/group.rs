@@ -21,9 +21,9 @@ use membership::MemberId;
 use planted::{Bug, is_planted};
 use replica::{
     FollowerFault, ForcedRecovery, HardState, MembersFormat, MessageSummary, Replica, ReplicaError,
-    ReplicaEvent, ReplicaOptions, Trim,
+    ReplicaEvent, ReplicaOptions,
 };
-use shard_log::{LogId, Opened, Reader};
+use shard_log::{LogId, Opened, Reader, Trim};
 use storage::Storage;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep_until};
@@ -301,6 +301,9 @@ impl<S: Storage> Actor<S> {
             Command::Lease { consumer, holder: None } => self.leases.forget(consumer),
             _ => {}
         }
+        if matches!(command, Command::Manifest(_)) {
+            self.next_trim = Instant::now();
+        }
         let changes_options = matches!(command, Command::Settings(_));
         self.machine.apply(command);
         if changes_options {
@@ -359,10 +362,9 @@ impl<S: Storage> Actor<S> {
     /// after a restart, they can have newer settings, or hold records.
     fn request_trim(&mut self, group: &mut Group<S>) {
         let now = Instant::now();
-        let Some(oldest) = group.reader.oldest_sealed_timestamp().filter(|_| self.next_trim <= now)
-        else {
+        if now < self.next_trim || group.reader.oldest_sealed_timestamp().is_none() {
             return;
-        };
+        }
         self.next_trim = now + TRIM_INTERVAL;
         let mut settings = self.machine.settings();
         let mut hold = self.machine.checkpoint(RETENTION_HOLD);
@@ -377,9 +379,11 @@ impl<S: Storage> Actor<S> {
         }
         let options = self.configured.with_newer(settings);
         let horizon = self.state.clock.retention_time().saturating_sub(options.retention.age);
-        let bytes_max = options.retention.bytes_max;
-        if oldest < horizon || bytes_max.is_some_and(|max| max < group.reader.size_bytes()) {
-            group.replica.trim(Trim { horizon, bytes_max, hold });
+        let (bytes_max, local) =
+            (options.retention.bytes_max, self.state.local_limits(&self.machine));
+        let limits = Trim { horizon, bytes_max, hold, local };
+        if group.reader.time_until_trim(&limits) == Some(Duration::ZERO) {
+            group.replica.trim(limits);
         }
     }
 }

@@ -153,6 +153,12 @@ impl<S: Storage> Actor<S> {
             Command::Forget { consumer } if self.leases.is_taken(consumer, Instant::now()) => {
                 return Err(AppendError::NotHeld);
             }
+            // The retention may have been raised, or the clock corrected, since the uploader decided.
+            Command::Manifest(tier::Change::Expire { last_ms, .. })
+                if self.state.horizon() <= UnixMillis(*last_ms) =>
+            {
+                return Err(AppendError::NotHeld);
+            }
             _ => return Ok(()),
         };
         if !lease.is_some_and(|lease| lease.covers(name) && self.leases.is_last_holder(lease)) {
@@ -176,6 +182,9 @@ impl<S: Storage> Actor<S> {
             match entry {
                 PendingEntry::Records { .. } => writer.confirm_image(appended.index),
                 PendingEntry::Command { command, .. } | PendingEntry::Claim { command, .. } => {
+                    if matches!(command, Command::Manifest(_)) {
+                        self.next_trim = Instant::now();
+                    }
                     self.machine.apply(command.clone());
                     writer.set_image(appended.index, self.machine.image());
                 }

@@ -48,6 +48,7 @@ fn options() -> ShardOptions {
         keyring: Arc::default(),
         version: 0,
         placement: None,
+        tier: None,
     }
 }
 

@@ -14,6 +14,9 @@ use crate::machine::StateMachine;
 /// both outcomes, and earlier nodes send no prefix, so a failure without it counts as unknown.
 pub(super) const NOT_STORED: &str = "not stored: ";
 
+/// Begins the text of `Refusal::Failed` for `Unavailable::Bucket`, so that callers of all versions can show it.
+pub(super) const BUCKET: &str = "tiered storage: ";
+
 pub(super) fn refusal_of_append(error: AppendError) -> Refusal {
     match error {
         AppendError::Closed => Refusal::Closed,
@@ -43,6 +46,7 @@ pub(super) fn refusal(why: Unavailable) -> Refusal {
         Unavailable::Failed(why) | Unavailable::Unreachable(why) => {
             Refusal::Failed(why.to_string())
         }
+        Unavailable::Bucket(why) => Refusal::Failed(format!("{BUCKET}{why}")),
         Unavailable::NotLeader => Refusal::NotLeader,
         Unavailable::Stopped => Refusal::NotHere,
     }
@@ -97,7 +101,10 @@ pub(super) fn unavailable(refusal: Refusal) -> Unavailable {
     match refusal {
         Refusal::DiskFull => Unavailable::DiskFull,
         Refusal::NotLeader => Unavailable::NotLeader,
-        Refusal::Failed(why) => Unavailable::Failed(why.into()),
+        Refusal::Failed(why) => match why.strip_prefix(BUCKET) {
+            Some(why) => Unavailable::Bucket(why.into()),
+            None => Unavailable::Failed(why.into()),
+        },
         Refusal::NotHere => {
             Unavailable::Failed("the shard has not been opened on its node yet".into())
         }
@@ -127,6 +134,7 @@ pub(super) fn progress_to_wire(progress: &Progress) -> wire::Progress {
         closed_at: progress.machine.closed_at(),
         unavailable: unavailable.or(progress.missing_key.map(Refusal::NoKey)),
         leader: progress.leader.clone(),
+        uploaded_end: progress.machine.uploaded_end(),
     }
 }
 
@@ -135,7 +143,7 @@ pub(super) fn progress_from_wire(progress: wire::Progress) -> Progress {
     Progress {
         commit_end: progress.commit_end,
         tip_timestamp: progress.tip_timestamp,
-        machine: StateMachine::closed(progress.closed_at),
+        machine: StateMachine::closed(progress.closed_at).with_uploaded_end(progress.uploaded_end),
         unavailable: progress.unavailable.map(unavailable),
         missing_key: None,
         lacks_space: false,

@@ -87,6 +87,10 @@ impl<C: Connect, F: Fn(&str) -> C + Send + Sync + 'static> Transport for Links<F
     fn is_congested(&self, pod: &str) -> bool {
         self.pods().get(pod).is_some_and(|links| links.entries.is_congested())
     }
+
+    fn version(&self, pod: &str) -> Option<u16> {
+        self.pods().get(pod)?.control.version()
+    }
 }
 
 /// The receiving end of the links of all other pods. Clones share the memory budget.

@@ -152,7 +152,7 @@ impl Proxy {
     /// Sends a call, and repeats it while the node has not opened the shard yet, or has begun to replicate it. Reads do not
     /// wait for a node that starts, for the reason given at [`Peer::call`].
     async fn call(&self, call: Call) -> Result<Reply, PeerError> {
-        let is_read = matches!(call, Call::Read(_));
+        let is_read = matches!(call, Call::Read(_) | Call::Prefetch { .. });
         let deadline = Instant::now() + CALL_TIMEOUT;
         let last_attempt = deadline - REPLY_TIME_MIN;
         let slot = tokio::time::timeout_at(last_attempt, self.call_slots.acquire()).await;
@@ -237,7 +237,10 @@ impl Proxy {
                 Call::SetCheckpoint { shard, consumer, holder, name, next }
             }
             Command::Forget { consumer } => Call::ForgetConsumer { shard, consumer },
-            Command::Lease { .. } | Command::Settings(_) | Command::Members(_) => {
+            Command::Lease { .. }
+            | Command::Settings(_)
+            | Command::Members(_)
+            | Command::Manifest(_) => {
                 unreachable!("only leaders create them")
             }
         };
@@ -271,6 +274,19 @@ impl Proxy {
                     Ok(Reply::Sizes(sizes)) => Ok(sizes),
                     other => Err(convert::read_error(other)),
                 });
+            }
+            Read::TierStatus { reply } => {
+                let _ = reply.send(match self.call(Call::GetTierStatus(self.shard)).await {
+                    Ok(Reply::TierStatus(status)) => Ok(status),
+                    other => Err(convert::read_error(other)),
+                });
+            }
+            Read::Prefetch { from, reply } => {
+                let _ =
+                    reply.send(match self.call(Call::Prefetch { shard: self.shard, from }).await {
+                        Ok(Reply::Done) => Ok(()),
+                        other => Err(convert::read_error(other)),
+                    });
             }
             Read::Start { reply } => {
                 let _ = reply.send(self.offset(Call::StartOffset(self.shard)).await);

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 use wire::{Call, Leader, Refusal, Reply};
 
-use super::convert::NOT_STORED;
+use super::convert::{BUCKET, NOT_STORED};
 use crate::commit::TERM;
 use crate::error::Unavailable;
 use crate::handle::Progress;
@@ -95,7 +95,7 @@ impl Replicas {
         // A replica from before a forced recovery can have more records, so only the leader corrects the end.
         let is_newer = match is_closed(merged) {
             true => is_closed(&report) && is_leader && report.unavailable.is_none(),
-            false => is_closed(&report) || merged.commit_end < report.commit_end,
+            false => is_closed(&report) || ends(merged) < ends(&report),
         };
         if is_leader {
             let is_serving = report.unavailable != Some(Unavailable::NotLeader);
@@ -147,6 +147,10 @@ impl Replicas {
     }
 }
 
+fn ends(progress: &Progress) -> [model::Offset; 2] {
+    [progress.commit_end, progress.machine.uploaded_end()]
+}
+
 fn is_closed(progress: &Progress) -> bool {
     progress.machine.closed_at().is_some()
 }
@@ -177,11 +181,15 @@ fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
                 | Call::OffsetAt { .. }
                 | Call::StartOffset(_)
                 | Call::GetSizes(_)
+                | Call::GetTierStatus(_)
+                | Call::Prefetch { .. }
                 | Call::Checkpoint { .. }
         );
     match answer {
         Ok(Reply::Refused(Refusal::NotLeader | Refusal::NotHere | Refusal::DiskFull))
         | Err(PeerError::Unreachable(_)) => true,
+        // Another leader would use the same bucket.
+        Ok(Reply::Refused(Refusal::Failed(why))) if why.starts_with(BUCKET) => false,
         Ok(Reply::Refused(Refusal::Failed(why))) => has_no_effect || why.starts_with(NOT_STORED),
         Ok(_) => false,
         Err(PeerError::Lost(_) | PeerError::TimedOut(_)) => has_no_effect,

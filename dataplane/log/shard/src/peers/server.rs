@@ -229,6 +229,17 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
             Err(refusal) => refused(refusal),
             Ok(handle) => (offset(handle.start_offset().await), None),
         },
+        Call::Prefetch { shard, from } => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => done(handle.prefetch(from).await.map_err(convert::refusal_of_read)),
+        },
+        Call::GetTierStatus(shard) => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => match handle.tier_status().await {
+                Ok(status) => (Reply::TierStatus(status), None),
+                Err(error) => refused(convert::refusal_of_read(error)),
+            },
+        },
         Call::GetSizes(shard) => match with(shard) {
             Err(refusal) => refused(refusal),
             Ok(handle) => match handle.sizes().await {
@@ -309,6 +320,9 @@ async fn read_records(
     handle: &ShardHandle,
     read: &wire::Read,
 ) -> (Reply, Option<OwnedSemaphorePermit>) {
+    if let Err(error) = handle.prefetch(read.from).await {
+        return (Reply::Refused(convert::refusal_of_read(error)), None);
+    }
     // A reply may exceed its limit by one record, and batches are sent as a whole.
     let most = (read.bytes_max as usize).saturating_mul(2).clamp(1 << 20, FRAME_BYTES_MAX);
     let allowed = reserve(&options.reply_memory, most, options.kib_max).await;

@@ -124,6 +124,7 @@ impl Node {
             keyring: Arc::default(),
             version: 0,
             placement: None,
+            tier: None,
         };
         let mode = OpenMode::Create(LogId(1));
         let local = engine.open(directory.path().join("shard"), mode, shard).await.unwrap();

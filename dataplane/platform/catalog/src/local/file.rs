@@ -9,6 +9,7 @@ use model::{
     Boundaries, HashKey, HashKeyRange, Offset, ScaleLimits, Shard, ShardId, ShardMap, ShardState,
     StreamName, StreamUid, UnixMillis,
 };
+use resources::tiered_storage::TieredStorage;
 use serde::{Deserialize, Serialize};
 
 use super::store::Stored;
@@ -22,6 +23,8 @@ const FORMAT: u32 = 2;
 /// Format 3 added the limits for shards. Only files with such limits have this format, so that earlier versions can read
 /// all others.
 const FORMAT_WITH_SHARD_LIMITS: u32 = 3;
+/// Format 4 added tiered storage. Only files that name it have this format.
+const FORMAT_WITH_TIERED_STORAGE: u32 = 4;
 const FORMAT_OLDEST: u32 = 1;
 
 #[derive(Deserialize)]
@@ -42,6 +45,11 @@ struct StreamFile {
     record_kib_max: u32,
     aws_limits: bool,
     retention_bytes_per_shard: Option<u64>,
+    /// As in the resource, whose fields never go away.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    tiered_storage: Option<TieredStorage>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    retains_data: bool,
     #[serde(default)]
     on_demand: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -164,7 +172,13 @@ fn encode(stream: &Stream) -> Vec<u8> {
     let ScaleLimits { min, max } = stream.settings.shard_limits;
     let has_limits = stream.settings.shard_limits != ScaleLimits::default();
     let file = StreamFile {
-        format: if has_limits { FORMAT_WITH_SHARD_LIMITS } else { FORMAT },
+        format: match has_limits {
+            _ if stream.settings.tiered_storage.is_some() || stream.settings.retains_data => {
+                FORMAT_WITH_TIERED_STORAGE
+            }
+            true => FORMAT_WITH_SHARD_LIMITS,
+            false => FORMAT,
+        },
         name: stream.name.to_string(),
         uid: stream.uid.0,
         version: stream.version,
@@ -179,6 +193,8 @@ fn encode(stream: &Stream) -> Vec<u8> {
         record_kib_max: stream.settings.record_kib_max,
         aws_limits: stream.settings.limits == RecordLimits::Aws,
         retention_bytes_per_shard: stream.settings.retention_bytes_per_shard,
+        tiered_storage: stream.settings.tiered_storage.as_deref().cloned(),
+        retains_data: stream.settings.retains_data,
         on_demand: stream.settings.mode == Mode::OnDemand,
         shard_limits: has_limits.then_some(ShardLimitsFile { min, max }),
         auto_distribution: stream.settings.distribution == Distribution::Auto,
@@ -229,6 +245,9 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             record_kib_max: file.record_kib_max,
             limits: if file.aws_limits { RecordLimits::Aws } else { RecordLimits::Unlimited },
             retention_bytes_per_shard: file.retention_bytes_per_shard,
+            tiered_storage: file.tiered_storage.map(Arc::new),
+            retains_data: file.retains_data,
+            is_hidden: false,
             mode: if file.on_demand { Mode::OnDemand } else { Mode::Provisioned },
             shard_limits: file
                 .shard_limits
@@ -279,7 +298,7 @@ pub(super) fn decode_account(bytes: &[u8]) -> Result<Account, String> {
 }
 
 fn check_format(format: u32) -> Result<(), String> {
-    let newest = FORMAT_WITH_SHARD_LIMITS;
+    let newest = FORMAT_WITH_TIERED_STORAGE;
     if (FORMAT_OLDEST..=newest).contains(&format) {
         return Ok(());
     }

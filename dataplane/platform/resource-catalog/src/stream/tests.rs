@@ -2,6 +2,8 @@
 
 use model::{HashKey, StreamUid};
 
+use kube_core::ResourceExt;
+
 use super::*;
 
 const NOW: UnixMillis = UnixMillis(1_700_000_000_000);

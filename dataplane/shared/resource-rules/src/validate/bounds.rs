@@ -44,6 +44,18 @@ where
     check_value(&SCHEMAS[&*K::kind(&())], &spec, "spec", refusals);
 }
 
+/// The same for one field of a spec, whose errors begin with `path`.
+pub(super) fn check_field(
+    kind: &str,
+    field: &str,
+    value: &impl Serialize,
+    path: &str,
+    refusals: &mut Refusals,
+) {
+    let schema = &SCHEMAS[kind].properties.as_ref().expect("a spec has fields")[field];
+    check_value(schema, &serde_json::json!(value), path, refusals);
+}
+
 /// Validates a resource that has no rules besides its schema.
 ///
 /// # Errors

@@ -1,4 +1,4 @@
-//! GetStreamSizes: the size of a stream's records, and the disk space of one replica.
+//! GetStreamSizes: the size of a stream's records, the disk space of one replica, and the state of tiered storage.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use aws_protocol::ApiError;
 use aws_service::Body;
 use catalog::Stream;
 use futures_util::{StreamExt, stream};
-use model::{LogSizes, Shard, ShardState};
+use model::{LogSizes, Shard, ShardState, TierStatus};
 use serde::Serialize;
 use tokio::time::{Instant, timeout_at};
 use ts_rs::TS;
@@ -26,6 +26,11 @@ pub(super) struct StreamSizes {
     disk_bytes: u64,
     /// The disk space that a higher format level would free.
     reclaimable_bytes: u64,
+    bucket_bytes: u64,
+    /// Why tiered storage fails or is late.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[ts(optional)]
+    bucket_problem: Option<String>,
     /// The shards that the sizes do not include.
     unavailable_shards: usize,
 }
@@ -40,9 +45,17 @@ pub(super) async fn run(
     let calls: Vec<_> = shards.map(|shard| sizes_of(service, &stream, shard, deadline)).collect();
     let sizes: Vec<_> = stream::iter(calls).buffer_unordered(SHARDS_IN_FLIGHT_MAX).collect().await;
     let unavailable_shards = sizes.iter().filter(|sizes| sizes.is_none()).count();
-    let LogSizes { record_bytes, disk_bytes, reclaimable_bytes } =
-        sizes.into_iter().flatten().sum();
-    Ok(Body(StreamSizes { record_bytes, disk_bytes, reclaimable_bytes, unavailable_shards }))
+    let (sizes, tiers): (Vec<_>, Vec<_>) = sizes.into_iter().flatten().unzip();
+    let LogSizes { record_bytes, disk_bytes, reclaimable_bytes } = sizes.into_iter().sum();
+    let TierStatus { bucket_bytes, problem: bucket_problem } = tiers.into_iter().sum();
+    Ok(Body(StreamSizes {
+        record_bytes,
+        disk_bytes,
+        reclaimable_bytes,
+        bucket_bytes,
+        bucket_problem,
+        unavailable_shards,
+    }))
 }
 
 async fn sizes_of(
@@ -50,6 +63,10 @@ async fn sizes_of(
     stream: &Stream,
     shard: &Shard,
     deadline: Instant,
-) -> Option<LogSizes> {
-    timeout_at(deadline, service.handle(stream, shard).ok()?.sizes()).await.ok()?.ok()
+) -> Option<(LogSizes, TierStatus)> {
+    let handle = service.handle(stream, shard).ok()?;
+    let both = async { tokio::join!(handle.sizes(), handle.tier_status()) };
+    let (sizes, tier) = timeout_at(deadline, both).await.ok()?;
+    // Pods of earlier versions have no tiered storage.
+    Some((sizes.ok()?, tier.unwrap_or_default()))
 }

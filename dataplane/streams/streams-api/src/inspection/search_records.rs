@@ -42,6 +42,14 @@ pub(super) fn check(call: &Call<'_>) -> Result<(StreamTarget, (GetRecords, Condi
     Ok((target, (request, conditions)))
 }
 
+pub(super) async fn prefetch(
+    service: &StreamsService,
+    stream: &Arc<Stream>,
+    (request, _): &(GetRecords, Conditions),
+) -> Result<(), ApiError> {
+    get_records::prefetch(service, stream, request).await
+}
+
 pub(super) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,

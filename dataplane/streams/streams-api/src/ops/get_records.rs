@@ -79,6 +79,19 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(StreamTarget, GetRecords), ApiEr
     Ok((target, GetRecords { iterator, limit: request.limit, dry_run: request.dry_run }))
 }
 
+/// Waits for records in a bucket before the call has its memory, of which there is enough for only a few calls.
+pub(crate) async fn prefetch(
+    service: &StreamsService,
+    stream: &Arc<Stream>,
+    GetRecords { iterator, .. }: &GetRecords,
+) -> Result<(), ApiError> {
+    let (stream, shard) = find_shard(service, Arc::clone(stream), iterator)?;
+    match service.handle(&stream, &shard)?.prefetch(iterator.offset).await {
+        Err(ReadError::Unavailable(why)) => Err(errors::unavailable(shard.id, &why)),
+        _ => Ok(()),
+    }
+}
+
 pub(crate) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,

@@ -20,6 +20,7 @@ impl Running {
             keyring: Arc::new(keyring),
             version: 0,
             placement: None,
+            tier: None,
         };
         self.shard.configure(options).await.unwrap();
     }

@@ -160,6 +160,7 @@ impl Fixture {
             keyring: Arc::default(),
             version: 0,
             placement: None,
+            tier: None,
         };
         let directory = self.directory.path().join(shard.to_string());
         let mode = OpenMode::Create(LogId(1));

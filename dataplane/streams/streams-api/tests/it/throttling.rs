@@ -21,6 +21,7 @@ async fn a_shard_admits_the_first_records_of_a_request_that_fit_its_limits() {
         keyring: Arc::default(),
         version: 0,
         placement: None,
+        tier: None,
     };
     running.shard.configure(options).await.unwrap();
     let admitted = async |count: usize, bytes: usize| {

@@ -1,0 +1,400 @@
+//! Uploads the committed records of a shard, and deletes its expired objects. It works only while this process leads the shard.
+//!
+//! ```text
+//!  upload:    read the log ─► store an object ─► commit it to the manifest ─► each replica trims its log
+//!  deletion:  commit the new start of the manifest ─► delete the objects before it
+//! ```
+//!
+//! Each step can be repeated, also by a former leader. A failure never fails the shard: the records stay on disk.
+
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::{Offset, TierStatus};
+use planted::{Bug, is_planted};
+use shard_log::{LocalLimits, READ_AHEAD_BYTES_MAX, ReadRequest, Reader};
+use storage::Storage;
+use tier::{Change, Manifest, ObjectBuilder, TierError};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::abort::or_abort;
+use crate::cold_reads::NO_BUCKET;
+use crate::error::chain;
+use crate::handle::{TierOptions, Write};
+use crate::machine::{Command, StateMachine};
+use crate::reads::SharedShard;
+use crate::replication::Replication;
+
+mod problems;
+
+use problems::{Activity, Problems};
+
+/// The time between two checks of the records that wait.
+const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
+/// The longest time between two searches for expired objects.
+const EXPIRY_PAUSE_MAX: Duration = Duration::from_secs(10 * 60);
+/// The pause after a failure doubles between these limits.
+const RETRY_PAUSE_MIN: Duration = Duration::from_millis(250);
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(15);
+/// Uploads are late if they have been due for this time without catching up.
+const LATE_AFTER: Duration = Duration::from_secs(5 * 60);
+/// One read of the log. Small batches keep their padding in memory, so their number counts too.
+const READ_BYTES_MAX: usize = 1 << 20;
+const READ_RECORDS_MAX: usize = 2_048;
+
+/// What the uploader shares with the actor and the reads.
+pub(crate) struct TierState {
+    mailbox: mpsc::WeakSender<Write>,
+    replication: Option<Arc<Replication>>,
+    /// Each read that waits for the bucket has a clone.
+    pub(crate) cold_reads: Rc<()>,
+    problems: RefCell<Problems>,
+    /// The end of the last stored object, committed or not.
+    stored_end: Cell<Offset>,
+}
+
+impl TierState {
+    pub(crate) fn new(
+        mailbox: mpsc::WeakSender<Write>,
+        replication: Option<Arc<Replication>>,
+    ) -> TierState {
+        let (cold_reads, problems, stored_end) = Default::default();
+        TierState { mailbox, replication, cold_reads, problems, stored_end }
+    }
+
+    pub(crate) fn report_failed_read(&self, reason: &str) {
+        self.problems.borrow_mut().report_failed_read(reason);
+    }
+}
+
+impl<S: Storage> SharedShard<S> {
+    pub(crate) fn manifest(&self) -> Arc<Manifest> {
+        self.progress.borrow().machine.manifest().cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn tier_status(&self) -> TierStatus {
+        let manifest = self.manifest();
+        let lacks_bucket =
+            self.options.borrow().tier.is_none() && manifest.reaches(Offset::FIRST, self.horizon());
+        let problem = self.tier.problems.borrow().first();
+        let problem = lacks_bucket.then(|| NO_BUCKET.to_owned()).or(problem);
+        TierStatus { bucket_bytes: manifest.bytes(), problem }
+    }
+
+    /// `machine` must have only committed commands.
+    pub(crate) fn local_limits(&self, machine: &StateMachine) -> Option<LocalLimits> {
+        let local = self.options.borrow().tier.as_ref()?.local;
+        let sizes = local.bytes_max.into_iter().chain(self.disk_reserve.local_bytes_max());
+        let stored_end = is_planted(Bug::TrimBeforeCommit).then(|| self.tier.stored_end.get());
+        Some(LocalLimits {
+            horizon: self.clock.now().saturating_sub(local.age),
+            bytes_max: sizes.min().unwrap_or(u64::MAX),
+            uploaded_end: machine.uploaded_end().max(stored_end.unwrap_or_default()),
+        })
+    }
+}
+
+/// Dropping it stops the work at any point.
+pub(crate) struct Uploader {
+    options: TierOptions,
+    task: JoinHandle<()>,
+}
+
+impl Uploader {
+    pub(crate) fn start<S: Storage>(shard: &Rc<SharedShard<S>>, options: TierOptions) -> Uploader {
+        let worker = Worker { shard: Rc::clone(shard), options: options.clone() };
+        let task = tokio::task::spawn_local(or_abort(async move {
+            tokio::join!(worker.upload_all(), worker.expire_all());
+        }));
+        Uploader { options, task }
+    }
+
+    pub(crate) fn options(&self) -> &TierOptions {
+        &self.options
+    }
+}
+
+impl Drop for Uploader {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+enum StepError {
+    #[error(transparent)]
+    Tier(#[from] TierError),
+    #[error("cannot read the records to upload: {0}")]
+    Log(String),
+    #[error("uploads begin when pod {0} runs this version of Leat")]
+    OldPod(String),
+    /// The state of the shard has changed, or the shard reports its own failure.
+    #[error("the step was interrupted")]
+    Interrupted,
+}
+
+struct Worker<S: Storage> {
+    shard: Rc<SharedShard<S>>,
+    options: TierOptions,
+}
+
+impl<S: Storage> Drop for Worker<S> {
+    fn drop(&mut self) {
+        self.shard.tier.problems.take();
+    }
+}
+
+impl<S: Storage> Worker<S> {
+    async fn upload_all(&self) {
+        let Some(interval) = self.options.upload_interval else { return };
+        let (mut pause, mut due_since) = (RETRY_PAUSE_MIN, None);
+        loop {
+            let step = async {
+                if self.until_upload_is_due(interval).await? {
+                    due_since = None;
+                }
+                let is_late = LATE_AFTER < due_since.get_or_insert_with(Instant::now).elapsed();
+                self.set_late(is_late);
+                self.upload_one().await
+            };
+            let result = step.await;
+            self.finish_step(Activity::Upload, result, &mut pause).await;
+        }
+    }
+
+    async fn expire_all(&self) {
+        let interval = self.options.upload_interval.unwrap_or(Duration::MAX).min(EXPIRY_PAUSE_MAX);
+        let (mut pause, mut deleted_end) = (RETRY_PAUSE_MIN, Offset::FIRST);
+        loop {
+            self.until_leading().await;
+            let result = self.expire(&mut deleted_end).await;
+            if self.finish_step(Activity::Deletion, result, &mut pause).await {
+                sleep(interval).await;
+            }
+        }
+    }
+
+    /// Reports the result, and pauses after a failure. Returns true after a success.
+    async fn finish_step(
+        &self,
+        activity: Activity,
+        result: Result<(), StepError>,
+        pause: &mut Duration,
+    ) -> bool {
+        let (problems, folder) = (&self.shard.tier.problems, &self.options.folder);
+        match result {
+            Ok(()) => {
+                problems.borrow_mut().report_success(activity, folder);
+                *pause = RETRY_PAUSE_MIN;
+                return true;
+            }
+            Err(StepError::Interrupted) => {}
+            Err(error) => problems.borrow_mut().report_failure(activity, folder, error.to_string()),
+        }
+        sleep(*pause).await;
+        *pause = (*pause * 2).min(RETRY_PAUSE_MAX);
+        false
+    }
+
+    fn set_late(&self, is_late: bool) {
+        self.shard.tier.problems.borrow_mut().set_late(is_late, &self.options.folder);
+    }
+
+    async fn until_leading(&self) -> Reader<S> {
+        let mut progress = self.shard.progress.subscribe();
+        loop {
+            if let Ok(reader) = self.shard.reader() {
+                return reader;
+            }
+            self.shard.tier.problems.take();
+            // The worker has the sender.
+            let _ = progress.changed().await;
+        }
+    }
+
+    /// Returns the committed records that the bucket lacks.
+    fn backlog(&self, reader: &Reader<S>) -> Range<Offset> {
+        let progress = self.shard.progress.borrow();
+        progress.machine.uploaded_end().max(reader.start_offset())..progress.commit_end
+    }
+
+    /// Returns true if it had to wait, which means that the uploads had caught up.
+    async fn until_upload_is_due(&self, interval: Duration) -> Result<bool, StepError> {
+        let mut progress = self.shard.progress.subscribe();
+        // The first record that waits, and the time of its upload.
+        let mut oldest: Option<(Offset, Instant)> = None;
+        let mut has_waited = false;
+        loop {
+            let reader = self.until_leading().await;
+            let backlog = self.backlog(&reader);
+            if backlog.is_empty() {
+                self.shard
+                    .tier
+                    .problems
+                    .borrow_mut()
+                    .report_success(Activity::Upload, &self.options.folder);
+                self.set_late(false);
+                let _ = progress.changed().await;
+                has_waited = true;
+                continue;
+            }
+            let due = match oldest.filter(|(first, _)| *first == backlog.start) {
+                Some((_, due)) => due,
+                None => {
+                    Instant::now() + interval.saturating_sub(self.age_of(&reader, &backlog).await?)
+                }
+            };
+            oldest = Some((backlog.start, due));
+            if due <= Instant::now() || self.is_urgent(&reader, backlog.start) {
+                return Ok(has_waited);
+            }
+            self.set_late(false);
+            let _ = timeout(BACKLOG_PAUSE.min(due - Instant::now()), reader.next_change()).await;
+            has_waited = true;
+        }
+    }
+
+    async fn age_of(
+        &self,
+        reader: &Reader<S>,
+        backlog: &Range<Offset>,
+    ) -> Result<Duration, StepError> {
+        let (from, end) = (backlog.start, backlog.end);
+        let first = reader.read(&ReadRequest { from, end, bytes_max: 1, records_max: 1 }).await;
+        let first = first.map_err(|error| self.log_failed(from, &error))?;
+        Ok(first
+            .first()
+            .map_or(Duration::ZERO, |it| self.shard.clock.now().since(it.header().timestamp)))
+    }
+
+    /// True if the records from `from` on must not wait for the interval.
+    fn is_urgent(&self, reader: &Reader<S>, from: Offset) -> bool {
+        let machine = &self.shard.progress.borrow().machine;
+        let blocks_trim = reader.oldest_sealed_end().is_some_and(|end| from < end)
+            && self
+                .shard
+                .local_limits(machine)
+                .is_some_and(|it| it.bytes_max < reader.size_bytes());
+        let backlog_bytes_max = self.options.folder.tiering().limits.backlog_bytes;
+        blocks_trim
+            || machine.closed_at().is_some()
+            || backlog_bytes_max <= reader.payload_bytes_from(from)
+    }
+
+    /// A replica of an earlier version would fail at the first change of the manifest.
+    fn check_versions(&self) -> Result<(), StepError> {
+        let machine = &self.shard.progress.borrow().machine;
+        let (Some(replication), Some(members), None) =
+            (&self.shard.tier.replication, machine.members(), machine.manifest())
+        else {
+            return Ok(());
+        };
+        let is_old = |pod: &&String| {
+            replication.transport.version(pod).is_some_and(|it| it < wire::TIER_VERSION)
+        };
+        let old = members.list().iter().map(|member| &member.pod).find(is_old);
+        old.map_or(Ok(()), |pod| Err(StepError::OldPod(pod.clone())))
+    }
+
+    async fn upload_one(&self) -> Result<(), StepError> {
+        self.check_versions()?;
+        let (folder, reader) = (&self.options.folder, self.reader()?);
+        let tiering = folder.tiering();
+        let backlog = self.backlog(&reader);
+        let payload_bytes = usize::try_from(reader.payload_bytes_from(backlog.start));
+        let object_bytes = tiering.limits.object_bytes;
+        let bytes = payload_bytes.unwrap_or(usize::MAX).saturating_mul(2);
+        let reserve = folder.clone().reserve_upload(bytes.min(object_bytes + READ_AHEAD_BYTES_MAX));
+        let _memory = tiering.spawn(reserve).await?;
+
+        // The wait may have been long.
+        let (reader, manifest) = (self.reader()?, self.shard.manifest());
+        let records = self.backlog(&reader).start..backlog.end;
+        let (object, end) = self.build(&reader, records).await?;
+        let folder = folder.clone();
+        let change = tiering.spawn(async move { folder.upload(&manifest, object).await }).await?;
+        self.shard.tier.stored_end.set(end);
+        self.commit(change.ok_or(StepError::Interrupted)?).await
+    }
+
+    /// Returns an object with the first of these records, and the offset after them.
+    async fn build(
+        &self,
+        reader: &Reader<S>,
+        records: Range<Offset>,
+    ) -> Result<(ObjectBuilder, Offset), StepError> {
+        let tiering = self.options.folder.tiering();
+        let mut object = ObjectBuilder::new(tiering.limits.object_bytes);
+        let (mut from, end, mut ahead) = (records.start, records.end, None);
+        let bytes_max = READ_BYTES_MAX.min(tiering.limits.object_bytes);
+        while from < end && !object.is_full() {
+            let request = ReadRequest { from, end, bytes_max, records_max: READ_RECORDS_MAX };
+            let batches = reader.read_sequentially(&request, &mut ahead).await;
+            let batches = batches.map_err(|error| self.log_failed(from, &error))?;
+            // The log may have been reset since this replica led.
+            let is_next = batches.first().is_some_and(|it| it.header().base_offset == from);
+            let last = batches.last().filter(|_| is_next).ok_or(StepError::Interrupted)?;
+            from = last.header().end_offset();
+            let add = async move {
+                object.add(batches);
+                object
+            };
+            object = tiering.spawn(add).await;
+        }
+        Ok((object, from))
+    }
+
+    fn log_failed(&self, from: Offset, error: &shard_log::ReadError) -> StepError {
+        if matches!(error, shard_log::ReadError::Trimmed { .. }) || self.reader().is_err() {
+            return StepError::Interrupted;
+        }
+        // Another replica can take over. A single log would only stop its writes.
+        if self.shard.confirmations.are_needed.get() {
+            self.shard.failed(from, error);
+        }
+        StepError::Log(chain(error))
+    }
+
+    /// `deleted_end` is the start of the manifest at the last complete deletion.
+    async fn expire(&self, deleted_end: &mut Offset) -> Result<(), StepError> {
+        let (folder, manifest, horizon) =
+            (self.options.folder.clone(), self.shard.manifest(), self.shard.horizon());
+        let tiering = self.options.folder.tiering();
+        let delete_up_to = |end| {
+            let folder = self.options.folder.clone();
+            tiering.spawn(async move { folder.delete_up_to(end).await })
+        };
+        let find = async move { folder.find_expired(&manifest, horizon).await };
+        if let Some(change) = tiering.spawn(find).await? {
+            if let (Change::Expire { start, .. }, true) =
+                (&change, is_planted(Bug::DeleteBeforeManifest))
+            {
+                delete_up_to(Offset(*start)).await?;
+            }
+            self.commit(change).await?;
+        }
+        let start = self.shard.manifest().start();
+        if *deleted_end != start {
+            delete_up_to(start).await?;
+            *deleted_end = start;
+        }
+        Ok(())
+    }
+
+    fn reader(&self) -> Result<Reader<S>, StepError> {
+        self.shard.reader().map_err(|_| StepError::Interrupted)
+    }
+
+    async fn commit(&self, change: Change) -> Result<(), StepError> {
+        let (reply, committed) = oneshot::channel();
+        let write = Write::Command { command: Command::Manifest(change), lease: None, reply };
+        let mailbox = self.shard.tier.mailbox.upgrade().ok_or(StepError::Interrupted)?;
+        mailbox.send(write).await.map_err(|_| StepError::Interrupted)?;
+        committed.await.ok().and_then(Result::ok).map(drop).ok_or(StepError::Interrupted)
+    }
+}

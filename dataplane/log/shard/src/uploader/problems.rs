@@ -1,0 +1,75 @@
+//! What goes wrong with the bucket of a shard, for its status, the metrics and the log.
+
+use std::time::Duration;
+
+use tier::Folder;
+use tokio::time::Instant;
+
+use crate::metrics::CountedShard;
+
+/// The time for which the status shows a failed read.
+const READ_FAILURE_SHOWN: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Copy)]
+pub(super) enum Activity {
+    Upload,
+    Deletion,
+}
+
+#[derive(Default)]
+pub(super) struct Problems {
+    /// By activity.
+    failures: [Option<String>; 2],
+    failing: Option<CountedShard>,
+    late: Option<(String, CountedShard)>,
+    read_failure: Option<(String, Instant)>,
+}
+
+impl Problems {
+    /// The most important problem.
+    pub(super) fn first(&self) -> Option<String> {
+        let read = self.read_failure.as_ref().filter(|(_, at)| at.elapsed() < READ_FAILURE_SHOWN);
+        let others = read.map(|(why, _)| why).into_iter().chain(self.late.as_ref().map(|it| &it.0));
+        self.failures.iter().flatten().chain(others).next().cloned()
+    }
+
+    pub(super) fn report_failure(&mut self, activity: Activity, folder: &Folder, why: String) {
+        match activity {
+            _ if self.failures[activity as usize].is_some() => {}
+            Activity::Upload => tracing::warn!(
+                "an upload failed, the records stay on disk until a retry succeeds: {why}"
+            ),
+            Activity::Deletion => {
+                tracing::warn!("deleting expired objects failed, will retry: {why}")
+            }
+        }
+        self.failures[activity as usize] = Some(why);
+        let gauge = &folder.tiering().metrics.failing_shards;
+        self.failing.get_or_insert_with(|| CountedShard::new(gauge));
+    }
+
+    pub(super) fn report_success(&mut self, activity: Activity, folder: &Folder) {
+        let had_failed = self.failures[activity as usize].take().is_some();
+        if had_failed && self.failures.iter().all(Option::is_none) {
+            self.failing = None;
+            tracing::info!("{folder} works again");
+        }
+    }
+
+    pub(super) fn set_late(&mut self, is_late: bool, folder: &Folder) {
+        if is_late != self.late.is_some() {
+            self.late = is_late.then(|| {
+                let why = format!("uploads to {folder} have not caught up for five minutes");
+                (why, CountedShard::new(&folder.tiering().metrics.late_shards))
+            });
+        }
+    }
+
+    /// Readers retry often, so the same failure is logged once a minute.
+    pub(super) fn report_failed_read(&mut self, why: &str) {
+        if self.read_failure.as_ref().is_none_or(|(_, at)| READ_FAILURE_SHOWN <= at.elapsed()) {
+            tracing::error!("records in a bucket cannot be read: {why}");
+            self.read_failure = Some((why.to_owned(), Instant::now()));
+        }
+    }
+}

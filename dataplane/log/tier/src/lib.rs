@@ -1,0 +1,41 @@
+//! Tiered storage: the older records of a shard, as objects in a bucket.
+//!
+//! ```text
+//!  manifest, in the shard's state machine     [ page | page | page ] [ object | object ]
+//!                                                 │                       │
+//!  page: a list of objects, in the bucket         └─► [ object | ... ]    │
+//!                                                          │              │
+//!  object: records, in the bucket                          └──────────────┴─► [ bundle | bundle | ... | index ]
+//! ```
+//!
+//! - A read needs at most three requests for its first record: a page, the index of an object, and bundles.
+//! - Objects and pages never change. Their keys contain their checksums, so a former leader that still uploads overwrites
+//!   nothing, and the bucket needs no conditional writes.
+//! - An object counts once the shard has committed its [`Change`] to the [`Manifest`].
+//! - Only keys that end before the committed start of the manifest are deleted. This rule also removes the objects that were
+//!   never committed, and the pages that were merged.
+//!
+//! The crate `shard` decides when to upload and to delete. The program implements [`Bucket`].
+
+mod bucket;
+mod cache;
+mod expire;
+mod folder;
+mod manifest;
+mod metrics;
+mod object;
+mod object_ref;
+mod page;
+mod read;
+mod table;
+mod tiering;
+mod upload;
+
+pub use bucket::{Bucket, BucketRequest, TierError};
+pub use folder::{Folder, SharedBucket};
+pub use manifest::{Change, Manifest};
+pub use metrics::Metrics;
+pub use object::ObjectBuilder;
+pub use object_ref::ObjectRef;
+pub use read::ColdRead;
+pub use tiering::{Limits, Tiering};
