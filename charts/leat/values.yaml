@@ -55,9 +55,18 @@ bindings: []
 
 # The default for all streams, with the fields of a Stream's spec.tieredStorage (docs/tiered-storage.md). Each namespace has
 # a folder below the prefix. The credentials come from `bindings`, or from Secrets in the namespace of the stream.
-tieredStorage: {}
-#  s3: {bucket: leat-records}
-#  localHours: 6
+tieredStorage:
+  # One of these names the bucket, as in `s3: {bucket: leat-records}`. Without any, there is no default.
+  s3: {}
+  gcs: {}
+  azureBlob: {}
+  # With false, only streams that have spec.tieredStorage upload their records.
+  enabled: true
+  localHours: 6
+  # 0 for no limit.
+  localBytesPerShard: 0
+  uploadIntervalSeconds: 600
+  deletionPolicy: Delete
 
 # The connections of streams, delivery streams, SQL applications and video streams to HTTP servers and buckets.
 egress:

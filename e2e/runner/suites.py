@@ -115,12 +115,15 @@ REPLICATION = modules("kubernetes", "replication")
 PLANTED = modules("kubernetes", "replication::planted")
 OUTAGES = modules("kubernetes", "replication::outages")
 PRODUCTS = modules("kubernetes", "replication::products")
+TIERS = modules("kubernetes", "replication::tiers")
 UPGRADE = modules("kubernetes", "replication::upgrade")
 PACKAGED = modules("kubernetes", "packaged")
 PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
-PODS_WITH_S3 = named("deliveries::", "products::", "in_warm_storage", "read_a_delivery_stream", "flink::")
+PODS_WITH_S3 = named(
+    "deliveries::", "products::", "tiers::", "in_warm_storage", "default_bucket", "read_a_delivery_stream", "flink::"
+)
 SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
-SIMULATIONS = f"{SIMULATE} random_faults random_packing --seeds 10000 && {SIMULATE} --seeds 200"
+SIMULATIONS = f"{SIMULATE} random_faults random_packing random_tiering --seeds 10000 && {SIMULATE} --seeds 200"
 
 
 def on_any_cluster(name: str, filterset: str) -> RustTests:
@@ -148,7 +151,7 @@ CORE = Suite(
         Script("licences", "e2e/deny.sh", [PYTHON]),
         Script("runner", "/usr/bin/python3 -m unittest e2e/runner/tests/test_*.py", RUST),
         RustTests("crates", CRATES),
-        Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=90),
+        Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=150),
         RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", [*BASE, ONNX_RUNTIME]),
         on_any_cluster("chart", CHART),
         RustTests("pods", SMOKE, [*BASE, CLUSTER], NODES),
@@ -168,7 +171,7 @@ SUITES = [
     ),
     Suite(
         "delivery",
-        "every destination, with kills and faults, and the limits of jq",
+        "every destination and tiered storage, with kills and faults, and the limits of jq",
         [
             RustTests("destinations", DESTINATIONS, SERVERS),
             RustTests("jq", JQ_LIMITS),
@@ -218,10 +221,13 @@ SUITES = [
         "faults of replicas in the simulator and on three nodes, with a check of the histories",
         [
             RustTests("seeds", SIMULATOR_SEEDS),
-            RustTests("faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {UPGRADE}", HISTORIES, DISKS),
+            RustTests(
+                "faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {TIERS} - {UPGRADE}", HISTORIES, DISKS
+            ),
             RustTests("planted", PLANTED, HISTORIES, DISKS),
             RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),
             RustTests("outages", OUTAGES, [*BASE, THREE_NODES], DISKS, threads=1),
+            RustTests("tiers", TIERS, [*BASE, THREE_NODES], DISKS),
             RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],
     ),
@@ -279,7 +285,10 @@ TEST_REQUIREMENTS = {
     ),
     # These tests fill a disk.
     needs.ROOT: named(
-        "packs::packing_on_a_full_disk", "faults::own_disk::", "faults::(buckets|tables)::.*_to_(s3|google|iceberg)"
+        "packs::packing_on_a_full_disk",
+        "faults::own_disk::",
+        "faults::(buckets|tables)::.*_to_(s3|google|iceberg)",
+        "20_times_its_disk",
     ),
     needs.external_files("../shared/cases/jq"): named("those_of_the_installed_jq"),
     needs.JQ_1_6: named("those_of_the_installed_jq"),

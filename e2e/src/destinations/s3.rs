@@ -86,8 +86,19 @@ impl Server {
         }
     }
 
+    /// Returns the first thousand keys of a bucket.
+    ///
+    /// # Errors
+    /// The server does not answer.
+    pub fn keys(&self, bucket: &str) -> anyhow::Result<Vec<String>> {
+        let listing = self.call_s3("GET", bucket)?;
+        let keys = listing.split("<Key>").skip(1).filter_map(|rest| rest.split_once('<'));
+        // SeaweedFS lists its empty folders too.
+        Ok(keys.map(|(key, _)| key.to_owned()).filter(|key| !key.ends_with('/')).collect())
+    }
+
     /// Sends a request without a body. Unlike boto3, curl needs no second of processor time to start.
-    fn call_s3(&self, method: &str, path: &str) -> anyhow::Result<()> {
+    fn call_s3(&self, method: &str, path: &str) -> anyhow::Result<String> {
         let output = Command::new("curl")
             .args(["--silent", "--show-error", "--fail-with-body", "--noproxy", "*"])
             .args(["--aws-sigv4", "aws:amz:us-east-1:s3"])
@@ -99,6 +110,6 @@ impl Server {
             .context("run curl; e2e/test.sh installs it")?;
         let reply = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
         ensure!(output.status.success() || reply.contains("BucketAlreadyOwnedByYou"), "{reply}");
-        Ok(())
+        Ok(reply)
     }
 }

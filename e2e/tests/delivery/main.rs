@@ -26,6 +26,7 @@ mod s3;
 mod search;
 mod snowflake;
 mod stream;
+mod tiers;
 mod video;
 
 /// The number of flights in the data set.

@@ -5,6 +5,7 @@ mod faults;
 mod history;
 mod outages;
 mod products;
+mod tiers;
 mod upgrade;
 
 use std::process::Stdio;

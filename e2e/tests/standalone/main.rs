@@ -22,5 +22,6 @@ mod packs;
 mod process;
 mod released;
 mod signaling;
+mod tiers;
 mod video;
 mod whole;

@@ -175,7 +175,11 @@ export type StreamSizes = { RecordBytes: number, DiskBytes: number,
 /**
  * The disk space that a higher format level would free.
  */
-ReclaimableBytes: number,
+ReclaimableBytes: number, BucketBytes: number,
+/**
+ * Why tiered storage fails or is late.
+ */
+BucketProblem?: string,
 /**
  * The shards that the sizes do not include.
  */

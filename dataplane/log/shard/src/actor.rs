@@ -27,7 +27,7 @@ use crate::handle::{ShardOptions, Write};
 use crate::leases::{Claim, Lease, Leases};
 use crate::machine::{RETENTION_HOLD, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
-use crate::reads::SharedShard;
+use crate::shared::SharedShard;
 use crate::throttle::Throttle;
 use crate::uploader::Uploader;
 

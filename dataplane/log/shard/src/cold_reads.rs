@@ -13,13 +13,13 @@ use tier::{ColdRead, Folder, Manifest, TierError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::{ReadError, Unavailable};
-use crate::reads::{ReservedBatches, SharedShard, reserve};
+use crate::shared::{ReservedBatches, SharedShard, reserve};
+use crate::tier_state::NO_BUCKET;
 
 /// The reads of one shard that may wait for the bucket.
 const COLD_READS_MAX: usize = 48;
 /// A read decodes whole bundles, and the last one can exceed its limit.
 const EXCESS_BYTES: usize = 1 << 20;
-pub(crate) const NO_BUCKET: &str = "older records are in a bucket that neither the stream nor the default names; set tieredStorage again";
 
 /// The place of a running read: among the local ones, or among those that wait for the bucket.
 pub(crate) enum ReadSlot {
@@ -129,7 +129,7 @@ impl<S: Storage> SharedShard<S> {
     fn cold_read_failed(&self, folder: &Folder, error: &TierError) -> ReadError {
         let reason: Arc<str> = error.to_string().into();
         folder.tiering().metrics.read_errors.inc();
-        self.tier.report_failed_read(&reason);
+        self.tier.problems.borrow_mut().report_failed_read(&reason);
         Unavailable::Bucket(reason).into()
     }
 }

@@ -22,11 +22,12 @@ use crate::handle::{Progress, ShardHandle, ShardOptions, Write};
 use crate::metrics::Metrics;
 use crate::packing::Packing;
 use crate::read_ahead::ReadAheadSlot;
-use crate::reads::{self, Confirmations, ReadFailure, SharedShard};
+use crate::reads;
 use crate::remove::remove_log;
 use crate::replication::Replication;
+use crate::shared::{Confirmations, ReadFailure, SharedShard};
 use crate::throttle::Throttle;
-use crate::uploader::TierState;
+use crate::tier_state::TierState;
 
 /// The maximum number of messages that wait for one shard. Further senders wait.
 const MAILBOX_MESSAGES_MAX: usize = 1_024;

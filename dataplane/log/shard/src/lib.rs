@@ -47,8 +47,10 @@ mod read_ahead;
 mod reads;
 mod remove;
 mod replication;
+mod shared;
 mod size_metrics;
 mod throttle;
+mod tier_state;
 mod uploader;
 
 pub use by_shard::{ByShard, ShardKey, Shards};

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::error::chain;
 use crate::metrics::CountedShard;
-use crate::reads::SharedShard;
+use crate::shared::SharedShard;
 use pauses::Pauses;
 
 mod pauses;

@@ -4,65 +4,21 @@
 //! serves reads. Committed records never change, but all other answers can be out of date if a new leader has been elected
 //! meanwhile. So the leader confirms them with a majority.
 
-use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use encryption::Opener;
-use model::{Clock, Offset, UnixMillis};
+use model::{Offset, UnixMillis};
 use shard_log::{Batch, LogId, Reader};
 use storage::Storage;
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::cold_reads::ReadSlot;
-use crate::disk_reserve::DiskReserve;
 use crate::error::{ReadError, Unavailable};
-use crate::handle::{Progress, Read, ReadReply, ReadRequest, ShardOptions};
-use crate::metrics::Metrics;
-use crate::read_ahead::ReadAheadSlot;
-use crate::throttle::Throttle;
-use crate::uploader::TierState;
+use crate::handle::{Read, ReadReply, ReadRequest};
+use crate::shared::{ReservedBatches, SharedShard, reserve};
 
 /// The maximum number of concurrent reads of one shard. Further reads wait in the mailbox.
 const READS_IN_FLIGHT_MAX: usize = 64;
-
-/// Batches with their part of the memory budget.
-pub(crate) type ReservedBatches = (Vec<Batch>, Option<OwnedSemaphorePermit>);
-
-/// The state that the actor and the reads of a shard share. Both run on one thread.
-pub(crate) struct SharedShard<S: Storage> {
-    /// `None` while the log is not open, and while a replica does not lead.
-    pub(crate) reader: RefCell<Option<Reader<S>>>,
-    pub(crate) throttle: RefCell<Throttle>,
-    pub(crate) options: RefCell<ShardOptions>,
-    pub(crate) opener: RefCell<Opener>,
-    pub(crate) progress: watch::Sender<Progress>,
-    pub(crate) read_ahead: ReadAheadSlot<S>,
-    pub(crate) read_failure: ReadFailure,
-    pub(crate) confirmations: Confirmations,
-    pub(crate) disk_reserve: Arc<DiskReserve>,
-    /// True while a segment waits for its turn to be packed, or is being packed.
-    pub(crate) is_pack_due: Cell<bool>,
-    pub(crate) tier: TierState,
-    pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) metrics: Metrics,
-}
-
-/// Reports a failed read to the actor.
-#[derive(Default)]
-pub(crate) struct ReadFailure {
-    pub(crate) reported: Notify,
-    pub(crate) at: Cell<Option<Offset>>,
-    pub(crate) reason: RefCell<Option<Arc<str>>>,
-}
-
-/// The reads that wait until the actor has confirmed its leadership.
-#[derive(Default)]
-pub(crate) struct Confirmations {
-    pub(crate) are_needed: Cell<bool>,
-    pub(crate) requested: Notify,
-    pub(crate) waiting: RefCell<Vec<oneshot::Sender<()>>>,
-}
 
 /// Serves reads until the last handle is dropped.
 pub(crate) async fn run<S: Storage>(
@@ -111,11 +67,6 @@ async fn serve<S: Storage>(
 }
 
 impl<S: Storage> SharedShard<S> {
-    /// Returns the time before which records have expired.
-    pub(crate) fn horizon(&self) -> UnixMillis {
-        self.clock.retention_time().saturating_sub(self.options.borrow().retention.age)
-    }
-
     async fn records(
         &self,
         request: ReadRequest,
@@ -227,17 +178,6 @@ impl<S: Storage> SharedShard<S> {
         }
     }
 
-    pub(crate) async fn confirm_leadership(&self) -> Result<(), ReadError> {
-        if !self.confirmations.are_needed.get() {
-            return Ok(());
-        }
-        self.reader()?;
-        let (sender, confirmed) = oneshot::channel();
-        self.confirmations.waiting.borrow_mut().push(sender);
-        self.confirmations.requested.notify_one();
-        confirmed.await.map_err(|_| Unavailable::NotLeader.into())
-    }
-
     async fn offset_at(
         &self,
         timestamp: UnixMillis,
@@ -269,26 +209,6 @@ impl<S: Storage> SharedShard<S> {
             }
         }
     }
-
-    pub(crate) fn reader(&self) -> Result<Reader<S>, ReadError> {
-        match &*self.reader.borrow() {
-            Some(reader) => Ok(reader.clone()),
-            None => {
-                let why = self.progress.borrow().unavailable.clone();
-                Err(ReadError::Unavailable(why.unwrap_or(Unavailable::Stopped)))
-            }
-        }
-    }
-
-    /// Reports the failure to the actor, which refuses writes until the same offset can be read again.
-    pub(crate) fn failed(&self, from: Offset, error: &shard_log::ReadError) -> ReadError {
-        let reason: Arc<str> = crate::error::chain(error).into();
-        self.metrics.read_errors.inc();
-        self.read_failure.at.set(Some(from));
-        self.read_failure.reason.replace(Some(Arc::clone(&reason)));
-        self.read_failure.reported.notify_one();
-        ReadError::Unavailable(Unavailable::Failed(reason))
-    }
 }
 
 /// The context that binds an encrypted batch to its log and its number of records.
@@ -297,14 +217,4 @@ pub(crate) fn seal_context(log: LogId, record_count: u32) -> [u8; 12] {
     context[..8].copy_from_slice(&log.0.to_le_bytes());
     context[8..].copy_from_slice(&record_count.to_le_bytes());
     context
-}
-
-/// Waits for memory for a cold read. Reads from the in-memory tail need none.
-pub(crate) async fn reserve(memory: &Arc<Semaphore>, bytes: usize) -> Option<OwnedSemaphorePermit> {
-    if bytes == 0 {
-        return None;
-    }
-    let kib = u32::try_from(bytes.div_ceil(1024)).unwrap_or(u32::MAX);
-    // The engine's memory budget is larger than any single read.
-    Arc::clone(memory).acquire_many_owned(kib).await.ok()
 }

@@ -7,32 +7,25 @@
 //!
 //! Each step can be repeated, also by a former leader. A failure never fails the shard: the records stay on disk.
 
-use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Duration;
 
-use model::{Offset, TierStatus};
+use model::Offset;
 use planted::{Bug, is_planted};
-use shard_log::{LocalLimits, READ_AHEAD_BYTES_MAX, ReadRequest, Reader};
+use shard_log::{READ_AHEAD_BYTES_MAX, ReadRequest, Reader};
 use storage::Storage;
-use tier::{Change, Manifest, ObjectBuilder, TierError};
-use tokio::sync::{mpsc, oneshot};
+use tier::{Change, ObjectBuilder, TierError};
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::abort::or_abort;
-use crate::cold_reads::NO_BUCKET;
 use crate::error::chain;
 use crate::handle::{TierOptions, Write};
-use crate::machine::{Command, StateMachine};
-use crate::reads::SharedShard;
-use crate::replication::Replication;
-
-mod problems;
-
-use problems::{Activity, Problems};
+use crate::machine::Command;
+use crate::shared::SharedShard;
+use crate::tier_state::Activity;
 
 /// The time between two checks of the records that wait.
 const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
@@ -46,58 +39,6 @@ const LATE_AFTER: Duration = Duration::from_secs(5 * 60);
 /// One read of the log. Small batches keep their padding in memory, so their number counts too.
 const READ_BYTES_MAX: usize = 1 << 20;
 const READ_RECORDS_MAX: usize = 2_048;
-
-/// What the uploader shares with the actor and the reads.
-pub(crate) struct TierState {
-    mailbox: mpsc::WeakSender<Write>,
-    replication: Option<Arc<Replication>>,
-    /// Each read that waits for the bucket has a clone.
-    pub(crate) cold_reads: Rc<()>,
-    problems: RefCell<Problems>,
-    /// The end of the last stored object, committed or not.
-    stored_end: Cell<Offset>,
-}
-
-impl TierState {
-    pub(crate) fn new(
-        mailbox: mpsc::WeakSender<Write>,
-        replication: Option<Arc<Replication>>,
-    ) -> TierState {
-        let (cold_reads, problems, stored_end) = Default::default();
-        TierState { mailbox, replication, cold_reads, problems, stored_end }
-    }
-
-    pub(crate) fn report_failed_read(&self, reason: &str) {
-        self.problems.borrow_mut().report_failed_read(reason);
-    }
-}
-
-impl<S: Storage> SharedShard<S> {
-    pub(crate) fn manifest(&self) -> Arc<Manifest> {
-        self.progress.borrow().machine.manifest().cloned().unwrap_or_default()
-    }
-
-    pub(crate) fn tier_status(&self) -> TierStatus {
-        let manifest = self.manifest();
-        let lacks_bucket =
-            self.options.borrow().tier.is_none() && manifest.reaches(Offset::FIRST, self.horizon());
-        let problem = self.tier.problems.borrow().first();
-        let problem = lacks_bucket.then(|| NO_BUCKET.to_owned()).or(problem);
-        TierStatus { bucket_bytes: manifest.bytes(), problem }
-    }
-
-    /// `machine` must have only committed commands.
-    pub(crate) fn local_limits(&self, machine: &StateMachine) -> Option<LocalLimits> {
-        let local = self.options.borrow().tier.as_ref()?.local;
-        let sizes = local.bytes_max.into_iter().chain(self.disk_reserve.local_bytes_max());
-        let stored_end = is_planted(Bug::TrimBeforeCommit).then(|| self.tier.stored_end.get());
-        Some(LocalLimits {
-            horizon: self.clock.now().saturating_sub(local.age),
-            bytes_max: sizes.min().unwrap_or(u64::MAX),
-            uploaded_end: machine.uploaded_end().max(stored_end.unwrap_or_default()),
-        })
-    }
-}
 
 /// Dropping it stops the work at any point.
 pub(crate) struct Uploader {

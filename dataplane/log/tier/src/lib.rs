@@ -19,6 +19,7 @@
 
 mod bucket;
 mod cache;
+mod download;
 mod expire;
 mod folder;
 mod manifest;

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 use crate::bucket::TierError;
-use crate::cache::Part;
+use crate::download::Part;
 use crate::folder::Folder;
 use crate::manifest::Manifest;
 use crate::object_ref::ObjectRef;

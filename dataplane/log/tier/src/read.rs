@@ -12,7 +12,7 @@ use shard_log::{Batch, PartialRead, ReadRequest};
 use tokio::time::Instant;
 
 use crate::bucket::TierError;
-use crate::cache::{Part, WAIT_MAX};
+use crate::download::{Part, WAIT_MAX};
 use crate::folder::Folder;
 use crate::manifest::Manifest;
 use crate::object::{Index, IndexRow};

@@ -69,6 +69,13 @@ pub fn causes<'a>(
 mod tests {
     use super::*;
 
+    #[test]
+    fn a_shared_access_signature_is_left_out() {
+        let error =
+            io::Error::other("GET http://a/b?sv=1&sig=a%2Bb&sp=r in 2 s, or ?sig=c: nosig=1");
+        assert_eq!(one_line(&error), "GET http://a/b?sv=1&sig=&sp=r in 2 s, or ?sig= nosig=1");
+    }
+
     #[derive(Debug, thiserror::Error)]
     #[error("{text}")]
     struct Layer {

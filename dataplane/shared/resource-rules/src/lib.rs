@@ -4,6 +4,7 @@
 mod admission;
 mod application;
 pub mod bindings;
+mod bucket_location;
 pub mod delivery;
 mod hidden_streams;
 mod manifest;
@@ -20,6 +21,7 @@ pub use application::{
     application_version, application_version_hash, pending_restore, requested_version,
     restore_of_run, versioned_spec, with_version,
 };
+pub use bucket_location::BucketLocation;
 pub use hidden_streams::{media_stream_spec, source_stream_spec, table_stream_spec};
 pub use manifest::{Manifest, ManifestError, parse_manifests};
 pub use references::{config_map_names, secret_entries, secret_names};

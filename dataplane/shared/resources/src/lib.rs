@@ -9,6 +9,7 @@
 pub mod analytics_app;
 pub mod analytics_snapshot;
 pub mod conditions;
+mod deletion_policy;
 pub mod delivery_stream;
 pub mod face_collection;
 pub mod lease_table;
@@ -26,14 +27,15 @@ use kube_core::CustomResourceExt;
 
 pub use analytics_app::{AnalyticsApp, AnalyticsAppSpec, AnalyticsAppStatus};
 pub use analytics_snapshot::{AnalyticsSnapshot, AnalyticsSnapshotSpec, AnalyticsSnapshotStatus};
+pub use deletion_policy::DeletionPolicy;
 pub use delivery_stream::{DeliveryStream, DeliveryStreamSpec, DeliveryStreamStatus};
 pub use face_collection::FaceCollection;
 pub use lease_table::{LeaseTable, LeaseTableSpec, LeaseTableStatus};
 pub use signaling_channel::{SignalingChannel, SignalingChannelSpec};
 pub use stream::{
-    DeletionPolicy, DistributionStrategy, Encryption, Limits, Mode, ShardLevelMetric, Storage,
-    Stream, StreamConsumer, StreamDataKey, StreamShard, StreamShardPlacement, StreamShardState,
-    StreamSpec, StreamStatus,
+    DistributionStrategy, Encryption, Limits, Mode, ShardLevelMetric, Storage, Stream,
+    StreamConsumer, StreamDataKey, StreamShard, StreamShardPlacement, StreamShardState, StreamSpec,
+    StreamStatus,
 };
 pub use video_stream::{VideoStream, VideoStreamSpec, VideoStreamStatus};
 

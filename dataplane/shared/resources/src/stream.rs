@@ -7,6 +7,7 @@ use kube_derive::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::deletion_policy::DeletionPolicy;
 use crate::pods::PodSettings;
 use crate::schemas;
 use crate::tiered_storage::TieredStorage;
@@ -292,17 +293,6 @@ pub struct Storage {
     /// Delete when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deletion_policy: Option<DeletionPolicy>,
-}
-
-/// What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
-/// stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
-/// when not set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum DeletionPolicy {
-    /// The records are deleted.
-    Delete,
-    /// Volumes stay until their PersistentVolumeClaims are deleted, and objects until you delete them.
-    Retain,
 }
 
 /// The observed state of a stream.

@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analytics_app::{DirectoryLocation, S3Location};
+use crate::deletion_policy::DeletionPolicy;
 use crate::pods::SecretRef;
-use crate::stream::DeletionPolicy;
 
 /// Keeps records in a bucket for their whole retention period, and only the newest ones on disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -211,8 +211,11 @@ proptest! {
     }
 
     #[test]
-    fn replies_in_version_1_name_no_leader(reply in reply()) {
-        prop_assert_eq!(&reply.clone().in_version(REPLICATION_VERSION), &reply);
+    fn replies_lack_what_their_version_does_not_know(reply in reply()) {
+        prop_assert_eq!(&reply.clone().in_version(TIER_VERSION), &reply);
+        let before_tiers = format!("{:?}", reply.clone().in_version(REPLICATION_VERSION));
+        prop_assert_eq!(before_tiers.contains("uploaded_end"), before_tiers.contains("uploaded_end: Offset(0)"));
+        prop_assert_eq!(before_tiers.contains("Some(Leader"), format!("{reply:?}").contains("Some(Leader"));
         let text = format!("{:?}", reply.in_version(1));
         prop_assert!(!text.contains("(NotLeader)") && !text.contains("Some(Leader"), "{}", text);
     }

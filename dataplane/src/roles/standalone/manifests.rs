@@ -12,8 +12,8 @@ use catalog::{
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::bindings::Bindings;
-use resource_rules::tiered_storage::{BucketLocation, require_bucket};
-use resource_rules::{Manifest, SpecError, ValidMode, ValidStream};
+use resource_rules::tiered_storage::require_bucket;
+use resource_rules::{BucketLocation, Manifest, SpecError, ValidMode, ValidStream};
 use resources::tiered_storage::TieredStorage;
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;

@@ -2,14 +2,43 @@
 
 use e2e::bindings::BindingsExample;
 use e2e::cluster::leat::{self, NAMESPACE};
-use e2e::destinations::Server;
+use e2e::cluster::wait;
+use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server};
+use e2e::manual::Page;
 
 use super::installation::helm;
 use crate::deliveries::{host, python, succeeds};
-use crate::{Fixture, install, installed};
+use crate::{Fixture, READY_MAX, install, installed};
 
 /// Restores the installation for the next test when dropped.
 struct ChangedValues;
+
+impl ChangedValues {
+    /// Upgrades the installation with a file of values, and waits until only its new pods run.
+    fn upgrade(values: &str) -> ChangedValues {
+        let selector = "app.kubernetes.io/component in (gateway,operator)";
+        let old_pods = kubectl(&["get", "pods", "-o", "name", "-l", selector]);
+        let (changed, chart) = (ChangedValues, leat::chart());
+        helm(&[
+            "upgrade",
+            "leat",
+            chart.to_str().unwrap(),
+            "--reset-then-reuse-values",
+            "--wait",
+            "-f",
+            values,
+        ]);
+        for pod in old_pods.lines() {
+            kubectl(&["wait", "--for=delete", "--timeout=120s", pod]);
+        }
+        changed
+    }
+}
+
+/// Runs kubectl in the namespace of Leat.
+fn kubectl(args: &[&str]) -> String {
+    installed().cluster.kubectl(&[args, &["-n", NAMESPACE]].concat()).unwrap()
+}
 
 impl Drop for ChangedValues {
     fn drop(&mut self) {
@@ -28,34 +57,12 @@ fn a_pipeline_of_the_api_needs_only_the_chart_and_another_namespace_gets_nothing
         std::fs::write(directory.path().join(name), text).unwrap();
         directory.path().join(name).display().to_string()
     };
-    let kubectl =
-        |args: &[&str]| installed().cluster.kubectl(&[args, &["-n", NAMESPACE]].concat()).unwrap();
     kubectl(&["apply", "-f", &write("secret.yaml", &example.secret)]);
     let own = example.values.replace("[shop, shop-*]", &format!("[{}]", shop.namespace.name()));
     let shared =
         "- {namespaces: ['*'], buckets: [{names: [shared], endpoint: 'http://127.0.0.1:1'}]}";
     let values = write("values.yaml", &format!("{own}\n{shared}\n"));
-    let old_pods = kubectl(&[
-        "get",
-        "pods",
-        "-o",
-        "name",
-        "-l",
-        "app.kubernetes.io/component in (gateway,operator)",
-    ]);
-    let _changed = ChangedValues;
-    helm(&[
-        "upgrade",
-        "leat",
-        leat::chart().to_str().unwrap(),
-        "--reset-then-reuse-values",
-        "--wait",
-        "-f",
-        &values,
-    ]);
-    for pod in old_pods.lines() {
-        kubectl(&["wait", "--for=delete", "--timeout=120s", pod]);
-    }
+    let _changed = ChangedValues::upgrade(&values);
 
     for (fixture, args) in
         [(&shop, &["parquet", "python"][..]), (&shop, &["limits"]), (&other, &["stranger"])]
@@ -83,4 +90,37 @@ fn a_pipeline_of_the_api_needs_only_the_chart_and_another_namespace_gets_nothing
     );
     let copies = r#"go-template={{range .items}}{{with index .data "bound-secrets.json"}}{{base64decode .}}{{end}}{{end}}"#;
     assert_eq!(other.kubectl(&["get", "secrets", "-o", copies]), "{}{}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_default_bucket_of_the_chart_serves_existing_streams_and_pools() {
+    let fixture = Fixture::with_clicks("tiered", 1, "{pool: all}").await;
+    fixture.apply("views", "{pool: all}");
+    let directory = tempfile::tempdir().unwrap();
+    let s3 = Server::s3_at(&directory.path().join("s3"), &host()).unwrap();
+    s3.create_bucket("leat-records");
+    let run = |args: &[&str]| {
+        let mut script = python(&fixture, "streams/tiered_records.py");
+        script.args([args[0], "clicks"]).arg(directory.path().join("acknowledged"));
+        succeeds(script.args(&args[1..]).spawn().unwrap());
+    };
+    run(&["put", "8"]);
+
+    let literals =
+        [format!("--from-literal=id={ACCESS_KEY}"), format!("--from-literal=secret={SECRET_KEY}")];
+    kubectl(&["create", "secret", "generic", "records", &literals[0], &literals[1]]);
+    let page =
+        Page::read("docs/tiered-storage.md").replace("http://minio.storage:9000", &s3.endpoint());
+    let values =
+        page.code("yaml").nth(1).unwrap().replace("localHours: 6", "localBytesPerShard: 1048576");
+    let file = directory.path().join("values.yaml");
+    std::fs::write(&file, values).unwrap();
+    let _changed = ChangedValues::upgrade(file.to_str().unwrap());
+
+    let key = wait("an object", READY_MAX, || Ok(s3.keys("leat-records")?.pop())).unwrap();
+    assert!(key.starts_with(&format!("{}/clicks-", fixture.namespace.name())), "{key}");
+    run(&["check"]);
+    assert!(!fixture.metrics("all-pool-0").unwrap().contains("leat_tier_downloaded_bytes_total 0"));
+    fixture.kubectl(&["delete", "stream/clicks", "--timeout=200s"]);
+    assert_eq!(s3.keys("leat-records").unwrap(), [""; 0]);
 }

@@ -11,6 +11,7 @@ mod outages;
 mod recovery;
 mod replicas;
 mod restarts;
+mod tiers;
 mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 use resources::tiered_storage::{BucketFields, TieredStorage};
 
 use super::{Refusals, bounds};
-use crate::tiered_storage::BucketLocation;
+use crate::bucket_location::BucketLocation;
 
 /// S3 allows keys of 1,024 bytes, and Leat adds up to 280.
 const PREFIX_BYTES_MAX: usize = 700;

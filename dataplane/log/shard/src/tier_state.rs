@@ -1,23 +1,52 @@
-//! What goes wrong with the bucket of a shard, for its status, the metrics and the log.
+//! What the uploader of a shard shares with its other tasks, and what goes wrong with its bucket.
 
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
+use model::Offset;
 use tier::Folder;
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
+use crate::handle::Write;
 use crate::metrics::CountedShard;
+use crate::replication::Replication;
 
+pub(crate) const NO_BUCKET: &str = "older records are in a bucket that neither the stream nor the default names; set tieredStorage again";
 /// The time for which the status shows a failed read.
 const READ_FAILURE_SHOWN: Duration = Duration::from_secs(60);
 
+pub(crate) struct TierState {
+    pub(crate) mailbox: mpsc::WeakSender<Write>,
+    pub(crate) replication: Option<Arc<Replication>>,
+    /// Each read that waits for the bucket has a clone.
+    pub(crate) cold_reads: Rc<()>,
+    pub(crate) problems: RefCell<Problems>,
+    /// The end of the last stored object, committed or not.
+    pub(crate) stored_end: Cell<Offset>,
+}
+
+impl TierState {
+    pub(crate) fn new(
+        mailbox: mpsc::WeakSender<Write>,
+        replication: Option<Arc<Replication>>,
+    ) -> TierState {
+        let (cold_reads, problems, stored_end) = Default::default();
+        TierState { mailbox, replication, cold_reads, problems, stored_end }
+    }
+}
+
 #[derive(Clone, Copy)]
-pub(super) enum Activity {
+pub(crate) enum Activity {
     Upload,
     Deletion,
 }
 
+/// For the status, the metrics and the log.
 #[derive(Default)]
-pub(super) struct Problems {
+pub(crate) struct Problems {
     /// By activity.
     failures: [Option<String>; 2],
     failing: Option<CountedShard>,
@@ -27,13 +56,13 @@ pub(super) struct Problems {
 
 impl Problems {
     /// The most important problem.
-    pub(super) fn first(&self) -> Option<String> {
+    pub(crate) fn first(&self) -> Option<String> {
         let read = self.read_failure.as_ref().filter(|(_, at)| at.elapsed() < READ_FAILURE_SHOWN);
         let others = read.map(|(why, _)| why).into_iter().chain(self.late.as_ref().map(|it| &it.0));
         self.failures.iter().flatten().chain(others).next().cloned()
     }
 
-    pub(super) fn report_failure(&mut self, activity: Activity, folder: &Folder, why: String) {
+    pub(crate) fn report_failure(&mut self, activity: Activity, folder: &Folder, why: String) {
         match activity {
             _ if self.failures[activity as usize].is_some() => {}
             Activity::Upload => tracing::warn!(
@@ -48,7 +77,7 @@ impl Problems {
         self.failing.get_or_insert_with(|| CountedShard::new(gauge));
     }
 
-    pub(super) fn report_success(&mut self, activity: Activity, folder: &Folder) {
+    pub(crate) fn report_success(&mut self, activity: Activity, folder: &Folder) {
         let had_failed = self.failures[activity as usize].take().is_some();
         if had_failed && self.failures.iter().all(Option::is_none) {
             self.failing = None;
@@ -56,7 +85,7 @@ impl Problems {
         }
     }
 
-    pub(super) fn set_late(&mut self, is_late: bool, folder: &Folder) {
+    pub(crate) fn set_late(&mut self, is_late: bool, folder: &Folder) {
         if is_late != self.late.is_some() {
             self.late = is_late.then(|| {
                 let why = format!("uploads to {folder} have not caught up for five minutes");
@@ -66,7 +95,7 @@ impl Problems {
     }
 
     /// Readers retry often, so the same failure is logged once a minute.
-    pub(super) fn report_failed_read(&mut self, why: &str) {
+    pub(crate) fn report_failed_read(&mut self, why: &str) {
         if self.read_failure.as_ref().is_none_or(|(_, at)| READ_FAILURE_SHOWN <= at.elapsed()) {
             tracing::error!("records in a bucket cannot be read: {why}");
             self.read_failure = Some((why.to_owned(), Instant::now()));

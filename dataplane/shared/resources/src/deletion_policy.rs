@@ -1,0 +1,15 @@
+//! The policy for the volumes and the objects of a deleted stream.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
+/// stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
+/// when not set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum DeletionPolicy {
+    /// The records are deleted.
+    Delete,
+    /// Volumes stay until their PersistentVolumeClaims are deleted, and objects until you delete them.
+    Retain,
+}

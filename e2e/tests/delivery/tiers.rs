@@ -1,0 +1,146 @@
+//! Tiered storage with a real S3 server, and with the emulators of Google Cloud Storage and Azure Blob Storage.
+
+use std::process::Command;
+use std::time::Duration;
+
+use e2e::cluster::wait;
+use e2e::small_disk::SmallDisk;
+use e2e::{Leat, Start};
+use rand::RngExt;
+
+use crate::buckets::{self, Emulator};
+use crate::{CREDENTIALS, Site};
+
+const SCRIPT: &str = "streams/tiered_records.py";
+const WAIT_MAX: Duration = Duration::from_secs(120);
+
+fn stream(bucket: &str, local_mib: u32) -> String {
+    format!(
+        "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: clicks}}\n\
+         spec: {{shardCount: 2, tieredStorage: {{{bucket}, localBytesPerShard: {}}}}}\n",
+        local_mib << 20
+    )
+}
+
+fn acknowledged(site: &Site) -> String {
+    site.directory.path().join("acknowledged").display().to_string()
+}
+
+/// Runs a command of `leat`, and returns all that it has printed.
+fn run(leat: &Leat, args: &[&str]) -> String {
+    let mut command = Command::new(e2e::program());
+    let output = command.args(args).args(["--endpoint", &leat.endpoint()]).output().unwrap();
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+fn metric(leat: &Leat, name: &str) -> u64 {
+    let metrics = leat.get("/metrics").unwrap();
+    metrics.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok()).unwrap_or(0)
+}
+
+#[test]
+fn a_stream_holds_20_times_its_disk_while_leat_and_the_server_are_killed() {
+    const DISK_MIB: u32 = 16;
+    let mut site = Site::new();
+    let bucket = format!("s3: {{bucket: lake, endpoint: S3, {CREDENTIALS}}}");
+    // Only the resources are needed from this start.
+    site.leat(&stream(&bucket, 2)).kill();
+    let disk = SmallDisk::mount(&site.directory.path().join("disk"), DISK_MIB).unwrap();
+    let address = format!("127.0.0.1:{}", e2e::free_port().unwrap());
+    let start = Start { data_dir: disk.path().to_owned(), ..site.start(&["--listen", &address]) };
+    let mut leat = Leat::start(&start).unwrap();
+    let (file, mib) = (acknowledged(&site), 20 * DISK_MIB);
+    let mut put =
+        site.script(&leat.endpoint(), SCRIPT, &["put", "clicks", &file, &mib.to_string()]);
+    let mut put = put.spawn().unwrap();
+
+    let (kills, mut random) = (e2e::repetitions(3, 30), e2e::seeded_rng(0));
+    let records = || std::fs::read_to_string(&file).map_or(0, |text| text.lines().count() as u32);
+    for kill in 1..=kills {
+        // There are ten records in a MiB.
+        let is_due = || Ok((kill * mib * 10 / (kills + 1) <= records()).then_some(()));
+        wait("more records", WAIT_MAX, is_due)
+            .unwrap_or_else(|error| panic!("{error}\n{}", leat.log()));
+        site.s3.kill();
+        std::thread::sleep(Duration::from_millis(random.random_range(0..300)));
+        site.s3.restart().unwrap();
+        let uploaded = metric(&leat, "leat_tier_uploaded_bytes_total");
+        let has_resumed =
+            || Ok((uploaded < metric(&leat, "leat_tier_uploaded_bytes_total")).then_some(()));
+        wait("an upload", WAIT_MAX, has_resumed)
+            .unwrap_or_else(|error| panic!("{error}\n{}", leat.log()));
+        std::thread::sleep(Duration::from_millis(random.random_range(0..100)));
+        leat.kill();
+        leat = Leat::start(&start).unwrap();
+    }
+    assert!(put.wait().unwrap().success(), "{}", leat.log());
+    site.python(&leat, SCRIPT, &["check", "clicks", &file]);
+}
+
+/// Writes more than stays on disk, reads it back, and deletes the stream.
+fn keep_and_delete(site: &Site, bucket: &str) {
+    let (leat, file) = (site.leat(&stream(bucket, 1)), acknowledged(site));
+    site.python(&leat, SCRIPT, &["put", "clicks", &file, "24"]);
+    let is_trimmed = || Ok((metric(&leat, "leat_shard_record_bytes") < 6 << 20).then_some(()));
+    wait("the records to leave the disk", WAIT_MAX, is_trimmed).unwrap();
+    site.python(&leat, SCRIPT, &["check", "clicks", &file]);
+    assert!(16 << 20 < metric(&leat, "leat_tier_downloaded_bytes_total"));
+    run(&leat, &["delete", "stream", "clicks", "--yes"]);
+    let is_deleted = || Ok(leat.log().contains("deleted a stream").then_some(()));
+    wait("the deletion", WAIT_MAX, is_deleted)
+        .unwrap_or_else(|error| panic!("{error}\n{}", leat.log()));
+    assert!(2 <= metric(&leat, r#"leat_tier_requests_total{operation="Delete"}"#));
+    assert!(
+        !leat.get("/metrics").unwrap().contains("leat_tier_request_errors_total{"),
+        "{}",
+        leat.log()
+    );
+}
+
+#[test]
+fn s3_keeps_records_until_their_stream_is_deleted() {
+    let site = Site::new();
+    keep_and_delete(
+        &site,
+        &format!("s3: {{bucket: lake, prefix: a/b-, endpoint: S3, {CREDENTIALS}}}"),
+    );
+    assert_eq!(site.s3.keys("lake").unwrap(), [""; 0]);
+}
+
+#[test]
+fn google_cloud_storage_keeps_records_until_their_stream_is_deleted() {
+    let site = Site::new();
+    let Emulator { server: _server, destination, .. } = buckets::google(&site);
+    keep_and_delete(&site, &format!("{destination}}}"));
+}
+
+#[test]
+fn azure_blob_storage_keeps_records_until_their_stream_is_deleted() {
+    let site = Site::new();
+    let Emulator { server: _server, destination, .. } = buckets::azure(&site);
+    keep_and_delete(&site, &format!("{destination}}}"));
+}
+
+#[test]
+fn a_wrong_key_is_reported_and_loses_nothing() {
+    let site = Site::new();
+    let right = stream(&format!("s3: {{bucket: lake, endpoint: S3, {CREDENTIALS}}}"), 1);
+    let (leat, file) = (site.leat(&right.replace("key: secret", "key: id")), acknowledged(&site));
+    site.python(&leat, SCRIPT, &["put", "clicks", &file, "8"]);
+    let is_reported =
+        || Ok(Some(run(&leat, &["get", "streams"])).filter(|it| it.contains("warning")));
+    let report = wait("the report", WAIT_MAX, is_reported).unwrap();
+    assert!(
+        report.contains("s3://lake/clicks-") && report.contains("SignatureDoesNotMatch"),
+        "{report}"
+    );
+    assert!(0 < metric(&leat, "leat_tier_failing_shards"));
+    site.python(&leat, SCRIPT, &["check", "clicks", &file]);
+    leat.kill();
+
+    let leat = site.leat(&right);
+    let is_uploaded =
+        || Ok(run(&leat, &["get", "streams"]).contains("in the bucket").then_some(()));
+    wait("the uploads", WAIT_MAX, is_uploaded).unwrap();
+    site.python(&leat, SCRIPT, &["check", "clicks", &file]);
+}
