@@ -40,7 +40,7 @@ fn metric(leat: &Leat, name: &str) -> u64 {
 
 #[test]
 fn a_stream_holds_20_times_its_disk_while_leat_and_the_server_are_killed() {
-    const DISK_MIB: u32 = 16;
+    const DISK_MIB: u32 = 32;
     let mut site = Site::new();
     let bucket = format!("s3: {{bucket: lake, endpoint: S3, {CREDENTIALS}}}");
     // Only the resources are needed from this start.
@@ -81,7 +81,9 @@ fn a_stream_holds_20_times_its_disk_while_leat_and_the_server_are_killed() {
 fn keep_and_delete(site: &Site, bucket: &str) {
     let (leat, file) = (site.leat(&stream(bucket, 1)), acknowledged(site));
     site.python(&leat, SCRIPT, &["put", "clicks", &file, "24"]);
-    let is_trimmed = || Ok((metric(&leat, "leat_shard_record_bytes") < 6 << 20).then_some(()));
+    let is_small = || (1..8 << 20).contains(&metric(&leat, "leat_shard_record_bytes"));
+    let is_uploaded = || 21 << 20 < metric(&leat, "leat_tier_uploaded_bytes_total");
+    let is_trimmed = || Ok((is_uploaded() && is_small()).then_some(()));
     wait("the records to leave the disk", WAIT_MAX, is_trimmed).unwrap();
     site.python(&leat, SCRIPT, &["check", "clicks", &file]);
     assert!(16 << 20 < metric(&leat, "leat_tier_downloaded_bytes_total"));

@@ -194,7 +194,7 @@ async fn a_missing_or_damaged_object_is_an_error_that_names_it() {
 async fn expired_records_and_shards_leave_no_objects() {
     let site = Site::new();
     let leat = Leat::start(&site.start()).unwrap();
-    apply(&leat, &format!("{TIERED}}}"));
+    apply(&leat, &format!("{TIERED}, uploadIntervalSeconds: 5}}"));
     fill(&leat);
     split(&rust_sdk(&leat.endpoint()), "clicks").await;
     fill(&leat);

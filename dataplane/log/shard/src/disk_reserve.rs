@@ -18,6 +18,9 @@ const LOW_BYTES_MAX: u64 = 16 << 30;
 /// With little space, a shard keeps uploaded records in at most this part of what is left.
 const LOCAL_DIVISOR: u64 = 64;
 const CHECK_PAUSE: Duration = Duration::from_millis(50);
+/// Close to the reserve, the writes of a longer pause could take all of a small one.
+const NEAR_BYTES: u64 = 64 << 20;
+const NEAR_CHECK_PAUSE: Duration = Duration::from_millis(2);
 
 #[derive(Default)]
 pub(crate) struct DiskReserve {
@@ -75,7 +78,8 @@ impl DiskReserve {
                     None => tracing::info!(%directory, "the disk has space for records again"),
                 }
             }
-            tokio::time::sleep(CHECK_PAUSE).await;
+            let is_near = reached.is_none() && usable.is_some_and(|bytes| bytes < NEAR_BYTES);
+            tokio::time::sleep(if is_near { NEAR_CHECK_PAUSE } else { CHECK_PAUSE }).await;
             if reached.is_none() {
                 self.written.notified().await;
             }

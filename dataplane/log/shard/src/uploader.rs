@@ -7,13 +7,14 @@
 //!
 //! Each step can be repeated, also by a former leader. A failure never fails the shard: the records stay on disk.
 
+use std::cell::RefMut;
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
 use model::Offset;
 use planted::{Bug, is_planted};
-use shard_log::{READ_AHEAD_BYTES_MAX, ReadRequest, Reader};
+use shard_log::{LocalLimits, READ_AHEAD_BYTES_MAX, ReadRequest, Reader};
 use storage::Storage;
 use tier::{Change, ObjectBuilder, TierError};
 use tokio::sync::oneshot;
@@ -21,11 +22,11 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::abort::or_abort;
-use crate::error::chain;
+use crate::error::{AppendError, Unavailable, chain};
 use crate::handle::{TierOptions, Write};
 use crate::machine::Command;
 use crate::shared::SharedShard;
-use crate::tier_state::Activity;
+use crate::tier_state::{Activity, Problems};
 
 /// The time between two checks of the records that wait.
 const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
@@ -74,6 +75,8 @@ enum StepError {
     Log(String),
     #[error("uploads begin when pod {0} runs this version of Leat")]
     OldPod(String),
+    #[error("the disk has no room to commit a change of the bucket; free a few MiB on it")]
+    DiskFull,
     /// The state of the shard has changed, or the shard reports its own failure.
     #[error("the step was interrupted")]
     Interrupted,
@@ -127,23 +130,27 @@ impl<S: Storage> Worker<S> {
         result: Result<(), StepError>,
         pause: &mut Duration,
     ) -> bool {
-        let (problems, folder) = (&self.shard.tier.problems, &self.options.folder);
+        let folder = &self.options.folder;
         match result {
             Ok(()) => {
-                problems.borrow_mut().report_success(activity, folder);
+                self.problems().report_success(activity, folder);
                 *pause = RETRY_PAUSE_MIN;
                 return true;
             }
             Err(StepError::Interrupted) => {}
-            Err(error) => problems.borrow_mut().report_failure(activity, folder, error.to_string()),
+            Err(error) => self.problems().report_failure(activity, folder, error.to_string()),
         }
         sleep(*pause).await;
         *pause = (*pause * 2).min(RETRY_PAUSE_MAX);
         false
     }
 
+    fn problems(&self) -> RefMut<'_, Problems> {
+        self.shard.tier.problems.borrow_mut()
+    }
+
     fn set_late(&self, is_late: bool) {
-        self.shard.tier.problems.borrow_mut().set_late(is_late, &self.options.folder);
+        self.problems().set_late(is_late, &self.options.folder);
     }
 
     async fn until_leading(&self) -> Reader<S> {
@@ -174,11 +181,7 @@ impl<S: Storage> Worker<S> {
             let reader = self.until_leading().await;
             let backlog = self.backlog(&reader);
             if backlog.is_empty() {
-                self.shard
-                    .tier
-                    .problems
-                    .borrow_mut()
-                    .report_success(Activity::Upload, &self.options.folder);
+                self.problems().report_success(Activity::Upload, &self.options.folder);
                 self.set_late(false);
                 let _ = progress.changed().await;
                 has_waited = true;
@@ -208,19 +211,16 @@ impl<S: Storage> Worker<S> {
         let (from, end) = (backlog.start, backlog.end);
         let first = reader.read(&ReadRequest { from, end, bytes_max: 1, records_max: 1 }).await;
         let first = first.map_err(|error| self.log_failed(from, &error))?;
-        Ok(first
-            .first()
-            .map_or(Duration::ZERO, |it| self.shard.clock.now().since(it.header().timestamp)))
+        let arrival = first.first().map(|batch| batch.header().timestamp);
+        Ok(arrival.map_or(Duration::ZERO, |it| self.shard.clock.now().since(it)))
     }
 
     /// True if the records from `from` on must not wait for the interval.
     fn is_urgent(&self, reader: &Reader<S>, from: Offset) -> bool {
         let machine = &self.shard.progress.borrow().machine;
+        let is_too_large = |limits: LocalLimits| limits.bytes_max < reader.size_bytes();
         let blocks_trim = reader.oldest_sealed_end().is_some_and(|end| from < end)
-            && self
-                .shard
-                .local_limits(machine)
-                .is_some_and(|it| it.bytes_max < reader.size_bytes());
+            && self.shard.local_limits(machine).is_some_and(is_too_large);
         let backlog_bytes_max = self.options.folder.tiering().limits.backlog_bytes;
         blocks_trim
             || machine.closed_at().is_some()
@@ -336,6 +336,10 @@ impl<S: Storage> Worker<S> {
         let write = Write::Command { command: Command::Manifest(change), lease: None, reply };
         let mailbox = self.shard.tier.mailbox.upgrade().ok_or(StepError::Interrupted)?;
         mailbox.send(write).await.map_err(|_| StepError::Interrupted)?;
-        committed.await.ok().and_then(Result::ok).map(drop).ok_or(StepError::Interrupted)
+        match committed.await {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(AppendError::Unavailable(Unavailable::DiskFull))) => Err(StepError::DiskFull),
+            _ => Err(StepError::Interrupted),
+        }
     }
 }

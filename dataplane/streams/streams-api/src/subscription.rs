@@ -452,6 +452,10 @@ impl Subscription {
             ErrorCode::ResourceNotFoundException
             | ErrorCode::ResourceInUseException
             | ErrorCode::KmsNotFoundException => error.clone(),
+            // Such a message can name an object that a person has to restore.
+            ErrorCode::ServiceUnavailable => {
+                ApiError::new(ErrorCode::InternalFailureException, error.message.clone())
+            }
             // The client does not see the details of internal errors.
             _ => ApiError::new(ErrorCode::InternalFailureException, "Internal service failure."),
         };
