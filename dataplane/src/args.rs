@@ -8,8 +8,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
 use model::FormatLevel;
 use resource_rules::bindings::{self, Bindings, ClusterBindings};
-#[cfg(feature = "kubernetes")]
 use resource_rules::tiered_storage;
+use resources::tiered_storage::TieredStorage;
 use storage::Backend;
 use telemetry::LogFormat;
 
@@ -308,10 +308,17 @@ pub(crate) struct PodArgs {
     /// Listen on this address. The default is all IPv4 and IPv6 addresses.
     #[arg(long, value_name = "IP", default_value = "::")]
     pub(crate) listen: IpAddr,
+    /// The default for streams and video streams that name no bucket.
+    #[arg(long, env = tiered_storage::VARIABLE, value_name = "JSON", value_parser = tiered_storage::parse_cluster_default)]
+    pub(crate) tiered_storage: Option<TieredStorage>,
 }
 
 #[cfg(feature = "kubernetes")]
 impl PodArgs {
+    pub(crate) fn default_tier(&self) -> Option<TieredStorage> {
+        Some(tiered_storage::for_namespace(self.tiered_storage.clone()?, &self.namespace))
+    }
+
     pub(crate) fn read_config(&self) -> anyhow::Result<node_config::NodeConfig> {
         let text = std::fs::read_to_string(&self.config);
         let text =
@@ -327,9 +334,6 @@ pub(crate) struct StreamArgs {
     /// Raise the format level of the volume to this one, or to the highest below it that this version has.
     #[arg(long, env = FormatLevel::VARIABLE, value_name = "LEVEL", default_value_t = 1)]
     pub(crate) format_level: u32,
-    /// The tiered storage of streams that name no bucket.
-    #[arg(long, env = tiered_storage::VARIABLE, value_name = "JSON", value_parser = tiered_storage::parse_cluster_default)]
-    pub(crate) tiered_storage: Option<resources::tiered_storage::TieredStorage>,
     /// The bindings of the namespace, for the buckets of tiered storage.
     #[arg(long, env = bindings::VARIABLE, value_name = "JSON", default_value = "[]", value_parser = bindings::parse_json)]
     pub(crate) bindings: Bindings,
@@ -408,6 +412,9 @@ pub(crate) struct GatewayArgs {
     /// The bindings of all namespaces.
     #[arg(long, env = bindings::VARIABLE, value_name = "JSON", default_value = "[]")]
     pub(crate) bindings: ClusterBindings,
+    /// The default of tiered storage, for video streams that name no bucket.
+    #[arg(long, env = tiered_storage::VARIABLE, value_name = "JSON", value_parser = tiered_storage::parse_cluster_default)]
+    pub(crate) tiered_storage: Option<TieredStorage>,
     /// Do not serve the web console at /console/.
     #[arg(long)]
     pub(crate) no_console: bool,

@@ -29,7 +29,6 @@ use manifests::{ApplyFiles, ManifestService};
 use own_streams::OwnStreams;
 
 pub(crate) mod analytics;
-pub(crate) mod buckets;
 mod inspection;
 pub(crate) mod intake;
 pub(crate) mod manifests;

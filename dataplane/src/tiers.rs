@@ -1,10 +1,13 @@
-//! Connects the tiered storage of streams to object stores.
+//! Connects the tiered storage of streams, and the warm storage of video streams, to object stores.
+
+use std::sync::Arc;
 
 use connectors::ObjectStores;
 use prometheus_client::registry::Registry;
 use resources::tiered_storage::TieredStorage;
 use shard_manager::Tiers;
 use tier::{Limits, Metrics, Tiering};
+use video_store::Buckets;
 
 use crate::budgets::Budgets;
 
@@ -16,4 +19,11 @@ pub(crate) fn start(
 ) -> Tiers {
     let tiering = Tiering::new(Limits::within(budgets.tier << 20), Metrics::register(registry));
     Tiers::new(tiering, default, Box::new(move |bucket| stores.open_for_own_data(bucket)))
+}
+
+pub(crate) fn warm_buckets(stores: ObjectStores, default: Option<TieredStorage>) -> Arc<Buckets> {
+    Buckets::new(
+        default,
+        Box::new(move |bucket| Box::pin(std::future::ready(Ok(stores.open_for_own_data(&bucket))))),
+    )
 }

@@ -2064,12 +2064,149 @@ spec:
                 description: Keeps a copy of each fragment in a bucket. retentionSizeMiB then limits only the disk.
                 nullable: true
                 properties:
+                  azureBlob:
+                    description: A container in Azure Blob Storage.
+                    nullable: true
+                    properties:
+                      account:
+                        description: The storage account.
+                        maxLength: 24
+                        minLength: 3
+                        pattern: ^[a-z0-9]+$
+                        type: string
+                      accountKeyRef:
+                        description: |-
+                          The Secret entry with the account key. The pod's own identity when neither this nor
+                          sasTokenRef is set; with endpoint, no authentication.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      container:
+                        description: The container.
+                        maxLength: 63
+                        minLength: 3
+                        type: string
+                      endpoint:
+                        description: The URL of an emulator, with the account if its paths contain it. Azure's when not set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      prefix:
+                        description: The start of object keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      sasTokenRef:
+                        description: The Secret entry with a shared access signature.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - account
+                    - container
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set accountKeyRef or sasTokenRef, not both
+                      rule: '!has(self.accountKeyRef) || !has(self.sasTokenRef)'
+                  directory:
+                    description: A directory. Only for leat standalone.
+                    nullable: true
+                    properties:
+                      path:
+                        description: The directory. A relative path begins at --files-dir.
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      prefix:
+                        description: The start of the paths of files. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                    required:
+                    - path
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'directory is for leat standalone: on Kubernetes, use a bucket'
+                      rule: '!has(self.path)'
                   enabled:
                     description: True to copy new fragments. With false, earlier copies are still read. true when not set.
                     nullable: true
                     type: boolean
+                  gcs:
+                    description: A bucket in Google Cloud Storage.
+                    nullable: true
+                    properties:
+                      bucket:
+                        description: The bucket.
+                        maxLength: 222
+                        minLength: 3
+                        type: string
+                      endpoint:
+                        description: The URL of an emulator. Google's when not set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      prefix:
+                        description: The start of object keys. Empty when not set.
+                        maxLength: 1024
+                        nullable: true
+                        type: string
+                      serviceAccountRef:
+                        description: |-
+                          The Secret entry with the key file of a service account, JSON. The pod's own identity when
+                          not set; with endpoint, no authentication.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key of the entry in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - bucket
+                    type: object
                   s3:
-                    description: The bucket for the fragments. On Kubernetes, it needs credentials.
+                    description: |-
+                      A bucket in Amazon S3, or in another server with its API. Without any bucket, the video stream
+                      uses the default of tiered storage. On Kubernetes, each bucket needs credentials.
+                    nullable: true
                     properties:
                       bucket:
                         description: The bucket.
@@ -2158,9 +2295,10 @@ spec:
                     required:
                     - bucket
                     type: object
-                required:
-                - s3
                 type: object
+                x-kubernetes-validations:
+                - message: set only one of s3, gcs and azureBlob
+                  rule: '[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.directory)].filter(it, it).size() <= 1'
             type: object
             x-kubernetes-validations:
             - message: 'storage.className cannot be changed: create another VideoStream'

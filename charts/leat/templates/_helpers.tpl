@@ -94,6 +94,16 @@ leat-tls
 - name: LEAT_BINDINGS
   value: {{ toJson . | quote }}
 {{- end }}
+{{- with .Values.tieredStorage }}
+{{- if or .s3 .gcs .azureBlob }}
+{{- $default := deepCopy . }}
+{{- range list "s3" "gcs" "azureBlob" "localBytesPerShard" }}
+{{- if not (get $default .) }}{{ $_ := unset $default . }}{{ end }}
+{{- end }}
+- name: LEAT_TIERED_STORAGE
+  value: {{ toJson $default | quote }}
+{{- end }}
+{{- end }}
 {{- with .Values.egress }}
 {{- if .proxy }}
 - name: LEAT_PROXY

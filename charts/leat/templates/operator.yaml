@@ -106,16 +106,6 @@ spec:
         {{- with include "leat.destinations" . | trim }}
         {{- . | nindent 8 }}
         {{- end }}
-        {{- with .Values.tieredStorage }}
-        {{- if or .s3 .gcs .azureBlob }}
-        {{- $default := deepCopy . }}
-        {{- range list "s3" "gcs" "azureBlob" "localBytesPerShard" }}
-        {{- if not (get $default .) }}{{ $_ := unset $default . }}{{ end }}
-        {{- end }}
-        - name: LEAT_TIERED_STORAGE
-          value: {{ toJson $default | quote }}
-        {{- end }}
-        {{- end }}
         {{- with .Values.flink.storage.secretName }}
         - name: FLINK_ACCESS_KEY_ID
           valueFrom:

@@ -5,18 +5,16 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
-use connectors::{MissingSecret, ObjectStores, Secrets, Stores};
+use connectors::{MissingSecret, ObjectStores, Secrets};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client, ResourceExt};
 use resource_rules::bindings::Bindings;
-use resource_rules::delivery::S3Bucket;
 use resource_rules::names::FIELD_MANAGER;
-use resource_rules::secret_names;
+use resource_rules::warm_storage::gateway_secrets;
 use resources::pods::SecretRef;
 use tokio::sync::Mutex;
-
-use crate::services::buckets::BucketReader;
+use video_store::OpenBucket;
 
 /// The interval between two reads of a Secret, and so the longest delay until a change takes effect.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
@@ -138,32 +136,29 @@ impl NamespaceSecrets {
     }
 }
 
-/// Reads the buckets of a namespace in a process that serves all namespaces. It keeps no Secrets, only clients.
-pub(crate) fn buckets(
+/// Opens the buckets of a namespace in a process that serves all namespaces. It keeps no Secrets, only clients.
+pub(crate) fn open_bucket(
     client: Client,
     namespace: &str,
     region: &str,
     bindings: Arc<Bindings>,
-) -> Arc<BucketReader> {
+) -> OpenBucket {
     let (namespace, region) = (namespace.to_owned(), region.to_owned());
-    Arc::new(BucketReader::new(Box::new(move |location| {
+    Box::new(move |bucket| {
         let (client, namespace, region) = (client.clone(), namespace.clone(), region.clone());
         let bindings = Arc::clone(&bindings);
         Box::pin(async move {
-            let bucket =
-                bindings.bucket(&S3Bucket::from(&location)).map_err(|error| error.to_string())?;
-            // The identity of this process is not for the buckets of users.
-            let credentials = bucket.credentials.ok_or("the bucket has no credentials")?;
-            let mut names = secret_names(&credentials);
-            names.extend(bucket.tls.authorities.map(|of| of.name));
-            let secrets = match credentials.access_key_id_ref.is_bound {
+            let entries = gateway_secrets(&bucket, &bindings).map_err(|error| error.to_string())?;
+            let entries = entries.ok_or("the bucket has no credentials")?;
+            let names = entries.iter().map(|entry| entry.name.clone()).collect();
+            let secrets = match entries.first().is_some_and(|credentials| credentials.is_bound) {
                 true => NamespaceSecrets::read_bound(client, &names).await,
                 false => NamespaceSecrets::read(client, &namespace, &names).await,
             };
             let stores = ObjectStores::new(Arc::new(secrets), &region).with_bindings(bindings);
-            Ok(Arc::new(stores) as Arc<dyn Stores>)
+            Ok(stores.open_for_own_data(&bucket))
         })
-    })))
+    })
 }
 
 /// True for Secrets of Leat itself. They contain access keys and the cluster's keys, which must never be sent to a
@@ -195,8 +190,8 @@ mod tests {
 
     use connectors::testing::{Server, reply};
     use resource_rules::bindings::parse_json;
+    use resource_rules::delivery::Bucket;
     use serde_json::json;
-    use video_store::Buckets;
 
     use super::*;
 
@@ -263,14 +258,16 @@ mod tests {
             {"names": ["warm"], "endpoint": s3.url, "credentials": {"accessKeyIdRef": key, "secretAccessKeyRef": key}},
             {"endpoint": s3.url},
         ]}]);
-        let reader = buckets(
+        let open = open_bucket(
             api_server(),
             "web",
             "us-east-1",
             Arc::new(parse_json(&bound.to_string()).unwrap()),
         );
         let read = async |name: &str| {
-            reader.read(&serde_json::from_value(json!({"bucket": name})).unwrap(), "a", 2).await
+            let location: resources::analytics_app::S3Location =
+                serde_json::from_value(json!({"bucket": name})).unwrap();
+            open(Bucket::S3((&location).into())).await?.get("a", 0..2).await
         };
         assert_eq!(read("warm").await, Ok(Some("ok".into())));
         assert!(s3.received()[0].header("authorization").unwrap().contains("Credential=open/"));

@@ -39,6 +39,13 @@ pub(crate) async fn run(args: &DeleteArgs) -> anyhow::Result<()> {
     }
     client.call::<Value>(operation, &request).await.with_context(failed)?;
     print(&format!("{noun}/{name} deleted"));
+    if matches!(args.kind, ResourceKind::Streams)
+        && deletion(&client, args.kind, name).await.is_ok()
+    {
+        eprintln!(
+            "note: the stream stays DELETING until its data is gone; if this lasts, the server's log says why"
+        );
+    }
     Ok(())
 }
 

@@ -250,11 +250,11 @@ async fn size_cells(leat: Option<&Client>, name: &Value) -> Option<[String; 2]> 
     if let Some(problem) = sizes["BucketProblem"].as_str() {
         eprintln!("warning: stream {}: {problem}", cell(name));
     }
-    let on_disk = match bytes("BucketBytes") {
-        None | Some(HumanBytes(0)) => on_disk,
-        Some(bucket) => format!("{on_disk} ({bucket} in the bucket)"),
-    };
-    (sizes["UnavailableShards"] == 0).then_some([bytes("RecordBytes")?.to_string(), on_disk])
+    let data = bytes("RecordBytes")?;
+    (sizes["UnavailableShards"] == 0).then_some(match bytes("BucketBytes") {
+        None | Some(HumanBytes(0)) => [data.to_string(), on_disk],
+        Some(bucket) => [format!("{data} local"), format!("{on_disk} ({bucket} in the bucket)")],
+    })
 }
 
 async fn describe_delivery(

@@ -99,6 +99,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         replicas: args.default_replicas,
         lacks_flink_bucket: args.no_flink_bucket,
         bindings: args.bindings,
+        tiered_storage: args.tiered_storage,
         connector: Arc::new(connector.clone()),
         turn: args.turn.open()?,
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),

@@ -160,7 +160,8 @@ impl Pod {
             changes.mark_unchanged();
             let assigned =
                 cache.select(|it| W::stateful_set(it).as_ref() == Some(&self.stateful_set));
-            let secrets = assigned.iter().flat_map(|it| secret_names(it.resource.spec())).collect();
+            let mut secrets = secret_names(&self.args.pod.tiered_storage);
+            secrets.extend(assigned.iter().flat_map(|it| secret_names(it.resource.spec())));
             tokio::select! {
                 () = self.secrets.refresh(&secrets) => {}
                 () = &mut stopped => break,

@@ -199,6 +199,7 @@ pub(crate) async fn serve(
     let stores = connectors::ObjectStores::new(Arc::clone(&config) as _, &args.region)
         .with_bindings(Arc::clone(&bindings))
         .with_files_dir(Some(files_dir.clone()));
+    let warm_buckets = crate::tiers::warm_buckets(stores.clone(), default_tier.clone());
     let tiers =
         crate::tiers::start(stores, default_tier.clone(), Budgets::of_standalone(), &mut registry);
     let parts = DeliveryParts {
@@ -232,7 +233,7 @@ pub(crate) async fn serve(
     let delivery_errors = DeliveryErrors::default();
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
-    let video_store = videos.store(&shared, Arc::clone(&context.stores));
+    let video_store = videos.store(&shared, warm_buckets);
     let video_reports = video_tasks::Reports::default();
     let connector = Channels::default();
     let available_bytes = crate::budgets::available_bytes() as u64;

@@ -23,7 +23,7 @@ use node_config::{
 };
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
-use resource_rules::{secret_names, tiered_storage};
+use resource_rules::secret_names;
 use resources::tiered_storage::TieredStorage;
 use rustls::server::Acceptor;
 use shard::peers::{LinkServer, Links, ServeOptions, serve};
@@ -69,6 +69,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(data_dir), &mut registry);
     let budgets = Budgets::of_pod();
+    let default_tier = args.pod.default_tier();
     let (pod, namespace) = (args.pod.pod, args.pod.namespace);
     let connectors = PodConnectors::new(Arc::clone(&tls));
     let replication =
@@ -89,7 +90,6 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &namespace));
     let stores = ObjectStores::new(Arc::clone(&secrets) as _, aws::DEFAULT_REGION)
         .with_bindings(Arc::new(args.bindings));
-    let default_tier = args.tiered_storage.map(|it| tiered_storage::for_namespace(it, &namespace));
     let tiers = crate::tiers::start(stores, default_tier.clone(), budgets, &mut registry);
     let readiness = Readiness::default();
     let admin = peer::listen((args.pod.listen, ADMIN_PORT))?;

@@ -21,7 +21,7 @@ pub(crate) fn of_namespace(
     (streams, videos): (&Arc<Streams>, &Arc<ResourceCache<resources::VideoStream>>),
     namespace: &str,
     new_replicas: u32,
-    buckets: Arc<dyn Buckets>,
+    buckets: Arc<Buckets>,
 ) -> VideoStore {
     VideoStore::new(VideoStoreOptions {
         catalog: Arc::new(Namespace::new(videos, namespace).with_replicas(new_replicas)),

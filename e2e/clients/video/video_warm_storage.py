@@ -78,6 +78,8 @@ def main(endpoint: str, step: str) -> None:
     playlist = get(session, f"getHLSMediaPlaylist.m3u8?{session.split('?')[1]}&TrackNumber=1").decode()
     page, first = re.findall("^getMP4MediaFragment.*", playlist, re.MULTILINE)[0], keys()[0]
     intact = s3.get_object(Bucket="lake", Key=first)["Body"].read()
+    # The name of the codec is in the header, and that of the encoder in the first picture.
+    assert [b"V_MPEG4" in intact, b"x264" in intact] == 2 * [first.endswith(".mkv")], first
     # Players notice a damaged copy as soon as the fragment has left the disk.
     s3.put_object(Bucket="lake", Key=first, Body=intact[:-100] + bytes(100))
     wait("a read from the bucket", lambda: status(session, page) == 503)

@@ -124,6 +124,28 @@ fn azure_blob_storage_keeps_records_until_their_stream_is_deleted() {
 }
 
 #[test]
+fn a_delivery_stream_and_a_deletion_report_what_they_cannot_reach() {
+    let site = Site::new();
+    let (leat, file) = (site.leat(&stream("directory: {path: records}", 1)), acknowledged(&site));
+    site.python(&leat, SCRIPT, &["put", "clicks", &file, "16"]);
+    let is_trimmed = || Ok((metric(&leat, "leat_shard_record_bytes") < 8 << 20).then_some(()));
+    wait("the records to leave the disk", WAIT_MAX, is_trimmed).unwrap();
+    leat.stop().unwrap();
+
+    let leat = site.leat(
+        "{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {name: clicks}, spec: {shardCount: 2}}\n---\n\
+         {apiVersion: leat.dev/v1alpha1, kind: DeliveryStream, metadata: {name: copy}, spec: \
+         {source: {stream: {name: clicks, startingPosition: TRIM_HORIZON}}, destination: {directory: {path: copy}}}}",
+    );
+    let is_reported =
+        || Ok(run(&leat, &["get", "deliveries"]).contains("set tieredStorage again").then_some(()));
+    wait("the report", WAIT_MAX, is_reported).unwrap();
+    run(&leat, &["delete", "delivery", "copy", "--yes"]);
+    run(&leat, &["delete", "stream", "clicks", "--yes"]);
+    assert!(leat.log().contains("its objects stay; delete the folder clicks-"), "{}", leat.log());
+}
+
+#[test]
 fn a_wrong_key_is_reported_and_loses_nothing() {
     let site = Site::new();
     let right = stream(&format!("s3: {{bucket: lake, endpoint: S3, {CREDENTIALS}}}"), 1);

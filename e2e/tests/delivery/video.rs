@@ -44,6 +44,15 @@ spec:
 
 #[test]
 fn fragments_that_have_left_the_disk_are_read_from_warm_storage() {
+    use_warm_storage("", ".mkv");
+}
+
+#[test]
+fn warm_storage_keeps_encrypted_fragments_encrypted() {
+    use_warm_storage("encryption: {keyId: alias/aws/kinesis}", ".encrypted");
+}
+
+fn use_warm_storage(setting: &str, extension: &str) {
     let mut site = Site::new();
     let leat = site.leat(&format!(
         "apiVersion: leat.dev/v1alpha1
@@ -52,6 +61,7 @@ metadata: {{name: archive}}
 spec:
   retentionHours: 1
   retentionSizeMiB: 64
+  {setting}
   warmStorage: {{s3: {{bucket: lake, endpoint: S3, prefix: video/, {CREDENTIALS}}}}}
 "
     ));
@@ -61,6 +71,7 @@ spec:
     let leat = e2e::Leat::start(&site.start(&[])).unwrap();
     site.s3.restart().unwrap();
     site.python(&leat, "video/video_warm_storage.py", &[&leat.endpoint(), "read"]);
+    assert!(site.s3.keys("lake").unwrap().pop().unwrap().ends_with(extension));
     leat.stop().unwrap();
 }
 

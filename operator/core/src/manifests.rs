@@ -76,12 +76,19 @@ pub struct Settings {
 impl Settings {
     pub(crate) fn installation(&self, namespace: &str) -> Installation {
         let bindings = self.bindings.of_namespace(namespace).into();
-        Installation { lacks_flink_bucket: self.flink_storage.is_none(), bindings }
+        let tiered_storage = self.tiered_storage.clone();
+        Installation { lacks_flink_bucket: self.flink_storage.is_none(), bindings, tiered_storage }
     }
 
     /// True if one of these streams has tiered storage.
     pub fn has_bucket<'a>(&self, mut streams: impl Iterator<Item = &'a Stream>) -> bool {
         streams.any(|stream| TierSettings::of(stream, self.tiered_storage.as_ref()).is_some())
+    }
+
+    /// The default of tiered storage, if the pods of the set can use its bucket.
+    fn default_tier_of(&self, set: &NodeSet) -> Option<&TieredStorage> {
+        let uses_bucket = set.has_egress && matches!(set.role, PodRole::Stream | PodRole::Video);
+        self.tiered_storage.as_ref().filter(|_| uses_bucket)
     }
 
     fn bindings_of(&self, set: &NodeSet) -> Bindings {

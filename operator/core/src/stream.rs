@@ -352,9 +352,7 @@ fn node_set(
         (stream.spec.storage.clone().unwrap_or_default(), stream.spec.pool.is_some());
     let members = std::iter::once(stream).chain(&observed.neighbours);
     let has_egress = settings.has_bucket(members.clone());
-    let tiers = members.filter_map(|it| it.spec.tiered_storage.as_ref());
-    let tiers: Vec<_> =
-        tiers.chain(settings.tiered_storage.as_ref().filter(|_| has_egress)).collect();
+    let tiers = Vec::from_iter(members.filter_map(|it| it.spec.tiered_storage.as_ref()));
     NodeSet {
         role: PodRole::Stream,
         name: names::stateful_set(stream),

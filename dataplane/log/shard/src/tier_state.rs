@@ -98,7 +98,8 @@ impl Problems {
     pub(crate) fn report_failed_read(&mut self, why: &str) {
         if self.read_failure.as_ref().is_none_or(|(_, at)| READ_FAILURE_SHOWN <= at.elapsed()) {
             tracing::error!("records in a bucket cannot be read: {why}");
-            self.read_failure = Some((why.to_owned(), Instant::now()));
+            self.read_failure =
+                Some((format!("a read failed within the last minute: {why}"), Instant::now()));
         }
     }
 }

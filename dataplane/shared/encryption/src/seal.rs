@@ -22,7 +22,7 @@ use crate::master::aes;
 const SALT_BYTES: usize = 16;
 const COUNT_BYTES: usize = 8;
 const HEAD_BYTES: usize = 4 + SALT_BYTES + COUNT_BYTES;
-const TAG_BYTES: usize = 16;
+pub(crate) const TAG_BYTES: usize = 16;
 /// The bytes that sealing adds to a payload.
 pub const SEAL_BYTES: usize = HEAD_BYTES + TAG_BYTES;
 /// The maximum number of batch keys that an [`Opener`] caches.
@@ -133,7 +133,7 @@ fn batch_key(data_key: &DataKey, salt: &Salt) -> LessSafeKey {
     aes(derived.as_ref().try_into().expect("SHA-256 gives 32 bytes"))
 }
 
-fn nonce(count: u64) -> Nonce {
+pub(crate) fn nonce(count: u64) -> Nonce {
     let mut bytes = [0; NONCE_LEN];
     bytes[..COUNT_BYTES].copy_from_slice(&count.to_le_bytes());
     Nonce::assume_unique_for_key(bytes)

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use resources::analytics_app::Runtime;
+use resources::tiered_storage::TieredStorage;
 use resources::{
     AnalyticsApp, AnalyticsSnapshot, DeliveryStream, FaceCollection, LeaseTable, SignalingChannel,
     Stream, VideoStream,
 };
 
 use crate::bindings::Bindings;
-use crate::names;
 use crate::status_size::{ReplicaTarget, no_room};
 use crate::topology::Topology;
 use crate::validate::{
@@ -18,6 +18,7 @@ use crate::validate::{
     validate_delivery_stream, validate_face_collection, validate_lease_table,
     validate_video_stream,
 };
+use crate::{names, warm_storage};
 
 /// The values of the chart on which rules depend.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +26,8 @@ pub struct Installation {
     pub lacks_flink_bucket: bool,
     /// The bindings of the namespace.
     pub bindings: Arc<Bindings>,
+    /// The default for streams, whose bucket video streams can use too.
+    pub tiered_storage: Option<TieredStorage>,
 }
 
 pub trait Admission {
@@ -94,15 +97,9 @@ impl Admission for AnalyticsSnapshot {
 impl Admission for VideoStream {
     fn admit(&self, installation: &Installation) -> Result<(), Vec<SpecError>> {
         validate_video_stream(self)?;
-        // Gateways read the bucket, and must not do so with their own identity. The pod reports a missing binding,
-        // because a refusal would leave it running with the binding that was withdrawn.
-        let warm = self
-            .spec
-            .warm_storage
-            .as_ref()
-            .and_then(|it| installation.bindings.bucket(&(&it.s3).into()).ok());
-        let warm = warm.filter(|bucket| bucket.credentials.is_none());
-        refuse("spec.warmStorage.s3.credentials", warm.map(|_| "set an access key for the bucket"))
+        let Some(warm) = &self.spec.warm_storage else { return Ok(()) };
+        let Installation { tiered_storage, bindings, .. } = installation;
+        warm_storage::admit(warm, tiered_storage.as_ref(), bindings).map_err(|error| vec![error])
     }
 }
 

@@ -15,6 +15,7 @@ pub mod tiered_storage;
 mod topology;
 mod validate;
 mod video;
+pub mod warm_storage;
 
 pub use admission::{Admission, Installation};
 pub use application::{

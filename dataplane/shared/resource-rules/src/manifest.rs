@@ -164,6 +164,8 @@ impl Manifest {
             Manifest::VideoStream(stream) => {
                 let images = stream.spec.image_generation.iter().flat_map(|it| &it.directory);
                 found.extend(images.map(|it| ("imageGeneration".to_owned(), &it.path)));
+                let warm = stream.spec.warm_storage.iter().flat_map(|it| &it.directory);
+                found.extend(warm.map(|it| ("warmStorage".to_owned(), &it.path)));
             }
             _ => {}
         }

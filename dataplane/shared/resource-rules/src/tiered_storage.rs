@@ -85,10 +85,14 @@ pub fn require_bucket(
     let is_wanted = own.is_some_and(|it| it.enabled != Some(false));
     let names_bucket = |it: &TieredStorage| BucketLocation::of(it.bucket_fields()).is_some();
     if is_wanted && !own.into_iter().chain(default).any(names_bucket) {
-        let what = "names no bucket, and the installation has no default; set s3, gcs or azureBlob";
-        return Err(SpecError { field: "spec.tieredStorage".into(), what: what.to_owned() });
+        return Err(no_bucket("spec.tieredStorage"));
     }
     Ok(())
+}
+
+pub(crate) fn no_bucket(field: &'static str) -> SpecError {
+    let what = "names no bucket, and the installation has no default; set s3, gcs or azureBlob";
+    SpecError { field: field.into(), what: what.to_owned() }
 }
 
 /// Parses the default of an installation: the key `tieredStorage` of a YAML file, as in the values of the chart.
@@ -196,6 +200,16 @@ mod tests {
                 && retains("{}", false, "deletionPolicy: Retain")
         );
         assert!(!retains("{deletionPolicy: Delete}", false, "deletionPolicy: Retain"));
+    }
+
+    #[test]
+    fn a_url_or_a_folder_is_no_name_of_a_bucket() {
+        for name in ["s3://recs", "recs/sub", "My Recs"] {
+            let yaml = format!("tieredStorage: {{s3: {{bucket: '{name}'}}}}");
+            let error = parse_default(yaml.as_bytes()).unwrap_err();
+            assert!(error.starts_with("tieredStorage.s3.bucket: write only its name"), "{error}");
+        }
+        assert!(parse_default(b"tieredStorage: {directory: {path: /mnt/old records}}").is_ok());
     }
 
     #[test]

@@ -10,10 +10,7 @@ use crate::pods::SecretRef;
 /// Keeps records in a bucket for their whole retention period, and only the newest ones on disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.directory)].filter(it, it).size() <= 1",
-    "message": "set only one of s3, gcs and azureBlob"
-}]))]
+#[schemars(extend("x-kubernetes-validations" = one_bucket()))]
 pub struct TieredStorage {
     /// True to upload records. With false, new records stay on disk, and earlier objects are still
     /// read and deleted. true when not set.
@@ -116,6 +113,14 @@ pub struct AzureBlobLocation {
     /// The Secret entry with a shared access signature.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sas_token_ref: Option<SecretRef>,
+}
+
+/// The rule for the fields that can name a bucket.
+pub(crate) fn one_bucket() -> serde_json::Value {
+    serde_json::json!([{
+        "rule": "[has(self.s3), has(self.gcs), has(self.azureBlob), has(self.directory)].filter(it, it).size() <= 1",
+        "message": "set only one of s3, gcs and azureBlob"
+    }])
 }
 
 /// The fields of a resource that can name its bucket.

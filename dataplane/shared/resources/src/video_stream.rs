@@ -23,6 +23,7 @@ use crate::Encryption;
 use crate::analytics_app::{DirectoryLocation, S3Location};
 use crate::pods::{ClientTls, PodSettings, UserCredentials, VolumeSettings};
 use crate::schemas;
+use crate::tiered_storage::{AzureBlobLocation, BucketFields, GcsLocation, one_bucket};
 
 /// A Kinesis video stream: stores media from a producer or a camera for a retention period, plays
 /// it back and runs detectors on it.
@@ -168,13 +169,41 @@ pub struct VideoStreamSpec {
 /// A bucket that keeps fragments until their retention period ends.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("x-kubernetes-validations" = one_bucket()))]
 pub struct WarmStorage {
     /// True to copy new fragments. With false, earlier copies are still read. true when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
 
-    /// The bucket for the fragments. On Kubernetes, it needs credentials.
-    pub s3: S3Location,
+    /// A bucket in Amazon S3, or in another server with its API. Without any bucket, the video stream
+    /// uses the default of tiered storage. On Kubernetes, each bucket needs credentials.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub s3: Option<S3Location>,
+
+    /// A bucket in Google Cloud Storage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gcs: Option<GcsLocation>,
+
+    /// A container in Azure Blob Storage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub azure_blob: Option<AzureBlobLocation>,
+
+    /// A directory. Only for leat standalone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub directory: Option<DirectoryLocation>,
+}
+
+impl WarmStorage {
+    /// The fields that can name the bucket.
+    #[must_use]
+    pub fn bucket_fields(&self) -> BucketFields<'_> {
+        BucketFields {
+            s3: self.s3.as_ref(),
+            gcs: self.gcs.as_ref(),
+            azure_blob: self.azure_blob.as_ref(),
+            directory: self.directory.as_ref(),
+        }
+    }
 }
 
 /// Low-latency HLS: fragments are divided into parts.

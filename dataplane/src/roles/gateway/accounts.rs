@@ -13,7 +13,9 @@ use resource_catalog::{Application, DeliveryStream};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
 use resource_rules::names::account_id;
+use resource_rules::tiered_storage::for_namespace;
 use resources::AnalyticsApp;
+use resources::tiered_storage::TieredStorage;
 use video_api::{ChannelConnector, TurnServer};
 
 use super::access_keys::ValidKeys;
@@ -41,6 +43,7 @@ pub(super) struct AccountsOptions {
     pub(super) replicas: u32,
     pub(super) lacks_flink_bucket: bool,
     pub(super) bindings: ClusterBindings,
+    pub(super) tiered_storage: Option<TieredStorage>,
     pub(super) connector: Arc<dyn ChannelConnector>,
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
@@ -111,6 +114,7 @@ impl Namespaces {
         let installation = Installation {
             lacks_flink_bucket: self.options.lacks_flink_bucket,
             bindings: Arc::clone(&bindings),
+            tiered_storage: self.options.tiered_storage.clone(),
         };
         let account = Account {
             id: account.to_owned(),
@@ -141,7 +145,9 @@ impl Namespaces {
 
     fn video_parts(&self, namespace: &str, bindings: Arc<Bindings>) -> AccountVideo {
         let AccountsOptions { caches, shared, client, .. } = &self.options;
-        let buckets = secrets::buckets(client.clone(), namespace, &shared.region, bindings);
+        let default = self.options.tiered_storage.clone().map(|it| for_namespace(it, namespace));
+        let open = secrets::open_bucket(client.clone(), namespace, &shared.region, bindings);
+        let buckets = video_store::Buckets::new(default, open);
         let (keys, own) = (Arc::clone(&shared.keys), namespace.to_owned());
         let url = self.options.video_endpoint.clone();
         AccountVideo {

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use catalog_kube::{Cached, Namespace, ResourceCache};
+use connectors::ObjectStores;
 use encryption::MasterKeys;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType, Recorder, Reporter};
@@ -15,7 +16,6 @@ use video_analysis::{Announce, VideoTasks};
 
 use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
-use crate::services::buckets::BucketReader;
 use crate::services::video;
 
 /// Runs until the process receives a stop signal.
@@ -24,7 +24,9 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let key_file = Path::new(&config.tls_dir).join(node_config::FACE_KEYS_FILE);
     let pod = Pod::start(args, config).await?;
     let (videos, collections) = (pod.watch().await?, pod.watch::<FaceCollection>().await?);
-    let buckets = Arc::new(BucketReader::of_stores(Arc::clone(&pod.context.stores)));
+    let stores = ObjectStores::new(Arc::clone(&pod.secrets) as _, &pod.args.region)
+        .with_bindings(Arc::new(pod.args.bindings.clone()));
+    let buckets = crate::tiers::warm_buckets(stores, pod.args.pod.default_tier());
     let tasks = VideoTasks::new(video_analysis::Context {
         video: video::of_namespace(
             &pod.shared,

@@ -13,7 +13,7 @@ use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::bindings::Bindings;
 use resource_rules::tiered_storage::require_bucket;
-use resource_rules::{BucketLocation, Manifest, SpecError, ValidMode, ValidStream};
+use resource_rules::{BucketLocation, Manifest, SpecError, ValidMode, ValidStream, warm_storage};
 use resources::tiered_storage::TieredStorage;
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
@@ -143,7 +143,7 @@ impl DesiredResources {
         Ok(())
     }
 
-    /// Checks that all streams with tiered storage have a bucket. The error lists every fault.
+    /// Checks that tiered storage and warm storage have a bucket. The error lists every fault.
     pub(super) fn check_buckets(&mut self, default: Option<&TieredStorage>) -> anyhow::Result<()> {
         for stream in
             self.streams.iter_mut().filter(|it| it.tiered_storage.is_none() && default.is_none())
@@ -153,10 +153,15 @@ impl DesiredResources {
                 self.notes.push(format!("stream/{}: {note}", stream.name));
             }
         }
-        refuse_all(self.streams.iter().filter_map(|stream| {
+        let streams = self.streams.iter().filter_map(|stream| {
             let error = require_bucket(stream.tiered_storage.as_deref(), default).err()?;
             Some(format!("stream/{}: {error}, or directory", stream.name))
-        }))
+        });
+        let videos = self.others.video_streams.iter().filter_map(|video| {
+            let error = warm_storage::location(video.spec.warm_storage.as_ref()?, default).err()?;
+            Some(format!("videostream/{}: {error}, or directory", video.metadata.name.as_ref()?))
+        });
+        refuse_all(streams.chain(videos))
     }
 
     /// Lines that tell people where the files of the resources are.

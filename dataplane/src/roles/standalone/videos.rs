@@ -4,15 +4,13 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 
 use catalog::{Entries, LocalCatalog, Stream};
-use connectors::Stores;
 use model::SystemClock;
 use resource_catalog::VideoCatalog;
-use video_store::{VideoStore, VideoStoreOptions};
+use video_store::{Buckets, VideoStore, VideoStoreOptions};
 
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::services::Shared;
-use crate::services::buckets::BucketReader;
 
 /// The URL that GetDataEndpoint returns. It is known once the server listens.
 #[derive(Clone, Default)]
@@ -40,12 +38,12 @@ pub(super) struct Videos {
 }
 
 impl Videos {
-    pub(super) fn store(&self, shared: &Shared, stores: Arc<dyn Stores>) -> VideoStore {
+    pub(super) fn store(&self, shared: &Shared, buckets: Arc<Buckets>) -> VideoStore {
         VideoStore::new(VideoStoreOptions {
             catalog: Arc::clone(&self.catalog),
             media: Arc::clone(&self.media) as Arc<dyn Entries<Stream>>,
             shards: shared.shards.clone(),
-            buckets: Arc::new(BucketReader::of_stores(stores)),
+            buckets,
             clock: Arc::new(SystemClock),
             random: rand::random,
             memory: Budgets::of_standalone().video_memory(),

@@ -137,6 +137,17 @@ impl ShardManager {
     /// The disk failed. The call can be repeated.
     pub async fn remove_stream(&self, stream: &Stream) -> io::Result<()> {
         let shards = stream.shards.shards().iter().map(|shard| shard.id).collect::<Vec<_>>();
+        let has_objects = |shard: &ShardId| {
+            let handle = self.get(ShardKey { stream: stream.uid, shard: *shard });
+            handle
+                .is_some_and(|it| it.progress().machine.manifest().is_some_and(|it| !it.is_empty()))
+        };
+        if shards.iter().any(has_objects) && !self.has_bucket(stream) {
+            let (name, uid) = (&stream.name, stream.uid.0);
+            tracing::warn!(
+                "a deleted stream no longer names its bucket, so its objects stay; delete the folder {name}-{uid:016x}"
+            );
+        }
         self.remove(stream.uid, &shards).await?;
         match std::fs::remove_dir(self.stream_directory(stream.uid)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

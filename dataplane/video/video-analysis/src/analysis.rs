@@ -6,6 +6,7 @@ use resource_catalog::VideoStream;
 use resources::video_stream::{Detector, VideoStreamSpec};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use video_store::WarmBucket;
 use vision::Alerts;
 
 use crate::context::Context;
@@ -15,7 +16,7 @@ use crate::images::{self, Images};
 use crate::receivers::Receivers;
 use crate::status::{Status, StatusReport};
 use crate::tagged::{self, Tagged};
-use crate::warm_storage::WarmStorage;
+use crate::warm_storage;
 
 /// The consumer for notifications and images.
 const TAGGED: &str = "tagged-fragments";
@@ -110,12 +111,15 @@ impl Analysis {
                 let images = tagged::image_generation(spec);
                 let bucket = images.and_then(|it| images::open(&context.environment, it));
                 Work::Tagged(Arc::new(Mutex::new(tagged(context, stream, &arn))), bucket)
-            } else if let Some(warm) = spec.warm_storage.as_ref().filter(|_| part == WARM_STORAGE) {
-                let storage = WarmStorage::new(context, stream, &warm.s3);
-                analysis
-                    .tasks
-                    .spawn(storage.clone().expire(Arc::clone(context), Arc::clone(stream)));
-                Work::Copy(storage)
+            } else if part == WARM_STORAGE
+                && let Some(bucket) = WarmBucket::of(stream, &context.video.options.buckets)
+            {
+                analysis.tasks.spawn(warm_storage::expire(
+                    bucket.clone(),
+                    Arc::clone(context),
+                    Arc::clone(stream),
+                ));
+                Work::Copy(bucket)
             } else {
                 match Detectors::new(&shared, &detectors) {
                     Ok(detectors) => Work::Detectors(Arc::new(Mutex::new(detectors))),

@@ -10,14 +10,13 @@ use model::UnixMillis;
 use resource_catalog::VideoStream;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
-use video_store::{FragmentReaderError, StoredFragment};
+use video_store::{FragmentReaderError, StoredFragment, WarmBucket};
 
 use crate::context::Context;
 use crate::detectors::{Detectors, Found};
 use crate::receivers::Sender;
 use crate::status::{StatusReport, Waiting};
 use crate::tagged::Tagged;
-use crate::warm_storage::WarmStorage;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// How long a part waits for a fragment before it reports that it is not behind.
@@ -35,7 +34,7 @@ pub(crate) enum Work {
     Detectors(Arc<Mutex<Detectors>>),
     /// With the bucket for images, if the video stream has one.
     Tagged(Arc<Mutex<Tagged>>, Option<Arc<dyn Store>>),
-    Copy(WarmStorage),
+    Copy(WarmBucket),
 }
 
 /// A part of the analysis of a video stream, with a position of its own.
@@ -166,8 +165,8 @@ impl Part {
                 }
                 self.sender().send(notifications).await;
             }
-            Work::Copy(storage) => {
-                while let Err(why) = storage.copy(fragment).await {
+            Work::Copy(bucket) => {
+                while let Err(why) = bucket.write(fragment).await {
                     let error = format!("waiting for the bucket of warm storage: {why}");
                     self.status.set_error(self.stream.name.as_str(), &self.name, error);
                     tokio::time::sleep(RETRY_PAUSE).await;

@@ -53,7 +53,7 @@ pub(crate) async fn send_fragment(
     if (sent as u64) < entry.bytes {
         let read = |missing| async move {
             let memory = store.memory.reserve(entry.bytes).await;
-            let copy = store.read_copy(entry, entry.bytes).await.map_err(unreadable)?;
+            let copy = store.read_copy(entry).await.map_err(unreadable)?;
             let bytes = pieces_of(sent, copy.ok_or(missing)?.slice(sent..)).concat();
             Ok(Converted { bytes, memory })
         };

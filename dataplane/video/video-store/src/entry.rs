@@ -1,6 +1,7 @@
 //! The entry of a fragment in the index shard.
 
 use crc_fast::{CrcAlgorithm, Digest};
+use encryption::FileKey;
 use media::FragmentSummary;
 use model::{Offset, UnixMillis};
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,25 @@ pub struct FragmentEntry {
     /// The CRC-32 of the media, if the fragment is copied to warm storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warm_checksum: Option<u32>,
+    /// The key of the copy, if the video stream is encrypted. So is this entry then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warm_key: Option<FileKey>,
+}
+
+/// A fragment with its media.
+#[derive(Clone, Debug, Default)]
+pub struct StoredFragment {
+    pub number: String,
+    /// When its first byte arrived, in milliseconds since 1970.
+    pub server_ms: u64,
+    /// When it begins by the clock of the producer.
+    pub producer_ms: u64,
+    pub length_ms: u64,
+    /// The media, for [`media::Fragment::parse`].
+    pub bytes: Vec<u8>,
+    pub(crate) header_bytes: usize,
+    pub(crate) warm_key: Option<FileKey>,
+    pub(crate) next: Offset,
 }
 
 /// The end of a partial segment, which begins at the end of the one before.
@@ -165,6 +185,7 @@ impl OpenEntry {
             breaks: 0,
             partial_segments: self.partial_segments.clone(),
             warm_checksum: None,
+            warm_key: None,
         }
     }
 }

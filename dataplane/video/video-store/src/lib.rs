@@ -11,7 +11,7 @@
 //! fragment exists completely or not at all, also after a crash. For low-latency HLS, each write to the media shard also has the
 //! entry so far. With warm storage, the index outlives the media, which is then read from a bucket.
 
-mod bucket;
+mod buckets;
 mod camera_lease;
 mod entry;
 mod fragment_number;
@@ -23,14 +23,16 @@ mod recording;
 mod store;
 mod stream_state;
 mod video_store;
+mod warm_bucket;
 
-pub use bucket::{Buckets, ObjectKeys};
+pub use buckets::{Buckets, OpenBucket};
 pub use camera_lease::CameraLease;
-pub use entry::{FragmentEntry, PartialSegment, SelectorClock};
+pub use entry::{FragmentEntry, PartialSegment, SelectorClock, StoredFragment};
 pub use fragment_number::{FragmentNumber, NotFragmentNumber};
 pub use memory::{Reservation, Share, StreamMemory, VideoMemory};
 pub use metrics::{ByStream, Metrics};
-pub use reader::{FragmentReader, FragmentReaderError, StoredFragment};
+pub use reader::{FragmentReader, FragmentReaderError};
 pub use recording::{Recording, RecordingStep, StorageError};
 pub use store::{FragmentRange, FragmentStore, Indexed, MediaReadError};
 pub use video_store::{NotReady, VideoStore, VideoStoreOptions};
+pub use warm_bucket::WarmBucket;

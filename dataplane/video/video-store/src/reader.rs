@@ -6,7 +6,7 @@ use consumer::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
 use model::{Offset, UnixMillis};
 use resource_catalog::VideoStream;
 
-use crate::entry::FragmentEntry;
+use crate::entry::{FragmentEntry, StoredFragment};
 use crate::hold::Hold;
 use crate::store::{ARRIVAL_MAX, FragmentStore, MediaReadError};
 use crate::video_store::{NotReady, VideoStore};
@@ -15,20 +15,6 @@ use crate::video_store::{NotReady, VideoStore};
 const ENTRY_BYTES_MAX: usize = 64 << 10;
 /// A consumer starts a little later than the producer, when both begin with the video stream.
 const NEW_CONSUMER_READS: Duration = Duration::from_secs(60);
-
-/// A fragment with its media.
-#[derive(Clone, Debug, Default)]
-pub struct StoredFragment {
-    pub number: String,
-    /// When its first byte arrived, in milliseconds since 1970.
-    pub server_ms: u64,
-    /// When it begins by the clock of the producer.
-    pub producer_ms: u64,
-    pub length_ms: u64,
-    /// The media, for [`media::Fragment::parse`].
-    pub bytes: Vec<u8>,
-    next: Offset,
-}
 
 /// Fragments cannot be read at the moment.
 #[derive(Debug, thiserror::Error)]
@@ -197,6 +183,8 @@ impl FragmentReader {
                 producer_ms: entry.producer_ms,
                 length_ms: entry.length_ms,
                 bytes,
+                header_bytes: entry.header_bytes,
+                warm_key: entry.warm_key,
                 next,
             }));
         }

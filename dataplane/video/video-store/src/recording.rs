@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use consumer::ReaderError;
+use encryption::FileKey;
 use media::{Event, Limits, MediaError, Refusal, Splitter};
 use resource_catalog::VideoStream;
 
@@ -138,6 +139,8 @@ impl Recording {
                     let number = entry.number;
                     let mut entry = entry.complete(&summary);
                     if entry.warm_checksum.is_some() {
+                        entry.warm_key =
+                            self.stream.spec.encryption.is_some().then(FileKey::generate);
                         self.move_if_overtaken(&mut entry).await?;
                     }
                     let bytes = entry.bytes;

@@ -8,10 +8,10 @@ use model::{Offset, ShardId, UnixMillis};
 use shard::{AppendError, ReadError, ReadReply, ReadRequest, ShardHandle};
 use shard_log::RecordBuffer;
 
-use crate::bucket::WarmBucket;
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::fragment_number::FragmentNumber;
 use crate::memory::StreamMemory;
+use crate::warm_bucket::{Extent, WarmBucket};
 
 pub(crate) const MEDIA_SHARD: ShardId = ShardId(0);
 pub(crate) const INDEX_SHARD: ShardId = ShardId(1);
@@ -140,21 +140,25 @@ impl FragmentStore {
         for at in entry.offsets() {
             let Some(part) = self.read_media(at).await? else {
                 drop(whole);
-                return Ok(self.read_copy(entry, entry.bytes).await?.map(Vec::from));
+                return Ok(self.read_copy(entry).await?.map(Vec::from));
             };
             whole.extend_from_slice(&part);
         }
         Ok(Some(whole))
     }
 
-    /// Reads the first bytes of a fragment from warm storage. Returns `None` if it is not there.
-    pub async fn read_copy(
+    /// Reads a fragment from warm storage. Returns `None` if it is not there.
+    pub async fn read_copy(&self, entry: &FragmentEntry) -> Result<Option<Bytes>, MediaReadError> {
+        self.read_warm(entry, Extent::Whole).await
+    }
+
+    async fn read_warm(
         &self,
         entry: &FragmentEntry,
-        length: u64,
+        extent: Extent,
     ) -> Result<Option<Bytes>, MediaReadError> {
         let Some(bucket) = &self.bucket else { return Ok(None) };
-        bucket.read(entry, length).await.map_err(MediaReadError::Bucket)
+        bucket.read(entry, extent).await.map_err(MediaReadError::Bucket)
     }
 
     /// Reads the header of a fragment, which has its tracks.
@@ -165,7 +169,7 @@ impl FragmentStore {
         let Some(first) = entry.offsets().next() else { return Ok(None) };
         match self.read_media(first).await? {
             Some(part) => Ok(Some(part.slice(..entry.header_bytes.min(part.len())))),
-            None => self.read_copy(entry, entry.header_bytes as u64).await,
+            None => self.read_warm(entry, Extent::Header).await,
         }
     }
 

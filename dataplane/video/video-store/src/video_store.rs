@@ -8,11 +8,12 @@ use model::{Clock, StreamUid, UnixMillis};
 use resource_catalog::{VideoCatalog, VideoStream};
 use shard::Shards;
 
-use crate::bucket::{Buckets, WarmBucket};
+use crate::buckets::Buckets;
 use crate::memory::VideoMemory;
 use crate::metrics::Metrics;
 use crate::store::{FragmentStore, INDEX_SHARD, MEDIA_SHARD};
 use crate::stream_state::StreamStates;
+use crate::warm_bucket::WarmBucket;
 
 /// The longest wait until a new video stream accepts media.
 const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -25,7 +26,7 @@ pub struct VideoStoreOptions {
     pub media: Arc<dyn Entries<Stream>>,
     pub shards: Shards,
     /// For warm storage.
-    pub buckets: Arc<dyn Buckets>,
+    pub buckets: Arc<Buckets>,
     pub clock: Arc<dyn Clock>,
     pub random: fn() -> u64,
     pub memory: VideoMemory,

@@ -93,12 +93,12 @@ fn a_pipeline_of_the_api_needs_only_the_chart_and_another_namespace_gets_nothing
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_default_bucket_of_the_chart_serves_existing_streams_and_pools() {
+async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storage() {
     let fixture = Fixture::with_clicks("tiered", 1, "{pool: all}").await;
     fixture.apply("views", "{pool: all}");
     let directory = tempfile::tempdir().unwrap();
     let s3 = Server::s3_at(&directory.path().join("s3"), &host()).unwrap();
-    s3.create_bucket("leat-records");
+    s3.create_bucket("lake");
     let run = |args: &[&str]| {
         let mut script = python(&fixture, "streams/tiered_records.py");
         script.args([args[0], "clicks"]).arg(directory.path().join("acknowledged"));
@@ -114,13 +114,25 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_pools() {
     let values =
         page.code("yaml").nth(1).unwrap().replace("localHours: 6", "localBytesPerShard: 1048576");
     let file = directory.path().join("values.yaml");
-    std::fs::write(&file, values).unwrap();
+    std::fs::write(&file, values.replace("leat-records", "lake")).unwrap();
     let _changed = ChangedValues::upgrade(file.to_str().unwrap());
 
-    let key = wait("an object", READY_MAX, || Ok(s3.keys("leat-records")?.pop())).unwrap();
+    let key = wait("an object", READY_MAX, || Ok(s3.keys("lake")?.pop())).unwrap();
     assert!(key.starts_with(&format!("{}/clicks-", fixture.namespace.name())), "{key}");
     run(&["check"]);
     assert!(!fixture.metrics("all-pool-0").unwrap().contains("leat_tier_downloaded_bytes_total 0"));
     fixture.kubectl(&["delete", "stream/clicks", "--timeout=200s"]);
-    assert_eq!(s3.keys("leat-records").unwrap(), [""; 0]);
+    assert_eq!(s3.keys("lake").unwrap(), [""; 0]);
+
+    let video = "{apiVersion: leat.dev/v1alpha1, kind: VideoStream, metadata: {name: archive}, spec: {pool: all, \
+        retentionHours: 1, retentionSizeMiB: 64, warmStorage: {}, encryption: {keyId: alias/aws/kinesis}}}";
+    fixture.namespace.apply(video).unwrap();
+    fixture.kubectl(&["wait", "--for=condition=Ready", "videostream/archive", "--timeout=300s"]);
+    for step in ["send", "read"] {
+        let mut script = python(&fixture, "video/video_warm_storage.py");
+        script.args([&installed().endpoint, step]).env("AWS_ENDPOINT_URL_S3", s3.endpoint());
+        succeeds(script.spawn().unwrap());
+    }
+    let key = s3.keys("lake").unwrap().pop().unwrap();
+    assert!(key.starts_with(fixture.namespace.name()) && key.ends_with(".encrypted"), "{key}");
 }

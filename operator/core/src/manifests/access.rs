@@ -55,6 +55,7 @@ pub(super) fn role(set: &NodeSet, settings: &Settings) -> Role {
     }
     // A resource in Leat's own namespace could otherwise send the Secrets of bindings to any address.
     let mut secrets = set.secrets.clone();
+    secrets.extend(resource_rules::secret_names(&settings.default_tier_of(set)));
     secrets
         .retain(|name| set.namespace != settings.namespace || !settings.bindings.uses_secret(name));
     for (kind, names) in [("secrets", &secrets), ("configmaps", &set.config_maps)] {

@@ -244,10 +244,9 @@ fn environment(set: &NodeSet, settings: &Settings) -> Vec<EnvVar> {
     let mut values = if set.has_egress { settings.egress.clone() } else { Vec::new() };
     if set.role == PodRole::Stream {
         values.push(("MIMALLOC_PURGE_DELAY".to_owned(), PURGE_DELAY_MILLISECONDS.to_string()));
-        let default = settings.tiered_storage.as_ref().filter(|_| set.has_egress);
-        values
-            .extend(default.map(|it| (tiered_storage::VARIABLE.to_owned(), json!(it).to_string())));
     }
+    let default = settings.default_tier_of(set);
+    values.extend(default.map(|it| (tiered_storage::VARIABLE.to_owned(), json!(it).to_string())));
     if set.role == PodRole::Stream && FormatLevel::First < settings.format_level {
         values.push((FormatLevel::VARIABLE.to_owned(), settings.format_level.to_string()));
     }

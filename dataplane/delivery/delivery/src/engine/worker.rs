@@ -25,6 +25,7 @@ use std::time::Duration;
 use connectors::text::one_line;
 use consumer::{ReaderError, ShardReader};
 use model::{DeliveryRecord, Offset, Origin, SequenceNumber, Shard, ShardId, UnixMillis};
+use shard::Unavailable;
 use shard::{OwnedRecord, ReadError};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -50,13 +51,18 @@ pub(crate) enum WorkerEnd {
     Held,
     /// The shard could not be read. The next worker starts at the last stored position.
     Failed(String),
-    /// Records could not be processed or packed, which is likely to happen to the next worker too.
+    /// Records could not be fetched, decrypted, processed or packed, which is likely to happen to the next worker too.
     FailedWindow(String),
 }
 
 impl From<ReadError> for WorkerEnd {
     fn from(error: ReadError) -> WorkerEnd {
-        WorkerEnd::Failed(error.to_string())
+        match error {
+            ReadError::NoKey(_) | ReadError::Unavailable(Unavailable::Bucket(_)) => {
+                WorkerEnd::FailedWindow(error.to_string())
+            }
+            _ => WorkerEnd::Failed(error.to_string()),
+        }
     }
 }
 
@@ -64,9 +70,8 @@ impl From<ReaderError> for WorkerEnd {
     fn from(error: ReaderError) -> WorkerEnd {
         match error {
             ReaderError::Held => WorkerEnd::Held,
-            ReaderError::Read(_) | ReaderError::Checkpoint(_) => {
-                WorkerEnd::Failed(error.to_string())
-            }
+            ReaderError::Read(error) => error.into(),
+            ReaderError::Checkpoint(_) => WorkerEnd::Failed(error.to_string()),
         }
     }
 }

@@ -13,7 +13,16 @@ pub(crate) fn check_tiered_storage(path: &str, storage: &TieredStorage, refusals
     let fields = storage.bucket_fields();
     let Some(location) = BucketLocation::of(fields) else { return };
     check_bucket_fields(path, fields, refusals);
-    let field = format!("{path}.{}.prefix", location.bucket.type_name());
+    let kind = location.bucket.type_name();
+    let is_name =
+        location.bucket.name().chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it));
+    let field = format!(
+        "{path}.{kind}.{}",
+        if fields.azure_blob.is_some() { "container" } else { "bucket" }
+    );
+    let what = "write only its name, as in leat-records; folders belong in prefix";
+    refusals.refuse_if(!is_name && fields.directory.is_none(), &field, what);
+    let field = format!("{path}.{kind}.prefix");
     let what = format!("is too long; use at most {PREFIX_BYTES_MAX} bytes");
     refusals.refuse_if(PREFIX_BYTES_MAX < location.prefix.len(), &field, &what);
     // Clients escape other keys, so that listings would not match them.
@@ -24,6 +33,7 @@ pub(crate) fn check_tiered_storage(path: &str, storage: &TieredStorage, refusals
     refusals.refuse_if(!is_plain, &field, what);
 }
 
+/// Without any of the fields, the default bucket applies.
 pub(super) fn check_bucket_fields(path: &str, fields: BucketFields<'_>, refusals: &mut Refusals) {
     let choices = [
         ("s3", fields.s3.is_some()),
@@ -31,7 +41,9 @@ pub(super) fn check_bucket_fields(path: &str, fields: BucketFields<'_>, refusals
         ("azureBlob", fields.azure_blob.is_some()),
         ("directory", fields.directory.is_some()),
     ];
-    refusals.exactly_one(path, &choices);
+    if choices.iter().any(|(_, is_set)| *is_set) {
+        refusals.exactly_one(path, &choices);
+    }
     refusals.refuse_if(
         fields
             .azure_blob

@@ -6,6 +6,7 @@ use resources::video_stream::{
     Notifications, RecordFormat, Sampling, Track, TrackType, Zone,
 };
 
+use super::tiered_storage::check_bucket_fields;
 use super::{Refusals, SpecError, bounds};
 
 mod alerts;
@@ -37,11 +38,9 @@ pub fn validate_video_stream(stream: &VideoStream) -> Result<(), Vec<SpecError>>
         "spec.warmStorage",
         "is never read while the disk keeps all fragments; set spec.retentionSizeMiB too",
     );
-    refusals.refuse_if(
-        spec.warm_storage.is_some() && spec.encryption.is_some(),
-        "spec.warmStorage",
-        "the key of spec.encryption does not encrypt objects in a bucket; remove warmStorage or encryption",
-    );
+    if let Some(warm) = &spec.warm_storage {
+        check_bucket_fields("spec.warmStorage", warm.bucket_fields(), &mut refusals);
+    }
     refusals.refuse_if(
         spec.low_latency.is_some() && spec.ingest.is_some(),
         "spec.lowLatency",

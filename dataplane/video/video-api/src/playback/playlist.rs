@@ -150,6 +150,7 @@ pub(super) mod tests {
                 breaks: u64::from(3 <= at) + u64::from(5 <= at),
                 partial_segments: Vec::new(),
                 warm_checksum: None,
+                warm_key: None,
             };
             Indexed { offset: Offset(at), entry }
         };

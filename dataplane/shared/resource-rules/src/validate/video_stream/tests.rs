@@ -32,9 +32,9 @@ fn no_setting_is_required() {
 #[test]
 fn settings_that_exclude_each_other_are_refused() {
     check(
-        "warmStorage: {s3: {bucket: lake}}, encryption: {keyId: k}, lowLatency: {}, ingest: {rtsp: {url: 'rtsp://a'}}",
+        "warmStorage: {s3: {bucket: lake}, gcs: {bucket: lake}}, lowLatency: {}, ingest: {rtsp: {url: 'rtsp://a'}}",
         "spec.warmStorage: is never read while the disk keeps all fragments; set spec.retentionSizeMiB too | \
-         spec.warmStorage: the key of spec.encryption does not encrypt objects in a bucket; remove warmStorage or encryption | \
+         spec.warmStorage: s3, gcs are set; set one of s3, gcs, azureBlob or directory | \
          spec.lowLatency: is for producers, because the fragments of spec.ingest arrive as a whole; remove it",
     );
     check(
