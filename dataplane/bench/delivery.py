@@ -20,7 +20,6 @@ import pathlib
 import random
 import re
 import shutil
-import socket
 import statistics
 import subprocess
 import sys
@@ -34,6 +33,7 @@ import duckdb
 import pyarrow.parquet
 from botocore.client import BaseClient
 from duckdb.sqltypes import DuckDBPyType
+from servers.s3 import serving_s3
 
 Columns = dict[str, DuckDBPyType]
 
@@ -58,38 +58,6 @@ spec:
   {spec}
   destination: {{s3: {{bucket: lake, prefix: '{prefix}', errorOutputPrefix: errors/}}}}
 """
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-def start_s3():
-    """Starts SeaweedFS and returns it with a client."""
-    ports = {name: free_port() for name in ("s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port",
-                                            "volume.port.grpc", "filer.port", "filer.port.grpc")}
-    (DATA / "s3").mkdir(parents=True)
-    identity = {"name": "admin", "actions": ["Admin", "Read", "Write", "List", "Tagging"],
-                "credentials": [{"accessKey": KEYS["AWS_ACCESS_KEY_ID"], "secretKey": KEYS["AWS_SECRET_ACCESS_KEY"]}]}
-    (DATA / "s3.json").write_text(json.dumps({"identities": [identity]}))
-    subprocess.run([ROOT / "e2e/download.sh", "seaweedfs"], check=True)
-    process = subprocess.Popen(
-        [ROOT / "target/seaweedfs/bin/weed", "server", f"-dir={DATA}/s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3",
-         "-volume.max=20", "-master.telemetry=false", "-s3.port.iceberg=0",
-         f"-s3.config={DATA}/s3.json", *(f"-{name}={port}" for name, port in ports.items())],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    endpoint = f"http://127.0.0.1:{ports['s3.port']}"
-    client = boto3.client("s3", endpoint_url=endpoint)
-    for _ in range(240):
-        try:
-            client.create_bucket(Bucket="lake")
-            client.put_object(Bucket="lake", Key="ready", Body=b"")
-            return process, endpoint, client
-        except Exception:
-            time.sleep(0.5)
-    sys.exit("SeaweedFS does not start")
 
 
 class Leat:
@@ -277,12 +245,9 @@ def main():
     os.environ.update(KEYS)
     shutil.rmtree(DATA, ignore_errors=True)
     DATA.mkdir(parents=True)
-    server, endpoint, client = start_s3()
-    try:
+    with serving_s3(DATA / "s3") as s3:
         for name in sys.argv[1:] or PARTS:
-            PARTS[name](endpoint, client)
-    finally:
-        server.kill()
+            PARTS[name](s3.endpoint, s3.client)
 
 
 main()

@@ -12,114 +12,22 @@ reads   One consumer reads the stream from its start. Then the start and the mem
 """
 
 import argparse
-import base64
 import contextlib
-import json
-import os
 import shutil
 import statistics
-import subprocess
 import time
-import urllib.request
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
-from typing import NamedTuple
 
-from datasets import flights
-from servers.harness import DATA, ROOT, WORK, free_ports, is_listening, prepare_work, processor_seconds, run
-from servers.kinesis import LEAT, standalone_command
+from servers.harness import DATA
+from servers.kinesis import LEAT
+from servers.records import CONNECTIONS, MIB, Server, Traffic, alternating, prepare_records, serving
 
-CLIENT = WORK / "records"
-RECORD_BYTES = 300
-CONNECTIONS = 16
 HIGHEST_RATE_SECONDS = 5
 # In a shorter round, much of the packing would come after the writes.
 ROUND_SECONDS = 40
 # Until an idle shard has sealed its newest segment.
 IDLE_SECONDS = 610
-MIB = 1 << 20
-
-
-class Traffic(NamedTuple):
-    shards: int
-    records_per_request: int
-
-    def __str__(self) -> str:
-        return f"{self.shards:2} shards, {self.records_per_request:3} records in a request"
-
-    def requests(self, megabytes: float) -> int:
-        return round(megabytes * 1e6 / RECORD_BYTES / self.records_per_request)
-
-
-class Server:
-    """`leat standalone` with one stream."""
-
-    def __init__(self, program: Path, traffic: Traffic, content: str) -> None:
-        [self.port] = free_ports(1)
-        self.traffic, self.content, self.directory = traffic, content, DATA / str(self.port)
-        self.endpoint = f"http://127.0.0.1:{self.port}"
-        encryption = {"encryption": {"keyId": "alias/aws/kinesis"}} if content == "encrypted" else {}
-        spec = {"shardCount": traffic.shards, **encryption}
-        stream = {"apiVersion": "leat.dev/v1alpha1", "kind": "Stream", "metadata": {"name": "records"}, "spec": spec}
-        manifest = self.directory.with_suffix(".yaml")
-        manifest.write_text(json.dumps(stream))
-        self.command = [*standalone_command(self.port, program=program, data=self.directory), f"--filename={manifest}"]
-
-    def start(self) -> float:
-        """Returns the milliseconds until all shards are open."""
-        started = time.monotonic()
-        with self.directory.with_suffix(".log").open("a") as log:
-            self.process = subprocess.Popen(self.command, stderr=log)
-        while not is_listening(self.port) or self.metric("leat_shard_open") < self.traffic.shards:
-            if self.process.poll() is not None:
-                raise SystemExit(f"leat did not start: see {log.name}")
-            time.sleep(0.002)
-        return 1_000 * (time.monotonic() - started)
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
-    def metric(self, name: str) -> float:
-        with urllib.request.urlopen(f"{self.endpoint}/metrics") as response:
-            lines = response.read().decode().splitlines()
-        return sum(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
-
-    def client(self, *arguments: object) -> dict[str, float]:
-        return dict(json.loads(run(CLIENT, self.endpoint, *map(str, arguments))))
-
-    def write(self, requests: int, connections: int = 1, rate: int = 0) -> dict[str, float]:
-        file = DATA / ("random" if self.content == "random" else "flights")
-        return self.client("write", file, self.traffic.records_per_request, connections, requests, rate)
-
-    def disk_bytes(self) -> int:
-        # du fails if a file is deleted while it counts.
-        return int(subprocess.run(["du", "-sB1", self.directory], capture_output=True).stdout.split()[0])
-
-    def memory_mib(self) -> float:
-        return int(Path(f"/proc/{self.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") / MIB
-
-    def wait_until_idle(self) -> float:
-        """Returns the seconds for which the server went on working."""
-        started = time.monotonic()
-        while True:
-            waited, before = time.monotonic() - started, processor_seconds([self.process.pid])
-            time.sleep(0.5)
-            if processor_seconds([self.process.pid]) - before < 0.015:
-                return waited
-
-
-@contextlib.contextmanager
-def serving(program: Path, traffic: Traffic, content: str = "flights") -> Iterator[Server]:
-    server = Server(program, traffic, content)
-    server.start()
-    try:
-        server.wait_until_idle()
-        yield server
-    finally:
-        server.kill()
-        shutil.rmtree(server.directory)
 
 
 def fill(server: Server, megabytes: int) -> tuple[dict[str, float], list[tuple[float, int]]]:
@@ -154,10 +62,6 @@ def sizes(traffics: list[Traffic], megabytes: int) -> None:
                 f" up to {excess / server.traffic.shards / MIB:.0f} MiB more for each shard while writing",
                 flush=True,
             )
-
-
-def alternating(servers: list[Server], rounds: int) -> list[Server]:
-    return [server for number in range(rounds) for server in (reversed(servers) if number % 2 else servers)]
 
 
 def report(title: str, rounds: dict[Server, list[float]]) -> None:
@@ -216,12 +120,8 @@ def main() -> None:
     comparisons = [part for part in options.parts if part != "sizes"]
     if comparisons and not options.baseline:
         parser.error(f"{comparisons[0]} needs --baseline")
-    traffics = [Traffic(*map(int, it.split("x"))) for it in options.traffic]
-    prepare_work()
-    run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", CLIENT, "./records")
-    records = list(dict.fromkeys(flights()))
-    (DATA / "flights").write_bytes(b"\n".join(map(base64.b64encode, records)))
-    (DATA / "random").write_bytes(b"\n".join(base64.b64encode(os.urandom(len(it))) for it in records))
+    traffics = list(map(Traffic.parse, options.traffic))
+    prepare_records()
     if "sizes" in options.parts:
         sizes(traffics, options.megabytes)
     for part in comparisons:

@@ -15,6 +15,7 @@ mod grow;
 mod latency;
 mod list;
 mod loopback;
+mod manifest;
 mod read;
 mod start;
 
@@ -50,6 +51,10 @@ enum Benchmark {
     List,
     /// Start time with 1 GB on disk, and resident memory. Needs target/release/leat.
     Start,
+    /// The manifest of a year of tiered storage, in a new process.
+    Manifest,
+    #[command(hide = true)]
+    OpenManifest,
 }
 
 fn main() -> anyhow::Result<()> {
@@ -65,6 +70,7 @@ fn main() -> anyhow::Result<()> {
         Benchmark::Read,
         Benchmark::List,
         Benchmark::Start,
+        Benchmark::Manifest,
     ];
     let chosen = args.what.map_or(all.to_vec(), |what| vec![what]);
     for what in chosen {
@@ -76,6 +82,8 @@ fn main() -> anyhow::Result<()> {
             Benchmark::Read => read::run(&args)?,
             Benchmark::List => list::run(&args)?,
             Benchmark::Start => start::run(&args)?,
+            Benchmark::Manifest => manifest::run(&args)?,
+            Benchmark::OpenManifest => manifest::open(&args)?,
         }
     }
     Ok(())
