@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
-use catalog_kube::{HiddenStreams, Namespace, ResourceCache, Streams};
+use catalog_kube::{HiddenStreams, ResourceCache, Streams};
 use encryption::MasterKeys;
 use model_pool::Models;
-use resource_catalog::{SessionKey, VideoStream};
+use resource_catalog::{SessionKey, VideoCatalog, VideoStream};
 use video_store::{Buckets, VideoMemory, VideoStore, VideoStoreOptions};
 
 use crate::budgets::Budgets;
@@ -15,16 +15,16 @@ use crate::services::Shared;
 /// The limit of the container applies to all namespaces together.
 static MEMORY: LazyLock<VideoMemory> = LazyLock::new(|| Budgets::of_pod().video_memory());
 
-/// The fragments of the video streams of a namespace. `new_replicas` is for the video streams that clients create.
+/// The fragments of the video streams of a namespace.
 pub(crate) fn of_namespace(
     shared: &Shared,
     (streams, videos): (&Arc<Streams>, &Arc<ResourceCache<resources::VideoStream>>),
     namespace: &str,
-    new_replicas: u32,
+    catalog: Arc<VideoCatalog>,
     buckets: Arc<Buckets>,
 ) -> VideoStore {
     VideoStore::new(VideoStoreOptions {
-        catalog: Arc::new(Namespace::new(videos, namespace).with_replicas(new_replicas)),
+        catalog,
         media: Arc::new(HiddenStreams::of_videos(streams, videos, namespace)),
         shards: shared.shards.clone(),
         buckets,

@@ -12,6 +12,8 @@ use crate::buckets::{self, Emulator};
 use crate::{CREDENTIALS, Site};
 
 const SCRIPT: &str = "streams/tiered_records.py";
+/// The size of the script's records.
+const RECORD_BYTES: u32 = 100_000;
 const WAIT_MAX: Duration = Duration::from_secs(120);
 
 fn stream(bucket: &str, local_mib: u32) -> String {
@@ -50,17 +52,19 @@ fn a_stream_holds_20_times_its_disk_while_leat_and_the_server_are_killed() {
     let start = Start { data_dir: disk.path().to_owned(), ..site.start(&["--listen", &address]) };
     let mut leat = Leat::start(&start).unwrap();
     let (file, mib) = (acknowledged(&site), 20 * DISK_MIB);
-    let mut put =
-        site.script(&leat.endpoint(), SCRIPT, &["put", "clicks", &file, &mib.to_string()]);
+    // The producer must outlast the kills, because each one waits for an upload.
+    let mut put = site.script(&leat.endpoint(), SCRIPT, &["put", "clicks", &file, "100000"]);
     let mut put = put.spawn().unwrap();
 
     let (kills, mut random) = (e2e::repetitions(3, 30), e2e::seeded_rng(0));
     let records = || std::fs::read_to_string(&file).map_or(0, |text| text.lines().count() as u32);
-    for kill in 1..=kills {
-        // There are ten records in a MiB.
-        let is_due = || Ok((kill * mib * 10 / (kills + 1) <= records()).then_some(()));
+    let until_written = |mib: u32, leat: &Leat| {
+        let is_due = || Ok(((mib << 20) / RECORD_BYTES < records()).then_some(()));
         wait("more records", WAIT_MAX, is_due)
             .unwrap_or_else(|error| panic!("{error}\n{}", leat.log()));
+    };
+    for kill in 1..=kills {
+        until_written(kill * mib / (kills + 1), &leat);
         site.s3.kill();
         std::thread::sleep(Duration::from_millis(random.random_range(0..300)));
         site.s3.restart().unwrap();
@@ -73,7 +77,9 @@ fn a_stream_holds_20_times_its_disk_while_leat_and_the_server_are_killed() {
         leat.kill();
         leat = Leat::start(&start).unwrap();
     }
-    assert!(put.wait().unwrap().success(), "{}", leat.log());
+    until_written(mib, &leat);
+    put.kill().unwrap();
+    put.wait().unwrap();
     site.python(&leat, SCRIPT, &["check", "clicks", &file]);
 }
 

@@ -102,6 +102,17 @@ async fn records_at(
 }
 
 /// Returns the number of records that a new subscriber gets from the start, or its error.
+/// Returns the first response to the console's search from the oldest record on.
+async fn search(leat: &Leat, text: &str) -> String {
+    let oldest = rust_sdk(&leat.endpoint()).get_shard_iterator().stream_name("clicks");
+    let oldest = oldest.shard_id(SHARD).shard_iterator_type(ShardIteratorType::TrimHorizon);
+    let iterator = oldest.send().await.unwrap().shard_iterator;
+    let body = serde_json::json!({"ShardIterator": iterator, "Text": text}).to_string();
+    let head = "POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-type: application/x-amz-json-1.1\r\n\
+        x-amz-target: LeatStreams_v1.SearchRecords";
+    leat.raw(&format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())).unwrap()
+}
+
 async fn subscribe(client: &Client, name: &str) -> Result<usize, String> {
     let arn = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
     let consumer = client.register_stream_consumer().stream_arn(arn).consumer_name(name);
@@ -144,6 +155,8 @@ async fn all_readers_reach_the_records_from_before_tiered_storage_was_turned_on(
     );
     assert!(read(&leat).await.unwrap() == lines);
     assert_eq!(subscribe(&client, "all").await, Ok(COUNT));
+    let found = search(&leat, r#""n":700,"#).await;
+    assert!(found.contains(&local[700].sequence_number), "{found}");
 
     let query = "SELECT\tCOUNT(*)\tAS\tc,SUM(n)\tAS\ts\tFROM\tclicks";
     let result = run(&leat, &format!("sql query --no-follow {query}"), "").unwrap();

@@ -9,6 +9,7 @@ use aws_protocol::{ApiError, ErrorCode};
 use catalog_kube::{HiddenStreams, Namespace, table_streams};
 use companion_api::sts::{RoleRequest, WebIdentity};
 use consumer_lag::AccountConsumers;
+use resource_catalog::VideoCatalog;
 use resource_catalog::{Application, DeliveryStream};
 use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
@@ -116,12 +117,14 @@ impl Namespaces {
             bindings: Arc::clone(&bindings),
             tiered_storage: self.options.tiered_storage.clone(),
         };
+        let catalogs = caches.catalogs(namespace, *replicas, &installation);
+        let videos = Arc::clone(&catalogs.video_streams);
         let account = Account {
             id: account.to_owned(),
             streams: shared.streams(account, streams, Some(authorizer)),
             // Firehose checks permissions before it stores records there.
             sources: shared.streams(account, sources, None),
-            catalogs: caches.catalogs(namespace, *replicas, &installation),
+            catalogs,
             manifest: {
                 let (all, own) = (Arc::clone(caches), namespace.to_owned());
                 Arc::new(move |plural, name| all.manifest(plural, &own, name))
@@ -134,7 +137,7 @@ impl Namespaces {
                 refusals(it).into_iter().flat_map(|pod| pod.refusals).collect()
             }),
             applications: self.applications(namespace, samples),
-            video: self.video_parts(namespace, Arc::clone(&bindings)),
+            video: self.video_parts(namespace, videos, Arc::clone(&bindings)),
             bindings,
             companions: self.options.companions.clone(),
             table_stream: Arc::new(table_streams(&caches.streams, &caches.lease_tables, namespace)),
@@ -143,7 +146,12 @@ impl Namespaces {
         Services::new(shared, &account)
     }
 
-    fn video_parts(&self, namespace: &str, bindings: Arc<Bindings>) -> AccountVideo {
+    fn video_parts(
+        &self,
+        namespace: &str,
+        catalog: Arc<VideoCatalog>,
+        bindings: Arc<Bindings>,
+    ) -> AccountVideo {
         let AccountsOptions { caches, shared, client, .. } = &self.options;
         let default = self.options.tiered_storage.clone().map(|it| for_namespace(it, namespace));
         let open = secrets::open_bucket(client.clone(), namespace, &shared.region, bindings);
@@ -155,7 +163,7 @@ impl Namespaces {
                 shared,
                 (&caches.streams, &caches.video_streams),
                 namespace,
-                self.options.replicas,
+                catalog,
                 buckets,
             ),
             endpoint: Arc::new(move || url.clone()),

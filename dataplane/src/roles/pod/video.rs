@@ -32,7 +32,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
             &pod.shared,
             (&pod.streams, &videos),
             pod.namespace(),
-            1,
+            Arc::new(Namespace::new(&videos, pod.namespace())),
             buckets,
         ),
         environment: pod.context.environment(),
