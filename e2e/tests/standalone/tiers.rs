@@ -10,6 +10,7 @@ use aws_sdk_kinesis::types::{Record, ShardIteratorType, StartingPosition};
 use e2e::cluster::wait;
 use e2e::manual::Page;
 use e2e::{Leat, Start};
+use serde_json::{Value, json};
 
 use crate::clients::rust_sdk;
 use crate::commands::{resource, run};
@@ -101,18 +102,27 @@ async fn records_at(
     client.get_records().set_shard_iterator(iterator).limit(limit).send().await.unwrap().records
 }
 
-/// Returns the number of records that a new subscriber gets from the start, or its error.
-/// Returns the first response to the console's search from the oldest record on.
-async fn search(leat: &Leat, text: &str) -> String {
+/// Returns the sequence number of the first record that the console's search finds.
+async fn search(leat: &Leat, text: &str) -> Option<String> {
     let oldest = rust_sdk(&leat.endpoint()).get_shard_iterator().stream_name("clicks");
     let oldest = oldest.shard_id(SHARD).shard_iterator_type(ShardIteratorType::TrimHorizon);
-    let iterator = oldest.send().await.unwrap().shard_iterator;
-    let body = serde_json::json!({"ShardIterator": iterator, "Text": text}).to_string();
+    let mut iterator = json!(oldest.send().await.unwrap().shard_iterator);
     let head = "POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-type: application/x-amz-json-1.1\r\n\
-        x-amz-target: LeatStreams_v1.SearchRecords";
-    leat.raw(&format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())).unwrap()
+        x-amz-target: LeatStreams_v1.SearchRecords\r\nx-amz-date: 20260101T000000Z\r\nauthorization: AWS4-HMAC-SHA256 \
+        Credential=any/20260101/us-east-1/kinesis/aws4_request, SignedHeaders=host, Signature=00";
+    // A call can end before the first match.
+    (0..COUNT).find_map(|_| {
+        let body = json!({"ShardIterator": iterator, "Text": text}).to_string();
+        let request = format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        let response = leat.raw(&request).unwrap();
+        assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+        let mut page: Value = serde_json::from_str(response.split_once("\r\n\r\n")?.1).unwrap();
+        iterator = page["NextShardIterator"].take();
+        page["Records"][0]["SequenceNumber"].as_str().map(str::to_owned)
+    })
 }
 
+/// Returns the number of records that a new subscriber gets from the start, or its error.
 async fn subscribe(client: &Client, name: &str) -> Result<usize, String> {
     let arn = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
     let consumer = client.register_stream_consumer().stream_arn(arn).consumer_name(name);
@@ -156,7 +166,7 @@ async fn all_readers_reach_the_records_from_before_tiered_storage_was_turned_on(
     assert!(read(&leat).await.unwrap() == lines);
     assert_eq!(subscribe(&client, "all").await, Ok(COUNT));
     let found = search(&leat, r#""n":700,"#).await;
-    assert!(found.contains(&local[700].sequence_number), "{found}");
+    assert_eq!(found.as_ref(), Some(&local[700].sequence_number));
 
     let query = "SELECT\tCOUNT(*)\tAS\tc,SUM(n)\tAS\ts\tFROM\tclicks";
     let result = run(&leat, &format!("sql query --no-follow {query}"), "").unwrap();

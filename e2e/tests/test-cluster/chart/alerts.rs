@@ -10,10 +10,12 @@ use super::{rendered, text};
 /// The minute at which the fault of a case begins.
 const FAULT_MINUTE: u32 = 90;
 /// Series that never change.
-const CONSTANT: [(&str, u32); 7] = [
+const CONSTANT: [(&str, u32); 9] = [
     ("leat_operator_wanted_replicas", 3),
     ("leat_shard_read_errors_total", 0),
     ("leat_shard_reopened_total", 0),
+    ("leat_tier_failing_shards", 0),
+    ("leat_tier_late_shards", 0),
     (r#"kubelet_volume_stats_capacity_bytes{persistentvolumeclaim="data-clicks-stream-0"}"#, 100),
     (r#"kubelet_volume_stats_capacity_bytes{persistentvolumeclaim="data-shop-apool-0"}"#, 100),
     // The full volume of another program.
@@ -21,6 +23,7 @@ const CONSTANT: [(&str, u32); 7] = [
     (r#"kubelet_volume_stats_available_bytes{persistentvolumeclaim="data-postgres-0"}"#, 0),
 ];
 /// An alert, its delay in minutes, the values of a series before and after the fault, and the series.
+/// `1+1` is a value that grows every minute.
 const CASES: &str = r#"
     LeatShardRejectsWrites       1     0     1  leat_shard_unwritable{cause="DiskFull"}
     LeatDiskFails                0     4     5  leat_shard_read_errors_total
@@ -32,6 +35,9 @@ const CASES: &str = r#"
     LeatClockJumped              0     0  7200  leat_clock_jump_seconds
     LeatDiskFillsUp              0    15    14  kubelet_volume_stats_available_bytes{persistentvolumeclaim="data-clicks-stream-0"}
     LeatDiskFillsUp              0    15    14  kubelet_volume_stats_available_bytes{persistentvolumeclaim="data-shop-apool-0"}
+    LeatBucketFails              5     0     1  leat_tier_failing_shards
+    LeatBucketFails              5     0     1  leat_tier_late_shards
+    LeatBucketReadsFail         10     0   1+1  leat_tier_read_errors_total
     LeatDeliveryIsLate           5  1800  1801  aws_firehose_DeliveryToS3_DataFreshness
     LeatDeliveryLosesRecords     0     4     5  aws_firehose_Lost_Records_total
     LeatDeliveryLosesRecords     0     0     1  aws_firehose_Expired_Records_total
@@ -53,7 +59,8 @@ fn test_of(case: &str) -> Value {
     let mut input: Vec<Value> = others
         .map(|(series, value)| json!({"series": series, "values": format!("{value}+0x200")}))
         .collect();
-    input.push(json!({"series": series, "values": format!("{before}+0x{} {after}+0x100", FAULT_MINUTE - 1)}));
+    let growth = if after.contains('+') { "" } else { "+0" };
+    input.push(json!({"series": series, "values": format!("{before}+0x{} {after}{growth}x100", FAULT_MINUTE - 1)}));
     let minute = FAULT_MINUTE + delay.parse::<u32>().unwrap();
     let firing = r#"count by (alertname) (ALERTS{alertstate="firing"})"#;
     let sample = json!({"labels": format!("{{alertname={alert:?}}}"), "value": 1});
