@@ -38,7 +38,17 @@ def download_seconds(s3: S3, prefix: str) -> float:
     urls = [s3.client.generate_presigned_url("get_object", it) for it in objects]
     config = "".join(f'url = "{url}"\noutput = "/dev/null"\n' for url in urls)
     started = time.monotonic()
-    run("curl", "-f", "--no-progress-meter", "--parallel", "--parallel-max", str(PARALLEL_DOWNLOADS), "--config", "-", stdin=config)
+    run(
+        "curl",
+        "-f",
+        "--no-progress-meter",
+        "--parallel",
+        "--parallel-max",
+        str(PARALLEL_DOWNLOADS),
+        "--config",
+        "-",
+        stdin=config,
+    )
     return time.monotonic() - started
 
 
