@@ -55,6 +55,10 @@ pub(crate) struct StoredCheckpoint {
 #[derive(Clone, Debug)]
 pub(crate) struct Checkpoints(pub(crate) PathBuf);
 
+fn read_manifest(directory: &Path) -> io::Result<serde_json::Result<Manifest>> {
+    fs::read(directory.join(MANIFEST)).map(|text| serde_json::from_slice(&text))
+}
+
 impl StoredCheckpoint {
     pub(crate) fn read_engine(&self) -> io::Result<Vec<u8>> {
         let bytes = fs::read(self.directory.join(ENGINE))?;
@@ -87,7 +91,7 @@ impl Checkpoints {
     pub(crate) fn list(&self) -> io::Result<Vec<StoredCheckpoint>> {
         let mut found = Vec::new();
         for directory in self.directories()?.into_values() {
-            match fs::read(directory.join(MANIFEST)).map(|text| serde_json::from_slice(&text)) {
+            match read_manifest(&directory) {
                 Ok(Ok(manifest)) => found.push(StoredCheckpoint { directory, manifest }),
                 Ok(Err(error)) => {
                     tracing::warn!(directory = %directory.display(), "ignoring a damaged checkpoint: {error}")
@@ -97,6 +101,26 @@ impl Checkpoints {
             }
         }
         Ok(found)
+    }
+
+    /// Returns the first damaged or missing file of each complete checkpoint.
+    pub(crate) fn verify(&self) -> Vec<(PathBuf, io::Error)> {
+        let first_damaged = |directory: PathBuf| {
+            let manifest = match read_manifest(&directory).and_then(|read| Ok(read?)) {
+                Err(error) if error.kind() == ErrorKind::NotFound => return None,
+                Err(error) => return Some((directory.join(MANIFEST), error)),
+                Ok(manifest) => manifest,
+            };
+            let stored = StoredCheckpoint { directory, manifest };
+            let engine = stored.read_engine().err().map(|it| (stored.directory.join(ENGINE), it));
+            let mut files =
+                stored.manifest.files.iter().map(|it| stored.directory.join(file_name(*it)));
+            engine.or_else(|| files.find_map(|file| File::open(&file).err().map(|it| (file, it))))
+        };
+        match self.directories() {
+            Ok(directories) => directories.into_values().filter_map(first_damaged).collect(),
+            Err(error) => vec![(self.0.clone(), error)],
+        }
     }
 
     /// Adds a checkpoint, whose files are in `source`. It is durable when this returns.

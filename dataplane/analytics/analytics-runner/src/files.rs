@@ -52,6 +52,15 @@ impl AppFiles {
         RunError::Progress(self.progress.clone(), error)
     }
 
+    /// Returns the files that are damaged or missing, each with the reason. The contents of state files are not read.
+    #[must_use]
+    pub fn verify(&self) -> Vec<(PathBuf, io::Error)> {
+        let progress = SavedProgress::load(&self.progress).err();
+        let mut damaged = Vec::from_iter(progress.map(|error| (self.progress.clone(), error)));
+        damaged.extend(self.checkpoints.verify().into_iter().chain(self.snapshots.verify()));
+        damaged
+    }
+
     /// The snapshots, oldest first.
     ///
     /// # Errors

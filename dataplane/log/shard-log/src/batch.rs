@@ -76,6 +76,12 @@ impl Batch {
         self.is_sealed
     }
 
+    /// True when the batch has only the offsets of records that were lost before a repair.
+    #[must_use]
+    pub fn is_gap(&self) -> bool {
+        self.header.record_count != 0 && self.payload.is_empty()
+    }
+
     /// True when the records must be decrypted before they can be read.
     #[must_use]
     pub fn needs_decryption(&self) -> bool {

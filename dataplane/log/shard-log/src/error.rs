@@ -8,7 +8,7 @@ use model::Offset;
 /// Damage to acknowledged records. The log was not changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}: corrupt at byte {position}: {what}; restore this file from a backup, \
-         or delete the stream to discard its records", path.display())]
+         or save the other records with `leat repair`", path.display())]
 pub struct Corruption {
     pub path: PathBuf,
     pub position: u64,
@@ -26,17 +26,10 @@ pub enum OpenError {
     /// The newest segment ends before the point that the witness has recorded.
     #[error(
         "{}: the newest segment {what}: the log ends at offset {found_end}, and had reached at least offset \
-         {witnessed_end}; restore this file, or delete {} to continue with the remaining records",
-        path.display(),
-        witness.display()
+         {witnessed_end}; restore this file, or continue with the remaining records after `leat repair`",
+        path.display()
     )]
-    EndLost {
-        path: PathBuf,
-        what: String,
-        found_end: Offset,
-        witnessed_end: Offset,
-        witness: PathBuf,
-    },
+    EndLost { path: PathBuf, what: String, found_end: Offset, witnessed_end: Offset },
     /// A replica without its oldest records would hide them from readers when it becomes the leader.
     #[error("{}: the oldest segment of a replica is missing; restore this file", path.display())]
     StartLost { path: PathBuf },

@@ -24,7 +24,8 @@
 //! ```
 //!
 //! A payload with records contains for each record: partition key length (2), data length (4), partition key
-//! (UTF-8), data. A key length of 0 means that the record has no partition key.
+//! (UTF-8), data. A key length of 0 means that the record has no partition key. An empty payload is a *gap*: its records
+//! were lost, and their offsets are not used again.
 //!
 //! A payload with sealed records is the same, but the caller has encrypted it. This crate does not interpret it.
 //!

@@ -18,6 +18,7 @@
 //!   be reset to continue at the *base* of another replica: the position before that log's first entry.
 //! - A [`Packer`] replaces sealed segments by *packs*, which are compressed and have almost no padding. Readers get the
 //!   same entries from both.
+//! - A [`survey`] verifies a log that is not open, and [`salvage`] copies the undamaged records into a new one.
 //! - After a failed write or sync the writer is *fenced*: the end of the log is unknown until the log has
 //!   been dropped and opened again. A write that fails because the disk is full does not fence it.
 //!
@@ -42,11 +43,14 @@ mod read;
 mod record_buffer;
 mod recover;
 mod roll;
+mod salvage;
 mod scan;
 mod segment;
 mod segment_cursor;
 mod sizes;
+mod snapshot;
 mod state;
+mod survey;
 mod tail;
 mod terms;
 mod trim;
@@ -61,7 +65,10 @@ pub use position::Position;
 pub use read::{PartialRead, ReadRequest, Reader};
 pub use record_buffer::RecordBuffer;
 pub use recover::{Command, Cut, FirstHead, OpenMode, Opened, Recovered, open, open_with};
+pub use salvage::{SalvageError, SalvagePlan, salvage};
 pub use scan::{READ_AHEAD_BYTES_MAX, ReadAhead};
+pub use snapshot::LogSnapshot;
+pub use survey::{Gap, SegmentSummary, Survey, survey};
 pub use trim::{LocalLimits, Trim, TruncateError};
 pub use witness::LostRecords;
 

@@ -47,7 +47,8 @@ use crate::state::{Shared, State};
 use crate::tail::Tail;
 use crate::terms::Terms;
 use crate::witness::Witness;
-use classify::{Classification, FoundSegment, Head, classify};
+pub(crate) use classify::Head;
+use classify::{Classification, FoundSegment, classify};
 pub use recovered::{Command, Cut, Recovered};
 
 mod classify;
@@ -497,11 +498,11 @@ impl<S: Storage> Recovery<S> {
     }
 }
 
-fn is_head_of(segment: u64, header: &BatchHeader) -> bool {
+pub(crate) fn is_head_of(segment: u64, header: &BatchHeader) -> bool {
     matches!(header.kind, BatchKind::Head | BatchKind::PackHead) && header.segment == segment
 }
 
-fn decode_head(batch: &Batch) -> Option<Head> {
+pub(crate) fn decode_head(batch: &Batch) -> Option<Head> {
     let header = *batch.header();
     let (pack, payload) = match header.kind {
         BatchKind::PackHead => {
@@ -531,7 +532,7 @@ fn first_head(log_id: LogId, segment: u64) -> BatchHeader {
 }
 
 /// True when a batch is the next one of the log, and not left over from an earlier use of the file.
-fn continues(header: &BatchHeader, log_id: LogId, segment: u64, end: &End) -> bool {
+pub(crate) fn continues(header: &BatchHeader, log_id: LogId, segment: u64, end: &End) -> bool {
     header.log_id == log_id
         && header.segment == segment
         && header.kind != BatchKind::Head

@@ -19,8 +19,8 @@
 //!  56       8      end_offset          after the last durable record
 //! ```
 //!
-//! A log without a valid witness opens unchecked and gets a new one: earlier versions wrote none, and deleting the
-//! file is how an administrator accepts a loss.
+//! A log without a valid witness opens unchecked and gets a new one: earlier versions wrote none, and an
+//! administrator can delete the file to accept a loss.
 
 use std::io;
 use std::ops::Range;
@@ -39,13 +39,13 @@ const FIELDS: Range<usize> = 8..64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Witness {
-    log_id: LogId,
-    first_segment: u64,
-    first_offset: Offset,
-    last_segment: u64,
-    last_segment_bytes: u64,
-    end_index: u64,
-    end_offset: Offset,
+    pub(crate) log_id: LogId,
+    pub(crate) first_segment: u64,
+    pub(crate) first_offset: Offset,
+    pub(crate) last_segment: u64,
+    pub(crate) last_segment_bytes: u64,
+    pub(crate) end_index: u64,
+    pub(crate) end_offset: Offset,
 }
 
 /// Records at the start of a log whose segments are gone, although the log did not trim them.
@@ -84,7 +84,7 @@ impl Witness {
         storage: &impl Storage,
         directory: &Path,
     ) -> io::Result<Option<Witness>> {
-        let file = match storage.open(&path(directory)).await {
+        let file = match storage.open_for_reading(&path(directory)).await {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             opened => opened?,
         };
@@ -140,7 +140,6 @@ impl Witness {
             what,
             found_end: found.map_or(self.first_offset, |found| found.end_offset),
             witnessed_end: self.end_offset,
-            witness: path(directory),
         })
     }
 
@@ -156,7 +155,7 @@ impl Witness {
         (self.first_segment, self.last_segment) == (other.first_segment, other.last_segment)
     }
 
-    fn encode(&self) -> AlignedBuffer {
+    pub(crate) fn encode(&self) -> AlignedBuffer {
         let fields = [
             self.log_id.0,
             self.first_segment,
@@ -189,6 +188,6 @@ impl Witness {
     }
 }
 
-fn path(directory: &Path) -> PathBuf {
+pub(crate) fn path(directory: &Path) -> PathBuf {
     directory.join(FILE_NAME)
 }

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use encryption::Sealer;
 use model::Offset;
-use shard_log::{Reader, Trim, Writer};
+use shard_log::{LogSnapshot, Reader, Trim, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -84,6 +84,8 @@ pub(crate) struct Actor<S: Storage> {
     last_append: Instant,
     next_trim: Instant,
     uploader: Option<Uploader>,
+    /// The last snapshot that the actor has noticed, and the log at that moment.
+    snapshot: (u64, Option<LogSnapshot>),
 }
 
 struct DiskFull {
@@ -104,6 +106,7 @@ impl<S: Storage> Actor<S> {
         let configured = state.options.borrow().clone();
         let mut actor = Actor {
             is_reserve_reached: state.disk_reserve.subscribe(),
+            snapshot: (0, None),
             location,
             state,
             mailbox,
@@ -188,6 +191,10 @@ impl<S: Storage> Actor<S> {
                             writer.set_tail_bytes_max(bytes_max);
                         }
                     }
+                    Write::Snapshot(reply) => {
+                        self.notice_snapshot();
+                        let _ = self.snapshot.1.take().map(|log| reply.send(log));
+                    }
                     Write::Stop { reply } => return Some(reply),
                     Write::Claim { lease, vacant_for, reply } => {
                         let _ = reply.send(self.claim(&lease, vacant_for));
@@ -201,6 +208,16 @@ impl<S: Storage> Actor<S> {
             }
         }
         None
+    }
+
+    /// Describes the log if a snapshot has begun since the last call.
+    fn notice_snapshot(&mut self) {
+        let snapshots = &self.state.snapshots;
+        let number = snapshots.number();
+        if self.snapshot.0 != number {
+            let writer = self.writer.as_ref().filter(|_| snapshots.are_files_held());
+            self.snapshot = (number, writer.map(Writer::snapshot));
+        }
     }
 
     fn claim(&mut self, lease: &Lease, vacant_for: Duration) -> Result<Claim, AppendError> {
@@ -324,7 +341,9 @@ impl<S: Storage> Actor<S> {
         let limits = self.trim_limits();
         let Some(writer) = &mut self.writer else { return };
         let size_before = writer.size_bytes();
-        if let Err(error) = writer.trim(limits).await {
+        if !self.state.snapshots.are_files_held()
+            && let Err(error) = writer.trim(limits).await
+        {
             self.state.metrics.expired_segments_errors.inc();
             tracing::warn!(
                 directory = %self.location.directory.display(),

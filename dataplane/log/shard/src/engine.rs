@@ -9,7 +9,7 @@ use std::{io, thread};
 
 use futures_util::future::join_all;
 use model::Clock;
-use shard_log::OpenMode;
+use shard_log::{LogSnapshot, OpenMode};
 use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
@@ -26,6 +26,7 @@ use crate::reads;
 use crate::remove::remove_log;
 use crate::replication::Replication;
 use crate::shared::{Confirmations, ReadFailure, SharedShard};
+use crate::snapshot::{FileHold, Snapshots};
 use crate::throttle::Throttle;
 use crate::tier_state::TierState;
 
@@ -69,6 +70,7 @@ pub struct Engine {
     threads: Arc<[LogThread]>,
     /// The index of the thread that runs each shard.
     placed: Arc<Mutex<HashMap<PathBuf, usize>>>,
+    snapshots: Arc<Snapshots>,
 }
 
 struct LogThread {
@@ -78,6 +80,7 @@ struct LogThread {
 enum Job {
     Open(OpenJob),
     Delete { directory: PathBuf, reply: oneshot::Sender<io::Result<()>> },
+    List { reply: oneshot::Sender<Vec<ShardHandle>> },
     CloseAll { reply: oneshot::Sender<()> },
 }
 
@@ -112,7 +115,7 @@ impl Engine {
             Ok(LogThread { jobs })
         });
         let threads = threads.collect::<io::Result<_>>()?;
-        Ok(Engine { threads, placed: Arc::default() })
+        Ok(Engine { threads, placed: Arc::default(), snapshots: context.snapshots })
     }
 
     /// Runs all shards on `storage`, in the current `LocalSet`, as a simulation needs it. The backend and the number of
@@ -125,8 +128,9 @@ impl Engine {
     ) -> Engine {
         let (jobs, incoming) = mpsc::channel(JOBS_MAX);
         let context = Context::new(options, clock, metrics, 1);
+        let snapshots = Arc::clone(&context.snapshots);
         tokio::task::spawn_local(or_abort(serve(storage, context, incoming)));
-        Engine { threads: [LogThread { jobs }].into(), placed: Arc::default() }
+        Engine { threads: [LogThread { jobs }].into(), placed: Arc::default(), snapshots }
     }
 
     /// Opens the shard in `directory` on one of the threads. Returns a handle even if the log cannot be opened.
@@ -161,6 +165,29 @@ impl Engine {
             self.ask(thread, |reply| Job::Delete { directory: directory.clone(), reply }).await;
         self.placed().remove(&directory);
         deleted.unwrap_or_else(|stopped| Err(io::Error::other(stopped)))
+    }
+
+    /// Pauses trimming and packing, so that the files of a [snapshot](Self::snapshot) can be copied. Waits for an earlier hold.
+    pub async fn hold_files(&self) -> FileHold {
+        self.snapshots.hold_files().await
+    }
+
+    /// Describes all logs as they were at one moment of this call. Replicas, and logs that are not open, are left out.
+    ///
+    /// # Errors
+    /// `Stopped`: the engine has been shut down.
+    pub async fn snapshot(&self, hold: &mut FileHold) -> Result<Vec<LogSnapshot>, Unavailable> {
+        hold.begin_snapshot();
+        let mut shards = Vec::new();
+        for thread in 0..self.threads.len() {
+            shards.extend(self.ask(thread, |reply| Job::List { reply }).await?);
+        }
+        let ask = async |shard: ShardHandle| {
+            let (reply, log) = oneshot::channel();
+            shard.writes.send(Write::Snapshot(reply)).await.ok()?;
+            log.await.ok()
+        };
+        Ok(join_all(shards.into_iter().map(ask)).await.into_iter().flatten().collect())
     }
 
     /// Stops all shards, and writes a durable mark at the end of each log.
@@ -211,6 +238,7 @@ struct Context {
     replication: Option<Arc<Replication>>,
     packing: Option<Arc<Packing>>,
     disk_reserve: Arc<DiskReserve>,
+    snapshots: Arc<Snapshots>,
     /// Only the first thread monitors the disk.
     monitored_dir: Option<PathBuf>,
 }
@@ -232,6 +260,7 @@ impl Context {
             replication: options.replication.clone(),
             packing: options.packing.clone(),
             disk_reserve: Arc::default(),
+            snapshots: Arc::default(),
             monitored_dir: options.data_dir.clone(),
         }
     }
@@ -307,6 +336,9 @@ async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receive
                 thread.close(&directory).await;
                 let _ = reply.send(remove_log(&thread.storage, &directory).await);
             }
+            Job::List { reply } => {
+                let _ = reply.send(thread.shards.values().map(|it| it.handle.clone()).collect());
+            }
             Job::CloseAll { reply } => {
                 thread.close_all().await;
                 let _ = reply.send(());
@@ -360,6 +392,7 @@ impl<S: Storage> Thread<S> {
             read_failure: ReadFailure::default(),
             confirmations: Confirmations::default(),
             disk_reserve: Arc::clone(&self.context.disk_reserve),
+            snapshots: Arc::clone(&self.context.snapshots),
             is_pack_due: Cell::default(),
             tier: TierState::new(writes.downgrade(), replication.clone()),
             clock: Arc::clone(clock),

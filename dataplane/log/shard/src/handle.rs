@@ -9,7 +9,7 @@ use encryption::Keyring;
 use membership::Placement;
 use model::{LogSizes, Offset, TierStatus, UnixMillis};
 use planted::{Bug, is_planted};
-use shard_log::{Batch, LogId, Record, RecordBuffer};
+use shard_log::{Batch, LogId, LogSnapshot, Record, RecordBuffer};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
 use wire::Leader;
 
@@ -170,7 +170,7 @@ pub struct OwnedRecord {
 }
 
 impl ReadReply {
-    /// Returns the offset at which the read started. It is after the requested offset if records have expired.
+    /// Returns the offset at which the read started. It is after the requested offset if records have expired, or were lost.
     #[must_use]
     pub fn from(&self) -> Offset {
         self.from
@@ -257,6 +257,8 @@ pub(crate) enum Write {
     },
     Configure(ShardOptions),
     TailBytesMax(usize),
+    /// Asks for the log as it was when the last snapshot began. Only an open log without replicas replies.
+    Snapshot(oneshot::Sender<LogSnapshot>),
     Stop {
         reply: oneshot::Sender<()>,
     },

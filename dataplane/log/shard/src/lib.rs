@@ -49,6 +49,7 @@ mod remove;
 mod replication;
 mod shared;
 mod size_metrics;
+mod snapshot;
 mod throttle;
 mod tier_state;
 mod uploader;
@@ -67,4 +68,5 @@ pub use packing::Packing;
 #[cfg(feature = "replication")]
 pub use replica::Pacing;
 pub use replication::{Replication, Transport};
+pub use snapshot::FileHold;
 pub use wire::{LEASE, Leader};

@@ -118,7 +118,9 @@ impl StateMachine {
         self.manifest.as_ref()
     }
 
-    pub(crate) fn uploaded_end(&self) -> Offset {
+    /// The offset after the records in the bucket.
+    #[must_use]
+    pub fn uploaded_end(&self) -> Offset {
         self.manifest.as_ref().map_or(Offset::FIRST, |manifest| manifest.end())
     }
 
@@ -185,9 +187,7 @@ impl StateMachine {
     ///
     /// # Errors
     /// Another version of this program has written the log.
-    pub(crate) fn recover(
-        recovered: &shard_log::Recovered,
-    ) -> Result<StateMachine, serde_json::Error> {
+    pub fn recover(recovered: &shard_log::Recovered) -> Result<StateMachine, serde_json::Error> {
         let mut machine = StateMachine::from_image(&recovered.image)?;
         for command in &recovered.commands {
             machine.apply(Command::decode(&command.payload)?);
@@ -195,7 +195,14 @@ impl StateMachine {
         Ok(machine)
     }
 
-    pub(crate) fn image(&self) -> Vec<u8> {
+    /// Closes a shard whose log has lost the command for that.
+    pub fn close(&mut self, at: UnixMillis) {
+        self.apply(Command::Close { at: at.0 });
+    }
+
+    /// The encoding for the head of a segment.
+    #[must_use]
+    pub fn image(&self) -> Vec<u8> {
         serde_json::to_vec(self).expect("a map with string keys has a JSON form")
     }
 }

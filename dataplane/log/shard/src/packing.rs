@@ -109,7 +109,7 @@ impl Packing {
                 self.wait_for_candidate(&packer, &shard).await;
                 let _waiting = CountedShard::new(&shard.metrics.packs.waiting);
                 shard.is_pack_due.set(self.mode != PackMode::Estimate);
-                self.turn.lock().await
+                (self.turn.lock().await, shard.snapshots.permit_packing().await)
             };
             shard.is_pack_due.set(false);
             let turn = tokio::select! {

@@ -89,7 +89,8 @@ impl<S: Storage> SharedShard<S> {
             bytes_max: request.bytes_max,
             records_max: request.records_max,
         };
-        let (batches, reservation) = self.batches(&reader, &mut log_request, memory, slot).await?;
+        let (batches, reservation) =
+            self.batches_without_gap(&reader, &mut log_request, memory, slot).await?;
         // The records may have expired only by this pod's clock or settings.
         if request.from < log_request.from {
             self.confirm_leadership().await?;
@@ -111,19 +112,40 @@ impl<S: Storage> SharedShard<S> {
         Ok(reply)
     }
 
-    /// Moves the start of the request past the records that have expired.
-    async fn batches(
+    /// Moves the start of the request past the gaps of a repair, and stops before the next one. To consumers, lost records
+    /// thus look like expired ones.
+    async fn batches_without_gap(
         &self,
         reader: &Reader<S>,
         request: &mut shard_log::ReadRequest,
         memory: Arc<Semaphore>,
         slot: &mut ReadSlot,
     ) -> Result<ReservedBatches, ReadError> {
+        loop {
+            let (mut batches, reservation) = self.batches(reader, request, &memory, slot).await?;
+            match batches.iter().position(Batch::is_gap) {
+                Some(0) => request.from = batches[0].header().end_offset(),
+                gap => {
+                    batches.truncate(gap.unwrap_or(usize::MAX));
+                    return Ok((batches, reservation));
+                }
+            }
+        }
+    }
+
+    /// Moves the start of the request past the records that have expired.
+    async fn batches(
+        &self,
+        reader: &Reader<S>,
+        request: &mut shard_log::ReadRequest,
+        memory: &Arc<Semaphore>,
+        slot: &mut ReadSlot,
+    ) -> Result<ReservedBatches, ReadError> {
         let horizon = self.horizon();
         loop {
-            match self.local_batches(reader, request, &memory).await {
+            match self.local_batches(reader, request, memory).await {
                 Err(shard_log::ReadError::Trimmed { start }) => {
-                    match self.cold_batches(request, start, &memory, slot).await? {
+                    match self.cold_batches(request, start, memory, slot).await? {
                         Some(batches) => return Ok(batches),
                         None => request.from = start,
                     }

@@ -17,6 +17,7 @@ use crate::handle::{Progress, ShardOptions};
 use crate::machine::StateMachine;
 use crate::metrics::Metrics;
 use crate::read_ahead::ReadAheadSlot;
+use crate::snapshot::Snapshots;
 use crate::throttle::Throttle;
 use crate::tier_state::{NO_BUCKET, TierState};
 
@@ -35,6 +36,7 @@ pub(crate) struct SharedShard<S: Storage> {
     pub(crate) read_failure: ReadFailure,
     pub(crate) confirmations: Confirmations,
     pub(crate) disk_reserve: Arc<DiskReserve>,
+    pub(crate) snapshots: Arc<Snapshots>,
     /// True while a segment waits for its turn to be packed, or is being packed.
     pub(crate) is_pack_due: Cell<bool>,
     pub(crate) tier: TierState,

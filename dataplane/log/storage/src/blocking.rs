@@ -58,6 +58,11 @@ impl Storage for BlockingStorage {
         unblock(move || direct::open(&path).map(BlockingFile::new)).await
     }
 
+    async fn open_for_reading(&self, path: &Path) -> io::Result<BlockingFile> {
+        let path = path.to_owned();
+        unblock(move || direct::open_for_reading(&path).map(BlockingFile::new)).await
+    }
+
     async fn create(
         &self,
         path: &Path,

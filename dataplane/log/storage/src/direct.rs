@@ -22,12 +22,21 @@ pub(crate) struct Opened {
     pub(crate) size_bytes: u64,
 }
 
+impl Opened {
+    fn new(file: File) -> io::Result<Opened> {
+        let size_bytes = file.metadata()?.len();
+        Ok(Opened { file, size_bytes })
+    }
+}
+
 /// Opens an existing file with O_DIRECT. If the file system does not support that, as on a disk with blocks above
 /// [`BLOCK_BYTES`], uses the page cache and logs a warning once.
 pub(crate) fn open(path: &Path) -> io::Result<Opened> {
-    let file = open_with(path, O_DSYNC)?;
-    let size_bytes = file.metadata()?.len();
-    Ok(Opened { file, size_bytes })
+    Opened::new(open_with(path, OFlags::RDWR | O_DSYNC)?)
+}
+
+pub(crate) fn open_for_reading(path: &Path) -> io::Result<Opened> {
+    Opened::new(open_with(path, OFlags::RDONLY)?)
 }
 
 /// Opens a file again without O_DSYNC, for several writes that share one flush. Commits do not need that, so a log keeps
@@ -35,12 +44,12 @@ pub(crate) fn open(path: &Path) -> io::Result<Opened> {
 pub(crate) fn reopen_without_dsync(file: &impl AsRawFd) -> Option<File> {
     // The file's own name may have changed.
     let path = format!("/proc/self/fd/{}", file.as_raw_fd());
-    open_with(Path::new(&path), OFlags::empty()).ok()
+    open_with(Path::new(&path), OFlags::RDWR).ok()
 }
 
 /// Creates a file that reads as `size_bytes` of zeros, and syncs it. After an error no file is left.
 pub(crate) fn create(path: &Path, size_bytes: u64, extents: Extents) -> io::Result<Opened> {
-    let file = open_with(path, OFlags::CREATE | OFlags::EXCL)?;
+    let file = open_with(path, OFlags::RDWR | OFlags::CREATE | OFlags::EXCL)?;
     match allocate(&file, size_bytes, extents).and_then(|()| open(path)) {
         Ok(opened) => Ok(opened),
         Err(error) => {
@@ -64,7 +73,7 @@ fn open_with(path: &Path, flags: OFlags) -> io::Result<File> {
 }
 
 fn open_as(path: &Path, flags: OFlags) -> rustix::io::Result<OwnedFd> {
-    rustix::fs::open(path, flags | OFlags::RDWR | OFlags::CLOEXEC, Mode::RUSR | Mode::WUSR)
+    rustix::fs::open(path, flags | OFlags::CLOEXEC, Mode::RUSR | Mode::WUSR)
 }
 
 fn warn_once(path: &Path) {
@@ -146,7 +155,7 @@ mod tests {
         let path = directory.path().join("file");
         let opened = create(&path, BLOCK_BYTES as u64, Extents::Written).unwrap();
         let block = crate::AlignedBuffer::zeroed(BLOCK_BYTES);
-        let direct = open_as(&path, OFlags::DIRECT).map(File::from);
+        let direct = open_as(&path, OFlags::RDWR | OFlags::DIRECT).map(File::from);
         let is_possible = direct.is_ok_and(|file| file.write_all_at(&block, 0).is_ok());
         let reopened = reopen_without_dsync(&opened.file).unwrap();
         for (file, sync) in [(&opened.file, O_DSYNC), (&reopened, OFlags::empty())] {

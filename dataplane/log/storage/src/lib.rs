@@ -114,6 +114,14 @@ pub trait Storage: Clone + 'static {
     /// As the operating system's.
     async fn open(&self, path: &Path) -> io::Result<Self::File>;
 
+    /// Like [`open`](Self::open), for a caller that never writes. With blocking calls, the file may be read-only.
+    ///
+    /// # Errors
+    /// As the operating system's.
+    async fn open_for_reading(&self, path: &Path) -> io::Result<Self::File> {
+        self.open(path).await
+    }
+
     /// Creates a file of `size_bytes`, which is a multiple of [`BLOCK_BYTES`]. It reads as zeros, and its blocks are
     /// allocated, so that most file systems can write them without further space. The file's name is durable only
     /// after [`sync_dir`](Self::sync_dir).

@@ -44,7 +44,7 @@ pub fn start_engine(
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let level = ConstGauge::new(settings.format_level as i64);
     registry.register("leat_format_level", "The format level of the data directory", level);
-    let (log, pack_mode) = log_options(settings);
+    let (log, pack_mode) = log_options(settings.format_level, settings.pack_mib);
     let options = EngineOptions {
         backend,
         threads: settings.log_threads.unwrap_or(processors.div_ceil(2).max(2)),
@@ -59,12 +59,14 @@ pub fn start_engine(
     Ok((Engine::start(&options, clock, &metrics)?, is_refused))
 }
 
-fn log_options(settings: &EngineSettings) -> (shard_log::Options, PackMode) {
+/// The options for the logs of a data directory. `pack_mib` is the memory for the pack that is being built.
+#[must_use]
+pub fn log_options(level: FormatLevel, pack_mib: usize) -> (shard_log::Options, PackMode) {
     let mut options = shard_log::Options::standard();
-    if settings.format_level < FormatLevel::Packs {
+    if level < FormatLevel::Packs {
         return (options, PackMode::Estimate);
     }
-    let bytes_max = (settings.pack_mib as u64) << 20;
+    let bytes_max = (pack_mib as u64) << 20;
     // The pack of each new segment fits into the memory.
     options.segment_bytes_max = options.segment_bytes_max.min(bytes_max);
     options.idle_before_seal = Some(IDLE_BEFORE_SEAL);

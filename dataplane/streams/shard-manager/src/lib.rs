@@ -11,8 +11,8 @@ mod reconciler;
 mod retention_clock;
 mod tiers;
 
-pub use engine::{EngineSettings, start_engine};
-pub use manager::ShardManager;
+pub use engine::{EngineSettings, log_options, start_engine};
+pub use manager::{ShardManager, shard_directory, stream_directory};
 pub use node::{Node, NodeOptions, Placements};
 pub use on_demand::{ScalingIntervals, start_scaling};
 pub use reconciler::Reconciler;

@@ -6,7 +6,7 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -149,7 +149,7 @@ impl ShardManager {
             );
         }
         self.remove(stream.uid, &shards).await?;
-        match std::fs::remove_dir(self.stream_directory(stream.uid)) {
+        match std::fs::remove_dir(stream_directory(&self.directory, stream.uid)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         }
@@ -160,11 +160,7 @@ impl ShardManager {
     }
 
     fn directory_of(&self, key: ShardKey) -> PathBuf {
-        self.stream_directory(key.stream).join(format!("{:08}", key.shard.0))
-    }
-
-    fn stream_directory(&self, stream: StreamUid) -> PathBuf {
-        self.directory.join(format!("{:016x}", stream.0))
+        shard_directory(&self.directory, key)
     }
 
     fn shard_options(&self, stream: &Stream) -> ShardOptions {
@@ -184,6 +180,17 @@ impl ShardManager {
             tier: self.tiers.as_ref().and_then(|tiers| tiers.options(stream)),
         }
     }
+}
+
+/// The directory with the logs of a stream, below the `directory` of a [`ShardManager`].
+#[must_use]
+pub fn stream_directory(directory: &Path, stream: StreamUid) -> PathBuf {
+    directory.join(format!("{:016x}", stream.0))
+}
+
+#[must_use]
+pub fn shard_directory(directory: &Path, key: ShardKey) -> PathBuf {
+    stream_directory(directory, key.stream).join(format!("{:08}", key.shard.0))
 }
 
 /// Narrows the options of a stream to one of its shards.

@@ -33,10 +33,10 @@ pub(super) struct FoundSegment<F> {
     pub(super) holds_batches: bool,
 }
 
-pub(super) struct Head {
+pub(crate) struct Head {
     pub(super) header: BatchHeader,
-    pub(super) payload: SegmentHead,
-    pub(super) pack: Option<PackLayout>,
+    pub(crate) payload: SegmentHead,
+    pub(crate) pack: Option<PackLayout>,
 }
 
 /// The numbers of the segments that belong to the log, the oldest first, and of the files to be removed.

@@ -52,11 +52,16 @@ impl Recovered {
             self.applied = Position::after(header);
         } else if header.kind.is_entry() {
             self.entries.push(*header);
-            if header.kind == BatchKind::Command {
-                // Copy the payload, because a reference would keep the whole chunk in memory.
-                let payload = Bytes::copy_from_slice(batch.payload());
-                self.commands.push(Command { index: header.index, payload });
-            }
+            self.commands.extend(Command::of(batch));
         }
+    }
+}
+
+impl Command {
+    pub(crate) fn of(batch: &Batch) -> Option<Command> {
+        let BatchHeader { kind, index, .. } = *batch.header();
+        // Copy the payload, because a reference would keep the whole chunk in memory.
+        let copy = || Command { index, payload: Bytes::copy_from_slice(batch.payload()) };
+        (kind == BatchKind::Command).then(copy)
     }
 }

@@ -50,7 +50,7 @@ fn a_log_without_its_newest_records_is_refused_until_the_witness_is_deleted() {
             }
             let want = format!(
                 "{}: the newest segment {problem}: the log ends at offset {end}, and had reached at least \
-                 offset 5; restore this file, or delete /data/log/witness to continue with the remaining records",
+                 offset 5; restore this file, or continue with the remaining records after `leat repair`",
                 newest.display()
             );
             assert_eq!(refusal(&run.sim).await, want);

@@ -12,3 +12,4 @@ mod read_ahead;
 mod released;
 mod replica;
 mod run;
+mod salvage;

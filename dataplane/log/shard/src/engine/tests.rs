@@ -15,6 +15,8 @@ use crate::error::{AppendError, ReadError};
 use crate::handle::{ReadReply, ReadRequest, Retention, Throughput};
 use crate::leases::Lease;
 
+mod snapshots;
+
 const HOUR: Duration = Duration::from_secs(3600);
 const PACK_DELAY: Duration = Duration::from_secs(120);
 

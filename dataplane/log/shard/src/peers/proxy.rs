@@ -219,6 +219,7 @@ impl Proxy {
             }
             // The node reads these settings from the catalog.
             Write::Configure(_) | Write::TailBytesMax(_) => {}
+            Write::Snapshot(_) => {}
             Write::Stop { reply } => drop(reply.send(())),
         }
     }

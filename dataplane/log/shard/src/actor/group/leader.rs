@@ -252,6 +252,7 @@ impl<S: Storage> Actor<S> {
                 self.location.log_options.tail_bytes_max = bytes_max;
                 group.replica.set_tail_bytes_max(bytes_max);
             }
+            (Write::Snapshot(_), _) => {}
             (Write::Release { lease }, _) => self.leases.release(&lease, Instant::now()),
             (Write::Append { reply, .. }, Some(refusal)) => refuse(reply, refusal),
             (Write::Command { reply, .. }, Some(refusal)) => refuse(reply, refusal),
