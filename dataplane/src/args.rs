@@ -14,10 +14,13 @@ use storage::Backend;
 use telemetry::LogFormat;
 
 use crate::commands::apply::ApplyArgs;
+use crate::commands::backup::BackupArgs;
 use crate::commands::delete::DeleteArgs;
 use crate::commands::get::GetArgs;
+use crate::commands::inspect::InspectArgs;
 use crate::commands::pull::PullArgs;
 use crate::commands::put::PutArgs;
+use crate::commands::repair::RepairArgs;
 use crate::commands::seek::SeekArgs;
 use crate::commands::sql::QueryArgs;
 use crate::commands::tail::TailArgs;
@@ -86,6 +89,24 @@ pub(crate) enum Command {
     ///   leat pull -f cameras.yaml
     #[command(verbatim_doc_comment)]
     Pull(PullArgs),
+    /// Copy the data directory of `leat standalone`, also while it runs.
+    ///
+    /// The backup has every record that was acknowledged before the command began.
+    ///
+    ///   leat backup /mnt/backups/monday
+    ///   leat standalone --data-dir /mnt/backups/monday
+    #[command(verbatim_doc_comment)]
+    Backup(BackupArgs),
+    /// List the shards in a data directory, and verify its files. Leat must be stopped.
+    Inspect(InspectArgs),
+    /// Save the undamaged records of damaged shards, and print which records are lost. Leat must be stopped.
+    ///
+    /// Records keep their sequence numbers, and the damaged files stay in the folder `damaged`.
+    ///
+    ///   leat repair --dry-run
+    ///   leat repair clicks
+    #[command(verbatim_doc_comment)]
+    Repair(RepairArgs),
     /// Print a script that completes commands and options in a shell.
     ///
     ///   source <(leat completions bash)

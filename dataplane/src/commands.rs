@@ -1,6 +1,7 @@
 //! The commands that are no role of a server.
 
 pub(crate) mod apply;
+pub(crate) mod backup;
 pub(crate) mod completions;
 mod consumers;
 pub(crate) mod delete;
@@ -8,11 +9,14 @@ pub(crate) mod demo;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod flink;
 pub(crate) mod get;
+pub(crate) mod inspect;
 pub(crate) mod output;
 pub(crate) mod pull;
 pub(crate) mod put;
+pub(crate) mod repair;
 pub(crate) mod seccomp;
 pub(crate) mod seek;
 pub(crate) mod sql;
 mod start;
+mod stored_shards;
 pub(crate) mod tail;

@@ -4,9 +4,10 @@
 //! touch any data. They would take newer formats for damage, and delete replicas. Versions with levels refuse a higher one.
 
 use std::fs::{self, File};
+use std::io::ErrorKind;
 use std::path::Path;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use model::FormatLevel;
 use planted::{Bug, is_planted};
 use rustix::fs::{FlockOperation, flock};
@@ -43,6 +44,23 @@ impl DataDirLock {
         // The process that raised the level may have been killed before its sync.
         crashsafe::sync_dir(data_dir).with_context(|| format!("sync {}", data_dir.display()))?;
         Ok(DataDirLock { level: read_level(&path.join(LEVEL_FILE))?, files })
+    }
+
+    /// Locks a directory that has data, and writes nothing. Returns `None` if another process has the lock.
+    pub(crate) fn try_existing(data_dir: &Path) -> anyhow::Result<Option<DataDirLock>> {
+        let shown = data_dir.display();
+        ensure!(!is_new(data_dir), "{shown} has no data of Leat; set --data-dir");
+        let path = data_dir.join(LOCK);
+        let (level, path) = match path.is_dir() {
+            true => (read_level(&path.join(LEVEL_FILE))?, path.join(LOCK)),
+            false => (FormatLevel::First, path),
+        };
+        let file = match File::open(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => None,
+            opened => Some(opened.with_context(|| format!("open {}", path.display()))?),
+        };
+        let is_free = file.as_ref().map_or(Ok(true), |file| try_lock(file, &path))?;
+        Ok(is_free.then(|| DataDirLock { level, files: Vec::from_iter(file) }))
     }
 
     /// Raises the level durably. After a crash, the directory has the old level or the new one.
@@ -91,13 +109,19 @@ pub(crate) fn is_new(data_dir: &Path) -> bool {
 fn lock(path: &Path, data_dir: &Path) -> anyhow::Result<File> {
     let file = File::options().create(true).truncate(false).write(true).open(path);
     let file = file.with_context(|| format!("open {}", path.display()))?;
-    match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => Ok(file),
-        Err(rustix::io::Errno::WOULDBLOCK) => bail!(
-            "{} is in use by another leat; stop that process or choose another --data-dir",
-            data_dir.display()
-        ),
-        Err(error) => Err(error).with_context(|| format!("lock {}", path.display())),
+    ensure!(
+        try_lock(&file, path)?,
+        "{} is in use by another leat; stop that process or choose another --data-dir",
+        data_dir.display()
+    );
+    Ok(file)
+}
+
+/// Returns false if another process has the lock.
+fn try_lock(file: &File, path: &Path) -> anyhow::Result<bool> {
+    match flock(file, FlockOperation::NonBlockingLockExclusive) {
+        Err(rustix::io::Errno::WOULDBLOCK) => Ok(false),
+        locked => locked.map(|()| true).with_context(|| format!("lock {}", path.display())),
     }
 }
 

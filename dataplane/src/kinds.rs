@@ -14,6 +14,8 @@ use resource_catalog::{CatalogResource, Header, LocalResource};
 use resource_rules::Manifest;
 use serde_json::{Value, json};
 
+use crate::stored_catalogs;
+
 /// Defines [`Catalogs`], [`Manifests`] and `Caches`, each with one field for each kind.
 macro_rules! kinds {
     ($($field:ident: $kind:ident,)*) => {
@@ -43,6 +45,11 @@ macro_rules! kinds {
             /// Opens the catalogs of a single process.
             pub(crate) fn open(data_dir: &Path) -> Result<Catalogs, OpenError> {
                 Ok(Catalogs { $($field: Arc::new(Store::open(&data_dir.join(resources::$kind::STORE))?),)* })
+            }
+
+            /// Returns a line for each damaged file of a single process.
+            pub(crate) fn verify(data_dir: &Path) -> std::io::Result<Vec<String>> {
+                Ok([$(stored_catalogs::verify::<<resources::$kind as CatalogResource>::Entry>(&data_dir.join(resources::$kind::STORE))?,)*].concat())
             }
 
             /// A resource of a single process, by its type (as in `videostreams`) and its name.

@@ -18,6 +18,8 @@ mod kinds;
 mod roles;
 mod server;
 mod services;
+mod snapshot_socket;
+mod stored_catalogs;
 mod tiers;
 mod tls;
 mod turn;
@@ -27,6 +29,7 @@ use std::time::{Duration, Instant};
 
 use allocator as _;
 use clap::Parser;
+use tokio::task::block_in_place;
 
 use crate::args::{Args, Command, SqlCommand};
 
@@ -63,6 +66,9 @@ fn main() -> anyhow::Result<()> {
             | Command::Apply(_)
             | Command::Delete(_)
             | Command::Pull(_)
+            | Command::Backup(_)
+            | Command::Inspect(_)
+            | Command::Repair(_)
             | Command::Sql(SqlCommand::Query(_))
     );
     if is_for_people {
@@ -83,6 +89,9 @@ fn main() -> anyhow::Result<()> {
             Command::Apply(args) => commands::apply::run(&args).await,
             Command::Delete(args) => commands::delete::run(&args).await,
             Command::Pull(args) => commands::pull::run(&args).await,
+            Command::Backup(args) => block_in_place(|| commands::backup::run(&args)),
+            Command::Inspect(args) => block_in_place(|| commands::inspect::run(&args)),
+            Command::Repair(args) => block_in_place(|| commands::repair::run(&args)),
             Command::Completions { shell } => {
                 commands::completions::run(shell);
                 Ok(())

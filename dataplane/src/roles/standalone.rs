@@ -19,6 +19,7 @@
 //!  data-dir/table-streams/UID.json          the streams that store their items
 //!  data-dir/config-objects/objects.json     the Secrets and ConfigMaps of `leat apply`
 //!  data-dir/files/                          the directories that resources name, without --files-dir
+//!  data-dir/damaged/                        the logs that `leat repair` has replaced
 //!  data-dir/shards/UID/SHARD/*.segment      the records of all these streams
 //! ```
 
@@ -63,6 +64,8 @@ use crate::services::own_streams::OwnStreams;
 use crate::services::{
     Account, AccountApplications, AccountVideo, Companions, DeliveryParts, Services, Shared,
 };
+use crate::snapshot_socket;
+use crate::stored_catalogs::{DELIVERY_SOURCES, STREAMS, TABLE_STREAMS, VIDEO_MEDIA};
 use crate::tls::EndpointTls;
 use applier::Applier;
 use config_objects::{ConfigObjects, ConfigStore};
@@ -74,8 +77,9 @@ mod applier;
 mod config_objects;
 mod deliveries;
 mod hidden_streams;
-mod inventory;
+pub(crate) mod inventory;
 mod manifests;
+pub(crate) mod orphans;
 mod video_tasks;
 mod videos;
 
@@ -139,7 +143,7 @@ pub(crate) async fn serve(
     host::raise_open_files_limit();
     let mut lock = DataDirLock::acquire(&args.data_dir)?;
     let files_dir = applier::files_dir(&args)?;
-    inventory::check(&args.data_dir)?;
+    let is_complete = inventory::check(&args.data_dir)?;
     match args.format_level.or(data_dir::is_new(&args.data_dir).then_some(FormatLevel::NEWEST)) {
         Some(level) => lock.raise(&args.data_dir, level)?,
         None if lock.level < FormatLevel::Packs => tracing::info!(
@@ -150,9 +154,12 @@ pub(crate) async fn serve(
 
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(&args.data_dir), &mut registry);
-    let catalog = Arc::new(LocalCatalog::open(&args.data_dir.join("catalog"))?);
-    let sources = Arc::new(LocalCatalog::open(&args.data_dir.join("delivery-sources"))?);
     let catalogs = Catalogs::open(&args.data_dir)?;
+    orphans::keep(&args.data_dir, &catalogs, is_complete).with_context(|| {
+        format!("look for records without a stream in {}", args.data_dir.display())
+    })?;
+    let open_streams = |directory| LocalCatalog::open(&args.data_dir.join(directory)).map(Arc::new);
+    let (catalog, sources) = (open_streams(STREAMS)?, open_streams(DELIVERY_SOURCES)?);
     let deliveries = Arc::clone(&catalogs.delivery_streams);
     let (engine, _) = start_engine(
         &EngineSettings {
@@ -169,8 +176,7 @@ pub(crate) async fn serve(
         &mut registry,
     )?;
     let shards = Shards::default();
-    let video_media = Arc::new(LocalCatalog::open(&args.data_dir.join("video-media"))?);
-    let table_streams = Arc::new(LocalCatalog::open(&args.data_dir.join("table-streams"))?);
+    let (video_media, table_streams) = (open_streams(VIDEO_MEDIA)?, open_streams(TABLE_STREAMS)?);
     let all_streams = [&*catalog, &sources, &video_media, &table_streams];
     let keys = Arc::new(master_keys(&args, &all_streams, &*catalogs.face_collections)?);
     let videos =
@@ -437,11 +443,13 @@ pub(crate) async fn serve(
             () = work(address) => {}
         }
     };
+    let backups = snapshot_socket::start(args.data_dir.clone(), engine.clone());
     readiness.set(true);
     announce(&args, address, started.elapsed());
     server.serve(listener, stopped, Duration::ZERO, DRAIN_MAX).await;
 
     tracing::info!("stopping");
+    backups.abort();
     scaling.abort();
     video_tasks.stop().await;
     applications.stop().await;

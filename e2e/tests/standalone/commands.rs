@@ -33,6 +33,11 @@ pub(crate) fn run(leat: &Leat, args: &str, input: &str) -> Result<String, String
     finish(command(&leat.endpoint(), args).spawn().unwrap(), input)
 }
 
+/// Runs a command that works on a data directory.
+pub(crate) fn run_offline(data_dir: &std::path::Path, args: &str) -> Result<String, String> {
+    finish(command("", args).arg("--data-dir").arg(data_dir).spawn().unwrap(), "")
+}
+
 pub(crate) fn resource(kind: &str, name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: leat.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n"

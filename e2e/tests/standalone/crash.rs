@@ -19,22 +19,34 @@ use crate::clients::rust_sdk;
 use crate::commands::{resource, run};
 use crate::directory::wait_for_lines;
 
-const STREAM: &str = "crash";
+pub(crate) const STREAM: &str = "crash";
 const KILLS: u32 = 50;
 /// Fewer records would prove little.
 const ACKNOWLEDGED_MIN: usize = 500;
-const WRITERS: u64 = 4;
+pub(crate) const WRITERS: u64 = 4;
 
 /// The acknowledged records: payload, with shard and sequence number.
 type Acknowledged = HashMap<String, (String, String)>;
 
 /// The state of all writers, across restarts of the server.
 #[derive(Default)]
-struct Ledger {
+pub(crate) struct Ledger {
     acknowledged: Mutex<Acknowledged>,
     /// The next number of each writer. A number is never used twice, whether its record was
     /// acknowledged or not.
     next: [AtomicU64; WRITERS as usize],
+}
+
+impl Ledger {
+    pub(crate) fn count(&self) -> usize {
+        self.acknowledged.lock().unwrap().len()
+    }
+
+    /// The records that are acknowledged now.
+    pub(crate) fn copy(&self) -> Ledger {
+        let acknowledged = Mutex::new(self.acknowledged.lock().unwrap().clone());
+        Ledger { acknowledged, ..Ledger::default() }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -128,7 +140,7 @@ async fn crash_test(start: &Start, after_kill: impl Fn()) -> anyhow::Result<()> 
         // On a busy machine, the first records take longer.
         let enough = (kill as usize + 1) * ACKNOWLEDGED_MIN / KILLS as usize;
         let acknowledged = async {
-            while ledger.acknowledged.lock().unwrap().len() <= enough {
+            while ledger.count() <= enough {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
@@ -154,7 +166,7 @@ async fn crash_test(start: &Start, after_kill: impl Fn()) -> anyhow::Result<()> 
 }
 
 /// Writes single records or small batches with the writer's own key until the server is gone.
-async fn write(client: Client, writer: u64, ledger: Arc<Ledger>, stop: Arc<AtomicBool>) {
+pub(crate) async fn write(client: Client, writer: u64, ledger: Arc<Ledger>, stop: Arc<AtomicBool>) {
     let key = format!("writer-{writer}");
     let next = || {
         let number = ledger.next[writer as usize].fetch_add(1, Ordering::Relaxed);
@@ -196,7 +208,7 @@ async fn write(client: Client, writer: u64, ledger: Arc<Ledger>, stop: Arc<Atomi
 
 /// Reads all records and compares them with the acknowledged ones. Returns the number of the
 /// latter.
-async fn check(client: &Client, ledger: &Ledger) -> anyhow::Result<usize> {
+pub(crate) async fn check(client: &Client, ledger: &Ledger) -> anyhow::Result<usize> {
     let mut found: HashMap<String, (String, String)> = HashMap::new();
     let mut last: BTreeMap<String, u64> = BTreeMap::new();
     for shard in client.list_shards().stream_name(STREAM).send().await?.shards.unwrap_or_default() {

@@ -12,6 +12,8 @@ use e2e::{Leat, Start};
 use rand::RngExt;
 
 use crate::clients::rust_sdk;
+use crate::commands::{run, run_offline};
+use crate::directory::wait_for_lines;
 use crate::packs::{count_packs, wait_for_metric};
 use crate::process::{read_all, try_read_all};
 
@@ -287,4 +289,44 @@ async fn the_remedies_in_the_messages_let_leat_continue() {
     wait_for_log(&leat, &format!("without the {lost} records at offsets 0 to {}", lost - 1));
     let metric = format!("leat_shard_lost_records_total {lost}");
     assert!(leat.get("/metrics").unwrap().contains(&metric));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_catalog_file_that_is_missing_after_a_crash_deletes_no_records() {
+    let directory = tempfile::tempdir().unwrap();
+    let data = directory.path().join("data");
+    let leat = start(&data, RESOURCES).unwrap();
+    put_for_delivery(&leat);
+    let count_logs = || read_files(&data).keys().filter(|it| it.ends_with("witness")).count();
+    wait("all logs", WAIT_MAX, || Ok((count_logs() == 7).then_some(()))).unwrap();
+    leat.kill();
+    let files = read_files(&data);
+    let owners =
+        ["delivery-streams/waiting.json", "video-streams/gate.json", "lease-tables/leases.json"];
+    owners.iter().for_each(|file| std::fs::remove_file(data.join(file)).unwrap());
+
+    // The manifests create the resources again, with other uids.
+    for resources in ["", RESOURCES] {
+        let log = start(&data, resources).unwrap().stop().unwrap();
+        assert_eq!(
+            log.matches("has records, but the catalog file with the uid").count(),
+            3,
+            "{log}"
+        );
+        let mut logs = files.keys().filter(|it| it.ends_with("witness"));
+        assert!(logs.all(|witness| data.join(witness).exists()));
+    }
+    assert!(run_offline(&data, "inspect").unwrap_err().contains("found 3 problems"));
+
+    owners
+        .iter()
+        .for_each(|file| std::fs::write(data.join(file), &files[Path::new(file)]).unwrap());
+    std::fs::remove_file(data.join("inventory.json")).unwrap();
+    let leat = start(&data, "").unwrap();
+    let delivery = RESOURCES.split("---").find(|it| it.contains("DeliveryStream")).unwrap();
+    let to_files = delivery
+        .replace("900", "0")
+        .replace("s3: {bucket: lake, endpoint: 'http://127.0.0.1:1'}", "directory: {path: lake}");
+    run(&leat, "apply -f -", &to_files).unwrap();
+    assert_eq!(wait_for_lines(&data.join("files/lake"), 1), ["undelivered"]);
 }

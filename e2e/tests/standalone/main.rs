@@ -4,6 +4,7 @@
 
 mod access;
 mod analytics;
+mod backup;
 mod bad_input;
 mod bench;
 mod camera;
@@ -21,6 +22,7 @@ mod models;
 mod packs;
 mod process;
 mod released;
+mod repair;
 mod signaling;
 mod tiers;
 mod video;

@@ -122,8 +122,13 @@ async fn search(leat: &Leat, text: &str) -> Option<String> {
     })
 }
 
-/// Returns the number of records that a new subscriber gets from the start, or its error.
-async fn subscribe(client: &Client, name: &str) -> Result<usize, String> {
+pub(crate) fn wait_for_table(leat: &Leat, text: &str) {
+    wait(text, WAIT_MAX, || Ok(run(leat, "get streams", "").unwrap().contains(text).then_some(())))
+        .unwrap();
+}
+
+/// Returns the number of records that a new subscriber gets from the start, once it has `wanted`, or its error.
+pub(crate) async fn subscribe(client: &Client, name: &str, wanted: usize) -> Result<usize, String> {
     let arn = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
     let consumer = client.register_stream_consumer().stream_arn(arn).consumer_name(name);
     let consumer = consumer.send().await.unwrap().consumer.unwrap().consumer_arn;
@@ -131,7 +136,7 @@ async fn subscribe(client: &Client, name: &str) -> Result<usize, String> {
     let subscribe = client.subscribe_to_shard().consumer_arn(consumer).shard_id(SHARD);
     let events = subscribe.starting_position(start).send().await;
     let (mut events, mut count) = (events.map_err(|it| format!("{it:?}"))?.event_stream, 0);
-    while count < COUNT {
+    while count < wanted {
         let event = events.recv().await.map_err(|error| format!("{error:?}"))?.unwrap();
         count += event.as_subscribe_to_shard_event().unwrap().records.len();
     }
@@ -164,7 +169,7 @@ async fn all_readers_reach_the_records_from_before_tiered_storage_was_turned_on(
         first
     );
     assert!(read(&leat).await.unwrap() == lines);
-    assert_eq!(subscribe(&client, "all").await, Ok(COUNT));
+    assert_eq!(subscribe(&client, "all", COUNT).await, Ok(COUNT));
     let found = search(&leat, r#""n":700,"#).await;
     assert_eq!(found.as_ref(), Some(&local[700].sequence_number));
 
@@ -199,7 +204,8 @@ async fn a_missing_or_damaged_object_is_an_error_that_names_it() {
     }
     fs::remove_file(&object).unwrap();
     let client = rust_sdk(&leat.endpoint());
-    for error in [read(&leat).await.unwrap_err(), subscribe(&client, "a").await.unwrap_err()] {
+    for error in [read(&leat).await.unwrap_err(), subscribe(&client, "a", COUNT).await.unwrap_err()]
+    {
         assert!(error.contains(&format!("{name} is missing")), "{error}");
     }
     run(&leat, "put clicks", "new").unwrap();

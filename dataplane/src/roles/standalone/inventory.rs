@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 use storage::crashsafe;
 
 use crate::kinds::Catalogs;
+use crate::stored_catalogs::ALL_STREAMS;
 
-const FILE_NAME: &str = "inventory.json";
+pub(crate) const FILE_NAME: &str = "inventory.json";
 /// Larger files are compared by size only, so that a large state does not delay a start.
 const CHECKSUM_BYTES_MAX: u64 = 1 << 20;
 
@@ -23,18 +24,14 @@ enum Reaction {
     Refuse,
 }
 
-/// The directories besides those of [`Catalogs`].
-const DIRECTORIES: &[&str] = &[
-    "analytics",
-    "catalog",
-    super::config_objects::DIRECTORY,
-    "delivery-sources",
-    "table-streams",
-    "video-media",
-];
+/// The directories with the definitions of resources.
+pub(crate) fn catalog_directories() -> impl Iterator<Item = &'static str> {
+    let others = Catalogs::DIRECTORIES.iter().copied();
+    ALL_STREAMS.into_iter().chain(others).chain([super::config_objects::DIRECTORY])
+}
 
-/// The reactions to a missing file and to a changed one. An older file can have a shorter retention. Leat deletes the records
-/// of delivery streams, lease tables and video streams that have no file.
+/// The reactions to a missing file and to a changed one. An older file can have a shorter retention. Without their files,
+/// manifests would create delivery streams, lease tables and video streams again, with no records.
 fn reactions(file: &Path) -> (Reaction, Reaction) {
     match file.iter().next().and_then(|directory| directory.to_str()) {
         Some("catalog") => (Reaction::Warn, Reaction::Refuse),
@@ -67,7 +64,7 @@ impl Fingerprint {
 pub(super) fn write(data_dir: &Path) -> io::Result<()> {
     let mut inventory = Inventory::new();
     let mut directories =
-        Vec::from_iter(DIRECTORIES.iter().chain(Catalogs::DIRECTORIES).map(PathBuf::from));
+        Vec::from_iter(catalog_directories().chain(["analytics"]).map(PathBuf::from));
     while let Some(directory) = directories.pop() {
         let entries = match fs::read_dir(data_dir.join(&directory)) {
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
@@ -87,18 +84,18 @@ pub(super) fn write(data_dir: &Path) -> io::Result<()> {
     crashsafe::write_file(&data_dir.join(FILE_NAME), &serde_json::to_vec_pretty(&inventory)?)
 }
 
-/// Reports the files that differ from the inventory, and then removes the inventory, which is outdated from now on.
-pub(super) fn check(data_dir: &Path) -> anyhow::Result<()> {
+/// Returns the files that differ from the inventory, or `None` if there is no valid inventory.
+fn compare(data_dir: &Path) -> anyhow::Result<Option<Vec<(Reaction, String)>>> {
     let file = data_dir.join(FILE_NAME);
     let inventory = match fs::read(&file) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         bytes => bytes.with_context(|| format!("read {}", file.display()))?,
     };
-    let inventory: Inventory = serde_json::from_slice(&inventory).unwrap_or_else(|error| {
-        tracing::warn!(%error, "{} is damaged, starting without its checks", file.display());
-        Inventory::new()
+    let inventory = serde_json::from_slice::<Inventory>(&inventory).inspect_err(|error| {
+        tracing::warn!(%error, "{} is damaged, going on without its checks", file.display());
     });
-    let mut refusals = Vec::new();
+    let Ok(inventory) = inventory else { return Ok(None) };
+    let mut differences = Vec::new();
     for (path, listed) in &inventory {
         let (if_missing, if_changed) = reactions(path);
         let path = data_dir.join(path);
@@ -108,12 +105,27 @@ pub(super) fn check(data_dir: &Path) -> anyhow::Result<()> {
             Err(error) if error.kind() == ErrorKind::NotFound => (if_missing, "has vanished"),
             Err(error) => return Err(error).context(format!("read {}", path.display())),
         };
-        let difference = format!("{} {difference} since Leat stopped", path.display());
+        differences.push((reaction, format!("{} {difference} since Leat stopped", path.display())));
+    }
+    Ok(Some(differences))
+}
+
+pub(crate) fn describe_differences(data_dir: &Path) -> anyhow::Result<Vec<String>> {
+    Ok(compare(data_dir)?.into_iter().flatten().map(|(_, difference)| difference).collect())
+}
+
+/// Reports the files that differ from the inventory, and then removes the inventory, which is outdated from now on. Returns
+/// false if there was none to compare.
+pub(super) fn check(data_dir: &Path) -> anyhow::Result<bool> {
+    let file = data_dir.join(FILE_NAME);
+    let differences = compare(data_dir)?;
+    let mut refusals = Vec::new();
+    for (reaction, difference) in differences.iter().flatten() {
         match reaction {
             Reaction::Warn => {
                 tracing::warn!("{difference}; unless that is intended, restore the file")
             }
-            Reaction::Refuse => refusals.push(difference),
+            Reaction::Refuse => refusals.push(difference.as_str()),
         }
     }
     if !refusals.is_empty() {
@@ -123,5 +135,6 @@ pub(super) fn check(data_dir: &Path) -> anyhow::Result<()> {
             file.display()
         );
     }
-    crashsafe::remove_file(&file).with_context(|| format!("remove {}", file.display()))
+    crashsafe::remove_file(&file).with_context(|| format!("remove {}", file.display()))?;
+    Ok(differences.is_some())
 }
