@@ -1,4 +1,4 @@
-# The alerts of Leat, as a rule file of Prometheus. docs/operations.md has the remedies.
+# The alerts of Leat, as a rule file of Prometheus. docs/operations.md and docs/recovery.md have the remedies.
 groups:
 - name: leat
   rules:

@@ -30,7 +30,7 @@ async fn a_stream_that_lost_its_volume_says_so_and_takes_writes_after_one_step()
     manual::run(
         &fixture.namespace,
         "",
-        &[&Page::read("docs/operations.md").section("A volume is lost")],
+        &[&Page::read("docs/recovery.md").section("A volume is lost")],
     );
     fixture.wait_for_condition(CLICKS, "Ready", &["True Serving: 2 shards"]);
     fixture.wait_for_condition("dstream/copy", "Ready", &["True"]);

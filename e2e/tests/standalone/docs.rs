@@ -85,13 +85,13 @@ fn the_commands_of_the_readme_work_as_pasted() {
 }
 
 #[test]
-fn a_backup_is_restored_with_the_commands_for_operations() {
+fn a_backup_is_restored_with_the_commands_of_the_manual() {
     let readme = Page::read("README.md");
-    let backup = Page::read("docs/operations.md").section("One process");
-    let backup = backup.replace("--data-dir restored", "--data-dir restored &");
+    let page = Page::read("docs/recovery.md").section("Back up one process");
+    let page = page.replace("--data-dir restored", "--data-dir restored &");
     let mut blocks: Vec<_> = readme.blocks().collect();
-    blocks.push(Block { language: "sh", text: "kill %1; wait" });
-    blocks.extend(backup.blocks());
+    blocks.extend(page.blocks());
+    blocks.insert(blocks.len() - 1, Block { language: "sh", text: "kill %1; wait" });
     // Reads the record again.
     blocks.extend(readme.blocks().skip(readme.blocks().count() - 2));
     run_blocks(&blocks);
