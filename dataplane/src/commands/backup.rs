@@ -53,12 +53,13 @@ pub(crate) fn run(args: &BackupArgs) -> anyhow::Result<()> {
             Some(_) => copy_stopped(data_dir, &copier),
             None => copy_running(data_dir, &copier),
         };
+        let bytes = bar.position();
         bar.finish_and_clear();
         copied?;
         rustix::fs::syncfs(File::open(&partial)?).context("flush the backup")?;
         fs::rename(&partial, target).with_context(|| format!("create {}", target.display()))?;
         crashsafe::sync_dir(partial.parent().unwrap_or(&partial))?;
-        anyhow::Ok(bar.position())
+        anyhow::Ok(bytes)
     };
     let bytes = copy().inspect_err(|_| drop(fs::remove_dir_all(&partial)))?;
     drop(lock);

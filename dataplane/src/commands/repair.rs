@@ -75,7 +75,7 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
             let title = repair.shard.title();
             let kept = repair.carry_out(&args.selection.data_dir, lock.level);
             let kept = kept.with_context(|| format!("repair {title}"))?;
-            print(&format!("{title} is repaired; its former files are in {}", kept.display()));
+            note(&format!("{title} is repaired; its former files are in {}", kept.display()));
         }
     }
     ensure!(refused == 0, "{} cannot be repaired", counted(refused, "shard"));
@@ -114,10 +114,8 @@ impl Repair<'_> {
         let gaps = survey.gaps(*from, *known_end);
         lines.extend(gaps.iter().map(|gap| format!("lost: {}", shard.describe(gap))));
         if let Some(last) = survey.gaps(*known_end, *end).last() {
-            let skipped = shard.describe(last);
-            lines.push(format!(
-                "skipped, because the log has no certain end: the numbers of {skipped}"
-            ));
+            let records = shard.describe(last);
+            lines.push(format!("perhaps lost, at the uncertain end of the log: up to {records}"));
         } else if gaps.is_empty() {
             lines.push("no record is lost".to_owned());
         }
@@ -137,7 +135,10 @@ impl Repair<'_> {
                 earliest: Default::default(),
                 latest: Some(survey.start.timestamp),
             };
-            lines.push(format!("lost, if they are in the bucket: {}", shard.describe(&gap)));
+            lines.push(format!(
+                "perhaps lost, because their objects may no longer be listed: {}",
+                shard.describe(&gap)
+            ));
         }
         lines
     }

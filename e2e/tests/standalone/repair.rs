@@ -88,7 +88,7 @@ async fn all_readers_get_exactly_the_records_that_a_repair_does_not_report_as_lo
     assert!(read_files(data) == damaged);
 
     let printed = run_offline(data, "repair --yes").unwrap();
-    let (lost, skipped) = (ranges(&printed, "lost"), ranges(&printed, "skipped"));
+    let (lost, skipped) = (ranges(&printed, "lost"), ranges(&printed, "perhaps lost"));
     assert_eq!(lost.len(), ranges(&planned, "lost").len());
     let kept = Vec::from_iter(read_files(&data.join("damaged")).into_values());
     assert!(

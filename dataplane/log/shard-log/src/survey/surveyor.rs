@@ -224,10 +224,16 @@ impl Surveyor {
         self.find_start();
         self.find_end();
         let Surveyor { mut survey, has_image, is_end_certain, .. } = self;
-        let mut reached = survey.state.image_index;
+        let mut reached =
+            Position { index: survey.start.index.min(survey.state.image_index), ..survey.start };
         for run in &survey.runs {
-            survey.is_state_complete &= run.before.index <= reached;
-            reached = reached.max(run.after.index);
+            // If records are missing here, one of the missing entries was no command.
+            let without_commands = reached.index + u64::from(reached.offset < run.before.offset);
+            survey.is_state_complete &=
+                run.before.index <= without_commands.max(survey.state.image_index);
+            if reached.index <= run.after.index {
+                reached = run.after.position();
+            }
         }
         survey.is_state_complete &= has_image && is_end_certain;
         survey

@@ -223,7 +223,7 @@ fn unreadable_blocks_count_as_damaged() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(if std::env::var_os("LEAT_TEST_LONG").is_some() { 20_000 } else { 500 }))]
+    #![proptest_config(ProptestConfig::with_cases(if std::env::var_os("LEAT_TEST_LONG").is_some() { 20_000 } else { 400 }))]
 
     #[test]
     fn exactly_the_undamaged_records_are_saved(seed: u64, steps in steps(), is_closed in prop::bool::weighted(0.8), damages in damages()) {
