@@ -16,6 +16,7 @@ use telemetry::LogFormat;
 use crate::commands::apply::ApplyArgs;
 use crate::commands::backup::BackupArgs;
 use crate::commands::delete::DeleteArgs;
+use crate::commands::export::ExportArgs;
 use crate::commands::get::GetArgs;
 use crate::commands::inspect::InspectArgs;
 use crate::commands::pull::PullArgs;
@@ -70,6 +71,14 @@ pub(crate) enum Command {
     Tail(TailArgs),
     /// List streams, deliveries, applications and cameras with their state, and consumers with their lag.
     Get(GetArgs),
+    /// Print the streams, deliveries, applications and cameras of AWS or of a Leat as manifests.
+    ///
+    /// Comments name what needs a decision. The command changes nothing, and prints no secrets.
+    ///
+    ///   leat export --endpoint https://kinesis.eu-west-1.amazonaws.com --region eu-west-1 > all.yaml
+    ///   leat export stream clicks --for kubernetes
+    #[command(verbatim_doc_comment)]
+    Export(ExportArgs),
     /// Move a stopped KCL application to a time, to repeat or to skip records.
     ///
     ///   leat seek billing --to 2h --dry-run

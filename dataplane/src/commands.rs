@@ -6,6 +6,7 @@ pub(crate) mod completions;
 mod consumers;
 pub(crate) mod delete;
 pub(crate) mod demo;
+pub(crate) mod export;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod flink;
 pub(crate) mod get;

@@ -16,6 +16,7 @@ mod data_dir;
 mod host;
 mod kinds;
 mod roles;
+mod secret_values;
 mod server;
 mod services;
 mod snapshot_socket;
@@ -62,6 +63,7 @@ fn main() -> anyhow::Result<()> {
             | Command::Put(_)
             | Command::Tail(_)
             | Command::Get(_)
+            | Command::Export(_)
             | Command::Seek(_)
             | Command::Apply(_)
             | Command::Delete(_)
@@ -85,6 +87,7 @@ fn main() -> anyhow::Result<()> {
             Command::Put(args) => commands::put::run(args).await,
             Command::Tail(args) => commands::tail::run(&args).await,
             Command::Get(args) => commands::get::run(&args).await,
+            Command::Export(args) => commands::export::run(&args).await,
             Command::Seek(args) => commands::seek::run(&args).await,
             Command::Apply(args) => commands::apply::run(&args).await,
             Command::Delete(args) => commands::delete::run(&args).await,

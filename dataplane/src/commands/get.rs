@@ -135,12 +135,32 @@ pub(crate) async fn run(args: &GetArgs) -> anyhow::Result<()> {
 }
 
 pub(super) async fn stream_names(client: &Client) -> Result<Vec<String>, CallError> {
-    Ok(ResourceKind::Streams.listing().items(client).await?.iter().map(cell).collect())
+    ResourceKind::Streams.names(client).await
 }
 
 impl ResourceKind {
     pub(super) fn service(self) -> Service {
         self.listing().service
+    }
+
+    pub(super) fn noun(self) -> &'static str {
+        self.listing().noun
+    }
+
+    /// The `kind` of a manifest.
+    pub(super) fn resource_kind(self) -> &'static str {
+        match self {
+            ResourceKind::Streams => "Stream",
+            ResourceKind::Deliveries => "DeliveryStream",
+            ResourceKind::Applications => "AnalyticsApp",
+            ResourceKind::Cameras => "VideoStream",
+        }
+    }
+
+    pub(super) async fn names(self, client: &Client) -> Result<Vec<String>, CallError> {
+        let name =
+            |it: &Value| cell(it.get("ApplicationName").or(it.get("StreamName")).unwrap_or(it));
+        Ok(self.listing().items(client).await?.iter().map(name).collect())
     }
 
     /// The service with the details that only Leat has.

@@ -16,6 +16,7 @@ mod catalogs;
 mod collector;
 mod compaction;
 mod directory;
+mod export;
 mod faults;
 mod functions;
 mod iceberg;

@@ -18,6 +18,7 @@ mod discovery;
 mod enhanced_snapshot;
 mod errors;
 mod flink;
+mod import;
 mod input;
 mod logging;
 mod maintenance;
@@ -34,6 +35,7 @@ mod uses;
 mod vpc;
 
 pub use discovery::{DiscoveredSchema, Sample, SampleSource, Samples};
+pub use import::spec_of_description;
 pub use ops::OPERATIONS;
 pub use service::{
     AnalyticsOptions, AnalyticsService, ApplicationCheck, ApplicationError, DECLARATION,

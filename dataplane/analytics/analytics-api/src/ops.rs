@@ -60,6 +60,7 @@ pub(crate) use self::operations::timestamp;
 use crate::errors::unsupported;
 use crate::service::{AnalyticsService, ExpectedVersion};
 use crate::target::arn;
+pub(crate) use create_application::Request as CreateRequest;
 
 operations! {
     AnalyticsService signed "kinesisanalytics"

@@ -18,6 +18,7 @@ mod conversion;
 mod destination;
 mod draft;
 mod errors;
+mod import;
 mod intake;
 mod ops;
 mod processing;
@@ -28,6 +29,7 @@ mod sse;
 mod target;
 mod texts;
 
+pub use import::spec_of_description;
 pub use intake::{Intake, PutError, PutResults, RecordId};
 pub use ops::OPERATIONS;
 pub use service::{

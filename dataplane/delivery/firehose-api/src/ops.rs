@@ -25,6 +25,7 @@ use serde::Serialize;
 
 use crate::service::{DECLARATION, FirehoseService};
 use crate::texts::NAME;
+pub(crate) use create_delivery_stream::Request as CreateRequest;
 
 operations! {
     FirehoseService signed "firehose"

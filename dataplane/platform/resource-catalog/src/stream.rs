@@ -185,9 +185,11 @@ pub fn resource_of_stream(stream: &CatalogStream) -> Stream {
         spec.storage.get_or_insert_default().deletion_policy = Some(DeletionPolicy::Retain);
     }
     spec.tiered_storage = settings.tiered_storage.as_deref().cloned();
-    if settings.mode == Mode::OnDemand && settings.shard_limits != ScaleLimits::default() {
+    if settings.mode == Mode::OnDemand {
+        // Limits that a manifest has without these fields are left out.
         let ScaleLimits { min, max } = settings.shard_limits;
-        (spec.min_shards, spec.max_shards) = (Some(min), Some(max));
+        spec.min_shards = Some(min).filter(|min| settings.warm_mib_per_second.unwrap_or(1) < *min);
+        spec.max_shards = Some(max).filter(|max| *max < resource_rules::SHARDS_MAX);
     }
     spec.resource_policy = stream.policy.as_ref().map(|policy| policy.text().to_owned());
     resource

@@ -30,8 +30,8 @@ pub use topology::{
     Topology, TopologyError, decode_boundaries, encode_boundaries, stream_uid, uid,
 };
 pub use validate::{
-    SpecError, ValidMode, ValidStream, delivery_settings, fixed_in_delivery_stream, is_count_of,
-    retention_hours_range, spec_schema, validate, validate_analytics_app,
+    SHARDS_MAX, SpecError, ValidMode, ValidStream, delivery_settings, fixed_in_delivery_stream,
+    is_count_of, retention_hours_range, spec_schema, validate, validate_analytics_app,
     validate_analytics_snapshot, validate_by_schema, validate_delivery_stream,
     validate_face_collection, validate_lease_table, validate_video_stream,
 };

@@ -236,7 +236,7 @@ pub fn is_count_of(boundaries: Option<&[String]>, count: u32) -> bool {
 
 /// The maximum number of shards of a Stream, so that all of them fit into the status. The closed
 /// parents of a reshard need room too; the operator checks that before each reshard.
-const SHARDS_MAX: u32 = 2_500;
+pub const SHARDS_MAX: u32 = 2_500;
 
 fn too_many(field: &'static str, count: u32) -> SpecError {
     let what = format!("{count}; a Stream has at most {SHARDS_MAX} shards: use several Streams");

@@ -7,8 +7,7 @@ use serde_json::{Value, json};
 use video_api::VIDEO_STREAMS;
 
 use super::{Call, InspectionService, kind_of, name_of};
-
-const HIDDEN: &str = "HIDDEN_PASSWORD";
+use crate::secret_values::hide_passwords;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -59,64 +58,4 @@ pub(super) async fn run(
         fields.remove("status");
     }
     Ok(Body(json!({"Manifest": resource})))
-}
-
-fn hide_passwords(value: &mut Value) {
-    match value {
-        Value::Object(fields) => fields.values_mut().for_each(hide_passwords),
-        Value::Array(items) => items.iter_mut().for_each(hide_passwords),
-        Value::String(text) if text.contains("://") && !text.contains(char::is_whitespace) => {
-            *text = without_passwords(text);
-        }
-        _ => {}
-    }
-}
-
-/// Hides the password before the host, and those in parameters, where cameras and databases have them.
-fn without_passwords(url: &str) -> String {
-    let (scheme, rest) = url.split_once("://").unwrap_or_default();
-    let (authority, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-    let authority = match authority.rsplit_once('@') {
-        Some((user, host)) => {
-            format!("{}:{HIDDEN}@{host}", user.split_once(':').unwrap_or_default().0)
-        }
-        None => authority.to_owned(),
-    };
-    // Some cameras join their parameters with `_`, so a part can have several names.
-    let parameter = |part: &str| {
-        let mut ends = part.match_indices('=').map(|(at, _)| at);
-        let Some(end) = ends.find(|end| is_secret(&part[..*end])) else { return part.to_owned() };
-        let separator = part.trim_start_matches(|c| !matches!(c, '&' | ';'));
-        format!("{}={HIDDEN}{separator}", &part[..end])
-    };
-    let path: String = path.split_inclusive(['?', '&', ';']).map(parameter).collect();
-    format!("{scheme}://{authority}{path}")
-}
-
-fn is_secret(parameter: &str) -> bool {
-    let parameter = parameter.to_lowercase();
-    ["pass", "pwd", "secret", "token", "key", "sig"].iter().any(|word| parameter.contains(word))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn passwords_in_urls_are_hidden() {
-        for (url, want) in [
-            ("https://ada:p@ss@host:8443/a?b=c", "https://ada:#@host:8443/a?b=c"),
-            ("https://token@host", "https://:#@host"),
-            (
-                "rtsp://host/user=admin&password=x&channel=1",
-                "rtsp://host/user=admin&password=#&channel=1",
-            ),
-            ("jdbc:postgresql://host/db?user=a;PWD=x", "jdbc:postgresql://host/db?user=a;PWD=#"),
-            ("rtsp://host/user=a_password=x_channel=1", "rtsp://host/user=a_password=#"),
-            ("http://host?apiKey=a=b", "http://host?apiKey=#"),
-            ("http://host/keys/a@b", "http://host/keys/a@b"),
-        ] {
-            assert_eq!(without_passwords(url), want.replace('#', HIDDEN));
-        }
-    }
 }

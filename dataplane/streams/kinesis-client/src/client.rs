@@ -125,10 +125,35 @@ impl Client {
         operation: &str,
         request: &Value,
     ) -> Result<T, CallError> {
+        self.call_retrying(operation, request, |_| true).await
+    }
+
+    /// Like [`call`](Self::call), but retries a response only if it reports throttling. Emulators answer operations that
+    /// they lack with a server error.
+    ///
+    /// # Errors
+    /// The last error.
+    pub async fn call_unless_refused<T: DeserializeOwned>(
+        &self,
+        operation: &str,
+        request: &Value,
+    ) -> Result<T, CallError> {
+        let may_retry =
+            |it: &CallError| it.is_throttling() || !matches!(it, CallError::Refused { .. });
+        self.call_retrying(operation, request, may_retry).await
+    }
+
+    async fn call_retrying<T: DeserializeOwned>(
+        &self,
+        operation: &str,
+        request: &Value,
+        may_retry: fn(&CallError) -> bool,
+    ) -> Result<T, CallError> {
         let mut retries = Retries::default();
         loop {
             match self.call_once(operation, request.to_string().into()).await {
                 Ok(response) => return Ok(response),
+                Err(error) if !may_retry(&error) => return Err(error),
                 Err(error) => {
                     tokio::time::sleep(retries.pause(
                         operation,

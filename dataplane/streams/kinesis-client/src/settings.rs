@@ -95,7 +95,7 @@ impl Settings {
         let region = args.region.clone().or_else(|| variable("AWS_REGION"));
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
         Ok(Settings {
-            endpoint: endpoint.unwrap_or_else(|| LOCAL_ENDPOINT.to_owned()),
+            endpoint: endpoint.map_or_else(|| LOCAL_ENDPOINT.to_owned(), |it| on_aws(it, service)),
             region: region
                 .or_else(|| profile.get("region"))
                 .unwrap_or_else(|| DEFAULT_REGION.into()),
@@ -104,6 +104,20 @@ impl Settings {
                 .or_else(|| profile.get("ca_bundle"))
                 .map(Into::into),
         })
+    }
+}
+
+/// On AWS, each service has its own host, whose name begins with the signing name.
+fn on_aws(endpoint: String, service: Service) -> String {
+    let is_of_aws = |domain: &&str| {
+        let domain = domain.trim_end_matches('/').trim_end_matches(".cn");
+        domain.strip_suffix(".amazonaws.com").is_some_and(|region| !region.contains(['.', '/']))
+    };
+    match endpoint.strip_prefix("https://kinesis.").filter(is_of_aws) {
+        Some(domain) if service.id != Service::LEAT.id => {
+            format!("https://{}.{domain}", service.signing_name)
+        }
+        _ => endpoint,
     }
 }
 
@@ -186,6 +200,30 @@ mod tests {
         assert_eq!(find(None, streams, &[("HOME", "/none")]), "http://127.0.0.1:4567 us-east-1");
         assert_eq!(find(None, streams, &[]), "http://127.0.0.1:4567 eu-west-1 D:d:");
         assert_eq!(find(Some("sso"), streams, &[]), "http://127.0.0.1:4567 us-east-1");
+    }
+
+    #[test]
+    fn the_endpoint_of_streams_on_aws_leads_to_those_of_the_other_services() {
+        for (streams, service, want) in [
+            (
+                "kinesis.eu-west-1.amazonaws.com",
+                Service::DELIVERY,
+                "firehose.eu-west-1.amazonaws.com",
+            ),
+            (
+                "kinesis.cn-north-1.amazonaws.com.cn/",
+                Service::VIDEO,
+                "kinesisvideo.cn-north-1.amazonaws.com.cn/",
+            ),
+            (
+                "kinesis.eu-west-1.amazonaws.com",
+                Service::ANALYTICS,
+                "kinesisanalytics.eu-west-1.amazonaws.com",
+            ),
+            ("kinesis.example.com", Service::DELIVERY, "kinesis.example.com"),
+        ] {
+            assert_eq!(on_aws(format!("https://{streams}"), service), format!("https://{want}"));
+        }
     }
 
     #[test]

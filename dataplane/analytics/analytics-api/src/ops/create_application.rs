@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use aws_protocol::shapes::{Anything, Counted, Each, Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{AdditionalPermission, Body, Permission, ResourceTarget, invalid_argument};
-use model::{StreamName, StreamUid};
+use aws_service::{
+    AdditionalPermission, Body, Identity, Permission, ResourceTarget, invalid_argument,
+};
+use model::{StreamName, StreamUid, UnixMillis};
 use resource_catalog::Application;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, FlinkApp, Runtime, SqlApp};
 use serde::Serialize;
@@ -88,12 +90,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("create");
 pub(crate) fn check(call: &Call<'_>) -> Result<(ResourceTarget<StreamName>, Request), ApiError> {
     let mut request: Request = call.decode()?;
     check_request(&request)?;
-    let runtime = request.RuntimeEnvironment.as_deref().unwrap_or(RUNTIME);
-    if runtime != RUNTIME && flink::version(runtime).is_none() {
-        return Err(unsupported(format!(
-            "The runtime {runtime} is not supported; use {RUNTIME} or one of Apache Flink, as in FLINK-1_20."
-        )));
-    }
+    let runtime = request.check_runtime()?;
     let uses = if runtime == RUNTIME { request.sql().uses()? } else { uses::any_stream() };
     let sql = request.sql();
     request.ApplicationConfiguration.get_or_insert_default().SqlApplicationConfiguration =
@@ -107,7 +104,10 @@ pub(crate) async fn run(
     name: StreamName,
     request: Request,
 ) -> Result<Body<Output>, ApiError> {
-    let application = request.application(service, name)?;
+    let application = request.application(
+        (name, StreamUid((service.options.random)()), service.now()),
+        service.identity(),
+    )?;
     service.validate(&application, None)?;
     let stored = service.options.catalog.create(application).await;
     let stored = stored.map_err(|error| APPLICATION.not_changed(&error, service.identity()))?;
@@ -118,6 +118,17 @@ pub(crate) async fn run(
 }
 
 impl Request {
+    /// Returns the runtime, if Leat has it.
+    pub(crate) fn check_runtime(&self) -> Result<&str, ApiError> {
+        let runtime = self.RuntimeEnvironment.as_deref().unwrap_or(RUNTIME);
+        if runtime != RUNTIME && flink::version(runtime).is_none() {
+            return Err(unsupported(format!(
+                "The runtime {runtime} is not supported; use {RUNTIME} or one of Apache Flink, as in FLINK-1_20."
+            )));
+        }
+        Ok(runtime)
+    }
+
     /// The inputs and outputs, which version 1 has at another place.
     fn sql(&self) -> SqlConfiguration {
         let configuration = self.ApplicationConfiguration.as_ref();
@@ -137,10 +148,10 @@ impl Request {
         }
     }
 
-    fn application(
+    pub(crate) fn application(
         &self,
-        service: &AnalyticsService,
-        name: StreamName,
+        (name, uid, created): (StreamName, StreamUid, UnixMillis),
+        identity: &Identity,
     ) -> Result<Application, ApiError> {
         let tags = tags::to_map(self.Tags.as_deref().unwrap_or_default());
         tags::check_count(&tags)?;
@@ -171,16 +182,16 @@ impl Request {
         };
         let mut application = Application {
             name,
-            uid: StreamUid((service.options.random)()),
+            uid,
             version: 0,
-            created: service.now(),
+            created,
             updated: None,
             is_deleting: false,
             spec,
             application_version: 1,
             aws_only: BTreeMap::new(),
         };
-        let mut draft = Draft { application: &mut application, identity: service.identity() };
+        let mut draft = Draft { application: &mut application, identity };
         draft.set_aws_only(DESCRIPTION, self.ApplicationDescription.as_ref());
         draft.set_aws_only(SERVICE_ROLE, self.ServiceExecutionRole.as_ref());
         for option in self.CloudWatchLoggingOptions.iter().flatten() {

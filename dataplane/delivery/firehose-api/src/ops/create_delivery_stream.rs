@@ -4,7 +4,8 @@
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, Checks, Counted, Nested, OneOf, Shape, shapes};
 use aws_service::{
-    AdditionalPermission, Body, Permission, ResourceTarget, ResourceType, invalid_argument,
+    AdditionalPermission, Body, Identity, Permission, ResourceTarget, ResourceType,
+    invalid_argument,
 };
 use model::{StreamName, StreamUid};
 use resource_catalog::DeliveryStream;
@@ -16,7 +17,7 @@ use super::{parse_name, tags};
 use crate::destination::{self, Destinations, GivenDestination};
 use crate::draft::Draft;
 use crate::errors::FIREHOSE;
-use crate::service::FirehoseService;
+use crate::service::{FirehoseService, HasKey};
 use crate::source::{self, DirectPutSource, KinesisStreamSource, TYPES};
 use crate::sse::{self, EncryptionInput};
 use crate::target::{Call, arn};
@@ -81,7 +82,9 @@ pub(crate) async fn run(
     name: StreamName,
     (request, destinations): (Request, Destinations),
 ) -> Result<Body<Output>, ApiError> {
-    let stream = request.stream(service, name, &destinations.only_one()?)?;
+    let new = DeliveryStream::new(name, StreamUid((service.options.random)()), service.now());
+    let (destination, has_key) = (destinations.only_one()?, &service.options.has_key);
+    let stream = request.configure(new, &destination, service.identity(), has_key)?;
     service.options.validate(&stream)?;
     let stored = service.options.catalog.create(stream).await;
     let stored = stored.map_err(|error| FIREHOSE.not_changed(&error, service.identity()))?;
@@ -89,11 +92,13 @@ pub(crate) async fn run(
 }
 
 impl Request {
-    fn stream(
+    /// Gives a new delivery stream its settings.
+    pub(crate) fn configure(
         &self,
-        service: &FirehoseService,
-        name: StreamName,
+        mut stream: DeliveryStream,
         destination: &GivenDestination,
+        identity: &Identity,
+        has_key: &HasKey,
     ) -> Result<DeliveryStream, ApiError> {
         if self.MSKSourceConfiguration.is_some() {
             return Err(invalid_argument("MSKSourceConfiguration is not supported."));
@@ -101,10 +106,7 @@ impl Request {
         if self.DatabaseSourceConfiguration.is_some() {
             return Err(invalid_argument("DatabaseSourceConfiguration is not supported."));
         }
-        let mut stream =
-            DeliveryStream::new(name, StreamUid((service.options.random)()), service.now());
         stream.spec.tags = tags::to_map(self.Tags.as_deref().unwrap_or_default())?;
-        let identity = service.identity();
         let (before, given) = (Value::Null, Value::Null);
         let mut draft = Draft { stream: &mut stream, identity, base: "", before, given };
         source::apply(
@@ -115,7 +117,7 @@ impl Request {
         )?;
         if let Some(given) = &self.DeliveryStreamEncryptionConfigurationInput {
             sse::check_direct_put(&stream)?;
-            stream.spec.encryption = Some(sse::encryption(Some(given), &service.options.has_key)?);
+            stream.spec.encryption = Some(sse::encryption(Some(given), has_key)?);
         }
         destination::create(destination, &mut stream, identity)?;
         Ok(stream)

@@ -32,6 +32,15 @@ async fn check(kind: &str, configuration: Value, want: ExpectFile) {
     }
     want.assert_eq(&pretty);
     check_update_with_description(&fixture, kind, &destinations[0]).await;
+    check_spec_of_description(&fixture).await;
+}
+
+/// The spec that `leat export` derives from the description has the same description.
+async fn check_spec_of_description(fixture: &Fixture) {
+    let described = fixture.describe("s").await;
+    let spec = firehose_api::spec_of_description(&described).unwrap();
+    fixture.edit("s", |stream| stream.spec = spec);
+    assert_eq!(fixture.describe("s").await, described);
 }
 
 /// An update with the current description changes nothing.
