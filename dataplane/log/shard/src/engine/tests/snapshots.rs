@@ -23,21 +23,32 @@ fn a_snapshot_with_a_commit_has_all_that_were_acknowledged_before_it() {
         let fixture = Fixture::new();
         let (first, second) = (fixture.open("a").await, fixture.open("b").await);
         let mut hold = fixture.engine.hold_files().await;
-        let watched = first.clone();
+        let shards = [first.clone(), second.clone()];
         let writing = spawn_local(async move {
             loop {
-                // The actor of this shard has many other messages before that of a snapshot.
-                join_all((0..3).map(|_| first.append(records(&["x"])))).await;
-                second.append(records(&["x"; 3])).await.unwrap();
+                first.append(records(&["x"])).await.unwrap();
+                second.append(records(&["x"])).await.unwrap();
             }
         });
-        let mut snapshots = Vec::new();
-        for pause in 0..40 {
-            for _ in 0..pause {
+        let pause = async |turns| {
+            for _ in 0..turns {
                 yield_now().await;
             }
-            let before = watched.progress().commit_end.0;
-            snapshots.push((before, fixture.engine.snapshot(&mut hold).await.unwrap()));
+        };
+        let mut snapshots = Vec::new();
+        for turns in 0..40 {
+            pause(turns).await;
+            let before = shards[0].progress().commit_end.0;
+            hold.begin_snapshot();
+            let mut logs = Vec::new();
+            for shard in &shards {
+                // The request reaches a busy shard late.
+                pause(50).await;
+                let (reply, log) = oneshot::channel();
+                shard.writes.send(Write::Snapshot(reply)).await.unwrap();
+                logs.push(log.await.unwrap());
+            }
+            snapshots.push((before, logs));
         }
         writing.abort();
         for (number, (before, logs)) in snapshots.iter().enumerate() {
@@ -47,9 +58,9 @@ fn a_snapshot_with_a_commit_has_all_that_were_acknowledged_before_it() {
                 copy.progress().commit_end.0
             };
             let (first, second) = (end(0).await, end(1).await);
-            assert!(*before <= first && (second..=second + 3).contains(&first), "{first} {second}");
+            assert!(*before <= first && (second..=second + 1).contains(&first), "{first} {second}");
         }
-        assert!(30 < watched.progress().commit_end.0);
+        assert!(40 < shards[0].progress().commit_end.0);
     });
 }
 
