@@ -39,6 +39,8 @@ async fn roles_decide_what_the_console_shows() {
     let fixture = Fixture::with_clicks("console", 2, "{shardCount: 2}").await;
     fixture.namespace.apply(OBSERVER).unwrap();
     fixture.namespace.apply(DELIVERY).unwrap();
+    // As on AWS, a stream that is being created accepts no records.
+    fixture.wait_for_condition("streams.leat.dev/copies", "Ready", &["True"]);
     let observer = access_key(&fixture.namespace, "observer", "Role/observer").unwrap();
     let pair = |key: &AccessKey| format!("{}:{}", key.id, key.secret);
     let mut browser = Command::new("npx");
