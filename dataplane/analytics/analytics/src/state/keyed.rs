@@ -194,6 +194,11 @@ fn for_each_combined<V: StateValue>(
     })
 }
 
+/// The hash is mixed again: with some seeds, single bits of it are nearly the same for consecutive keys.
+fn is_sampled(hash: u64) -> bool {
+    (hash ^ (hash >> 32)).wrapping_mul(0x9e37_79b9_7f4a_7c15) < u64::MAX / SAMPLED_KEYS as u64
+}
+
 fn in_memory<V: StateValue>(entry: &Entry<V>) -> EntryValue<LazyValue<'_, V>> {
     entry.entry_value().map(|value| LazyValue::Decoded(Cow::Borrowed(value)))
 }
@@ -202,7 +207,7 @@ impl<V: StateValue> OlderValues<V> {
     /// The value for a change of a key that is not in the table.
     #[inline]
     fn load(&self, hash: u64, key: &[u8]) -> StateResult<(Option<V>, OlderEntries)> {
-        if self.operator.is_some() && !(hash >> 32).is_multiple_of(SAMPLED_KEYS as u64) {
+        if self.operator.is_some() && !is_sampled(hash) {
             return Ok((None, OlderEntries::Unknown));
         }
         let value = self.get(hash, key)?;
@@ -440,7 +445,8 @@ mod tests {
         let operator: MergeOperator<u64> = Arc::new(|sum, later| *sum += later);
         let mut state =
             KeyedState::with_operator(StateStorage::in_memory().appender(), Some(operator));
-        let keys: Vec<[u8; 2]> = (0..65_000_u16).map(u16::to_be_bytes).collect();
+        // With fewer keys, the random sample would now and then be too small.
+        let keys: Vec<[u8; 4]> = (0..160_000_u32).map(u32::to_be_bytes).collect();
         for _ in 0..12 {
             state
                 .update_all(0..keys.len(), |row| &keys[row], |_, sum| *sum.get_or_insert(0) += 1)
