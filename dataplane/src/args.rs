@@ -19,6 +19,7 @@ use crate::commands::delete::DeleteArgs;
 use crate::commands::export::ExportArgs;
 use crate::commands::get::GetArgs;
 use crate::commands::inspect::InspectArgs;
+use crate::commands::mirror::MirrorArgs;
 use crate::commands::pull::PullArgs;
 use crate::commands::put::PutArgs;
 use crate::commands::repair::RepairArgs;
@@ -69,6 +70,11 @@ pub(crate) enum Command {
     ///   leat tail clicks --no-follow > clicks.txt
     #[command(verbatim_doc_comment)]
     Tail(TailArgs),
+    /// Copy a stream from AWS or another endpoint, and keep the order of each partition key.
+    ///
+    ///   leat mirror clicks --source-endpoint https://kinesis.eu-west-1.amazonaws.com --create
+    #[command(verbatim_doc_comment)]
+    Mirror(MirrorArgs),
     /// List streams, deliveries, applications and cameras with their state, and consumers with their lag.
     Get(GetArgs),
     /// Print the streams, deliveries, applications and cameras of AWS or of a Leat as manifests.

@@ -11,6 +11,7 @@ pub(crate) mod export;
 pub(crate) mod flink;
 pub(crate) mod get;
 pub(crate) mod inspect;
+pub(crate) mod mirror;
 pub(crate) mod output;
 pub(crate) mod pull;
 pub(crate) mod put;

@@ -62,6 +62,7 @@ fn main() -> anyhow::Result<()> {
         Command::Demo(_)
             | Command::Put(_)
             | Command::Tail(_)
+            | Command::Mirror(_)
             | Command::Get(_)
             | Command::Export(_)
             | Command::Seek(_)
@@ -86,6 +87,7 @@ fn main() -> anyhow::Result<()> {
             Command::Demo(args) => Box::pin(commands::demo::run(args, &mut standalone)).await,
             Command::Put(args) => commands::put::run(args).await,
             Command::Tail(args) => commands::tail::run(&args).await,
+            Command::Mirror(args) => commands::mirror::run(&args).await,
             Command::Get(args) => commands::get::run(&args).await,
             Command::Export(args) => commands::export::run(&args).await,
             Command::Seek(args) => commands::seek::run(&args).await,

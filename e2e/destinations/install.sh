@@ -56,9 +56,11 @@ if ! cmp -s collector.yaml "$cache/collector/built.yaml"; then
     cp collector.yaml "$cache/collector/built.yaml"
 fi
 
-# Emulators of object stores.
+# Emulators of object stores and of Kinesis.
 (cd gcs && go build -o "$cache/gcs" .)
-if [ ! -x "$cache/azurite-3.35.0/node_modules/.bin/azurite-blob" ]; then
-    mkdir -p "$cache/azurite-3.35.0"
-    npm install --silent --no-audit --no-fund --omit=optional --prefix "$cache/azurite-3.35.0" azurite@3.35.0
-fi
+for package in azurite@3.35.0 kinesalite@3.3.3; do
+    home=$cache/${package/@/-}
+    [ -d "$home/node_modules/.bin" ] && continue
+    mkdir -p "$home"
+    npm install --silent --no-audit --no-fund --omit=optional --prefix "$home" "$package"
+done

@@ -236,6 +236,21 @@ service:
         Server::start_at(command, (ip, port), directory)
     }
 
+    /// Starts kinesalite: Kinesis Data Streams in memory.
+    ///
+    /// # Errors
+    /// The server does not start.
+    pub fn kinesalite(directory: &Path) -> anyhow::Result<Server> {
+        std::fs::create_dir_all(directory)?;
+        let port = free_port()?;
+        let mut command = Command::new("node");
+        // Its own command would listen on all addresses.
+        let script =
+            format!("require('kinesalite')({{shardLimit: 100}}).listen({port}, '127.0.0.1')");
+        command.args(["-e", &script]).current_dir(servers().join("kinesalite-3.3.3"));
+        Server::start(command, port, directory)
+    }
+
     /// Starts the server of `e2e/clients/functions`.
     ///
     /// # Errors

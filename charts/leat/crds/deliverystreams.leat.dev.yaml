@@ -3885,6 +3885,142 @@ spec:
                         nullable: true
                         type: integer
                     type: object
+                  mirror:
+                    description: |-
+                      Copies records from a stream on AWS or at another endpoint. They are stored like those of
+                      directPut, whose producers can send records as well. Can be added and removed.
+                    nullable: true
+                    properties:
+                      credentials:
+                        description: The access key. The pod's own identity when not set.
+                        nullable: true
+                        properties:
+                          accessKeyIdRef:
+                            description: The Secret entry with the access key id.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretAccessKeyRef:
+                            description: The Secret entry with the secret access key.
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          sessionTokenRef:
+                            description: The Secret entry with the session token, for temporary keys.
+                            nullable: true
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - accessKeyIdRef
+                        - secretAccessKeyRef
+                        type: object
+                      endpoint:
+                        description: The URL of the Kinesis API, for servers other than AWS. AWS's when not set.
+                        maxLength: 1000
+                        nullable: true
+                        pattern: ^https?://
+                        type: string
+                      region:
+                        description: The AWS region.
+                        maxLength: 64
+                        minLength: 1
+                        pattern: ^[a-z0-9-]+$
+                        type: string
+                      startingPosition:
+                        description: |-
+                          The position at which reading starts in shards that this delivery stream has not read before.
+                          LATEST: records that arrive after its creation. TRIM_HORIZON: the oldest record. AT_TIMESTAMP:
+                          the first record at or after startingTimestamp. LATEST when not set.
+                        enum:
+                        - LATEST
+                        - TRIM_HORIZON
+                        - AT_TIMESTAMP
+                        nullable: true
+                        type: string
+                      startingTimestamp:
+                        description: The time for startingPosition AT_TIMESTAMP, in RFC 3339, as in 2026-11-24T08:00:00Z.
+                        format: date-time
+                        maxLength: 64
+                        nullable: true
+                        type: string
+                      streamName:
+                        description: The name of the stream.
+                        maxLength: 128
+                        minLength: 1
+                        type: string
+                      tls:
+                        description: How the server's certificate is verified.
+                        nullable: true
+                        properties:
+                          caRef:
+                            description: |-
+                              The Secret entry with the CA certificates to trust, in PEM. The CA certificates of the
+                              system when not set.
+                            nullable: true
+                            properties:
+                              key:
+                                description: The key of the entry in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: The name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          insecureSkipVerify:
+                            description: Accepts any certificate, for tests only. false when not set.
+                            nullable: true
+                            type: boolean
+                        type: object
+                    required:
+                    - region
+                    - streamName
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set startingTimestamp with startingPosition AT_TIMESTAMP, and only with it
+                      rule: (has(self.startingPosition) && self.startingPosition == 'AT_TIMESTAMP') == has(self.startingTimestamp)
                   stream:
                     description: The records come from a Stream in the same namespace.
                     nullable: true
@@ -3923,6 +4059,8 @@ spec:
                 x-kubernetes-validations:
                 - message: set directPut or stream, not both
                   rule: '!(has(self.directPut) && has(self.stream))'
+                - message: set mirror or stream, not both
+                  rule: '!(has(self.mirror) && has(self.stream))'
               storage:
                 description: The persistent volumes that store the records of directPut. Only their size can be raised later.
                 nullable: true

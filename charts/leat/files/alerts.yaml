@@ -66,11 +66,18 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A record has waited for its delivery for over 30 minutes.
+  - alert: LeatMirrorIsLate
+    expr: max by (namespace, DeliveryStreamName) (aws_firehose_KinesisMillisBehindLatest) > 1800000
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A mirror is over 30 minutes behind its source.
   - alert: LeatDeliveryLosesRecords
     expr: |
       increase(aws_firehose_Lost_Records_total[15m]) > 0
         or increase(aws_firehose_Expired_Records_total[15m]) > 0
         or increase(aws_firehose_ExpiredCopies_Records_total[15m]) > 0
+        or increase(aws_firehose_MirrorGaps_total[15m]) > 0
     labels: {severity: critical}
     annotations:
       summary: Records were rejected without a backup, or expired before their delivery or backup.

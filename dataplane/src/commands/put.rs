@@ -63,10 +63,7 @@ pub(crate) async fn run(args: PutArgs) -> anyhow::Result<()> {
     };
     let client = Client::new(&args.client, Service::STREAMS)?;
     if args.create {
-        let created = client.create_stream(stream, 1).await;
-        if !created.as_ref().is_err_and(|error| error.is("ResourceInUseException")) {
-            created.with_context(|| format!("create stream {stream}"))?;
-        }
+        client.create_missing_stream(stream, 1).await?;
     }
     let mut input = Input::new(progress.wrap_read(source), args.input.clone(), file);
     if let Some(path) = file.filter(|path| args.input.to_json && path.is_file()) {

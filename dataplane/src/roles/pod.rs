@@ -27,6 +27,7 @@ use crate::args::DeliveryArgs;
 use crate::budgets::Budgets;
 use crate::cluster::route;
 use crate::cluster::secrets::NamespaceSecrets;
+use crate::services::own_streams::OwnStreams;
 use crate::services::{DeliveryParts, Shared};
 use crate::tls::NodeTls;
 use crate::{admin, host};
@@ -129,6 +130,12 @@ impl Pod {
             shared,
             context,
         })
+    }
+
+    /// Writes to the streams of a catalog.
+    fn writer(&self, catalog: &Arc<dyn Catalog>) -> Arc<dyn connectors::Streams> {
+        let streams = self.shared.streams(&self.context.account, Arc::clone(catalog), None);
+        Arc::new(OwnStreams { streams, catalog: Arc::clone(catalog) })
     }
 
     fn namespace(&self) -> &str {

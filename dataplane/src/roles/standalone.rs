@@ -218,15 +218,16 @@ pub(crate) async fn serve(
     let context =
         shared.delivery(account, streams.clone(), Arc::clone(&catalog) as Arc<dyn Catalog>, parts);
     let video_environment = context.environment();
+    let source_writer: Arc<dyn connectors::Streams> = Arc::new(OwnStreams {
+        streams: source_streams.clone(),
+        catalog: Arc::clone(&sources) as Arc<dyn Catalog>,
+    });
     let analytics_context = analytics_runner::Context {
         catalog: Arc::clone(&catalog) as Arc<dyn Catalog>,
         sources: Arc::clone(&sources) as Arc<dyn Catalog>,
         shards: shards.clone(),
         environment: context.environment(),
-        delivery_streams: Arc::new(OwnStreams {
-            streams: source_streams.clone(),
-            catalog: Arc::clone(&sources) as Arc<dyn Catalog>,
-        }),
+        delivery_streams: Arc::clone(&source_writer),
         tables: Arc::new(applications::LocalTables {
             config: Arc::clone(&config),
             stores: Arc::clone(&context.stores),
@@ -364,6 +365,7 @@ pub(crate) async fn serve(
     let delivering = Deliveries::new(deliveries::DeliveriesOptions {
         catalog: Arc::clone(&deliveries),
         sources: Arc::clone(&sources),
+        source_writer,
         streams: Arc::clone(&catalog),
         shards: shards.clone(),
         keys: Arc::clone(&keys),

@@ -21,6 +21,7 @@ mod faults;
 mod functions;
 mod iceberg;
 mod kills;
+mod mirror;
 mod pages;
 mod redshift;
 mod s3;

@@ -154,6 +154,38 @@ fn flights_in_replicas_arrive_although_volumes_are_lost() {
     succeeds(puts);
 }
 
+#[test]
+fn a_mirror_keeps_the_order_of_each_key_while_pods_and_volumes_are_lost() {
+    let site = Site::new("mirror");
+    let fixture = &site.fixture;
+    let resources = format!(
+        "{{apiVersion: v1, kind: Secret, metadata: {{name: old}}, stringData: {{id: '{}', secret: '{}'}}}}
+---
+{{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {{name: target}}, spec: {{shardCount: 2}}}}",
+        fixture.key.id, fixture.key.secret
+    );
+    fixture.namespace.apply(&resources).unwrap();
+    site.apply(
+        "copy",
+        "{replicas: 2, buffering: {intervalSeconds: 0}, destination: {stream: {name: target}}, source: \
+         {directPut: {shardCount: 2, replicas: 3}, mirror: {streamName: source, region: us-east-1, \
+         endpoint: 'http://leat.leat-system:4567', startingPosition: TRIM_HORIZON, credentials: \
+         {accessKeyIdRef: {name: old, key: id}, secretAccessKeyRef: {name: old, key: secret}}}}}",
+    );
+    let mut script = python(fixture, "delivery/mirror.py");
+    script.arg(&installed().endpoint).env("PUT_SECONDS", "90");
+    let mut script = e2e::PutScript::start(script).unwrap();
+    site.wait_for_ready("copy");
+    fixture.wait_for_replicas("copy-delivery", 3);
+    fixture.delete_pod("copy-delivery-0");
+    fixture.replace_volume("copy-delivery-stream-0");
+    fixture.delete_pod("copy-delivery-stream-1");
+    fixture.delete_pod("copy-delivery-0");
+    let (status, output) = script.wait().unwrap();
+    assert!(status.success(), "{output}");
+    eprintln!("{output}");
+}
+
 /// The objects that `crds/examples/deliverystream.yaml` requires: a StorageClass, and the Service
 /// `minio` in the namespace `storage`, which is an S3 server outside the cluster here.
 fn example_requirements(port: u16) -> String {

@@ -1,7 +1,8 @@
-//! The commands for people: `put`, `tail`, `get`, `apply`, `delete`, `sql query` and `demo`.
+//! The commands for people: `put`, `tail`, `mirror`, `get`, `apply`, `delete`, `sql query` and `demo`.
 
 pub(crate) mod apply;
 mod demo;
+mod mirror;
 mod queries;
 mod records;
 

@@ -3,21 +3,23 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use connectors::aws::json::{AddressError, ApiAddress, JsonApi};
 use connectors::text::one_line;
 use connectors::{Environment, Function, Store, Transformer};
 use consumer::{Backlog, ConsumerNames, ReaderError, ReaderOptions, Start};
 use conversion_settings::FileFormat;
 use delivery_core::objects::{Naming, Template};
 use function_events::{Filters, Mapping};
+use kinesis_client::{Client, STREAMS_API};
 use model::{DeliveryRecord, Origin};
 use processing::Processor;
 use processing::lambda::{Envelope, Sender};
 use resource_catalog::DeliveryStream;
 use resource_rules::bindings::Bindings;
 use resource_rules::delivery::{
-    BatchSettings, DeliverySettings, DestinationSettings, FunctionSettings, ObjectLayout,
-    ObjectStoreSettings, ProcessingSettings, SourceSettings, StartingPoint, TransformSettings,
-    function_arn,
+    BatchSettings, DeliverySettings, DestinationSettings, FunctionSettings, MirrorSettings,
+    ObjectLayout, ObjectStoreSettings, ProcessingSettings, SourceSettings, StartingPoint,
+    TransformSettings, function_arn,
 };
 use resources::delivery_stream::{BackupMode, ObjectCompression};
 use shard::ShardHandle;
@@ -26,9 +28,10 @@ use crate::columns::Columns;
 use crate::context::Context;
 use crate::destination::{Destination, StreamIdentity};
 use crate::engine::compaction::{Compaction, MergeMethod};
-use crate::engine::group::{Group, Source};
+use crate::engine::group::Group;
 use crate::engine::objects::{ObjectOutput, WindowId};
-use crate::engine::pipeline::{COPIES, Output, Pipeline, ServerSettings};
+use crate::engine::pipeline::{COPIES, Mirror, Output, Pipeline, ServerSettings};
+use crate::engine::source::Source;
 use crate::engine::trigger::{FailureDestination, Trigger};
 use crate::engine::window::dry_run::{self, DryRun};
 use crate::setup_error::SetupError;
@@ -42,6 +45,7 @@ pub fn validate(stream: &DeliveryStream, bindings: &Arc<Bindings>) -> Result<(),
     let settings = bindings.delivery(settings(stream)?)?;
     let mut assembly = Assembly::disconnected(stream, &settings);
     assembly.environment.bindings = Arc::clone(bindings);
+    settings.mirror.as_ref().map(|it| mirror_client(it, &assembly.environment)).transpose()?;
     assembly.parts().map(drop)
 }
 
@@ -176,6 +180,7 @@ fn assemble(
         metrics: context.metrics.of(&stream.name, destination),
         status: context.statuses.of(&stream.name),
         compaction,
+        mirror: settings.mirror.as_ref().map(|it| mirror(&context, stream, it)).transpose()?,
         context,
     })
 }
@@ -205,7 +210,48 @@ fn copies_pipeline(
         metrics: context.metrics.of_copies(&stream.name, destination),
         status: context.statuses.of(&stream.name).of_copies(),
         compaction: None,
+        mirror: None,
     })
+}
+
+fn mirror(
+    context: &Context,
+    stream: &DeliveryStream,
+    settings: &MirrorSettings,
+) -> Result<Mirror, SetupError> {
+    Ok(Mirror {
+        client: mirror_client(settings, &context.environment())?,
+        stream: settings.stream.clone(),
+        start: match settings.start {
+            StartingPoint::Latest => kinesis_client::Start::Now,
+            StartingPoint::Oldest => kinesis_client::Start::Oldest,
+            StartingPoint::At(time) => kinesis_client::Start::At(time),
+        },
+        metrics: context.metrics.of_mirror(&stream.name),
+    })
+}
+
+fn mirror_client(
+    settings: &MirrorSettings,
+    environment: &Environment,
+) -> Result<Client, SetupError> {
+    let address = ApiAddress {
+        region: &settings.region,
+        endpoint: settings.endpoint.as_deref(),
+        credentials: settings.credentials.as_ref(),
+        tls: &settings.tls,
+    };
+    let Environment { secrets, clock, .. } = environment.clone();
+    let api =
+        JsonApi::new(&STREAMS_API, &address, secrets, clock).map_err(|error| match error {
+            AddressError::Region => {
+                SetupError::Wrong { field: "spec.source.mirror.region", what: "is not a region" }
+            }
+            AddressError::Endpoint => {
+                SetupError::Wrong { field: "spec.source.mirror.endpoint", what: "is not a URL" }
+            }
+        })?;
+    Ok(Client::in_server(api))
 }
 
 fn partitions_max(destination: &DestinationSettings) -> Option<usize> {

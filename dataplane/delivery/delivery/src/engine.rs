@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!  Group          a running delivery stream: one worker for each shard that can be read
+//!   ├ mirror      copies records from another endpoint into the stream
 //!   └ worker      reads one shard, window by window; after a crash, a window is delivered again as a whole
 //!      └ window   processes records, fills objects and batches, and delivers them
 //!         └ retry repeats attempts until the destination has accepted everything or the retry time is over
@@ -15,9 +16,11 @@ pub(crate) mod compaction;
 pub(crate) mod group;
 pub(crate) mod memory;
 pub(crate) mod metrics;
+mod mirror;
 pub(crate) mod objects;
 pub(crate) mod pipeline;
 pub(crate) mod retry;
+pub(crate) mod source;
 pub(crate) mod status;
 mod stop;
 pub(crate) mod trigger;

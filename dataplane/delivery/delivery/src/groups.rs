@@ -11,7 +11,8 @@ use resource_rules::delivery::destination_version_hash;
 use tokio::task::JoinHandle;
 
 use crate::context::Context;
-use crate::engine::group::{Group, Source};
+use crate::engine::group::Group;
+use crate::engine::source::Source;
 use crate::setup_error::SetupError;
 
 /// The time for a changed delivery stream to deliver the records it has already read.

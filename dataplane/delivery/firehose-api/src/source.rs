@@ -75,7 +75,7 @@ pub(crate) fn apply(
                     throughput_hint_mib: Some(saturating_u32(mib)),
                     ..DirectPut::default()
                 }),
-                stream: None,
+                ..Source::default()
             });
         }
         (STREAM, None, Some(source)) => apply_stream(source, draft)?,
@@ -105,7 +105,7 @@ fn apply_stream(source: &KinesisStreamSource, draft: &mut Draft<'_>) -> Result<(
     draft.set_aws_only("RoleARN", source.RoleARN.as_ref());
     // By default, the resource starts with new records, as AWS does.
     let stream = StreamSource { name: name.to_owned(), ..StreamSource::default() };
-    draft.spec().source = Some(Source { direct_put: None, stream: Some(stream) });
+    draft.spec().source = Some(Source { stream: Some(stream), ..Source::default() });
     Ok(())
 }
 

@@ -16,7 +16,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use encryption::Sealer;
-use model::Offset;
 use shard_log::{LogSnapshot, Reader, Trim, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -201,7 +200,11 @@ impl<S: Storage> Actor<S> {
                     }
                     Write::Release { lease } => self.leases.release(&lease, Instant::now()),
                     Write::Checkpoint { name, reply } => {
-                        let _ = reply.send(self.checkpoint(&name));
+                        let _ = reply.send(self.open_machine().map(|it| it.checkpoint(&name)));
+                    }
+                    Write::SourcePosition(reply) => {
+                        let _ =
+                            reply.send(self.open_machine().map(|it| it.source_position().into()));
                     }
                     Write::Append { .. } | Write::Command { .. } => unreachable!("matched above"),
                 },
@@ -228,10 +231,10 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    fn checkpoint(&self, name: &str) -> Result<Option<Offset>, AppendError> {
-        // The checkpoints are unknown while the log is not open.
+    /// The state is unknown while the log is not open.
+    fn open_machine(&self) -> Result<&StateMachine, AppendError> {
         match self.unavailable() {
-            None | Some(Unavailable::DiskFull) => Ok(self.machine.checkpoint(name)),
+            None | Some(Unavailable::DiskFull) => Ok(&self.machine),
             Some(unavailable) => Err(unavailable.into()),
         }
     }

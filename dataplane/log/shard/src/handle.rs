@@ -15,7 +15,7 @@ use wire::Leader;
 
 use crate::error::{AppendError, CloseError, ReadError, Unavailable};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, Settings, StateMachine};
+use crate::machine::{Command, SOURCE_LEASE, Settings, StateMachine};
 
 /// The settings of a shard. They can change while the shard runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -251,6 +251,7 @@ pub(crate) enum Write {
     Release {
         lease: Lease,
     },
+    SourcePosition(oneshot::Sender<Result<String, AppendError>>),
     Checkpoint {
         name: String,
         reply: oneshot::Sender<Result<Option<Offset>, AppendError>>,
@@ -371,6 +372,30 @@ impl ShardHandle {
     ) -> Result<(), AppendError> {
         let command = Command::Checkpoint { consumer: name.to_owned(), next: next.0 };
         self.command(command, Some(lease.clone())).await.map(drop)
+    }
+
+    /// Reads the position in the source from which a mirror copies records. Empty if none is stored.
+    ///
+    /// # Errors
+    /// `Unavailable`, when the shard does not respond.
+    pub async fn source_position(&self) -> Result<String, AppendError> {
+        self.ask_write(Write::SourcePosition).await
+    }
+
+    /// Stores this position durably, for the holder of [`SOURCE_LEASE`].
+    ///
+    /// # Errors
+    /// As [`set_checkpoint`](Self::set_checkpoint). `TooManyConsumers` if the position does not fit beside the checkpoints.
+    pub async fn set_source_position(
+        &self,
+        holder: u64,
+        position: String,
+    ) -> Result<(), AppendError> {
+        if wire::SOURCE_POSITION_BYTES_MAX < position.len() {
+            return Err(AppendError::TooManyConsumers);
+        }
+        let lease = Lease { consumer: SOURCE_LEASE.to_owned(), holder };
+        self.command(Command::SourcePosition(position), Some(lease)).await.map(drop)
     }
 
     /// Deletes a consumer's checkpoints: `CONSUMER` and `CONSUMER/...`.

@@ -62,7 +62,7 @@ pub use handle::{
     Throughput, TierOptions,
 };
 pub use leases::{Claim, Lease};
-pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, StateMachine};
+pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, SOURCE_LEASE, StateMachine};
 pub use metrics::Metrics;
 pub use packing::Packing;
 #[cfg(feature = "replication")]

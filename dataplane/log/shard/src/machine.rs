@@ -1,6 +1,7 @@
 //! The state machine of a shard: its closing time, and the checkpoints of its consumers. A replicated shard also has
 //! its members, its settings and the holders of its leases here. Versions without replication refuse such a log.
-//! With tiered storage, it also has the manifest of the objects in the bucket.
+//! With tiered storage, it also has the manifest of the objects in the bucket. The shard of a mirror has its position in
+//! the source.
 //!
 //! Commands are entries of the shard's log. The head of each new segment has an image (a snapshot) of the
 //! state, so that older commands can be trimmed.
@@ -21,6 +22,8 @@ pub const HOLDERS_MAX: usize = 512;
 /// The checkpoint from which on records are not deleted because of the size of the log, only because of their age. Users
 /// cannot give this name to a consumer.
 pub const RETENTION_HOLD: &str = "@hold";
+/// The lease whose holder may store the source position.
+pub const SOURCE_LEASE: &str = "@source";
 /// The maximum length of a consumer's name, as in AWS.
 pub(crate) const CONSUMER_NAME_BYTES_MAX: usize = 128;
 
@@ -36,6 +39,8 @@ pub struct StateMachine {
     /// `None` until the first upload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     manifest: Option<Arc<Manifest>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    source_position: Option<Arc<str>>,
 }
 
 /// The state that only a replicated shard has. It changes rarely, so copies of the state machine share it.
@@ -82,12 +87,19 @@ pub(crate) enum Command {
     Settings(Settings),
     Members(Members),
     Manifest(Change),
+    SourcePosition(String),
 }
 
 /// True when `name` is the checkpoint `CONSUMER` or `CONSUMER/...`.
 pub(crate) fn belongs_to(name: &str, consumer: &str) -> bool {
     let below = name.strip_prefix(consumer);
     below.is_some_and(|below| below.is_empty() || below.starts_with('/'))
+}
+
+/// In the image, the source position takes the room of checkpoints.
+fn checkpoints_max(source_position: &str) -> usize {
+    let bytes = serde_json::to_string(source_position).map_or(usize::MAX, |it| it.len());
+    CONSUMERS_MAX.saturating_sub(bytes / CONSUMER_NAME_BYTES_MAX)
 }
 
 impl StateMachine {
@@ -146,7 +158,18 @@ impl StateMachine {
     /// False when a new checkpoint with the name `consumer` would exceed a limit.
     pub(crate) fn admits(&self, consumer: &str) -> bool {
         consumer.len() <= CONSUMER_NAME_BYTES_MAX
-            && (self.checkpoints.contains_key(consumer) || self.checkpoints.len() < CONSUMERS_MAX)
+            && (self.checkpoints.contains_key(consumer)
+                || self.checkpoints.len() < checkpoints_max(self.source_position()))
+    }
+
+    /// Empty if none is stored.
+    pub(crate) fn source_position(&self) -> &str {
+        self.source_position.as_deref().unwrap_or_default()
+    }
+
+    pub(crate) fn admits_source_position(&self, position: &str) -> bool {
+        position.len() <= wire::SOURCE_POSITION_BYTES_MAX
+            && self.checkpoints.len() < checkpoints_max(position)
     }
 
     pub(crate) fn apply(&mut self, command: Command) {
@@ -167,6 +190,7 @@ impl StateMachine {
             }
             Command::Settings(settings) => self.group_mut().settings = Some(settings),
             Command::Members(members) => self.group_mut().members = members,
+            Command::SourcePosition(position) => self.source_position = Some(position.into()),
             Command::Manifest(change) => {
                 Arc::make_mut(self.manifest.get_or_insert_default()).apply(&change);
             }
@@ -236,6 +260,7 @@ mod tests {
             checkpoint("analytics2", 3),
             checkpoint("delivery", 9),
             Command::Forget { consumer: "analytics".to_owned() },
+            Command::SourcePosition("a".to_owned()),
             Command::Close { at: 1_000 },
             Command::Close { at: 2_000 },
         ];
@@ -263,6 +288,7 @@ mod tests {
         assert_eq!(whole.checkpoint("analytics"), None);
         assert_eq!(whole.checkpoint("analytics/intent"), None);
         assert_eq!(whole.checkpoint("analytics2"), Some(Offset(3)));
+        assert_eq!(whole.source_position(), "a");
         assert_eq!(whole.closed_at(), Some(UnixMillis(1_000)));
     }
 
@@ -292,6 +318,15 @@ mod tests {
                 machine.apply(Command::Lease { consumer, holder: Some(u64::MAX) });
             }
         }
+        assert!(!machine.admits("one more"));
+        assert!(machine.image().len() <= shard_log::format::IMAGE_BYTES_MAX);
+
+        let position = "9".repeat(wire::SOURCE_POSITION_BYTES_MAX);
+        while !machine.admits_source_position(&position) {
+            machine.checkpoints.pop_last().unwrap();
+        }
+        machine.apply(Command::SourcePosition(position));
+        machine.apply(checkpoint("last", 1));
         assert!(!machine.admits("one more"));
         assert!(machine.image().len() <= shard_log::format::IMAGE_BYTES_MAX);
     }

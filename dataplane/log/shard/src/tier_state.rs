@@ -11,6 +11,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::handle::Write;
+use crate::machine::StateMachine;
 use crate::metrics::CountedShard;
 use crate::replication::Replication;
 
@@ -35,6 +36,17 @@ impl TierState {
     ) -> TierState {
         let (cold_reads, problems, stored_end) = Default::default();
         TierState { mailbox, replication, cold_reads, problems, stored_end }
+    }
+
+    /// A member of the shard's group that runs an earlier version of the protocol, and so lacks its commands.
+    pub(crate) fn pod_older_than<'a>(
+        &self,
+        version: u16,
+        machine: &'a StateMachine,
+    ) -> Option<&'a String> {
+        let transport = &self.replication.as_ref()?.transport;
+        let mut pods = machine.members()?.list().iter().map(|member| &member.pod);
+        pods.find(|pod| transport.version(pod).is_some_and(|it| it < version))
     }
 }
 

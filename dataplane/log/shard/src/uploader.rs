@@ -230,15 +230,10 @@ impl<S: Storage> Worker<S> {
     /// A replica of an earlier version would fail at the first change of the manifest.
     fn check_versions(&self) -> Result<(), StepError> {
         let machine = &self.shard.progress.borrow().machine;
-        let (Some(replication), Some(members), None) =
-            (&self.shard.tier.replication, machine.members(), machine.manifest())
-        else {
+        if machine.manifest().is_some() {
             return Ok(());
-        };
-        let is_old = |pod: &&String| {
-            replication.transport.version(pod).is_some_and(|it| it < wire::TIER_VERSION)
-        };
-        let old = members.list().iter().map(|member| &member.pod).find(is_old);
+        }
+        let old = self.shard.tier.pod_older_than(wire::TIER_VERSION, machine);
         old.map_or(Ok(()), |pod| Err(StepError::OldPod(pod.clone())))
     }
 

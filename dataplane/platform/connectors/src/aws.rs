@@ -81,13 +81,15 @@ impl Identity {
         if let Some(of) = &self.of {
             return secret(connector, of);
         }
-        let own = tokio::time::timeout(IDENTITY_TIMEOUT, self.own(region));
-        own.await.unwrap_or_else(|_| Err(unknown("not available after 30 seconds")))
+        self.own(region).await
     }
 
     /// Returns the pod's own credentials from the sources that AWS defines. They are cached until shortly before
     /// they expire.
-    async fn own(&self, region: &str) -> Result<Arc<AwsCredential>, TransferError> {
+    ///
+    /// # Errors
+    /// The process has no credentials of its own.
+    pub async fn own(&self, region: &str) -> Result<Arc<AwsCredential>, TransferError> {
         // The region becomes part of the host that receives the pod's own token.
         if !is_region(region) {
             return Err(unknown("the configured region is not a valid name"));
@@ -99,7 +101,8 @@ impl Identity {
             Ok::<_, TransferError>(store.credentials().clone())
         };
         let provider = self.own.get_or_try_init(find).await?;
-        provider.get_credential().await.map_err(|error| unknown(&error))
+        let found = tokio::time::timeout(IDENTITY_TIMEOUT, provider.get_credential()).await;
+        found.map_err(|_| unknown("not available after 30 seconds"))?.map_err(|it| unknown(&it))
     }
 }
 

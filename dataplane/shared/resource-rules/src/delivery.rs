@@ -17,9 +17,10 @@ use std::time::Duration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use model::{UnixMillis, limits};
 use resources::delivery_stream::{
-    Backup, BackupMode, Buffering, Compaction, DeliveryStreamSpec, Destination, DirectPut, Source,
-    StartingPosition, StreamSource,
+    Backup, BackupMode, Buffering, Compaction, DeliveryStreamSpec, Destination, DirectPut,
+    MirrorSource, Source, StartingPosition, StreamSource,
 };
+use resources::pods::AwsCredentials;
 
 pub use bucket::{
     AzureBlobContainer, AzureCredentials, Bucket, GcsBucket, ObjectLayout, S3Bucket, TlsSettings,
@@ -48,6 +49,7 @@ pub use server::DestinationServer;
 #[derive(Clone, Debug, PartialEq)]
 pub struct DeliverySettings {
     pub source: SourceSettings,
+    pub mirror: Option<MirrorSettings>,
     pub processing: ProcessingSettings,
     pub destination: DestinationSettings,
     pub batch: BatchSettings,
@@ -68,10 +70,21 @@ pub enum SourceSettings {
     Stream { name: String, start: StartingPoint },
 }
 
+/// A stream at another endpoint, whose records are stored like those of producers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MirrorSettings {
+    pub stream: String,
+    pub region: String,
+    pub endpoint: Option<String>,
+    pub credentials: Option<AwsCredentials>,
+    pub tls: TlsSettings,
+    pub start: StartingPoint,
+}
+
 /// The position at which reading starts in a shard that was never read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartingPoint {
-    /// The creation time of the delivery stream.
+    /// The creation time of the delivery stream. For a mirror, the time of its first run.
     Latest,
     Oldest,
     At(UnixMillis),
@@ -112,6 +125,7 @@ impl DeliverySettings {
     pub fn of(spec: &DeliveryStreamSpec) -> Option<DeliverySettings> {
         Some(DeliverySettings {
             source: SourceSettings::of(spec),
+            mirror: spec.source.as_ref().and_then(|it| it.mirror.clone()).map(MirrorSettings::of),
             processing: ProcessingSettings::of(spec)?,
             destination: DestinationSettings::of(spec)?,
             batch: BatchSettings::of(spec),
@@ -130,21 +144,40 @@ impl SourceSettings {
     /// The source of a spec, even if other parts of it are invalid.
     #[must_use]
     pub fn of(spec: &DeliveryStreamSpec) -> SourceSettings {
-        let Source { stream, direct_put } = spec.source.clone().unwrap_or_default();
+        let Source { stream, direct_put, .. } = spec.source.clone().unwrap_or_default();
         if let Some(StreamSource { name, starting_position, starting_timestamp }) = stream {
-            let start = match starting_position.unwrap_or_default() {
-                StartingPosition::Latest => StartingPoint::Latest,
-                StartingPosition::TrimHorizon => StartingPoint::Oldest,
-                StartingPosition::AtTimestamp => {
-                    StartingPoint::At(millis(starting_timestamp.as_deref().unwrap_or_default()))
-                }
-            };
+            let start = StartingPoint::of(starting_position, starting_timestamp.as_deref());
             return SourceSettings::Stream { name, start };
         }
         let DirectPut { shard_count, retention_period_hours, .. } = direct_put.unwrap_or_default();
         SourceSettings::DirectPut {
             shard_count: shard_count.unwrap_or(1),
             retention_hours: retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN),
+        }
+    }
+}
+
+impl MirrorSettings {
+    fn of(spec: MirrorSource) -> MirrorSettings {
+        MirrorSettings {
+            start: StartingPoint::of(spec.starting_position, spec.starting_timestamp.as_deref()),
+            tls: spec.tls.as_ref().into(),
+            stream: spec.stream_name,
+            region: spec.region,
+            endpoint: spec.endpoint,
+            credentials: spec.credentials,
+        }
+    }
+}
+
+impl StartingPoint {
+    fn of(position: Option<StartingPosition>, timestamp: Option<&str>) -> StartingPoint {
+        match position.unwrap_or_default() {
+            StartingPosition::Latest => StartingPoint::Latest,
+            StartingPosition::TrimHorizon => StartingPoint::Oldest,
+            StartingPosition::AtTimestamp => {
+                StartingPoint::At(millis(timestamp.unwrap_or_default()))
+            }
         }
     }
 }

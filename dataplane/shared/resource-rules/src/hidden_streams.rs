@@ -40,6 +40,12 @@ pub fn source_stream_spec(delivery: &DeliveryStreamSpec) -> Option<StreamSpec> {
         shard_count: Some(shard_count),
         retention_period_hours: Some(retention_hours),
         encryption: delivery.encryption.clone(),
+        // The source of a mirror may allow large records.
+        max_record_size_kib: delivery
+            .source
+            .as_ref()
+            .and_then(|it| it.mirror.as_ref())
+            .map(|_| model::limits::RECORD_KIB_MAX),
         replicas: delivery.source.as_ref().and_then(|source| source.direct_put.as_ref()?.replicas),
         pool: delivery.pool.clone(),
         pods: Some(pods).filter(|pods| *pods != PodSettings::default() && delivery.pool.is_none()),

@@ -24,7 +24,7 @@ pub use processing::*;
 pub use tables::*;
 
 use crate::Encryption;
-use crate::pods::{PodSettings, VolumeSettings};
+use crate::pods::{AwsCredentials, ClientTls, PodSettings, VolumeSettings};
 use crate::schemas;
 
 /// A Firehose delivery stream: it delivers records from producers or from a Stream to one
@@ -198,6 +198,9 @@ pub struct DeliveryStreamSpec {
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "!(has(self.directPut) && has(self.stream))",
     "message": "set directPut or stream, not both"
+}, {
+    "rule": "!(has(self.mirror) && has(self.stream))",
+    "message": "set mirror or stream, not both"
 }]))]
 pub struct Source {
     /// Producers send the records with PutRecord and PutRecordBatch.
@@ -207,6 +210,51 @@ pub struct Source {
     /// The records come from a Stream in the same namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stream: Option<StreamSource>,
+
+    /// Copies records from a stream on AWS or at another endpoint. They are stored like those of
+    /// directPut, whose producers can send records as well. Can be added and removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mirror: Option<MirrorSource>,
+}
+
+/// A stream on AWS or at another endpoint of Kinesis.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "(has(self.startingPosition) && self.startingPosition == 'AT_TIMESTAMP') == \
+        has(self.startingTimestamp)",
+    "message": "set startingTimestamp with startingPosition AT_TIMESTAMP, and only with it"
+}]))]
+pub struct MirrorSource {
+    /// The name of the stream.
+    #[schemars(length(min = 1, max = 128))]
+    pub stream_name: String,
+
+    /// The AWS region.
+    #[schemars(length(min = 1, max = 64), extend("pattern" = "^[a-z0-9-]+$"))]
+    pub region: String,
+
+    /// The URL of the Kinesis API, for servers other than AWS. AWS's when not set.
+    #[schemars(length(max = 1000), extend("pattern" = "^https?://"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub endpoint: Option<String>,
+
+    /// The access key. The pod's own identity when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credentials: Option<AwsCredentials>,
+
+    /// How the server's certificate is verified.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tls: Option<ClientTls>,
+
+    /// The position at which the first run starts. LATEST when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub starting_position: Option<StartingPosition>,
+
+    /// The time for startingPosition AT_TIMESTAMP, in RFC 3339, as in 2026-11-24T08:00:00Z.
+    #[schemars(length(max = 64), extend("format" = "date-time"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub starting_timestamp: Option<String>,
 }
 
 /// How records of producers are stored until they are delivered.

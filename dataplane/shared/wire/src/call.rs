@@ -10,7 +10,10 @@ use crate::body::{
     POD_BYTES_MAX, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text, get_u8,
     get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
-use crate::{DecodeError, REPLICATION_VERSION, SIZES_VERSION, TIER_VERSION, begin, end};
+use crate::{
+    DecodeError, REPLICATION_VERSION, SIZES_VERSION, SOURCE_POSITION_BYTES_MAX,
+    SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
+};
 
 const CONSUMER_BYTES_MAX: usize = 128;
 
@@ -105,6 +108,14 @@ pub enum Call {
         shard: ShardRef,
         from: Offset,
     },
+    /// Get the position in the source from which a mirror copies records.
+    SourcePosition(ShardRef),
+    /// Store this position. Only the holder of its lease may.
+    SetSourcePosition {
+        shard: ShardRef,
+        holder: u64,
+        position: String,
+    },
     /// Pass a message from the replica on the calling pod to the replica of the same log.
     Deliver {
         from: String,
@@ -150,6 +161,8 @@ mod kind {
     pub(super) const GET_SIZES: u8 = 20;
     pub(super) const GET_TIER_STATUS: u8 = 21;
     pub(super) const PREFETCH: u8 = 22;
+    pub(super) const SOURCE_POSITION: u8 = 23;
+    pub(super) const SET_SOURCE_POSITION: u8 = 24;
 }
 
 const BODY_BYTES: usize = 64;
@@ -163,6 +176,7 @@ impl Call {
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
+            Call::SourcePosition(_) | Call::SetSourcePosition { .. } => SOURCE_POSITION_VERSION,
             _ => 1,
         }
     }
@@ -268,6 +282,13 @@ impl Call {
                 body.put_u64_le(from.0);
                 body
             }
+            Call::SourcePosition(shard) => of(kind::SOURCE_POSITION, shard),
+            Call::SetSourcePosition { shard, holder, position } => {
+                let mut body = of(kind::SET_SOURCE_POSITION, shard);
+                body.put_u64_le(*holder);
+                put_bytes(&mut body, position.as_bytes());
+                body
+            }
             Call::Deliver { from, log, message } => {
                 let mut body = frame(kind::DELIVER);
                 put_bytes(&mut body, from.as_bytes());
@@ -283,7 +304,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::PREFETCH).contains(&kind) {
+    if !(kind::HELLO..=kind::SET_SOURCE_POSITION).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -350,6 +371,11 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::GET_SIZES => Call::GetSizes(shard),
         kind::GET_TIER_STATUS => Call::GetTierStatus(shard),
         kind::PREFETCH => Call::Prefetch { shard, from: Offset(get_u64(body)?) },
+        kind::SOURCE_POSITION => Call::SourcePosition(shard),
+        kind::SET_SOURCE_POSITION => {
+            let (holder, position) = (get_u64(body)?, get_text(body, SOURCE_POSITION_BYTES_MAX)?);
+            Call::SetSourcePosition { shard, holder, position }
+        }
         _ => return None,
     })
 }

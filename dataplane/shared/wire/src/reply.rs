@@ -8,7 +8,9 @@ use crate::body::{
     Progress, ReceivedBatch, Refusal, get_bytes, get_hash_key, get_offset, get_progress,
     get_refusal, get_text, get_u8, get_u16, get_u32, get_u64, put_bytes, put_progress, put_refusal,
 };
-use crate::{DecodeError, REPLICATION_VERSION, TIER_VERSION, begin, end};
+use crate::{
+    DecodeError, REPLICATION_VERSION, SOURCE_POSITION_BYTES_MAX, TIER_VERSION, begin, end,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
@@ -47,6 +49,8 @@ pub enum Reply {
     },
     /// To `Checkpoint`; `None` if the checkpoint does not exist.
     Checkpoint(Option<Offset>),
+    /// To `SourcePosition`; empty if none is stored.
+    SourcePosition(String),
     /// To `GetLogInfo`.
     Log(LogInfo),
     /// To `GetSizes`.
@@ -124,6 +128,7 @@ mod kind {
     pub(super) const LOG: u8 = 141;
     pub(super) const SIZES: u8 = 142;
     pub(super) const TIER_STATUS: u8 = 143;
+    pub(super) const SOURCE_POSITION: u8 = 144;
 }
 
 const BODY_BYTES: usize = 64;
@@ -218,6 +223,11 @@ impl Reply {
                 }
                 body
             }
+            Reply::SourcePosition(position) => {
+                let mut body = frame(kind::SOURCE_POSITION);
+                put_bytes(&mut body, position.as_bytes());
+                body
+            }
             Reply::Log(LogInfo { id, members, replica }) => {
                 let mut body = frame(kind::LOG);
                 body.put_u64_le(*id);
@@ -282,7 +292,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::TIER_STATUS).contains(&kind) {
+    if !(kind::HELLO..=kind::SOURCE_POSITION).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -320,6 +330,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::CLAIMED => Reply::Claimed { is_wanted: get_u8(body)? != 0 },
         kind::CHECKPOINT if body.is_empty() => Reply::Checkpoint(None),
         kind::CHECKPOINT => Reply::Checkpoint(Some(get_offset(body)?)),
+        kind::SOURCE_POSITION => Reply::SourcePosition(get_text(body, SOURCE_POSITION_BYTES_MAX)?),
         kind::LOAD if body.is_empty() => Reply::Load(None),
         kind::LOAD => Reply::Load(Some(ShardLoad {
             bytes_per_second: get_u64(body)?,

@@ -28,7 +28,6 @@ use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
 use crate::budgets::available_bytes;
 use crate::data_dir::DataDirLock;
-use crate::services::own_streams::OwnStreams;
 use crate::services::tables::object;
 
 /// The time to wait for another process to leave the data directory, and the pause between two attempts.
@@ -55,10 +54,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         catalog: Arc::clone(&pod.catalog),
         shards: pod.shared.shards.clone(),
         environment: pod.context.environment(),
-        delivery_streams: Arc::new(OwnStreams {
-            streams: pod.shared.streams(&pod.context.account, Arc::clone(&sources), None),
-            catalog: Arc::clone(&sources),
-        }),
+        delivery_streams: pod.writer(&sources),
         sources,
         tables: Arc::new(NamespaceTables {
             config_maps: Api::namespaced(pod.client.clone(), pod.namespace()),

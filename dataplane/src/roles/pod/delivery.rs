@@ -29,9 +29,12 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let pod = Pod::start(args, config).await?;
     let deliveries = pod.watch().await?;
     let (share, shares) = watch::channel(Share { ordinal, of: 1 });
+    let sources: Arc<dyn Catalog> =
+        Arc::new(HiddenStreams::of_deliveries(&pod.streams, &deliveries, pod.namespace()));
     let worker = Deliveries {
         streams: Arc::clone(&pod.catalog),
-        sources: Arc::new(HiddenStreams::of_deliveries(&pod.streams, &deliveries, pod.namespace())),
+        source_writer: pod.writer(&sources),
+        sources,
         shards: pod.shared.shards.clone(),
         secrets: Arc::clone(&pod.secrets),
         context: Arc::clone(&pod.context),
@@ -47,6 +50,7 @@ struct Deliveries {
     streams: Arc<dyn Catalog>,
     /// The streams with the records of producers.
     sources: Arc<dyn Catalog>,
+    source_writer: Arc<dyn connectors::Streams>,
     shards: Shards,
     secrets: Arc<NamespaceSecrets>,
     context: Arc<Context>,
@@ -142,12 +146,14 @@ impl Deliveries {
             self.errors.insert(stream.uid, why);
             return;
         }
-        let (catalog, name) = match stream.source() {
-            Some(name) => (Arc::clone(&self.streams), name),
-            None => (Arc::clone(&self.sources), stream.name.clone()),
+        let (catalog, writer, name) = match stream.source() {
+            Some(name) => (Arc::clone(&self.streams), Arc::clone(&self.context.streams), name),
+            None => {
+                (Arc::clone(&self.sources), Arc::clone(&self.source_writer), stream.name.clone())
+            }
         };
         let (shards, sharing) = (self.shards.clone(), self.sharing.clone());
-        let source = Source { catalog, stream: name, shards, sharing };
+        let source = Source { catalog, stream: name, shards, writer, sharing };
         match self.groups.run(&self.context, stream, || source) {
             RunResult::Stopping => {}
             RunResult::Unchanged if self.groups.is_invalid(stream.uid) => {}

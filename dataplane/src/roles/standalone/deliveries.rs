@@ -33,6 +33,8 @@ pub(super) struct DeliveriesOptions {
     pub(super) catalog: Arc<DeliveryCatalog>,
     /// The streams that store the records of DirectPut producers.
     pub(super) sources: Arc<LocalCatalog>,
+    /// Writes to `sources`.
+    pub(super) source_writer: Arc<dyn connectors::Streams>,
     /// The streams of users.
     pub(super) streams: Arc<LocalCatalog>,
     pub(super) shards: Shards,
@@ -49,11 +51,13 @@ impl DeliveriesOptions {
         match stream.source() {
             Some(name) => {
                 let catalog = Arc::clone(&self.streams) as Arc<dyn Catalog>;
-                Source { catalog, stream: name, shards, sharing }
+                let writer = Arc::clone(&self.context.streams);
+                Source { catalog, stream: name, shards, writer, sharing }
             }
             None => {
                 let catalog = Arc::clone(&self.sources) as Arc<dyn Catalog>;
-                Source { catalog, stream: stream.name.clone(), shards, sharing }
+                let writer = Arc::clone(&self.source_writer);
+                Source { catalog, stream: stream.name.clone(), shards, writer, sharing }
             }
         }
     }

@@ -122,6 +122,7 @@ pub(super) async fn reconcile(
 fn configure(stream: &mut Stream, spec: &StreamSpec, keys: &MasterKeys) -> Result<(), UnwrapError> {
     stream.settings.retention_hours =
         spec.retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN);
+    stream.settings.record_kib_max = spec.max_record_size_kib.unwrap_or(limits::RECORD_KIB_DEFAULT);
     stream.settings.retention_bytes_per_shard =
         spec.storage.as_ref().and_then(|it| it.retention_bytes_per_shard);
     match &spec.encryption {

@@ -42,6 +42,8 @@ const CASES: &str = r#"
     LeatDeliveryLosesRecords     0     4     5  aws_firehose_Lost_Records_total
     LeatDeliveryLosesRecords     0     0     1  aws_firehose_Expired_Records_total
     LeatDeliveryLosesRecords     0     0     1  aws_firehose_ExpiredCopies_Records_total
+    LeatDeliveryLosesRecords     0     0     1  aws_firehose_MirrorGaps_total
+    LeatMirrorIsLate             5 1800000 1800001  aws_firehose_KinesisMillisBehindLatest
     LeatConsumerIsLate           5   300   301  leat_consumer_lag_seconds
     LeatConsumerLosesRecords     0     0     1  leat_consumer_expired_records
     LeatConsumerLagIsUnknown    60     0     1  leat_consumer_lag_incomplete

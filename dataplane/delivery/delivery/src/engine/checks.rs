@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use connectors::http::Connector;
 use connectors::text::one_line;
+use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use super::objects::ObjectOutput;
@@ -49,13 +50,20 @@ async fn check_all(pipeline: &Pipeline, has_delivered: bool) -> Result<(), Strin
         Some(Output::Copies(to)) => Some(to),
         _ => pipeline.errors.as_ref(),
     };
-    let (destination, function, backup) = tokio::join!(
+    let source = async {
+        let Some(mirror) = &pipeline.mirror else { return Ok(()) };
+        let request = json!({"StreamName": mirror.stream});
+        let described = mirror.client.call::<Value>("DescribeStreamSummary", &request).await;
+        described.map(drop).map_err(|error| one_line(&error))
+    };
+    let (source, destination, function, backup) = tokio::join!(
+        in_time("the stream of the mirror", source),
         in_time("the destination", check_destination(pipeline)),
         in_time("the function", function),
         in_time("the backup", check_bucket(backup)),
     );
     // A delivered record is better evidence than a check.
-    if has_delivered { backup } else { destination.and(function).and(backup) }
+    if has_delivered { backup } else { source.and(destination).and(function).and(backup) }
 }
 
 async fn in_time(

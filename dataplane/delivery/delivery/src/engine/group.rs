@@ -4,23 +4,24 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Catalog, Stream};
+use catalog::Stream;
 use consumer::{HeldLease, LeaseState, ReaderOptions, ShardReader, Share, readable};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use model::{Shard, ShardId, ShardState, StreamName, StreamUid};
-use shard::{LEASE, Lease, ShardHandle, Shards};
+use model::{Shard, ShardId, ShardState, StreamUid};
+use shard::{LEASE, Lease, ShardHandle};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
 use tokio::time::Instant;
 
-use super::checks;
 use super::compaction::{ClaimLease, Compactor, IsDoneFuture};
 use super::pipeline::{COPIES, Output, Pipeline};
+use super::source::{Source, TAKE_OVER_AFTER, missing_source};
 use super::status::CheckState;
 use super::stop::Stop;
 use super::trigger_worker;
 use super::worker::{self, WorkerEnd};
+use super::{checks, mirror};
 
 /// The pause before a failed shard is read again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -28,47 +29,11 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const HELD_PAUSE: Duration = Duration::from_secs(2);
 /// The pause before a shard of another process's share is tried again.
 const OTHERS_PAUSE: Duration = Duration::from_secs(10);
-/// This process takes over a shard of another process's share when no process has read it for this time. A
-/// restart is shorter.
-const TAKE_OVER_AFTER: Duration = Duration::from_secs(30);
 /// The time limit for reading the checkpoint of a shard.
 const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The interval for looking for readable shards and updating metrics. The catalog does not report when a closed
 /// shard is completely delivered.
 const LOOK_PAUSE: Duration = Duration::from_secs(1);
-
-#[derive(Clone)]
-pub struct Source {
-    pub catalog: Arc<dyn Catalog>,
-    pub stream: StreamName,
-    pub shards: Shards,
-    pub sharing: Sharing,
-}
-
-/// Says that a delivery stream waits for its source.
-#[must_use]
-pub fn missing_source(name: &StreamName) -> String {
-    format!(
-        "the source stream {name} does not exist; records are delivered as soon as it is created"
-    )
-}
-
-/// The distribution of shards over processes.
-#[derive(Clone)]
-pub struct Sharing {
-    /// The id of this process as a holder of leases. It is unique among all processes.
-    pub holder: u64,
-    /// The share of shards that this process reads. It may change.
-    pub share: watch::Receiver<Share>,
-}
-
-impl Sharing {
-    /// For a process that runs alone.
-    #[must_use]
-    pub fn alone(holder: u64) -> Sharing {
-        Sharing { holder, share: watch::channel(Share::ALL).1 }
-    }
-}
 
 /// A running delivery stream. Dropping it stops it at once.
 pub struct Group {
@@ -109,7 +74,11 @@ impl Group {
         let all = join_all([delivering].into_iter().chain(copying).map(Workers::run));
         pipeline.status.set_check(CheckState::Pending);
         let running = tokio::spawn(async move {
-            tokio::join!(all, checks::run(&pipeline, stopped));
+            tokio::join!(
+                all,
+                checks::run(&pipeline, stopped.clone()),
+                mirror::run(&pipeline, &source, stopped)
+            );
         });
         Group { stop, running }
     }

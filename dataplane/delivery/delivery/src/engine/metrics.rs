@@ -52,6 +52,9 @@ pub struct Metrics {
     expired: ByStream,
     expired_copies: ByStream,
     compacted: ByStream,
+    mirrored: ByStream,
+    mirror_gaps: ByStream,
+    mirror_lag: Family<StreamLabels, Gauge>,
 }
 
 #[derive(Clone)]
@@ -87,6 +90,12 @@ pub(crate) struct DeliveryMetrics {
     pub(crate) freshness: Gauge,
 }
 
+pub(crate) struct MirrorMetrics {
+    pub(crate) records: Counter,
+    pub(crate) gaps: Counter,
+    pub(crate) lag_millis: Gauge,
+}
+
 impl Metrics {
     /// Creates and registers the metrics.
     #[must_use]
@@ -96,6 +105,12 @@ impl Metrics {
             (name, Delivered::register(&format!("DeliveryTo{aws_name}"), registry))
         });
         let backup = Delivered::register("BackupToS3", registry);
+        let mirror_lag = Family::<StreamLabels, Gauge>::default();
+        registry.register(
+            "KinesisMillisBehindLatest",
+            "How far a mirror is behind its source, in milliseconds",
+            mirror_lag.clone(),
+        );
         let mut add = |name: &str, help: &str| {
             let family = ByStream::default();
             registry.register(name, help, family.clone());
@@ -123,6 +138,21 @@ impl Metrics {
                 "Records that expired before they were copied to the backup",
             ),
             compacted: add("Compacted_Objects", "Objects that were merged into larger ones"),
+            mirrored: add("DataReadFromKinesisStream_Records", "Records that a mirror copied"),
+            mirror_gaps: add(
+                "MirrorGaps",
+                "Times that the source of a mirror may have lost records before they were copied",
+            ),
+            mirror_lag,
+        }
+    }
+
+    pub(crate) fn of_mirror(&self, name: &StreamName) -> MirrorMetrics {
+        let labels = StreamLabels { DeliveryStreamName: name.as_str().to_owned() };
+        MirrorMetrics {
+            records: self.mirrored.get_or_create(&labels).clone(),
+            gaps: self.mirror_gaps.get_or_create(&labels).clone(),
+            lag_millis: self.mirror_lag.get_or_create(&labels).clone(),
         }
     }
 

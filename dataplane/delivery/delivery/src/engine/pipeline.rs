@@ -10,7 +10,7 @@ use resource_rules::delivery::TlsSettings;
 use resources::pods::SecretRef;
 
 use super::compaction::Compaction;
-use super::metrics::StreamMetrics;
+use super::metrics::{MirrorMetrics, StreamMetrics};
 use super::objects::{ObjectOutput, WindowId};
 use super::status::{ShardStatus, Status};
 use super::trigger::Trigger;
@@ -47,6 +47,15 @@ pub(crate) struct Pipeline {
     pub(crate) metrics: StreamMetrics,
     pub(crate) status: Arc<Status>,
     pub(crate) compaction: Option<Compaction>,
+    pub(crate) mirror: Option<Mirror>,
+}
+
+/// The stream of `source.mirror`.
+pub(crate) struct Mirror {
+    pub(crate) client: kinesis_client::Client,
+    pub(crate) stream: String,
+    pub(crate) start: kinesis_client::Start,
+    pub(crate) metrics: MirrorMetrics,
 }
 
 /// The server of a destination that has one address, for the check at the start.

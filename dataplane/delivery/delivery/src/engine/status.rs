@@ -43,6 +43,7 @@ pub struct Status {
     /// The latest reason is first.
     refusals: Mutex<Vec<Refusals>>,
     check: Mutex<CheckState>,
+    mirror_failure: Mutex<Option<DeliveryFailure>>,
     copies: OnceLock<Arc<Status>>,
 }
 
@@ -154,7 +155,20 @@ impl Status {
             CheckState::Failed(failure) => Some(failure.clone()),
             CheckState::Pending | CheckState::Passed => None,
         };
-        of_destination.or_else(of_window).or_else(|| self.copies.get()?.failure()).or_else(of_check)
+        let of_copies = || self.copies.get()?.failure();
+        of_destination
+            .or_else(of_window)
+            .or_else(of_copies)
+            .or_else(|| self.mirror_failure())
+            .or_else(of_check)
+    }
+
+    pub(crate) fn mirror_failure(&self) -> Option<DeliveryFailure> {
+        self.mirror_failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn set_mirror_failure(&self, failure: Option<DeliveryFailure>) {
+        *self.mirror_failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
     }
 
     /// True until the first check of the servers has ended.

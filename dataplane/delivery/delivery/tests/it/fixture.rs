@@ -256,6 +256,7 @@ impl Fixture {
             account: "000000000000".to_owned(),
         });
         let source = Source {
+            writer: Arc::clone(&context.streams),
             catalog: Arc::clone(&self.catalog) as Arc<dyn Catalog>,
             stream: NAME.parse().unwrap(),
             shards: self.handles.clone(),

@@ -68,7 +68,7 @@ pub(crate) async fn run(
     let name = free_name(service, &arn, settings.FunctionName.as_deref().unwrap_or_default());
     let mut mapping = DeliveryStream::new(name, StreamUid((options.random)()), options.clock.now());
     mapping.spec.source =
-        Some(Source { direct_put: None, stream: Some(members.into_source(&source.stream)) });
+        Some(Source { stream: Some(members.into_source(&source.stream)), ..Source::default() });
     mapping.aws_only.insert(SOURCE_ARN.to_owned(), arn);
     tags.add_to(&mut mapping.spec.tags)?;
     settings.apply(&mut mapping, service)?;

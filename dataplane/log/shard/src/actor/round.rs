@@ -17,7 +17,7 @@ use crate::commit::{TERM, commit};
 use crate::error::{AppendError, Unavailable};
 use crate::handle::{Appended, Committed, Write};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, StateMachine};
+use crate::machine::{Command, SOURCE_LEASE, StateMachine};
 use crate::reads::seal_context;
 
 /// Appends are merged into one entry up to this size. Larger entries would not increase the throughput of the
@@ -148,8 +148,17 @@ impl<S: Storage> Actor<S> {
     }
 
     fn admit_command(&self, command: &Command, lease: Option<&Lease>) -> Result<(), AppendError> {
-        let name = match command {
-            Command::Checkpoint { consumer, .. } => consumer,
+        let (name, fits) = match command {
+            Command::Checkpoint { consumer, .. } => (&**consumer, self.machine.admits(consumer)),
+            Command::SourcePosition(position) => {
+                if let Some(pod) =
+                    self.state.tier.pod_older_than(wire::SOURCE_POSITION_VERSION, &self.machine)
+                {
+                    let why = format!("pod {pod} runs a version without mirrors");
+                    return Err(Unavailable::Failed(why.into()).into());
+                }
+                (SOURCE_LEASE, self.machine.admits_source_position(position))
+            }
             // The consumer is active, and would store the checkpoint again.
             Command::Forget { consumer } if self.leases.is_taken(consumer, Instant::now()) => {
                 return Err(AppendError::NotHeld);
@@ -165,7 +174,7 @@ impl<S: Storage> Actor<S> {
         if !lease.is_some_and(|lease| lease.covers(name) && self.leases.is_last_holder(lease)) {
             return Err(AppendError::NotHeld);
         }
-        self.machine.admits(name).then_some(()).ok_or(AppendError::TooManyConsumers)
+        fits.then_some(()).ok_or(AppendError::TooManyConsumers)
     }
 
     fn throttle(&self, records: &RecordBuffer, now: UnixMillis) -> Result<(), AppendError> {

@@ -217,6 +217,12 @@ impl Proxy {
                     other => Err(convert::append_error(other)),
                 });
             }
+            Write::SourcePosition(reply) => {
+                let _ = reply.send(match self.call(Call::SourcePosition(self.shard)).await {
+                    Ok(Reply::SourcePosition(position)) => Ok(position),
+                    other => Err(convert::append_error(other)),
+                });
+            }
             // The node reads these settings from the catalog.
             Write::Configure(_) | Write::TailBytesMax(_) => {}
             Write::Snapshot(_) => {}
@@ -238,6 +244,10 @@ impl Proxy {
                 Call::SetCheckpoint { shard, consumer, holder, name, next }
             }
             Command::Forget { consumer } => Call::ForgetConsumer { shard, consumer },
+            Command::SourcePosition(position) => {
+                let holder = lease.ok_or(AppendError::NotHeld)?.holder;
+                Call::SetSourcePosition { shard, holder, position }
+            }
             Command::Lease { .. }
             | Command::Settings(_)
             | Command::Members(_)

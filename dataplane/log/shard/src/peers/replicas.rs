@@ -184,6 +184,7 @@ fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
                 | Call::GetTierStatus(_)
                 | Call::Prefetch { .. }
                 | Call::Checkpoint { .. }
+                | Call::SourcePosition(_)
         );
     match answer {
         Ok(Reply::Refused(Refusal::NotLeader | Refusal::NotHere | Refusal::DiskFull))

@@ -162,6 +162,7 @@ impl Served {
 fn call_bytes(call: &Call) -> usize {
     match call {
         Call::Append { records, .. } => records.len(),
+        Call::SetSourcePosition { position, .. } => position.len(),
         _ => 1024,
     }
 }
@@ -276,6 +277,20 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
             Err(refusal) => refused(refusal),
             Ok(handle) => {
                 let set = handle.set_checkpoint(&Lease { consumer, holder }, &name, next).await;
+                done(set.map_err(convert::refusal_of_append))
+            }
+        },
+        Call::SourcePosition(shard) => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => match handle.source_position().await {
+                Ok(position) => (Reply::SourcePosition(position), None),
+                Err(error) => refused(convert::refusal_of_append(error)),
+            },
+        },
+        Call::SetSourcePosition { shard, holder, position } => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => {
+                let set = handle.set_source_position(holder, position).await;
                 done(set.map_err(convert::refusal_of_append))
             }
         },

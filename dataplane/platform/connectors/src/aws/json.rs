@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use model::Clock;
 use reqwest::Url;
 use resource_rules::delivery::TlsSettings;
@@ -106,6 +107,19 @@ impl JsonApi {
     ) -> Result<T, CallError> {
         let body = serde_json::to_vec(request);
         let body = body.map_err(|error| TransferError::Request(error.to_string()))?;
+        parse_reply(&self.send(operation, body.into()).await?)
+    }
+
+    /// The endpoint without its path.
+    pub fn origin(&self) -> String {
+        self.url.origin().ascii_serialization()
+    }
+
+    /// Like [`call`](Self::call), with an encoded request.
+    ///
+    /// # Errors
+    /// There is no reply.
+    pub async fn send(&self, operation: &str, body: Bytes) -> Result<Reply, TransferError> {
         let service = Service { name: self.api.name, region: &self.region };
         let target = format!("{}.{operation}", self.api.target);
         let headers =
@@ -115,7 +129,7 @@ impl JsonApi {
         let (connector, now) = (&self.connector, self.clock.now());
         let headers = self.identity.sign(connector, &service, request, now).await?;
         let post = connector.client()?.post(self.url.clone()).headers(headers).body(body);
-        parse_reply(&send(post, self.api.response_bytes_max).await?)
+        send(post, self.api.response_bytes_max).await
     }
 }
 

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use resources::DeliveryStream;
-use resources::delivery_stream::{Backup, DeliveryStreamSpec, IcebergDestination};
+use resources::delivery_stream::{Backup, DeliveryStreamSpec, IcebergDestination, Source};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
@@ -42,10 +42,17 @@ impl SettingsHashes {
         SettingsHashes {
             object_names,
             copy_names: copy_size.map_or(object_names, |size| object_names ^ hash(&size)),
-            snowflake_channels: hash(&(uid, &spec.source, &spec.processing)),
+            snowflake_channels: hash(&(uid, source_of_shards(spec), &spec.processing)),
             iceberg_snapshots: iceberg.map_or(0, |it| iceberg_snapshots_hash(it, processing)),
         }
     }
+}
+
+/// The source without its mirror, which does not change the stored records.
+fn source_of_shards(spec: &DeliveryStreamSpec) -> Option<Source> {
+    let source = spec.source.clone()?;
+    let has_mirror = source.mirror.is_some();
+    Some(Source { mirror: None, ..source }).filter(|rest| !has_mirror || *rest != Source::default())
 }
 
 fn object_names(spec: &DeliveryStreamSpec) -> u128 {
@@ -89,7 +96,11 @@ pub fn destination_version_hash(spec: &DeliveryStreamSpec) -> String {
         storage: None,
         encryption: None,
         delivery_stream_name: None,
-        source: spec.source.clone().filter(|source| source.stream.is_some()),
+        source: spec
+            .source
+            .clone()
+            .map(|it| Source { direct_put: None, ..it })
+            .filter(|it| *it != Source::default()),
         ..spec.clone()
     };
     names::hash(&serde_json::to_string(&versioned).unwrap_or_default())

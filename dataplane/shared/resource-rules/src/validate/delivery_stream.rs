@@ -103,7 +103,7 @@ fn check_name(stream: &DeliveryStream, refusals: &mut Refusals) {
 }
 
 fn check_source(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
-    let Some(Source { direct_put, stream }) = &spec.source else { return };
+    let Some(Source { direct_put, stream, mirror }) = &spec.source else { return };
     refusals
         .replicas("spec.source.directPut.replicas", direct_put.as_ref().and_then(|it| it.replicas));
     refusals.refuse_if(
@@ -111,6 +111,16 @@ fn check_source(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
         "spec.source",
         "directPut, stream are set; keep one of them",
     );
+    if let Some(mirror) = mirror {
+        refusals.refuse_if(
+            stream.is_some(),
+            "spec.source",
+            "mirror, stream are set; keep one of them",
+        );
+        refusals.stream_name("spec.source.mirror.streamName", &mirror.stream_name);
+        let has_timestamp = mirror.starting_timestamp.is_some();
+        check_start("mirror", mirror.starting_position, has_timestamp, refusals);
+    }
     let Some(stream) = stream else { return };
     refusals.stream_name("spec.source.stream.name", &stream.name);
     let destination = spec.destination.stream.as_ref();
@@ -119,16 +129,24 @@ fn check_source(spec: &DeliveryStreamSpec, refusals: &mut Refusals) {
         "spec.destination.stream.name",
         "is also the source, which would repeat records forever; name another Stream",
     );
-    let at_timestamp = stream.starting_position == Some(StartingPosition::AtTimestamp);
-    refusals.refuse_if(
-        at_timestamp != stream.starting_timestamp.is_some(),
-        "spec.source.stream.startingTimestamp",
-        "goes with startingPosition AT_TIMESTAMP; set both or neither",
-    );
+    check_start("stream", stream.starting_position, stream.starting_timestamp.is_some(), refusals);
     refusals.refuse_if(
         spec.encryption.is_some(),
         "spec.encryption",
         "is for directPut; set it on the source Stream instead",
+    );
+}
+
+fn check_start(
+    source: &str,
+    position: Option<StartingPosition>,
+    has_timestamp: bool,
+    refusals: &mut Refusals,
+) {
+    refusals.refuse_if(
+        (position == Some(StartingPosition::AtTimestamp)) != has_timestamp,
+        &format!("spec.source.{source}.startingTimestamp"),
+        "goes with startingPosition AT_TIMESTAMP; set both or neither",
     );
 }
 

@@ -59,6 +59,7 @@ struct Round {
 enum Unconfirmed {
     Read(oneshot::Sender<()>),
     Checkpoint { name: String, reply: oneshot::Sender<Result<Option<Offset>, AppendError>> },
+    SourcePosition(oneshot::Sender<Result<String, AppendError>>),
     Claim { claim: Claim, reply: ClaimReply },
 }
 
@@ -93,6 +94,7 @@ impl OpenRequests {
             match answer {
                 Unconfirmed::Read(reply) => drop(reply),
                 Unconfirmed::Checkpoint { reply, .. } => refuse(reply, Unavailable::NotLeader),
+                Unconfirmed::SourcePosition(reply) => refuse(reply, Unavailable::NotLeader),
                 Unconfirmed::Claim { reply, .. } => refuse(reply, Unavailable::NotLeader),
             }
         }
@@ -168,6 +170,9 @@ impl<S: Storage> Actor<S> {
             Unconfirmed::Read(reply) => drop(reply.send(())),
             Unconfirmed::Checkpoint { name, reply } => {
                 let _ = reply.send(Ok(self.machine.checkpoint(&name)));
+            }
+            Unconfirmed::SourcePosition(reply) => {
+                let _ = reply.send(Ok(self.machine.source_position().to_owned()));
             }
             Unconfirmed::Claim { claim, reply } => drop(reply.send(Ok(claim))),
         }
@@ -260,6 +265,10 @@ impl<S: Storage> Actor<S> {
             (Write::Checkpoint { reply, .. }, Some(refusal)) => refuse(reply, refusal),
             (Write::Checkpoint { name, reply }, None) => {
                 group.requests.unconfirmed.push(Unconfirmed::Checkpoint { name, reply });
+            }
+            (Write::SourcePosition(reply), Some(refusal)) => refuse(reply, refusal),
+            (Write::SourcePosition(reply), None) => {
+                group.requests.unconfirmed.push(Unconfirmed::SourcePosition(reply));
             }
             (Write::Claim { lease, vacant_for, reply }, None) => {
                 let (claim, command) = self.decide_claim(lease, vacant_for);

@@ -86,3 +86,10 @@ metadata: {name: to-function}
 spec:
   source: {stream: {name: clicks}}
   destination: {function: {url: "https://f", tls: {}}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: DeliveryStream
+metadata: {name: mirror}
+spec:
+  source: {mirror: {streamName: orders, region: eu-west-1, tls: {}}}
+  destination: {stream: {name: orders}}

@@ -1,45 +1,32 @@
 //! Follows all shards of a stream. A shard is read after its parents, so the records of a partition key stay in order.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base64_simd::STANDARD;
-use bytes::Bytes;
 use futures_util::future::{join_all, try_join_all};
 use model::{Clock, SystemClock, UnixMillis};
-use serde::{Deserialize, Deserializer};
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::time::Instant;
 
 use crate::client::Client;
+use crate::cursor::{Cursor, POLL_PAUSE, ReadOptions, Record, Shard, Start};
 use crate::error::CallError;
 use crate::retry::{RETRY_MAX, Retries};
 
-/// The pause between two reads at the end of a shard, within AWS's limit of five a second.
-const POLL_PAUSE: Duration = Duration::from_millis(250);
 /// The shards that are read at a time. Each response has up to 10 MiB of records.
-const READS_MAX: usize = 8;
+pub(crate) const READS_MAX: usize = 8;
 
-/// Where reading begins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Start {
-    Now,
-    Oldest,
-    At(UnixMillis),
-}
+/// The position in each shard that was read, by its id.
+pub(crate) type Positions = BTreeMap<String, Position>;
 
-#[derive(Clone, Debug, Deserialize)]
-#[serde(rename_all = "PascalCase")]
-pub struct Record {
-    #[serde(skip)]
-    pub shard: String,
-    pub sequence_number: String,
-    #[serde(rename = "ApproximateArrivalTimestamp", deserialize_with = "from_seconds")]
-    pub arrival: UnixMillis,
-    #[serde(default)]
-    pub partition_key: String,
-    #[serde(deserialize_with = "from_base64")]
-    pub data: Bytes,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Position {
+    End,
+    /// The sequence number of the last record that was read.
+    #[serde(untagged)]
+    After(String),
 }
 
 pub struct StreamReader {
@@ -47,31 +34,17 @@ pub struct StreamReader {
     stream: String,
     /// The shards that have not been read to their end.
     cursors: Vec<Cursor>,
-    /// Also has the shards that have ended.
+    /// Also has the shards that have ended, until they expire.
     known: BTreeSet<String>,
     /// Where shards begin that a later listing adds.
     start_of_children: Start,
     /// Set when a shard has ended, with the ids of its children.
     pending_listing: Option<Vec<String>>,
     listing_retries: Retries,
-    retry_time: Duration,
+    options: ReadOptions,
+    reads_max: usize,
     first_read: Option<UnixMillis>,
     end: Option<UnixMillis>,
-}
-
-/// The position in one shard.
-struct Cursor {
-    id: String,
-    parents: Vec<String>,
-    start: Start,
-    /// The sequence number of the last record that was read. Reading continues there when the iterator has expired.
-    last: Option<String>,
-    iterator: Option<String>,
-    due: Instant,
-    has_caught_up: bool,
-    /// True after a read in the current call of [`StreamReader::read_each_shard`].
-    was_read: bool,
-    retries: Retries,
 }
 
 #[derive(Deserialize)]
@@ -79,32 +52,6 @@ struct Cursor {
 struct ShardList {
     shards: Vec<Shard>,
     next_token: Option<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Shard {
-    shard_id: String,
-    parent_shard_id: Option<String>,
-    adjacent_parent_shard_id: Option<String>,
-    #[serde(default)]
-    sequence_number_range: Value,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct IteratorReply {
-    shard_iterator: String,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct RecordsReply {
-    records: Vec<Record>,
-    next_shard_iterator: Option<String>,
-    #[serde(default)]
-    millis_behind_latest: u64,
-    child_shards: Option<Vec<Shard>>,
 }
 
 impl StreamReader {
@@ -126,7 +73,8 @@ impl StreamReader {
             start_of_children: if start == Start::Now { Start::Oldest } else { start },
             pending_listing: None,
             listing_retries: Retries::default(),
-            retry_time: RETRY_MAX,
+            options: ReadOptions { retry_time: RETRY_MAX, is_paced: false },
+            reads_max: READS_MAX,
             first_read: None,
             end: None,
         };
@@ -142,8 +90,50 @@ impl StreamReader {
 
     /// Retries temporary errors without limit, instead of for half a minute.
     #[must_use]
-    pub fn retrying_forever(self) -> StreamReader {
-        StreamReader { retry_time: Duration::MAX, ..self }
+    pub fn retrying_forever(mut self) -> StreamReader {
+        self.options.retry_time = Duration::MAX;
+        self
+    }
+
+    /// Reads at most `reads_max` shards at a time, and within AWS's limits unless the server is Leat.
+    pub(crate) fn paced(mut self, reads_max: usize) -> StreamReader {
+        self.options.is_paced = !self.client.is_leat();
+        StreamReader { reads_max, ..self }
+    }
+
+    /// Continues where an earlier reader was. Call it before the first read.
+    pub(crate) fn continue_at(&mut self, positions: &Positions) {
+        self.cursors.retain(|cursor| positions.get(&cursor.id) != Some(&Position::End));
+        for cursor in &mut self.cursors {
+            if let Some(Position::After(last)) = positions.get(&cursor.id) {
+                cursor.last = Some(last.clone());
+            }
+        }
+        // The children of the last shards may be missing in the listing.
+        self.pending_listing = self.cursors.is_empty().then(Vec::new);
+    }
+
+    /// The positions after the records that were returned.
+    pub(crate) fn positions(&self) -> Positions {
+        let mut positions: Positions =
+            self.known.iter().map(|id| (id.clone(), Position::End)).collect();
+        for Cursor { id, last, .. } in &self.cursors {
+            match last {
+                Some(last) => positions.insert(id.clone(), Position::After(last.clone())),
+                None => positions.remove(id),
+            };
+        }
+        positions
+    }
+
+    /// The records that arrived before this time were returned. `None` while a shard waits for its first read.
+    pub(crate) fn read_until(&mut self) -> Option<UnixMillis> {
+        readable(&mut self.cursors).iter().map(|cursor| cursor.read_until).min()?
+    }
+
+    /// The number of shards that can be read now.
+    pub(crate) fn shard_count(&mut self) -> usize {
+        readable(&mut self.cursors).len()
     }
 
     /// Leaves out the records from this time on. The reader has caught up when it has returned the earlier ones that are stored.
@@ -184,11 +174,11 @@ impl StreamReader {
         let first = cursors.first().map(|cursor| cursor.due);
         tokio::time::sleep_until(first.unwrap_or_else(|| Instant::now() + POLL_PAUSE)).await;
         let now = Instant::now();
-        let due = cursors.into_iter().take(READS_MAX).take_while(|cursor| cursor.due <= now);
+        let due = cursors.into_iter().take(self.reads_max).take_while(|cursor| cursor.due <= now);
         let first_read = *self.first_read.get_or_insert_with(|| SystemClock.now());
-        let (client, stream, retry_time) = (&self.client, &self.stream, self.retry_time);
+        let (client, stream, options) = (&self.client, &self.stream, self.options);
         let reads = due.map(async |cursor| {
-            (cursor.read(client, stream, first_read, retry_time).await, cursor.id.clone())
+            (cursor.read(client, stream, first_read, options).await, cursor.id.clone())
         });
         let mut records = Vec::new();
         for (reply, shard) in join_all(reads).await {
@@ -215,7 +205,7 @@ impl StreamReader {
             }
             // A permanent error waits until the caller has the records.
             if let (Err(error), true) = (listed, records.is_empty()) {
-                self.listing_retries.pause("ListShards", error, retry_time)?;
+                self.listing_retries.pause("ListShards", error, options.retry_time)?;
             }
         }
         Ok(records)
@@ -230,6 +220,9 @@ impl StreamReader {
             let Some(token) = page.next_token else { break };
             request = json!({"NextToken": token});
         }
+        let listed = shards.iter().map(|shard| &shard.shard_id);
+        let current: BTreeSet<_> = listed.chain(self.cursors.iter().map(|it| &it.id)).collect();
+        self.known.retain(|id| current.contains(id));
         for shard in shards {
             let is_closed = shard.sequence_number_range["EndingSequenceNumber"].is_string();
             if self.known.insert(shard.shard_id.clone()) && !(skips_closed && is_closed) {
@@ -245,107 +238,4 @@ fn readable(cursors: &mut [Cursor]) -> Vec<&mut Cursor> {
     let unfinished: BTreeSet<String> = cursors.iter().map(|cursor| cursor.id.clone()).collect();
     let is_next = |cursor: &&mut Cursor| !cursor.parents.iter().any(|it| unfinished.contains(it));
     cursors.iter_mut().filter(is_next).collect()
-}
-
-impl Cursor {
-    fn new(shard: Shard, start: Start) -> Cursor {
-        let parents = [shard.parent_shard_id, shard.adjacent_parent_shard_id];
-        Cursor {
-            id: shard.shard_id,
-            parents: parents.into_iter().flatten().collect(),
-            start,
-            last: None,
-            iterator: None,
-            due: Instant::now(),
-            has_caught_up: false,
-            was_read: false,
-            retries: Retries::default(),
-        }
-    }
-
-    async fn skip_to_end(
-        &mut self,
-        client: &Client,
-        stream: &str,
-        now: UnixMillis,
-    ) -> Result<(), CallError> {
-        self.start = Start::Now;
-        let reply: IteratorReply = client.call("GetShardIterator", &self.position(stream)).await?;
-        // A later iterator must not skip the records in between.
-        (self.iterator, self.start) = (Some(reply.shard_iterator), Start::At(now));
-        Ok(())
-    }
-
-    /// The request for an iterator.
-    fn position(&self, stream: &str) -> Value {
-        let mut request = json!({"StreamName": stream, "ShardId": self.id});
-        request["ShardIteratorType"] = json!(match (&self.last, self.start) {
-            (Some(last), _) => {
-                request["StartingSequenceNumber"] = json!(last);
-                "AFTER_SEQUENCE_NUMBER"
-            }
-            (None, Start::At(time)) => {
-                request["Timestamp"] = json!(time.0 as f64 / 1_000.0);
-                "AT_TIMESTAMP"
-            }
-            (None, Start::Oldest) => "TRIM_HORIZON",
-            (None, Start::Now) => "LATEST",
-        });
-        request
-    }
-
-    /// Returns `None` after a temporary error.
-    async fn read(
-        &mut self,
-        client: &Client,
-        stream: &str,
-        first_read: UnixMillis,
-        retry_time: Duration,
-    ) -> Result<Option<RecordsReply>, CallError> {
-        let reply = match self.get_records(client, stream).await {
-            Ok(reply) => reply,
-            Err(error) if error.is("ExpiredIteratorException") => {
-                self.iterator = None;
-                return Ok(None);
-            }
-            Err(error) => {
-                let call = format!("GetRecords from {} of {stream}", self.id);
-                self.due = Instant::now() + self.retries.pause(&call, error, retry_time)?;
-                return Ok(None);
-            }
-        };
-        self.retries = Retries::default();
-        self.iterator.clone_from(&reply.next_shard_iterator);
-        if let Some(record) = reply.records.last() {
-            self.last = Some(record.sequence_number.clone());
-        }
-        // A lag of 0 alone is not enough: AWS rounds it, and may report the end of a shard only in the next response.
-        let is_at_end = reply.millis_behind_latest == 0
-            && reply.records.last().is_none_or(|record| first_read < record.arrival);
-        self.has_caught_up |= is_at_end;
-        self.was_read = true;
-        let pause = if is_at_end || reply.records.is_empty() { POLL_PAUSE } else { Duration::ZERO };
-        self.due = Instant::now() + pause;
-        Ok(Some(reply))
-    }
-
-    async fn get_records(&self, client: &Client, stream: &str) -> Result<RecordsReply, CallError> {
-        let iterator = match &self.iterator {
-            Some(iterator) => iterator.clone(),
-            None => {
-                let request = self.position(stream).to_string().into();
-                client.call_once::<IteratorReply>("GetShardIterator", request).await?.shard_iterator
-            }
-        };
-        client.call_once("GetRecords", json!({"ShardIterator": iterator}).to_string().into()).await
-    }
-}
-
-fn from_seconds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<UnixMillis, D::Error> {
-    Ok(UnixMillis((f64::deserialize(deserializer)? * 1_000.0).round() as u64))
-}
-
-fn from_base64<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
-    let decoded = STANDARD.decode_to_vec(String::deserialize(deserializer)?);
-    decoded.map(Bytes::from).map_err(serde::de::Error::custom)
 }

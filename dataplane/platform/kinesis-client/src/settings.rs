@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 
+use crate::credentials::{AccessKey, KeySource};
 use crate::profile::Profile;
 
 /// Where `leat standalone` listens by default.
@@ -21,7 +22,8 @@ pub struct ClientArgs {
     /// The profile in ~/.aws/config and ~/.aws/credentials. Default: AWS_PROFILE, or "default".
     #[arg(long, value_name = "NAME")]
     pub profile: Option<String>,
-    /// The AWS region to sign requests for. Default: AWS_REGION, that of the profile, or us-east-1.
+    /// The AWS region to sign requests for. Default: that in the endpoint of AWS, AWS_REGION, that of the
+    /// profile, or us-east-1.
     #[arg(long)]
     pub region: Option<String>,
     /// The access key id to sign requests with. Default: AWS_ACCESS_KEY_ID, or that of the profile.
@@ -62,16 +64,9 @@ impl Service {
 pub(crate) struct Settings {
     pub(crate) endpoint: String,
     pub(crate) region: String,
-    /// `None` if the user has none. A local Leat accepts any key.
-    pub(crate) access_key: Option<AccessKey>,
+    pub(crate) key_source: KeySource,
     /// The certificates to trust instead of those of the system.
     pub(crate) ca_bundle: Option<PathBuf>,
-}
-
-pub(crate) struct AccessKey {
-    pub(crate) id: String,
-    pub(crate) secret: String,
-    pub(crate) session_token: Option<String>,
 }
 
 impl Settings {
@@ -92,14 +87,16 @@ impl Settings {
         // Leat has all services at one endpoint, and users often set only that of streams.
         let endpoint = args.endpoint.clone().or_else(|| endpoint_of(service));
         let endpoint = endpoint.or_else(|| endpoint_of(Service::STREAMS));
-        let region = args.region.clone().or_else(|| variable("AWS_REGION"));
+        let endpoint = endpoint.unwrap_or_else(|| LOCAL_ENDPOINT.to_owned());
+        let region = args.region.clone().or_else(|| Some(aws_region(&endpoint)?.to_owned()));
+        let region = region.or_else(|| variable("AWS_REGION"));
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
         Ok(Settings {
-            endpoint: endpoint.map_or_else(|| LOCAL_ENDPOINT.to_owned(), |it| on_aws(it, service)),
+            key_source: find_key_source(args, &profile, &variable, is_aws(&endpoint)),
+            endpoint: on_aws(endpoint, service),
             region: region
                 .or_else(|| profile.get("region"))
                 .unwrap_or_else(|| DEFAULT_REGION.into()),
-            access_key: find_access_key(args, &profile, &variable),
             ca_bundle: variable("AWS_CA_BUNDLE")
                 .or_else(|| profile.get("ca_bundle"))
                 .map(Into::into),
@@ -107,15 +104,26 @@ impl Settings {
     }
 }
 
+fn host(endpoint: &str) -> Option<&str> {
+    endpoint.strip_prefix("https://")?.split(['/', ':']).next()
+}
+
+fn is_aws(endpoint: &str) -> bool {
+    let domains = [".amazonaws.com", ".amazonaws.com.cn", ".amazonaws.eu", ".api.aws"];
+    host(endpoint).is_some_and(|host| domains.iter().any(|domain| host.ends_with(domain)))
+}
+
+/// The region in an endpoint such as `https://kinesis.eu-west-1.amazonaws.com`.
+fn aws_region(endpoint: &str) -> Option<&str> {
+    let (region, domain) = host(endpoint)?.strip_prefix("kinesis.")?.split_once('.')?;
+    (domain == connectors::aws::domain(region)).then_some(region)
+}
+
 /// On AWS, each service has its own host, whose name begins with the signing name.
 fn on_aws(endpoint: String, service: Service) -> String {
-    let is_of_aws = |domain: &&str| {
-        let domain = domain.trim_end_matches('/').trim_end_matches(".cn");
-        domain.strip_suffix(".amazonaws.com").is_some_and(|region| !region.contains(['.', '/']))
-    };
-    match endpoint.strip_prefix("https://kinesis.").filter(is_of_aws) {
-        Some(domain) if service.id != Service::LEAT.id => {
-            format!("https://{}.{domain}", service.signing_name)
+    match aws_region(&endpoint) {
+        Some(_) if service.id != Service::LEAT.id => {
+            endpoint.replacen("kinesis", service.signing_name, 1)
         }
         _ => endpoint,
     }
@@ -143,24 +151,36 @@ fn find_profile(
     }
 }
 
-fn find_access_key(
+/// Follows the order of the aws CLI. Only AWS can verify the keys of roles, so other endpoints do not get them.
+fn find_key_source(
     args: &ClientArgs,
     profile: &Profile,
     variable: &dyn Fn(&str) -> Option<String>,
-) -> Option<AccessKey> {
+    is_aws: bool,
+) -> KeySource {
     // The option --profile overrides the variables, unlike AWS_PROFILE.
     let variable = |name| variable(name).filter(|_| args.profile.is_none());
-    let (id, secret, session_token) = match (&args.access_key_id, variable("AWS_ACCESS_KEY_ID")) {
-        (Some(id), _) => (id.clone(), variable("AWS_SECRET_ACCESS_KEY"), None),
-        (None, Some(id)) => (id, variable("AWS_SECRET_ACCESS_KEY"), variable("AWS_SESSION_TOKEN")),
-        (None, None) => (
-            profile.get("aws_access_key_id")?,
-            profile.get("aws_secret_access_key"),
-            profile.get("aws_security_token").or_else(|| profile.get("aws_session_token")),
-        ),
+    let fixed = |id, secret, session_token| {
+        let secret = args.secret_access_key.clone().or(secret).unwrap_or_else(|| "any".to_owned());
+        KeySource::Fixed(AccessKey { id, secret, session_token })
     };
-    let secret = args.secret_access_key.clone().or(secret).unwrap_or_else(|| "any".to_owned());
-    Some(AccessKey { id, secret, session_token })
+    let role_settings = ["role_arn", "sso_session", "sso_start_url", "login_session"];
+    if let Some(id) = args.access_key_id.clone() {
+        fixed(id, variable("AWS_SECRET_ACCESS_KEY"), None)
+    } else if let Some(id) = variable("AWS_ACCESS_KEY_ID") {
+        fixed(id, variable("AWS_SECRET_ACCESS_KEY"), variable("AWS_SESSION_TOKEN"))
+    } else if is_aws && role_settings.iter().any(|name| profile.get(name).is_some()) {
+        KeySource::AwsCli { profile: profile.name.clone() }
+    } else if let Some(id) = profile.get("aws_access_key_id") {
+        let token = profile.get("aws_security_token").or_else(|| profile.get("aws_session_token"));
+        fixed(id, profile.get("aws_secret_access_key"), token)
+    } else if let Some(command) = profile.get("credential_process") {
+        KeySource::Process { command, is_required: is_aws }
+    } else if is_aws {
+        KeySource::Machine
+    } else {
+        KeySource::None
+    }
 }
 
 #[cfg(test)]
@@ -170,6 +190,7 @@ mod tests {
     const CONFIG: &str = "[default]\r\nregion = eu-west-1\r\ns3 =\r\n  endpoint_url = http://s3\r\n\
         [profile test]\nservices = local\nendpoint_url = http://all\n\
         [profile sso]\nsso_session = company\n\
+        [profile vault]\ncredential_process = vault 'a b'\n\
         [services local]\nfirehose =\n  endpoint_url = http://firehose\n";
     const CREDENTIALS: &str = "[default]\naws_access_key_id = D\naws_secret_access_key = d\n\
         [test]\naws_access_key_id = T\naws_secret_access_key = t\naws_session_token = token\n";
@@ -185,11 +206,16 @@ mod tests {
             |name: &str| variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
         let args = ClientArgs { profile: profile.map(Into::into), ..ClientArgs::default() };
         match Settings::find(&args, service, &environment) {
-            Ok(Settings { endpoint, region, access_key: Some(key), .. }) => {
+            Ok(Settings { endpoint, region, key_source: KeySource::Fixed(key), .. }) => {
                 let token = key.session_token.unwrap_or_default();
                 format!("{endpoint} {region} {}:{}:{token}", key.id, key.secret)
             }
-            Ok(Settings { endpoint, region, .. }) => format!("{endpoint} {region}"),
+            Ok(Settings { endpoint, region, key_source, .. }) => match key_source {
+                KeySource::Process { command, .. } => format!("{endpoint} {region} {command}"),
+                KeySource::AwsCli { profile } => format!("{endpoint} {region} aws {profile}"),
+                KeySource::Machine => format!("{endpoint} {region} machine"),
+                _ => format!("{endpoint} {region}"),
+            },
             Err(error) => format!("{error:#}"),
         }
     }
@@ -223,6 +249,23 @@ mod tests {
             ("kinesis.example.com", Service::DELIVERY, "kinesis.example.com"),
         ] {
             assert_eq!(on_aws(format!("https://{streams}"), service), format!("https://{want}"));
+        }
+    }
+
+    #[test]
+    fn only_aws_gets_the_keys_of_roles() {
+        let aws = "https://kinesis.eu-north-1.amazonaws.com";
+        let at = |endpoint, profile, home: &[_]| {
+            let variables = [home, &[("AWS_ENDPOINT_URL", endpoint), ("AWS_REGION", "r")]].concat();
+            find(profile, Service::STREAMS, &variables).replace(endpoint, "")
+        };
+        assert_eq!(at(aws, Some("sso"), &[]), " eu-north-1 aws sso");
+        assert_eq!(at(aws, Some("vault"), &[]), " eu-north-1 vault 'a b'");
+        assert_eq!(at(aws, None, &[("HOME", "/none")]), " eu-north-1 machine");
+        for other in ["https://leat.example", "https://a.amazonaws.com.example/.amazonaws.com"] {
+            assert_eq!(at(other, Some("sso"), &[]), " r");
+            assert_eq!(at(other, Some("vault"), &[]), " r vault 'a b'");
+            assert_eq!(at(other, None, &[("HOME", "/none")]), " r");
         }
     }
 

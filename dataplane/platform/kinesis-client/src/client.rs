@@ -1,34 +1,33 @@
-//! Sends signed requests to one service.
+//! Calls the operations of one service, and repeats calls after temporary errors.
 
-use std::error::Error;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use anyhow::bail;
-use auth::{RequestParts, SignedRequest, Signer, body_sha256, timestamp};
+use anyhow::Context;
+use auth::body_sha256;
 use bytes::Bytes;
-use http::response::Parts;
-use http::{Request, StatusCode, Uri};
-use http_body_util::{BodyExt, Full, Limited};
-use hyper_rustls::HttpsConnector;
-use hyper_util::client::legacy::Client as HttpClient;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
-use model::{Clock, SERVED_BY_LEAT, SystemClock};
+use connectors::aws::json::{Api, JsonApi};
+use connectors::http::TransferError;
+use http::{Response, StatusCode};
+use model::SERVED_BY_LEAT;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use crate::credentials::KeySource;
+use crate::direct::{Direct, RESPONSE_BYTES_MAX};
 use crate::error::CallError;
 use crate::retry::{RETRY_MAX, Retries};
-use crate::settings::{ClientArgs, DEFAULT_REGION, LOCAL_ENDPOINT, Service, Settings};
-use crate::tls;
+use crate::settings::{ClientArgs, DEFAULT_REGION, Service, Settings};
 
-const CONNECT_MAX: Duration = Duration::from_secs(10);
-/// Longer than Leat waits for applied resources.
-const RESPONSE_MAX: Duration = Duration::from_secs(90);
-/// Above the largest response of GetRecords.
-const RESPONSE_BYTES_MAX: usize = 64 << 20;
+/// Data Streams, for [`Client::in_server`].
+pub const STREAMS_API: Api = Api {
+    name: "kinesis",
+    target: "Kinesis_20131202",
+    endpoint_variable: "AWS_ENDPOINT_URL_KINESIS",
+    response_bytes_max: RESPONSE_BYTES_MAX,
+};
+
 /// The time for retries until the first response. It lets a server start, and reports a wrong address soon.
 const FIRST_CONTACT_MAX: Duration = Duration::from_secs(3);
 const CREATE_MAX: Duration = Duration::from_secs(120);
@@ -36,16 +35,15 @@ const CREATE_MAX: Duration = Duration::from_secs(120);
 /// Calls the operations of one service. Clones share their connections.
 #[derive(Clone)]
 pub struct Client {
-    http: HttpClient<HttpsConnector<HttpConnector>, Full<Bytes>>,
-    service: Service,
-    settings: Arc<Settings>,
-    /// The endpoint without its path.
-    origin: String,
-    host: String,
-    base_path: String,
+    transport: Arc<Transport>,
     signs_body: bool,
     /// Set by the first response that has no server error, which could come from a proxy.
     is_leat: Arc<OnceLock<bool>>,
+}
+
+enum Transport {
+    Direct(Box<Direct>),
+    Server(Box<JsonApi>),
 }
 
 /// The body of a request with the hash for its signature, so that a repeated request needs no new hash. Cheap to clone.
@@ -61,7 +59,8 @@ impl Client {
     /// # Errors
     /// The endpoint, the profile or the certificates are invalid.
     pub fn new(args: &ClientArgs, service: Service) -> anyhow::Result<Client> {
-        Client::with(Settings::find(args, service, &|name| std::env::var(name).ok())?, service)
+        let settings = Settings::find(args, service, &|name| std::env::var(name).ok())?;
+        Ok(Client::with(Transport::Direct(Box::new(Direct::new(settings, service)?))))
     }
 
     /// Creates a client for a Leat that accepts any access key. The user's variables and profiles have no effect.
@@ -70,33 +69,27 @@ impl Client {
     /// The endpoint is invalid.
     pub fn local(endpoint: &str, service: Service) -> anyhow::Result<Client> {
         let (endpoint, region) = (endpoint.to_owned(), DEFAULT_REGION.to_owned());
-        Client::with(Settings { endpoint, region, access_key: None, ca_bundle: None }, service)
+        let settings = Settings { endpoint, region, key_source: KeySource::None, ca_bundle: None };
+        Ok(Client::with(Transport::Direct(Box::new(Direct::new(settings, service)?))))
     }
 
-    fn with(settings: Settings, service: Service) -> anyhow::Result<Client> {
-        let uri = settings.endpoint.parse::<Uri>().unwrap_or_default();
-        let (Some(scheme @ ("http" | "https")), Some(host)) = (uri.scheme_str(), uri.authority())
-        else {
-            bail!("the endpoint {} is invalid; write it as {LOCAL_ENDPOINT}", settings.endpoint);
-        };
-        let tls = match scheme {
-            "https" => tls::config(settings.ca_bundle.as_deref())?,
-            _ => tls::unused_config()?,
-        };
-        let mut tcp = HttpConnector::new();
-        tcp.set_nodelay(true);
-        tcp.set_connect_timeout(Some(CONNECT_MAX));
-        tcp.enforce_http(false);
-        Ok(Client {
-            http: HttpClient::builder(TokioExecutor::new()).build((tcp, tls).into()),
-            service,
-            origin: format!("{scheme}://{host}"),
-            host: host.to_string(),
-            base_path: uri.path().trim_end_matches('/').to_owned(),
-            settings: Arc::new(settings),
-            signs_body: true,
-            is_leat: Arc::default(),
-        })
+    /// Creates a client with the proxy, the Secrets and the identity of a server.
+    #[must_use]
+    pub fn in_server(api: JsonApi) -> Client {
+        Client::with(Transport::Server(Box::new(api)))
+    }
+
+    fn with(transport: Transport) -> Client {
+        Client { transport: Arc::new(transport), signs_body: true, is_leat: Arc::default() }
+    }
+
+    /// The endpoint without its path.
+    #[must_use]
+    pub fn origin(&self) -> String {
+        match &*self.transport {
+            Transport::Direct(direct) => direct.origin.clone(),
+            Transport::Server(api) => api.origin(),
+        }
     }
 
     /// With false, signatures leave out the body. Only servers that do not verify signatures accept that.
@@ -174,7 +167,7 @@ impl Client {
         let response = self.send(operation, &[], body).await?;
         serde_json::from_slice(if response.is_empty() { b"{}" } else { &response }).map_err(
             |error| {
-                let endpoint = &self.origin;
+                let endpoint = self.origin();
                 CallError::Invalid(format!(
                     "invalid response to {operation} from {endpoint}: {error}"
                 ))
@@ -210,91 +203,50 @@ impl Client {
         headers: &[(&str, &str)],
         body: HashedBody,
     ) -> Result<Bytes, CallError> {
-        let request = self.sign(operation, headers, body)?;
-        let endpoint = || self.origin.clone();
-        let lost = |why| CallError::NoResponse { endpoint: endpoint(), why };
-        let exchange = async {
-            let response = self.http.request(request).await.map_err(|error| {
-                let mut why = innermost(&error);
-                if !error.is_connect() {
-                    return lost(why);
-                }
-                if self.origin == LOCAL_ENDPOINT {
-                    why += "; start `leat standalone`, or set --endpoint";
-                }
-                CallError::Connect { endpoint: endpoint(), why }
-            })?;
-            let (head, body) = response.into_parts();
-            let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
-            Ok((head, body.map_err(|error| lost(innermost(&*error)))?.to_bytes()))
+        let response = match &*self.transport {
+            Transport::Direct(it) => it.send(operation, headers, (body.bytes, body.sha256)).await?,
+            Transport::Server(api) => send_in_server(api, operation, body.bytes).await?,
         };
-        let response = tokio::time::timeout(RESPONSE_MAX, exchange).await;
-        let (head, body) = response.unwrap_or_else(|_| Err(lost("timed out".to_owned())))?;
-        if !head.status.is_server_error() {
+        if !response.status().is_server_error() {
             let (name, value) = SERVED_BY_LEAT;
-            self.is_leat.get_or_init(|| head.headers.get(name).is_some_and(|it| it == value));
+            self.is_leat.get_or_init(|| response.headers().get(name).is_some_and(|it| it == value));
         }
-        if head.status == StatusCode::OK { Ok(body) } else { Err(self.refusal(&head, &body)) }
+        match response.status() {
+            StatusCode::OK => Ok(response.into_body()),
+            _ => Err(self.refusal(&response)),
+        }
     }
 
-    fn sign(
-        &self,
-        operation: &str,
-        more_headers: &[(&str, &str)],
-        body: HashedBody,
-    ) -> Result<Request<Full<Bytes>>, CallError> {
-        let now = SystemClock.now();
-        let date = timestamp(now);
-        let mut headers = vec![("host", &*self.host), ("x-amz-date", &date)];
-        let mut path = format!("{}/", self.base_path);
-        let target = self.service.target.map(|prefix| format!("{prefix}.{operation}"));
-        match &target {
-            Some(target) => headers
-                .extend([("content-type", "application/x-amz-json-1.1"), ("x-amz-target", target)]),
-            None => {
-                headers.push(("content-type", "application/json"));
-                let (initial, rest) = operation.split_at(1);
-                path.extend([&initial.to_lowercase(), rest]);
-            }
-        }
-        let key = self.settings.access_key.as_ref();
-        let token = key.and_then(|key| key.session_token.as_deref());
-        headers.extend(token.map(|token| ("x-amz-security-token", token)));
-        headers.extend(more_headers);
-        let signer = Signer {
-            access_key: key.map_or("any", |key| &key.id),
-            secret_key: key.map_or("any", |key| &key.secret),
-            region: &self.settings.region,
-            service: self.service.signing_name,
-        };
-        let parts = RequestParts { method: "POST", path: &path, query: "", headers: &headers };
-        let authorization = SignedRequest::sign(parts, &signer, body.sha256, now);
-        headers.push(("authorization", &authorization));
-        let request = Request::post(format!("{}{path}", self.origin));
-        let request =
-            headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-        request.body(Full::new(body.bytes)).map_err(|_| {
-            CallError::Invalid("the access key or the region contains an invalid character".into())
-        })
-    }
-
-    fn refusal(&self, head: &Parts, body: &[u8]) -> CallError {
+    fn refusal(&self, response: &Response<Bytes>) -> CallError {
+        let (status, body) = (response.status(), response.body());
         let error: Value = serde_json::from_slice(body).unwrap_or_default();
-        let header = || head.headers.get("x-amzn-errortype")?.to_str().ok();
+        let header = || response.headers().get("x-amzn-errortype")?.to_str().ok();
         // As in `com.amazonaws.kinesis#NAME` and `NAME:URL`.
         let name = error["__type"].as_str().or_else(header);
         let name = name.and_then(|name| name.split(':').next()?.rsplit('#').next());
-        let code = name.map_or_else(|| head.status.to_string(), str::to_owned);
+        let code = name.map_or_else(|| status.to_string(), str::to_owned);
         let mut message = match error["message"].as_str().or(error["Message"].as_str()) {
             Some(message) => message.to_owned(),
-            None => format!("{} refused the request", self.origin),
+            None => format!("{} refused the request", self.origin()),
         };
-        if code.starts_with("UnrecognizedClient") && self.settings.access_key.is_none() {
+        let lacks_key =
+            matches!(&*self.transport, Transport::Direct(it) if it.credentials.is_none());
+        if code.starts_with("UnrecognizedClient") && lacks_key {
             message += " No access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile \
-                that has them. For a profile with single sign-on or a role, `aws configure export-credentials \
-                --format env` prints them.";
+                that has them.";
         }
-        CallError::Refused { status: head.status, code, message }
+        CallError::Refused { status, code, message }
+    }
+
+    /// Creates a stream unless it exists.
+    ///
+    /// # Errors
+    /// As [`create_stream`](Self::create_stream).
+    pub async fn create_missing_stream(&self, stream: &str, shards: u32) -> anyhow::Result<()> {
+        match self.create_stream(stream, shards).await {
+            Err(error) if error.is("ResourceInUseException") => Ok(()),
+            created => created.with_context(|| format!("create stream {stream}")),
+        }
     }
 
     /// Creates a stream, and waits until it is ACTIVE.
@@ -316,6 +268,22 @@ impl Client {
     }
 }
 
-fn innermost(error: &(dyn Error + 'static)) -> String {
-    error.source().map_or_else(|| error.to_string(), innermost)
+async fn send_in_server(
+    api: &JsonApi,
+    operation: &str,
+    body: Bytes,
+) -> Result<Response<Bytes>, CallError> {
+    let reply = api.send(operation, body).await.map_err(|error| {
+        let (endpoint, why) = (api.origin(), error.to_string());
+        match error {
+            TransferError::Timeout | TransferError::Lost(_) => {
+                CallError::NoResponse { endpoint, why }
+            }
+            _ => CallError::Connect { endpoint, why },
+        }
+    })?;
+    let mut response = Response::new(reply.body.into());
+    *response.status_mut() = reply.status.try_into().unwrap_or(StatusCode::BAD_GATEWAY);
+    *response.headers_mut() = reply.headers;
+    Ok(response)
 }

@@ -12,6 +12,7 @@ type Section = BTreeMap<String, String>;
 
 #[derive(Default)]
 pub(crate) struct Profile {
+    pub(crate) name: String,
     settings: Section,
     /// The section that the setting `services` names.
     services: Section,
@@ -36,7 +37,7 @@ impl Profile {
         let settings: Section = sections.into_iter().flatten().flatten().collect();
         let services = settings.get("services").map(|name| format!("services {name}"));
         let services = services.and_then(|section| config.remove(&section)).unwrap_or_default();
-        Ok(Some(Profile { settings, services }))
+        Ok(Some(Profile { name: name.to_owned(), settings, services }))
     }
 
     pub(crate) fn get(&self, name: &str) -> Option<String> {
