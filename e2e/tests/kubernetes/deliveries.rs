@@ -169,7 +169,7 @@ fn a_mirror_keeps_the_order_of_each_key_while_pods_and_volumes_are_lost() {
         "copy",
         "{replicas: 2, buffering: {intervalSeconds: 0}, destination: {stream: {name: target}}, source: \
          {directPut: {shardCount: 2, replicas: 3}, mirror: {streamName: source, region: us-east-1, \
-         endpoint: 'http://leat.leat-system:4567', startingPosition: TRIM_HORIZON, credentials: \
+         endpoint: 'http://leat.leat-system.svc:4567', startingPosition: TRIM_HORIZON, credentials: \
          {accessKeyIdRef: {name: old, key: id}, secretAccessKeyRef: {name: old, key: secret}}}}}",
     );
     let mut script = python(fixture, "delivery/mirror.py");
