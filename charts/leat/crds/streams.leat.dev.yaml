@@ -272,6 +272,15 @@ spec:
                 maxLength: 20480
                 nullable: true
                 type: string
+              restoreFrom:
+                description: |-
+                  Begins with the records that an earlier stream has uploaded to the same bucket and prefix:
+                  the name of this stream, or of its folder, NAME-ID. Only for a new stream; can be removed.
+                maxLength: 145
+                minLength: 1
+                nullable: true
+                pattern: ^[a-zA-Z0-9_.-]+$
+                type: string
               retentionPeriodHours:
                 description: |-
                   How long records are kept, in hours: 24 to 8760, except in the storage of a video stream. 24
@@ -679,6 +688,8 @@ spec:
               rule: '!has(self.shardBoundaries) || self.shardBoundaries.all(key, ''000000000000000000000000000000000000000''.substring(size(key)) + key <= ''340282366920938463463374607431768211455'')'
             - message: 'streamName cannot be changed: create another Stream'
               rule: has(self.streamName) == has(oldSelf.streamName) && (!has(self.streamName) || self.streamName == oldSelf.streamName)
+            - message: 'restoreFrom is only for a new stream: create another Stream'
+              rule: '!has(self.restoreFrom) || has(oldSelf.restoreFrom)'
             - message: 'a stream cannot be moved into or out of a pool, because its records would stay behind: create another Stream'
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'storage.className cannot be changed, because volumes cannot: create another Stream'
@@ -805,6 +816,46 @@ spec:
                 minimum: 0.0
                 nullable: true
                 type: integer
+              origins:
+                description: The earlier streams whose shards were restored, the oldest first.
+                items:
+                  description: An earlier stream whose shards were restored.
+                  properties:
+                    dataKeys:
+                      description: Its data keys.
+                      items:
+                        description: 'A data key: it encrypts records of the stream.'
+                        properties:
+                          keyId:
+                            description: The master key under which this key is encrypted.
+                            type: string
+                          number:
+                            description: The number of the key in the stream, from 1.
+                            format: uint32
+                            minimum: 0.0
+                            type: integer
+                          wrapped:
+                            description: The encrypted key, in base64.
+                            type: string
+                        required:
+                        - keyId
+                        - number
+                        - wrapped
+                        type: object
+                      type: array
+                    folder:
+                      description: The folder with its objects, NAME-ID, after the prefix of the bucket.
+                      type: string
+                    nextShard:
+                      description: Its shards have lower numbers than this.
+                      format: uint32
+                      minimum: 0.0
+                      type: integer
+                  required:
+                  - folder
+                  - nextShard
+                  type: object
+                type: array
               phase:
                 description: CREATING, ACTIVE, UPDATING or DELETING, as StreamStatus in the AWS API.
                 nullable: true

@@ -52,8 +52,13 @@ struct BucketState {
 }
 
 impl Bucket {
-    pub(crate) fn objects(&self) -> MutexGuard<'_, BTreeMap<String, Bytes>> {
+    fn objects(&self) -> MutexGuard<'_, BTreeMap<String, Bytes>> {
         self.0.objects.lock().expect("a panic ends the run")
+    }
+
+    /// True while the bucket has more than roots.
+    pub(crate) fn has_records(&self) -> bool {
+        self.objects().keys().any(|key| !key.ends_with(".root"))
     }
 
     pub(crate) fn set_faults(&self, faults: BucketFaults) {

@@ -23,10 +23,15 @@ impl Site {
         let directory = tempfile::tempdir().unwrap();
         let s3 = Server::s3_at(&directory.path().join("s3"), &host()).unwrap();
         s3.create_bucket("lake");
+        let site = Site { fixture, s3, directory };
+        site.create_secret();
+        site
+    }
+
+    pub(crate) fn create_secret(&self) {
         let literal = |key: &str, value: &str| format!("--from-literal={key}={value}");
         let (id, secret) = (literal("id", ACCESS_KEY), literal("secret", SECRET_KEY));
-        fixture.kubectl(&["create", "secret", "generic", "s3", &id, &secret]);
-        Site { fixture, s3, directory }
+        self.fixture.kubectl(&["create", "secret", "generic", "s3", &id, &secret]);
     }
 
     /// The field `destination` of a delivery stream that writes to the S3 server.

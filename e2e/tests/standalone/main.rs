@@ -23,6 +23,7 @@ mod packs;
 mod process;
 mod released;
 mod repair;
+mod restore;
 mod signaling;
 mod tiers;
 mod video;

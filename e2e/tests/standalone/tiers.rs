@@ -45,7 +45,7 @@ impl Site {
     /// In the order of their records.
     fn objects(&self) -> Vec<PathBuf> {
         let mut objects = files_in(&self.files().join("tier"));
-        objects.retain(|path| path.extension().is_some());
+        objects.retain(|path| path.extension().is_some_and(|it| it != "root"));
         objects.sort();
         objects
     }

@@ -258,8 +258,11 @@ pub fn decide(
         );
         return refuse(stream, status, invalid(why), topology, observed, settings, now);
     }
-    let bucket =
-        require_bucket(stream.spec.tiered_storage.as_ref(), settings.tiered_storage.as_ref());
+    let bucket = require_bucket(
+        stream.spec.tiered_storage.as_ref(),
+        valid.restore_from.is_some(),
+        settings.tiered_storage.as_ref(),
+    );
     let bucket_error = bucket.err().map(|error| error.to_string());
     if let Some(why) = scheduling::spec_error(stream.spec.pods.as_ref()).or(bucket_error) {
         return refuse(stream, status, invalid(why), topology, observed, settings, now);

@@ -112,7 +112,7 @@ pub fn start(
 /// The names under which the shards of the source store the delivery stream's position.
 #[must_use]
 pub fn consumer_names(stream: &DeliveryStream) -> ConsumerNames {
-    ConsumerNames::of(&stream.consumer_name())
+    ConsumerNames::of(&stream.consumer_name()).with_alias(stream.name.as_str())
 }
 
 fn settings(stream: &DeliveryStream) -> Result<DeliverySettings, SetupError> {

@@ -22,6 +22,13 @@ pub enum Start {
 }
 
 impl Start {
+    fn millis(self) -> u64 {
+        match self {
+            Start::Oldest => 0,
+            Start::At(time) => time.0,
+        }
+    }
+
     async fn offset(self, shard: &ShardHandle) -> Result<Offset, ReadError> {
         match self {
             Start::Oldest => shard.start_offset().await,
@@ -46,6 +53,10 @@ pub struct ConsumerNames {
     version: String,
     /// For a fork, the position of the consumer that starts it.
     parent: Option<String>,
+    /// The name that stays the same after a restore.
+    alias: Option<String>,
+    /// The position of the consumer that had this alias before a restore.
+    restored: Option<String>,
 }
 
 impl ConsumerNames {
@@ -58,6 +69,45 @@ impl ConsumerNames {
             window_end: format!("{consumer}/intent"),
             version: format!("{consumer}/version"),
             parent: None,
+            alias: None,
+            restored: None,
+        }
+    }
+
+    /// Lets a consumer with the same alias continue in restored shards. An alias has at most 64 characters.
+    #[must_use]
+    pub fn with_alias(self, alias: &str) -> ConsumerNames {
+        ConsumerNames {
+            alias: Some(alias.to_owned()),
+            restored: Some(shard::restored_consumer(alias)),
+            ..self
+        }
+    }
+
+    /// The start of the consumer that had the same alias, if it had read this restored shard.
+    ///
+    /// # Errors
+    /// The shard does not respond.
+    pub async fn restored_start(&self, shard: &ShardHandle) -> Result<Option<Start>, AppendError> {
+        let Some(alias) = &self.alias else { return Ok(None) };
+        let millis = shard.checkpoint(&shard::restored_start(alias)).await?;
+        Ok(millis.map(|it| Start::At(UnixMillis(it.0))))
+    }
+
+    /// The position may be beyond the records that reached the bucket.
+    async fn restored_position(&self, shard: &ShardHandle) -> Result<Option<Offset>, ReaderError> {
+        let Some(name) = &self.restored else { return Ok(None) };
+        match shard.checkpoint(name).await?.filter(|position| *position != STOPPED) {
+            Some(position) => Ok(Some(position.min(shard.offset_at(UnixMillis(u64::MAX)).await?))),
+            None => Ok(None),
+        }
+    }
+
+    /// Where a consumer without a position begins.
+    async fn first_offset(&self, shard: &ShardHandle, start: Start) -> Result<Offset, ReaderError> {
+        match self.restored_position(shard).await? {
+            Some(position) => Ok(position),
+            None => Ok(start.offset(shard).await?),
         }
     }
 
@@ -66,7 +116,8 @@ impl ConsumerNames {
     #[must_use]
     pub fn fork(&self, name: &str) -> ConsumerNames {
         let own = ConsumerNames::of(&format!("{}/{name}", self.position));
-        ConsumerNames { parent: Some(self.position.clone()), ..own }
+        let restored = self.restored.as_ref().map(|parent| format!("{parent}/{name}"));
+        ConsumerNames { parent: Some(self.position.clone()), restored, ..own }
     }
 
     async fn own_position(&self, shard: &ShardHandle) -> Result<Option<Offset>, AppendError> {
@@ -119,7 +170,7 @@ impl ConsumerNames {
     pub async fn backlog(&self, shard: &ShardHandle, start: Start) -> Result<Backlog, ReaderError> {
         let from = match self.position(shard).await? {
             Some(position) => position,
-            None => start.offset(shard).await?,
+            None => self.first_offset(shard, start).await?,
         };
         let (wait, charged) = (Duration::ZERO, false);
         let request = ReadRequest { from, bytes_max: 1, records_max: 1, wait, charged };
@@ -218,10 +269,25 @@ impl ShardReader {
         let next = match stored.position {
             Some(next) => next,
             None if names.parent.is_some() => return Err(ReaderError::Held),
-            None => start.offset(&handle).await?,
+            None => names.first_offset(&handle, start).await?,
         };
         let cursor = ShardCursor::new(handle.clone(), next);
-        Ok(ShardReader { cursor, handle, names, version, lease, stored })
+        let reader = ShardReader { cursor, handle, names, version, lease, stored };
+        reader.store_alias(start).await?;
+        Ok(reader)
+    }
+
+    async fn store_alias(&self, start: Start) -> Result<(), ReaderError> {
+        let Some(alias) = &self.names.alias else { return Ok(()) };
+        let name = shard::alias_checkpoint(&self.names.position, alias);
+        if self.handle.checkpoint(&name).await? == Some(Offset(start.millis())) {
+            return Ok(());
+        }
+        match self.store(&name, Offset(start.millis())).await {
+            // The delivery matters more.
+            Err(ReaderError::Checkpoint(AppendError::TooManyConsumers)) => Ok(()),
+            stored => stored,
+        }
     }
 
     /// Starts or stops a [fork](ConsumerNames::fork) of this consumer. A fork that runs keeps its position. Call this
@@ -241,7 +307,9 @@ impl ShardReader {
             self.store(&fork.version, Offset(self.window_version())).await?;
             self.store(&fork.window_end, end).await?;
         }
-        self.store(&fork.position, self.cursor.next()).await
+        let restored =
+            fork.restored_position(&self.handle).await?.filter(|_| self.stored.position.is_none());
+        self.store(&fork.position, restored.unwrap_or(self.cursor.next())).await
     }
 
     #[must_use]

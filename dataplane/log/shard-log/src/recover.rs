@@ -49,9 +49,11 @@ use crate::terms::Terms;
 use crate::witness::Witness;
 pub(crate) use classify::Head;
 use classify::{Classification, FoundSegment, classify};
+pub use first_head::FirstHead;
 pub use recovered::{Command, Cut, Recovered};
 
 mod classify;
+mod first_head;
 mod recovered;
 
 /// The size of one disk read.
@@ -74,13 +76,6 @@ pub struct Opened<S: Storage> {
     pub writer: Writer<S>,
     pub reader: Reader<S>,
     pub recovered: Recovered,
-}
-
-/// The content of a new log's first head. Both parts are empty for a log that is not replicated.
-#[derive(Clone, Debug, Default)]
-pub struct FirstHead {
-    pub hard_state: Vec<u8>,
-    pub image: Vec<u8>,
 }
 
 /// Opens the log in `directory`, or creates it.
@@ -252,10 +247,12 @@ impl<S: Storage> Recovery<S> {
 
     async fn create(self, log_id: LogId, content: FirstHead) -> Result<Opened<S>, OpenError> {
         const FIRST: u64 = 1;
-        let FirstHead { hard_state, image } = content;
+        let header = content.header(log_id, FIRST);
+        let FirstHead { hard_state, image, base } = content;
         let field = Terms::default().encode_with(&hard_state);
-        let head = SegmentHead { hard_state: field, image, ..SegmentHead::default() };
-        let (header, buffer) = encode_batch(&first_head(log_id, FIRST), &[&head.encode()]);
+        let head =
+            SegmentHead { previous: None, hard_state: field, image_index: base.index, image };
+        let (header, buffer) = encode_batch(&header, &[&head.encode()]);
         let mut preparer = Preparer::new(self.storage.clone(), self.directory.clone());
         let size_bytes = self.options.segment_bytes_min;
         let first = NewSegment {
@@ -269,7 +266,13 @@ impl<S: Storage> Recovery<S> {
         let (written, _) = prepared.file.write_durable_at(vec![buffer], 0).await;
         written.map_err(self.io("writing the first segment failed"))?;
         let segment = Segment::new(prepared.file, prepared.size_bytes, &header);
-        let recovered = Recovered { hard_state, image: head.image, ..Recovered::default() };
+        let recovered = Recovered {
+            hard_state,
+            image: head.image,
+            image_index: base.index,
+            applied: base,
+            ..Recovered::default()
+        };
         let mut opened = self.assemble(log_id, VecDeque::from([segment]), recovered, false);
         opened.writer.update_witness().await;
         Ok(opened)
@@ -512,23 +515,6 @@ pub(crate) fn decode_head(batch: &Batch) -> Option<Head> {
     };
     let payload = SegmentHead::decode(payload)?;
     Terms::decode(&payload.hard_state).is_some().then_some(Head { header, payload, pack })
-}
-
-fn first_head(log_id: LogId, segment: u64) -> BatchHeader {
-    BatchHeader {
-        checksum: 0,
-        length: 0,
-        record_count: 0,
-        kind: BatchKind::Head,
-        previous_checksum: 0,
-        log_id,
-        segment,
-        base_offset: model::Offset::FIRST,
-        index: 0,
-        term: 0,
-        timestamp: model::UnixMillis(0),
-        durable_end: 0,
-    }
 }
 
 /// True when a batch is the next one of the log, and not left over from an earlier use of the file.

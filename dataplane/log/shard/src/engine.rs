@@ -9,7 +9,7 @@ use std::{io, thread};
 
 use futures_util::future::join_all;
 use model::Clock;
-use shard_log::{LogSnapshot, OpenMode};
+use shard_log::{FirstHead, LogSnapshot, OpenMode};
 use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
@@ -78,7 +78,7 @@ struct LogThread {
 }
 
 enum Job {
-    Open(OpenJob),
+    Open(Box<OpenJob>),
     Delete { directory: PathBuf, reply: oneshot::Sender<io::Result<()>> },
     List { reply: oneshot::Sender<Vec<ShardHandle>> },
     CloseAll { reply: oneshot::Sender<()> },
@@ -87,6 +87,7 @@ enum Job {
 struct OpenJob {
     directory: PathBuf,
     mode: OpenMode,
+    first_head: FirstHead,
     options: ShardOptions,
     reply: oneshot::Sender<ShardHandle>,
 }
@@ -147,8 +148,23 @@ impl Engine {
         mode: OpenMode,
         options: ShardOptions,
     ) -> Result<ShardHandle, Unavailable> {
+        self.open_with(directory, mode, FirstHead::default(), options).await
+    }
+
+    /// The same as [`open`](Self::open), with the first content of a new log.
+    ///
+    /// # Errors
+    /// As [`open`](Self::open).
+    pub async fn open_with(
+        &self,
+        directory: PathBuf,
+        mode: OpenMode,
+        first_head: FirstHead,
+        options: ShardOptions,
+    ) -> Result<ShardHandle, Unavailable> {
         let thread = self.place(&directory);
-        let job = |reply| Job::Open(OpenJob { directory, mode, options, reply });
+        let job =
+            |reply| Job::Open(Box::new(OpenJob { directory, mode, first_head, options, reply }));
         self.ask(thread, job).await
     }
 
@@ -322,10 +338,10 @@ async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receive
         // Sending a reply fails when the caller no longer waits for it.
         match job {
             Job::Open(first) => {
-                let mut opens = vec![first];
+                let mut opens = vec![*first];
                 while opens.len() < CONCURRENT_OPENS_MAX && next.is_none() {
                     match jobs.try_recv() {
-                        Ok(Job::Open(open)) => opens.push(open),
+                        Ok(Job::Open(open)) => opens.push(*open),
                         Ok(other) => next = Some(other),
                         Err(_) => break,
                     }
@@ -402,6 +418,7 @@ impl<S: Storage> Thread<S> {
             storage: self.storage.clone(),
             directory,
             mode,
+            first_head: job.first_head.clone(),
             replication: replication.clone(),
             packing: self.context.packing.clone(),
             log_options: shard_log::Options { tail_bytes_max: self.tail_share, ..log.clone() },

@@ -35,8 +35,10 @@ pub struct ShardOptions {
 /// Replicas need not agree on these settings, because records leave a disk only after their upload is committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TierOptions {
-    /// The folder of this shard alone.
+    /// The folder with the objects of this shard alone.
     pub folder: tier::Folder,
+    /// For a restored shard, the folder for its root. The objects then belong to an earlier stream, and are never deleted.
+    pub restored_root: Option<tier::Folder>,
     /// The longest time that a record waits for its upload. With `None`, earlier objects are still read and deleted.
     pub upload_interval: Option<Duration>,
     /// Uploaded records leave the disk beyond these limits.

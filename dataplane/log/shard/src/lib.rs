@@ -47,6 +47,7 @@ mod read_ahead;
 mod reads;
 mod remove;
 mod replication;
+mod root;
 mod shared;
 mod size_metrics;
 mod snapshot;
@@ -68,5 +69,6 @@ pub use packing::Packing;
 #[cfg(feature = "replication")]
 pub use replica::Pacing;
 pub use replication::{Replication, Transport};
+pub use root::{alias_checkpoint, restored_consumer, restored_start};
 pub use snapshot::FileHold;
 pub use wire::{LEASE, Leader};

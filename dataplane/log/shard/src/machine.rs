@@ -31,16 +31,16 @@ pub(crate) const CONSUMER_NAME_BYTES_MAX: usize = 128;
 #[serde(deny_unknown_fields)]
 pub struct StateMachine {
     /// In Unix milliseconds.
-    closed_at: Option<u64>,
+    pub(crate) closed_at: Option<u64>,
     /// The checkpoints by name. Most of them are the offset that the consumer reads next.
-    checkpoints: BTreeMap<String, u64>,
+    pub(crate) checkpoints: BTreeMap<String, u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) group: Option<Arc<GroupState>>,
     /// `None` until the first upload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    manifest: Option<Arc<Manifest>>,
+    pub(crate) manifest: Option<Arc<Manifest>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    source_position: Option<Arc<str>>,
+    pub(crate) source_position: Option<Arc<str>>,
 }
 
 /// The state that only a replicated shard has. It changes rarely, so copies of the state machine share it.

@@ -54,13 +54,14 @@ impl TierState {
 pub(crate) enum Activity {
     Upload,
     Deletion,
+    Root,
 }
 
 /// For the status, the metrics and the log.
 #[derive(Default)]
 pub(crate) struct Problems {
     /// By activity.
-    failures: [Option<String>; 2],
+    failures: [Option<String>; 3],
     failing: Option<CountedShard>,
     late: Option<(String, CountedShard)>,
     read_failure: Option<(String, Instant)>,
@@ -79,6 +80,9 @@ impl Problems {
             _ if self.failures[activity as usize].is_some() => {}
             Activity::Upload => tracing::warn!(
                 "an upload failed, the records stay on disk until a retry succeeds: {why}"
+            ),
+            Activity::Root => tracing::warn!(
+                "storing the root of a shard failed, a restore would miss its newest objects: {why}"
             ),
             Activity::Deletion => {
                 tracing::warn!("deleting expired objects failed, will retry: {why}")

@@ -3,6 +3,7 @@
 //! ```text
 //!  upload:    read the log ─► store an object ─► commit it to the manifest ─► each replica trims its log
 //!  deletion:  commit the new start of the manifest ─► delete the objects before it
+//!  root:      the manifest or the checkpoints change ─► store a copy, for a restore
 //! ```
 //!
 //! Each step can be repeated, also by a former leader. A failure never fails the shard: the records stay on disk.
@@ -16,7 +17,7 @@ use model::Offset;
 use planted::{Bug, is_planted};
 use shard_log::{LocalLimits, READ_AHEAD_BYTES_MAX, ReadRequest, Reader};
 use storage::Storage;
-use tier::{Change, ObjectBuilder, TierError};
+use tier::{Change, ObjectBuilder, RootWriter, TierError};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -24,7 +25,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::abort::or_abort;
 use crate::error::{AppendError, Unavailable, chain};
 use crate::handle::{TierOptions, Write};
-use crate::machine::Command;
+use crate::machine::{Command, StateMachine};
 use crate::shared::SharedShard;
 use crate::tier_state::{Activity, Problems};
 
@@ -32,6 +33,8 @@ use crate::tier_state::{Activity, Problems};
 const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
 /// The longest time between two searches for expired objects.
 const EXPIRY_PAUSE_MAX: Duration = Duration::from_secs(10 * 60);
+/// The shortest time between two roots, unless the upload interval is shorter.
+const ROOT_PAUSE: Duration = Duration::from_secs(60);
 /// The pause after a failure doubles between these limits.
 const RETRY_PAUSE_MIN: Duration = Duration::from_millis(250);
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(15);
@@ -51,7 +54,7 @@ impl Uploader {
     pub(crate) fn start<S: Storage>(shard: &Rc<SharedShard<S>>, options: TierOptions) -> Uploader {
         let worker = Worker { shard: Rc::clone(shard), options: options.clone() };
         let task = tokio::task::spawn_local(or_abort(async move {
-            tokio::join!(worker.upload_all(), worker.expire_all());
+            tokio::join!(worker.upload_all(), worker.expire_all(), worker.store_roots());
         }));
         Uploader { options, task }
     }
@@ -111,7 +114,52 @@ impl<S: Storage> Worker<S> {
         }
     }
 
+    async fn store_roots(&self) {
+        let Some(interval) = self.options.upload_interval else { return };
+        let folder = self.options.restored_root.as_ref().unwrap_or(&self.options.folder);
+        let (mut writer, mut pause) = (RootWriter::new(folder), RETRY_PAUSE_MIN);
+        let (mut stored, mut millis) = (StateMachine::default(), 0);
+        loop {
+            let root = self.until_root_is_due(&stored, interval).await;
+            millis = self.shard.clock.now().0.max(millis + 1);
+            let (version, content) = ((root.uploaded_end().0, millis), root.image().into());
+            let write = async move { (writer.write(version, content).await, writer) };
+            let result;
+            (result, writer) = folder.tiering().spawn(write).await;
+            if self.finish_step(Activity::Root, result.map_err(Into::into), &mut pause).await {
+                stored = root;
+                sleep(interval.min(ROOT_PAUSE)).await;
+            }
+        }
+    }
+
+    /// Checkpoints change all the time, so they wait for the interval.
+    async fn until_root_is_due(&self, stored: &StateMachine, interval: Duration) -> StateMachine {
+        let mut checkpoints_due = Instant::now() + interval;
+        loop {
+            self.until_leading().await;
+            {
+                let machine = &self.shard.progress.borrow().machine;
+                let is_due =
+                    checkpoints_due <= Instant::now() && machine.checkpoints != stored.checkpoints;
+                if is_due
+                    || machine.manifest != stored.manifest
+                    || machine.closed_at != stored.closed_at
+                {
+                    return machine.root();
+                }
+            }
+            if checkpoints_due <= Instant::now() {
+                checkpoints_due = Instant::now() + interval;
+            }
+            sleep(BACKLOG_PAUSE).await;
+        }
+    }
+
     async fn expire_all(&self) {
+        if self.options.restored_root.is_some() {
+            return;
+        }
         let interval = self.options.upload_interval.unwrap_or(Duration::MAX).min(EXPIRY_PAUSE_MAX);
         let (mut pause, mut deleted_end) = (RETRY_PAUSE_MIN, Offset::FIRST);
         loop {

@@ -18,7 +18,7 @@ const REQUEST_MAX: Duration = Duration::from_secs(30);
 /// An upload gets one more second for each part of this size.
 const PUT_BYTES_PER_SECOND_MIN: usize = 256 << 10;
 /// S3 lists and deletes at most this number of keys in one request.
-const KEYS_MAX: usize = 1_000;
+pub(crate) const KEYS_MAX: usize = 1_000;
 
 /// A bucket, as all shards of a process share it.
 pub struct SharedBucket {
@@ -45,10 +45,10 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// `path` has no slash at its end.
+    /// `path` has no slash at its end. It is empty for the whole bucket.
     #[must_use]
     pub fn new(shared: Arc<SharedBucket>, path: &str) -> Folder {
-        Folder { shared, path: format!("{path}/").into() }
+        Folder { shared, path: if path.is_empty() { "".into() } else { format!("{path}/").into() } }
     }
 
     #[must_use]
@@ -69,11 +69,12 @@ impl Folder {
         self.request(Operation::List, "", REQUEST_MAX, self.shared.bucket.folders(&self.path)).await
     }
 
-    /// Deletes all objects and pages in this folder.
+    /// Deletes the roots, objects and pages in this folder.
     ///
     /// # Errors
     /// The bucket has failed. The call can be repeated.
     pub async fn delete_all(&self) -> Result<(), TierError> {
+        self.delete_roots().await?;
         self.delete_up_to(model::Offset(u64::MAX)).await
     }
 
@@ -86,15 +87,19 @@ impl Folder {
             let mut names = self.list(KEYS_MAX).await?;
             let is_last = names.len() < KEYS_MAX;
             names.retain(|name| end_in_name(name).is_some_and(|it| it <= end));
-            let Some(first) = names.first() else { return Ok(()) };
-            let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
-            // Google Cloud Storage needs a request for each key.
-            let delete = self.shared.bucket.delete(&keys);
-            self.request(Operation::Delete, first, REQUEST_MAX * 4, delete).await?;
-            if is_last {
+            self.delete(&names).await?;
+            if is_last || names.is_empty() {
                 return Ok(());
             }
         }
+    }
+
+    pub(crate) async fn delete(&self, names: &[String]) -> Result<(), TierError> {
+        let Some(first) = names.first() else { return Ok(()) };
+        let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
+        // Google Cloud Storage needs a request for each key.
+        let delete = self.shared.bucket.delete(&keys);
+        self.request(Operation::Delete, first, REQUEST_MAX * 4, delete).await
     }
 
     pub(crate) fn is_failing(&self) -> bool {

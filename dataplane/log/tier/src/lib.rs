@@ -14,6 +14,7 @@
 //! - An object counts once the shard has committed its [`Change`] to the [`Manifest`].
 //! - Only keys that end before the committed start of the manifest are deleted. This rule also removes the objects that were
 //!   never committed, and the pages that were merged.
+//! - A copy of the manifest is in the shard's root, for a restore.
 //!
 //! The crate `shard` decides when to upload and to delete. The program implements [`Bucket`].
 
@@ -28,6 +29,7 @@ mod object;
 mod object_ref;
 mod page;
 mod read;
+mod root;
 mod table;
 mod tiering;
 mod upload;
@@ -39,4 +41,5 @@ pub use metrics::Metrics;
 pub use object::ObjectBuilder;
 pub use object_ref::ObjectRef;
 pub use read::ColdRead;
+pub use root::{RootVersion, RootWriter};
 pub use tiering::{Limits, Tiering};

@@ -1,6 +1,6 @@
 //! The list of a shard's objects. It is part of the shard's state machine, so all replicas agree on it.
 
-use model::Offset;
+use model::{Offset, UnixMillis};
 use planted::{Bug, is_planted};
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +50,12 @@ impl Manifest {
     #[must_use]
     pub fn end(&self) -> Offset {
         Offset(self.end)
+    }
+
+    /// The arrival time of the newest record, unless it has expired.
+    #[must_use]
+    pub fn last_timestamp(&self) -> Option<UnixMillis> {
+        Some(self.objects.last().or(self.pages.last())?.last_timestamp)
     }
 
     #[must_use]

@@ -9,6 +9,7 @@ use model::{
     Boundaries, ConsumerName, ScaleLimits, ShardId, ShardMap, StreamName, StreamUid, UnixMillis,
 };
 use resources::tiered_storage::TieredStorage;
+use resources::{StreamDataKey, StreamOrigin};
 
 /// A stream: its desired and its actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +28,8 @@ pub struct Stream {
     pub consumers: BTreeMap<ConsumerName, Consumer>,
     /// The keys its records have been encrypted with, in the order they came into use.
     pub data_keys: Vec<DataKey>,
+    /// The earlier streams whose shards were restored, the oldest first.
+    pub origins: Vec<StreamOrigin>,
     /// The boundaries that the shards should have. While they differ from those of `shards`, a reshard is due.
     pub desired: Boundaries,
     pub shards: ShardMap,
@@ -55,6 +58,7 @@ pub struct Settings {
     pub retention_bytes_per_shard: Option<u64>,
     /// The stream's own fields, without the default of the installation.
     pub tiered_storage: Option<Arc<TieredStorage>>,
+    pub restore_from: Option<String>,
     /// True if `storage.deletionPolicy` is `Retain`.
     pub retains_data: bool,
     /// True on Kubernetes for the storage of another resource, which gets no default bucket.
@@ -140,6 +144,24 @@ impl DataKey {
     pub const NOT_CREATED: u32 = 0;
 }
 
+impl From<&DataKey> for StreamDataKey {
+    fn from(key: &DataKey) -> StreamDataKey {
+        let wrapped = base64_simd::STANDARD.encode_to_string(&key.wrapped);
+        StreamDataKey { number: key.number, key_id: key.key_id.clone(), wrapped }
+    }
+}
+
+impl TryFrom<&StreamDataKey> for DataKey {
+    type Error = String;
+
+    fn try_from(key: &StreamDataKey) -> Result<DataKey, String> {
+        let wrapped = base64_simd::STANDARD.decode_to_vec(&key.wrapped);
+        let wrapped =
+            wrapped.map_err(|_| format!("status.dataKeys: {} is not valid base64", key.number))?;
+        Ok(DataKey { number: key.number, key_id: key.key_id.clone(), wrapped })
+    }
+}
+
 /// The settings of the account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Account {
@@ -171,6 +193,20 @@ impl Stream {
         self.uid.0.to_le_bytes()
     }
 
+    /// True until the shards of `restore_from` have replaced the first pending ones, which must get no logs.
+    #[must_use]
+    pub fn awaits_restore(&self) -> bool {
+        self.settings.restore_from.is_some()
+            && self.origins.is_empty()
+            && self.shards.owners().len() == 0
+    }
+
+    /// The earlier stream that wrote the records of a restored shard.
+    #[must_use]
+    pub fn origin_of(&self, shard: ShardId) -> Option<&StreamOrigin> {
+        self.origins.iter().find(|origin| shard.0 < origin.next_shard)
+    }
+
     /// A stream in phase `CREATING`, without tags, policy, consumers or data keys.
     #[must_use]
     pub fn new(
@@ -191,6 +227,7 @@ impl Stream {
             policy: None,
             consumers: BTreeMap::new(),
             data_keys: Vec::new(),
+            origins: Vec::new(),
             placements: BTreeMap::new(),
             shards: ShardMap::new(&desired, created),
             desired,
@@ -206,6 +243,7 @@ impl Default for Settings {
             limits: RecordLimits::Unlimited,
             retention_bytes_per_shard: None,
             tiered_storage: None,
+            restore_from: None,
             retains_data: false,
             is_hidden: false,
             mode: Mode::Provisioned,

@@ -22,7 +22,8 @@ use crate::kind::{CatalogResource, Header, ResourceEdit};
 fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> {
     let Header { name, uid, version, created } = header;
     let status = resource.status.clone().unwrap_or_default();
-    let data_keys = status.data_keys.iter().map(decode_data_key).collect::<Result<Vec<_>, _>>()?;
+    let data_keys =
+        status.data_keys.iter().map(DataKey::try_from).collect::<Result<Vec<_>, _>>()?;
     let desired = desired(resource, &status);
     let topology = Topology::of(&status).map_err(|error| error.to_string())?;
     let Topology { shards, mut pods, mut placements } =
@@ -40,6 +41,7 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
         policy: policy(resource.spec.resource_policy.as_deref())?,
         consumers: consumers(&status.consumers)?,
         data_keys,
+        origins: status.origins,
         placements: placements.into_iter().map(|(shard, it)| (shard, Arc::new(it))).collect(),
         desired,
         shards,
@@ -99,6 +101,7 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
         },
         retention_bytes_per_shard: spec.storage.as_ref().and_then(|s| s.retention_bytes_per_shard),
         tiered_storage: spec.tiered_storage.clone().map(Arc::new),
+        restore_from: spec.restore_from.clone(),
         retains_data: spec.storage.as_ref().and_then(|it| it.deletion_policy)
             == Some(DeletionPolicy::Retain),
         is_hidden: resource.is_hidden(),
@@ -201,7 +204,7 @@ fn edit(
     wanted: &CatalogStream,
 ) -> ResourceEdit<Stream> {
     let mut status = resource.status.clone().unwrap_or_default();
-    status.data_keys = wanted.data_keys.iter().map(encode_data_key).collect();
+    status.data_keys = wanted.data_keys.iter().map(StreamDataKey::from).collect();
     status.consumers = wanted.consumers.iter().map(|(name, c)| encode_consumer(name, c)).collect();
     let is_changed = current.data_keys != wanted.data_keys || current.consumers != wanted.consumers;
     let mut spec = resource.spec.clone();
@@ -289,21 +292,6 @@ fn encode_consumer(name: &model::ConsumerName, consumer: &Consumer) -> StreamCon
         created_ms: consumer.created.0,
         tags: consumer.tags.clone(),
         resource_policy: consumer.policy.as_ref().map(|policy| policy.text().to_owned()),
-    }
-}
-
-fn decode_data_key(key: &StreamDataKey) -> Result<DataKey, String> {
-    let wrapped = base64_simd::STANDARD.decode_to_vec(&key.wrapped);
-    let wrapped =
-        wrapped.map_err(|_| format!("status.dataKeys: {} is not valid base64", key.number))?;
-    Ok(DataKey { number: key.number, key_id: key.key_id.clone(), wrapped })
-}
-
-fn encode_data_key(key: &DataKey) -> StreamDataKey {
-    StreamDataKey {
-        number: key.number,
-        key_id: key.key_id.clone(),
-        wrapped: base64_simd::STANDARD.encode_to_string(&key.wrapped),
     }
 }
 

@@ -39,11 +39,15 @@ impl ShardMap {
     /// The next step of the reshard, or of the stream's creation, that is in progress.
     #[must_use]
     pub fn next_step(&self, logs: &LogStates) -> ReshardStep {
-        let children = self.in_state(ShardState::Pending);
-        if children.iter().any(|child| logs.get(child) != Some(&LogState::Open)) {
-            return ReshardStep::OpenChildren(children);
+        let mut parents = Vec::from_iter(self.being_restored().iter().map(|shard| shard.id));
+        let pending = self.in_state(ShardState::Pending);
+        let (restored, children) = pending.split_at(parents.len());
+        if children.iter().any(|child| logs.get(child) != Some(&LogState::Open))
+            || !restored.iter().all(|shard| logs.contains_key(shard))
+        {
+            return ReshardStep::OpenChildren(pending);
         }
-        let parents = self.in_state(ShardState::Closing);
+        parents.extend(self.in_state(ShardState::Closing));
         let closed = parents.iter().filter_map(|parent| match logs.get(parent)? {
             LogState::Closed { end, at } => Some((*parent, *end, *at)),
             LogState::Open => None,
@@ -116,6 +120,7 @@ mod tests {
                     }
                     ReshardStep::CloseParents(parents) => {
                         let children = map.in_state(ShardState::Pending);
+                        let children = &children[map.being_restored().len()..];
                         let is_open = |child| self.on_disk.get(child) == Some(&LogState::Open);
                         assert!(
                             children.iter().all(is_open),
@@ -158,6 +163,28 @@ mod tests {
                 }
             }
             prop_assert_eq!(map.boundaries(), Some(desired));
+        }
+
+        #[test]
+        fn a_restore_closes_all_earlier_shards_also_those_of_an_unfinished_reshard(
+            from in 1..20_u32,
+            to in 1..20_u32,
+            crashes in prop::collection::vec(0..20_usize, 0..10),
+        ) {
+            let new = ShardMap::new(&Boundaries::uniform(from).unwrap(), NOW);
+            prop_assert!(new.being_restored().is_empty());
+            let mut earlier = Process::new(Vec::new()).finish(new);
+            let wave = plan(&earlier, &Boundaries::uniform(to).unwrap());
+            wave.iter().for_each(|reshard| earlier.begin(reshard, NOW));
+            let (restored, boundaries) = earlier.clone().restored(NOW).unwrap();
+            prop_assert_eq!(restored.being_restored().len(), earlier.shards().len());
+            let map = Process::new(crashes).finish(restored);
+            prop_assert_eq!(map.owners().len(), 2 * boundaries.starting().len());
+            prop_assert!(map.boundaries().is_some());
+            for shard in earlier.shards() {
+                let closed = ShardState::Closed { end: Offset(9), at: NOW };
+                prop_assert_eq!(map.get(shard.id), Some(&crate::Shard { state: closed, ..shard.clone() }));
+            }
         }
     }
 

@@ -9,9 +9,13 @@
 //!                         (the parent's log is closed, so its end is final)
 //! ```
 //!
-//! At any time, exactly one open or closing shard owns each hash key.
+//! At any time, exactly one open or closing shard owns each hash key. While a stream is created, none does: all shards are
+//! pending, also those that a restore then closes.
 
 use crate::{Boundaries, HashKey, HashKeyRange, Offset, ShardId, UnixMillis};
+
+/// The ids that a restore leaves out. Consumers may know shards that had not reached the bucket yet.
+const RESTORE_ID_GAP: u32 = 1_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
@@ -86,7 +90,39 @@ impl ShardMap {
         map
     }
 
-    /// Restores a map from its stored parts.
+    /// The map of a stream that takes over these shards, and the boundaries that they had. Each open shard gets two
+    /// children: the KCL takes an only child for that of a merge, and would wait for its other parent.
+    #[must_use]
+    pub fn restored(mut self, now: UnixMillis) -> Option<(ShardMap, Boundaries)> {
+        let mut parents = self.in_state(ShardState::Closing);
+        parents.extend(self.being_restored().iter().map(|shard| shard.id));
+        self.finish(&Vec::from_iter(parents.into_iter().map(|id| (id, Offset::FIRST, now))));
+        let boundaries = self.boundaries()?;
+        self.next_id = self.next_id.checked_add(RESTORE_ID_GAP)?;
+        self.in_state(ShardState::Open).into_iter().for_each(|id| self.begin_halving(id, now));
+        self.shards.iter_mut().for_each(|shard| shard.state = ShardState::Pending);
+        self.index_owners();
+        Some((self, boundaries))
+    }
+
+    /// The pending shards of a [restored](Self::restored) map that are closed once their logs exist.
+    #[must_use]
+    pub fn being_restored(&self) -> &[Shard] {
+        // The newest shards cover the ring, which has 2^128 keys.
+        let mut keys = 0_u128;
+        let completes_ring = |shard: &Shard| {
+            keys = keys
+                .wrapping_add(shard.range.ending().0 - shard.range.starting().0)
+                .wrapping_add(1);
+            keys == 0
+        };
+        match self.owners.is_empty() {
+            true => &self.shards[..self.shards.iter().rposition(completes_ring).unwrap_or(0)],
+            false => &[],
+        }
+    }
+
+    /// Builds a map from its stored parts.
     ///
     /// # Errors
     /// The parts contradict each other.
@@ -183,7 +219,7 @@ impl ShardMap {
     pub fn finish(&mut self, closed: &[(ShardId, Offset, UnixMillis)]) {
         for (id, end, at) in closed {
             if let Some(parent) = self.shards.iter_mut().find(|shard| shard.id == *id)
-                && parent.state == ShardState::Closing
+                && matches!(parent.state, ShardState::Closing | ShardState::Pending)
             {
                 parent.state = ShardState::Closed { at: *at, end: *end };
             }
@@ -245,6 +281,7 @@ impl ShardMap {
     pub fn being_replaced(&self) -> impl Iterator<Item = ShardId> {
         let pending = self.shards.iter().filter(|shard| shard.state == ShardState::Pending);
         let parents = pending.filter_map(|child| Some((self.get(child.parent?)?, child)));
+        let parents = parents.filter(|(parent, _)| parent.state == ShardState::Closing);
         parents.filter(|(parent, child)| parent.range == child.range).map(|(parent, _)| parent.id)
     }
 

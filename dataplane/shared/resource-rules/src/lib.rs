@@ -30,9 +30,10 @@ pub use topology::{
     Topology, TopologyError, decode_boundaries, encode_boundaries, stream_uid, uid,
 };
 pub use validate::{
-    SHARDS_MAX, SpecError, ValidMode, ValidStream, delivery_settings, fixed_in_delivery_stream,
-    is_count_of, retention_hours_range, spec_schema, validate, validate_analytics_app,
-    validate_analytics_snapshot, validate_by_schema, validate_delivery_stream,
-    validate_face_collection, validate_lease_table, validate_video_stream,
+    SHARDS_MAX, SpecError, ValidMode, ValidStream, check_restore_from, delivery_settings,
+    fixed_in_delivery_stream, is_count_of, retention_hours_range, spec_schema, validate,
+    validate_analytics_app, validate_analytics_snapshot, validate_by_schema,
+    validate_delivery_stream, validate_face_collection, validate_lease_table,
+    validate_video_stream,
 };
 pub use video::{missing_identities, unsupported_video_fields};

@@ -6,7 +6,7 @@
 //! wait forever.
 
 use membership::Placement;
-use model::{Boundaries, Offset, ShardState, UnixMillis};
+use model::{Boundaries, Offset, ShardMap, ShardState, UnixMillis};
 use resources::{Stream, StreamStatus};
 use serde::Serialize;
 
@@ -113,6 +113,24 @@ pub fn no_room(
          that it closes; the limit is {max} KiB. {advice}: split or merge fewer shards at a time \
          (shardBoundaries, SplitShard, MergeShards), or use several Streams"
     ))
+}
+
+/// The reason why a stream cannot begin with these restored shards; `None` when the status has room.
+#[must_use]
+pub fn no_room_for_restore(
+    stream: &Stream,
+    status: &StreamStatus,
+    shards: &ShardMap,
+    target: &ReplicaTarget<'_>,
+) -> Option<String> {
+    let end = |shard: &model::Shard| (shard.id, Offset(u64::MAX), UnixMillis(u64::MAX));
+    let mut done = Topology::new(shards.clone());
+    done.shards.finish(&Vec::from_iter(shards.being_restored().iter().map(end)));
+    let bytes = bytes_when_done(stream, status, &done, &done.shards.boundaries()?, target);
+    (STREAM_BYTES_MAX < bytes).then(|| {
+        let (count, max) = (shards.shards().len(), STREAM_BYTES_MAX / 1024);
+        format!("the restore needs {count} shards, which exceed the resource's {max} KiB; use fewer replicas, or leat standalone")
+    })
 }
 
 /// The reason why the shards that are not replicated cannot become so; `None` when the status has room.

@@ -80,9 +80,10 @@ impl TierSettings {
 /// The error of the field.
 pub fn require_bucket(
     own: Option<&TieredStorage>,
+    is_restored: bool,
     default: Option<&TieredStorage>,
 ) -> Result<(), SpecError> {
-    let is_wanted = own.is_some_and(|it| it.enabled != Some(false));
+    let is_wanted = is_restored || own.is_some_and(|it| it.enabled != Some(false));
     let names_bucket = |it: &TieredStorage| BucketLocation::of(it.bucket_fields()).is_some();
     if is_wanted && !own.into_iter().chain(default).any(names_bucket) {
         return Err(no_bucket("spec.tieredStorage"));
@@ -214,9 +215,10 @@ mod tests {
 
     #[test]
     fn settings_without_any_bucket_are_refused() {
-        let error = require_bucket(Some(&parse("{localHours: 1}")), None).unwrap_err();
+        let error = require_bucket(Some(&parse("{localHours: 1}")), false, None).unwrap_err();
         assert_eq!(error.field, "spec.tieredStorage");
-        assert_eq!(require_bucket(Some(&parse("{enabled: false}")), None), Ok(()));
+        assert_eq!(require_bucket(Some(&parse("{enabled: false}")), false, None), Ok(()));
+        assert!(require_bucket(None, true, None).is_err());
         let error = parse_default(b"tieredStorage: {uploadIntervalSeconds: 1}").unwrap_err();
         assert!(
             error.contains("tieredStorage.uploadIntervalSeconds") && error.contains("no bucket"),

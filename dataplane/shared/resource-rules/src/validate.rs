@@ -22,7 +22,8 @@ use auth::Policy;
 use model::{Boundaries, HashKey, StreamName, limits};
 use resources::tiered_storage::TieredStorage;
 use resources::{
-    DeletionPolicy, DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, StreamSpec,
+    DeletionPolicy, DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, StreamOrigin,
+    StreamSpec,
 };
 
 pub use analytics_app::validate_analytics_app;
@@ -61,6 +62,7 @@ pub struct ValidStream {
     /// The oldest records of a shard are removed while it is larger than this.
     pub retention_bytes_per_shard: Option<NonZeroU64>,
     pub tiered_storage: Option<Arc<TieredStorage>>,
+    pub restore_from: Option<String>,
     /// True if the deletion policy is `Retain`.
     pub retains_data: bool,
     pub mode: ValidMode,
@@ -121,6 +123,10 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
     }
     let storage = spec.storage.clone().unwrap_or_default();
     check_storage(spec, &storage, &mut errors);
+    let origins = stream.status.as_ref().map_or(&[][..], |status| &status.origins);
+    if let Err(what) = spec.restore_from.iter().try_for_each(|it| check_restore_from(it, origins)) {
+        errors.refuse("spec.restoreFrom", what);
+    }
     let policy = spec.resource_policy.as_deref().map(Policy::parse).transpose();
     let policy = policy.unwrap_or_else(|error| {
         errors.refuse("spec.resourcePolicy", error.to_string());
@@ -151,6 +157,7 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             aws_limits: spec.limits == Some(Limits::Aws),
             retention_bytes_per_shard: storage.retention_bytes_per_shard.and_then(NonZeroU64::new),
             tiered_storage: spec.tiered_storage.clone().map(Arc::new),
+            restore_from: spec.restore_from.clone(),
             retains_data: storage.deletion_policy == Some(DeletionPolicy::Retain),
             mode,
             warm_mib_per_second: spec.warm_throughput_mibps,
@@ -164,6 +171,25 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             pool: spec.pool.is_some(),
         }),
         _ => Err(errors.into_errors()),
+    }
+}
+
+/// Checks the value of `restoreFrom` for a stream with these origins.
+///
+/// # Errors
+/// The problem and how to fix it.
+pub fn check_restore_from(wanted: &str, origins: &[StreamOrigin]) -> Result<(), String> {
+    let is_name = |text: &str| text.parse::<StreamName>().is_ok();
+    if !is_name(wanted) && !StreamOrigin::stream_of(wanted).is_some_and(is_name) {
+        return Err("name a stream, or its folder NAME-ID; the path before it is the prefix in tieredStorage".into());
+    }
+    match origins.last().map(|origin| &*origin.folder) {
+        Some(folder) if folder != wanted && StreamOrigin::stream_of(folder) != Some(wanted) => {
+            Err(format!(
+                "the stream was restored from {folder}; remove the field, or create another Stream"
+            ))
+        }
+        _ => Ok(()),
     }
 }
 

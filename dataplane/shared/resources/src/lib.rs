@@ -34,8 +34,8 @@ pub use lease_table::{LeaseTable, LeaseTableSpec, LeaseTableStatus};
 pub use signaling_channel::{SignalingChannel, SignalingChannelSpec};
 pub use stream::{
     DistributionStrategy, Encryption, Limits, Mode, ShardLevelMetric, Storage, Stream,
-    StreamConsumer, StreamDataKey, StreamShard, StreamShardPlacement, StreamShardState, StreamSpec,
-    StreamStatus,
+    StreamConsumer, StreamDataKey, StreamOrigin, StreamShard, StreamShardPlacement,
+    StreamShardState, StreamSpec, StreamStatus,
 };
 pub use video_stream::{VideoStream, VideoStreamSpec, VideoStreamStatus};
 

@@ -71,6 +71,10 @@ use crate::tiered_storage::TieredStorage;
         "message": "streamName cannot be changed: create another Stream"
     },
     {
+        "rule": "!has(self.restoreFrom) || has(oldSelf.restoreFrom)",
+        "message": "restoreFrom is only for a new stream: create another Stream"
+    },
+    {
         "rule": "has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)",
         "message": "a stream cannot be moved into or out of a pool, because its records would stay behind: create another Stream"
     },
@@ -207,6 +211,12 @@ pub struct StreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorage>,
 
+    /// Begins with the records that an earlier stream has uploaded to the same bucket and prefix:
+    /// the name of this stream, or of its folder, NAME-ID. Only for a new stream; can be removed.
+    #[schemars(length(min = 1, max = 145), extend("pattern" = "^[a-zA-Z0-9_.-]+$"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restore_from: Option<String>,
+
     /// Settings of the stream's pods.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pods: Option<PodSettings>,
@@ -340,6 +350,9 @@ pub struct StreamStatus {
     /// derived from this master key for the namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub data_keys: Vec<StreamDataKey>,
+    /// The earlier streams whose shards were restored, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub origins: Vec<StreamOrigin>,
     /// The conditions Accepted, Ready, Progressing and Degraded.
     #[schemars(schema_with = "schemas::conditions")]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -442,6 +455,38 @@ pub struct StreamDataKey {
     pub key_id: String,
     /// The encrypted key, in base64.
     pub wrapped: String,
+}
+
+/// An earlier stream whose shards were restored.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct StreamOrigin {
+    /// The folder with its objects, NAME-ID, after the prefix of the bucket.
+    pub folder: String,
+    /// Its shards have lower numbers than this.
+    pub next_shard: u32,
+    /// Its data keys.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub data_keys: Vec<StreamDataKey>,
+}
+
+impl StreamOrigin {
+    fn parse(folder: &str) -> Option<(&str, u64)> {
+        let (name, id) = folder.rsplit_once('-').filter(|(_, id)| id.len() == 16)?;
+        Some((name, u64::from_str_radix(id, 16).ok()?))
+    }
+
+    /// The name of the stream that has a folder.
+    #[must_use]
+    pub fn stream_of(folder: &str) -> Option<&str> {
+        Some(StreamOrigin::parse(folder)?.0)
+    }
+
+    /// The id of the earlier stream.
+    #[must_use]
+    pub fn uid(&self) -> Option<u64> {
+        Some(StreamOrigin::parse(&self.folder)?.1)
+    }
 }
 
 impl Stream {

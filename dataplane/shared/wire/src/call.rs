@@ -11,7 +11,7 @@ use crate::body::{
     get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
 use crate::{
-    DecodeError, REPLICATION_VERSION, SIZES_VERSION, SOURCE_POSITION_BYTES_MAX,
+    DecodeError, REPLICATION_VERSION, RESTORE_VERSION, SIZES_VERSION, SOURCE_POSITION_BYTES_MAX,
     SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
 };
 
@@ -116,6 +116,8 @@ pub enum Call {
         holder: u64,
         position: String,
     },
+    /// Read the shards with which the stream of this pending shard is restored.
+    PlanRestore(ShardRef),
     /// Pass a message from the replica on the calling pod to the replica of the same log.
     Deliver {
         from: String,
@@ -163,6 +165,7 @@ mod kind {
     pub(super) const PREFETCH: u8 = 22;
     pub(super) const SOURCE_POSITION: u8 = 23;
     pub(super) const SET_SOURCE_POSITION: u8 = 24;
+    pub(super) const PLAN_RESTORE: u8 = 25;
 }
 
 const BODY_BYTES: usize = 64;
@@ -177,6 +180,7 @@ impl Call {
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
             Call::SourcePosition(_) | Call::SetSourcePosition { .. } => SOURCE_POSITION_VERSION,
+            Call::PlanRestore(_) => RESTORE_VERSION,
             _ => 1,
         }
     }
@@ -282,6 +286,7 @@ impl Call {
                 body.put_u64_le(from.0);
                 body
             }
+            Call::PlanRestore(shard) => of(kind::PLAN_RESTORE, shard),
             Call::SourcePosition(shard) => of(kind::SOURCE_POSITION, shard),
             Call::SetSourcePosition { shard, holder, position } => {
                 let mut body = of(kind::SET_SOURCE_POSITION, shard);
@@ -304,7 +309,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::SET_SOURCE_POSITION).contains(&kind) {
+    if !(kind::HELLO..=kind::PLAN_RESTORE).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -371,6 +376,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::GET_SIZES => Call::GetSizes(shard),
         kind::GET_TIER_STATUS => Call::GetTierStatus(shard),
         kind::PREFETCH => Call::Prefetch { shard, from: Offset(get_u64(body)?) },
+        kind::PLAN_RESTORE => Call::PlanRestore(shard),
         kind::SOURCE_POSITION => Call::SourcePosition(shard),
         kind::SET_SOURCE_POSITION => {
             let (holder, position) = (get_u64(body)?, get_text(body, SOURCE_POSITION_BYTES_MAX)?);

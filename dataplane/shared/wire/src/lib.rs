@@ -23,7 +23,7 @@ pub use call::{Call, Read, SAMPLES_MAX};
 pub use reply::{LogInfo, Records, ReplicaInfo, ReplicaState, Reply};
 
 /// The protocol versions that this program supports.
-pub const VERSIONS: RangeInclusive<u16> = 1..=SOURCE_POSITION_VERSION;
+pub const VERSIONS: RangeInclusive<u16> = 1..=RESTORE_VERSION;
 /// The version that added replicated shards. See [`Call::version`] and [`Reply::in_version`].
 pub const REPLICATION_VERSION: u16 = 2;
 /// The version that added [`Call::GetSizes`].
@@ -32,6 +32,8 @@ const SIZES_VERSION: u16 = 3;
 pub const TIER_VERSION: u16 = 4;
 /// The version that added [`Call::SetSourcePosition`].
 pub const SOURCE_POSITION_VERSION: u16 = 5;
+/// The version that added [`Call::PlanRestore`].
+const RESTORE_VERSION: u16 = 6;
 pub const SOURCE_POSITION_BYTES_MAX: usize = 120 << 10;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.
 pub const FRAME_BYTES_MAX: usize = 40 << 20;

@@ -51,6 +51,8 @@ pub enum Reply {
     Checkpoint(Option<Offset>),
     /// To `SourcePosition`; empty if none is stored.
     SourcePosition(String),
+    /// To `PlanRestore`: the shards, origins and boundaries, as JSON of a stream's status.
+    RestorePlan(Bytes),
     /// To `GetLogInfo`.
     Log(LogInfo),
     /// To `GetSizes`.
@@ -129,6 +131,7 @@ mod kind {
     pub(super) const SIZES: u8 = 142;
     pub(super) const TIER_STATUS: u8 = 143;
     pub(super) const SOURCE_POSITION: u8 = 144;
+    pub(super) const RESTORE_PLAN: u8 = 145;
 }
 
 const BODY_BYTES: usize = 64;
@@ -223,6 +226,11 @@ impl Reply {
                 }
                 body
             }
+            Reply::RestorePlan(plan) => {
+                let mut body = frame(kind::RESTORE_PLAN);
+                put_bytes(&mut body, plan);
+                body
+            }
             Reply::SourcePosition(position) => {
                 let mut body = frame(kind::SOURCE_POSITION);
                 put_bytes(&mut body, position.as_bytes());
@@ -292,7 +300,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::SOURCE_POSITION).contains(&kind) {
+    if !(kind::HELLO..=kind::RESTORE_PLAN).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -331,6 +339,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::CHECKPOINT if body.is_empty() => Reply::Checkpoint(None),
         kind::CHECKPOINT => Reply::Checkpoint(Some(get_offset(body)?)),
         kind::SOURCE_POSITION => Reply::SourcePosition(get_text(body, SOURCE_POSITION_BYTES_MAX)?),
+        kind::RESTORE_PLAN => Reply::RestorePlan(get_bytes(body)?),
         kind::LOAD if body.is_empty() => Reply::Load(None),
         kind::LOAD => Reply::Load(Some(ShardLoad {
             bytes_per_second: get_u64(body)?,

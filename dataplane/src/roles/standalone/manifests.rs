@@ -12,6 +12,7 @@ use catalog::{
 use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::bindings::Bindings;
+use resource_rules::check_restore_from;
 use resource_rules::tiered_storage::require_bucket;
 use resource_rules::{BucketLocation, Manifest, SpecError, ValidMode, ValidStream, warm_storage};
 use resources::tiered_storage::TieredStorage;
@@ -154,7 +155,12 @@ impl DesiredResources {
             }
         }
         let streams = self.streams.iter().filter_map(|stream| {
-            let error = require_bucket(stream.tiered_storage.as_deref(), default).err()?;
+            let error = require_bucket(
+                stream.tiered_storage.as_deref(),
+                stream.restore_from.is_some(),
+                default,
+            )
+            .err()?;
             Some(format!("stream/{}: {error}, or directory", stream.name))
         });
         let videos = self.others.video_streams.iter().filter_map(|video| {
@@ -202,6 +208,10 @@ pub(super) async fn apply(
     lines: &mut Vec<String>,
     warnings: &mut Vec<String>,
 ) -> anyhow::Result<()> {
+    refuse_all(streams.iter().filter_map(|wanted| {
+        let what = restore_error(&*catalog.get(&wanted.name)?, wanted.restore_from.as_deref()?)?;
+        Some(format!("stream/{}: spec.restoreFrom: {what}", wanted.name))
+    }))?;
     for wanted in streams {
         let before = catalog.get(&wanted.name);
         let done = loop {
@@ -221,9 +231,20 @@ pub(super) async fn apply(
         while !streams.iter().all(is_active) && changes.changed().await.is_ok() {}
     };
     if tokio::time::timeout(SETTLE_WAIT_MAX, settled).await.is_err() {
-        warnings.push("some streams are not ACTIVE yet".to_owned());
+        warnings.push(
+            "some streams are not ACTIVE yet; the log of the server has any errors".to_owned(),
+        );
     }
     Ok(())
+}
+
+fn restore_error(current: &Stream, wanted: &str) -> Option<String> {
+    match current.awaits_restore() || !current.origins.is_empty() {
+        true => check_restore_from(wanted, &current.origins).err(),
+        false => {
+            Some("is only for a new stream; delete this one first, or choose another name".into())
+        }
+    }
 }
 
 fn warning_of_change(before: &Stream, wanted: &ValidStream) -> Option<String> {
@@ -309,6 +330,7 @@ fn configure(
         limits: if wanted.aws_limits { RecordLimits::Aws } else { RecordLimits::Unlimited },
         retention_bytes_per_shard: wanted.retention_bytes_per_shard.map(u64::from),
         tiered_storage: wanted.tiered_storage.clone(),
+        restore_from: wanted.restore_from.clone(),
         retains_data: wanted.retains_data,
         is_hidden: false,
         mode,

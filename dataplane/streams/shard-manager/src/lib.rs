@@ -4,10 +4,12 @@
 //! them in `leat standalone`. On Kubernetes, the operator decides, and [`Node`] follows it.
 
 mod engine;
+mod keyring;
 mod manager;
 mod node;
 mod on_demand;
 mod reconciler;
+mod restore;
 mod retention_clock;
 mod tiers;
 

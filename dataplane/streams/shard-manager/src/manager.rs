@@ -10,14 +10,17 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use anyhow::Context;
 use catalog::{DataKey, RecordLimits, Settings, Stream};
-use encryption::{Keyring, MasterKeys};
+use encryption::MasterKeys;
 use futures_util::future::join_all;
-use model::{Shard, ShardId, StreamUid};
+use model::{Shard, ShardId, StreamUid, UnixMillis};
 use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
-use shard_log::OpenMode;
+use shard_log::{FirstHead, OpenMode};
 
-use crate::tiers::{Tiers, shard_folder};
+use crate::keyring::{keyring, keyring_of_origin};
+use crate::restore::{self, RestorePlan};
+use crate::tiers::{StreamFolders, Tiers};
 
 pub struct ShardManager {
     engine: Engine,
@@ -60,8 +63,40 @@ impl ShardManager {
         self.tiers.as_ref().is_none_or(|tiers| tiers.delete_former_shards(stream))
     }
 
+    /// Keeps the root of a stream up to date, in the background.
+    pub(crate) fn store_root(&self, stream: &Stream) {
+        self.tiers.iter().for_each(|tiers| tiers.store_root(stream, || restore::describe(stream)));
+    }
+
+    pub(crate) async fn plan_restore(
+        &self,
+        stream: &Stream,
+        now: UnixMillis,
+    ) -> anyhow::Result<RestorePlan> {
+        let plan = async { restore::plan(stream, &self.folders(stream)?, &self.keys, now).await };
+        plan.await.context("spec.restoreFrom")
+    }
+
+    /// The content with which the log of a pending shard is created.
+    pub(crate) async fn first_head(
+        &self,
+        stream: &Stream,
+        shard: ShardId,
+    ) -> anyhow::Result<FirstHead> {
+        anyhow::ensure!(!stream.awaits_restore(), "the shards to restore are not known here yet");
+        match stream.origin_of(shard) {
+            Some(_) => restore::first_head(stream, shard, &self.folders(stream)?).await,
+            None => Ok(FirstHead::default()),
+        }
+    }
+
+    fn folders(&self, stream: &Stream) -> anyhow::Result<StreamFolders> {
+        let folders = self.tiers.as_ref().and_then(|tiers| tiers.folders(stream));
+        folders.context("the stream has no bucket; set tieredStorage")
+    }
+
     pub(crate) fn has_bucket(&self, stream: &Stream) -> bool {
-        self.tiers.as_ref().is_some_and(|tiers| tiers.options(stream).is_some())
+        self.tiers.as_ref().is_some_and(|tiers| tiers.folders(stream).is_some())
     }
 
     /// Forgets a stream that is no longer in the catalog.
@@ -80,9 +115,20 @@ impl ShardManager {
         shard: &Shard,
         mode: OpenMode,
     ) -> (ShardId, ShardHandle) {
+        self.open_with(stream, shard, mode, FirstHead::default()).await
+    }
+
+    /// Opens a shard. A new log gets the content of [`first_head`](Self::first_head).
+    pub(crate) async fn open_with(
+        &self,
+        stream: &Stream,
+        shard: &Shard,
+        mode: OpenMode,
+        first_head: FirstHead,
+    ) -> (ShardId, ShardHandle) {
         let key = ShardKey { stream: stream.uid, shard: shard.id };
-        let options = for_shard(self.shard_options(stream), stream, shard.id);
-        let opened = self.engine.open(self.directory_of(key), mode, options).await;
+        let options = self.for_shard(self.shard_options(stream), stream, shard.id);
+        let opened = self.engine.open_with(self.directory_of(key), mode, first_head, options).await;
         let handle = opened.unwrap_or_else(|_| ShardHandle::stopped());
         self.shards.insert(key, handle.clone());
         (shard.id, handle)
@@ -106,7 +152,7 @@ impl ShardManager {
             {
                 let options = options.get_or_insert_with(|| self.shard_options(stream));
                 // A stopped shard gets its settings when it starts.
-                let _ = handle.configure(for_shard(options.clone(), stream, shard.id)).await;
+                let _ = handle.configure(self.for_shard(options.clone(), stream, shard.id)).await;
             }
         }
         self.mark_configured(stream);
@@ -177,8 +223,22 @@ impl ShardManager {
             keyring: Arc::new(keyring(stream, &self.keys)),
             version: stream.version,
             placement: None,
-            tier: self.tiers.as_ref().and_then(|tiers| tiers.options(stream)),
+            tier: None,
         }
+    }
+
+    /// Narrows the options of a stream to one of its shards.
+    fn for_shard(
+        &self,
+        mut options: ShardOptions,
+        stream: &Stream,
+        shard: ShardId,
+    ) -> ShardOptions {
+        if let Some(origin) = stream.origin_of(shard) {
+            options.keyring = Arc::new(keyring_of_origin(&stream.name, origin, &self.keys));
+        }
+        let tier = self.tiers.as_ref().and_then(|tiers| tiers.options(stream, shard));
+        ShardOptions { placement: stream.placements.get(&shard).cloned(), tier, ..options }
     }
 }
 
@@ -191,80 +251,4 @@ pub fn stream_directory(directory: &Path, stream: StreamUid) -> PathBuf {
 #[must_use]
 pub fn shard_directory(directory: &Path, key: ShardKey) -> PathBuf {
     stream_directory(directory, key.stream).join(format!("{:08}", key.shard.0))
-}
-
-/// Narrows the options of a stream to one of its shards.
-fn for_shard(mut options: ShardOptions, stream: &Stream, shard: ShardId) -> ShardOptions {
-    if let Some(tier) = &mut options.tier {
-        tier.folder = shard_folder(&tier.folder, shard);
-    }
-    ShardOptions { placement: stream.placements.get(&shard).cloned(), ..options }
-}
-
-/// The data keys that the master keys can decrypt. Reads and writes that need another data key fail.
-fn keyring(stream: &Stream, master_keys: &MasterKeys) -> Keyring {
-    let context = stream.key_context();
-    // On Kubernetes, a data key has two entries, and a key file decrypts one of them.
-    let unwrap = |entries: &[DataKey]| {
-        let number = entries.first()?.number;
-        let attempts =
-            entries.iter().map(|it| master_keys.unwrap(&it.key_id, &context, &it.wrapped));
-        let unwrapped = attempts.reduce(Result::or)?.inspect_err(|error| {
-            tracing::error!(stream = %stream.name, number, %error, "cannot decrypt a data key of a stream, records encrypted with it cannot be read");
-        });
-        Some((number, unwrapped.ok()?))
-    };
-    let keys = stream
-        .data_keys
-        .chunk_by(|one, next| one.number == next.number)
-        .filter_map(unwrap)
-        .collect();
-    let mut keyring = Keyring { keys, current: stream.settings.encryption };
-    // A change of the master key does not interrupt the writes to an encrypted stream.
-    if keyring.current == Some(DataKey::NOT_CREATED)
-        && let Some(newest) = keyring.keys.keys().next_back().copied()
-    {
-        keyring.current = Some(newest);
-    }
-    keyring
-}
-
-#[cfg(test)]
-mod tests {
-    use model::{Boundaries, UnixMillis};
-
-    use super::*;
-
-    fn clicks() -> Stream {
-        let (name, shards) = ("clicks".parse().unwrap(), Boundaries::uniform(1).unwrap());
-        Stream::new(name, StreamUid(7), UnixMillis(0), shards, Settings::default())
-    }
-
-    #[test]
-    fn only_the_master_keys_and_the_keys_of_its_namespace_decrypt_a_data_key() {
-        let master_keys = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
-        let mut stream = clicks();
-        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis", Some("shop"))
-            .unwrap();
-        let in_pods_of = |namespace| keyring(&stream, &master_keys.of_namespace(namespace));
-        assert_eq!(in_pods_of("shop"), keyring(&stream, &master_keys));
-        assert_eq!((in_pods_of("shop").keys.len(), in_pods_of("bank").keys.len()), (1, 0));
-    }
-
-    #[test]
-    fn an_earlier_data_key_encrypts_records_until_the_new_one_exists() {
-        let master_keys = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
-        let mut stream = clicks();
-        assert_eq!(keyring(&stream, &master_keys).current, None);
-        stream.settings.encryption = Some(DataKey::NOT_CREATED);
-        let missing = Some(DataKey::NOT_CREATED);
-        assert_eq!(keyring(&stream, &master_keys).current, missing, "the shards refuse writes");
-        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis", None).unwrap();
-        assert_eq!(keyring(&stream, &master_keys).current, Some(1));
-
-        stream.settings.encryption = Some(DataKey::NOT_CREATED);
-        assert_eq!(keyring(&stream, &master_keys).current, Some(1));
-        let others = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
-        assert_eq!(keyring(&stream, &others).current, missing, "the earlier key is lost");
-    }
 }

@@ -8,6 +8,8 @@ use catalog::{Phase, Stream};
 use futures_util::future::join_all;
 use model::{Clock, Passed, Shard, ShardId, ShardLoad, ShardState, StreamUid};
 use peer::Pending;
+use resource_rules::{Topology, encode_boundaries};
+use resources::StreamStatus;
 use shard::peers::Host;
 use shard::{Progress, ShardHandle, ShardKey, Unavailable};
 use shard_log::{LogId, OpenMode};
@@ -159,6 +161,11 @@ impl Node {
             if stream.phase != Phase::Deleting {
                 manager.delete_objects(&stream);
             }
+            let has_newest =
+                stream.shards.shards().last().is_some_and(|it| placed.contains(&it.id));
+            if has_newest && matches!(stream.phase, Phase::Active | Phase::Updating) {
+                manager.store_root(&stream);
+            }
         }
         self.0.load_counters.retain(|key| manager.get(*key).is_some());
     }
@@ -213,9 +220,12 @@ impl Node {
         found.map(|(stream, _)| stream)
     }
 
-    /// Returns the handle of a shard that the catalog places here, and opens it if it does not run.
-    async fn open_placed(&self, shard: ShardRef) -> Result<ShardHandle, Refusal> {
-        let mut changes = self.0.options.placements.changes();
+    /// The same, for a new shard.
+    async fn wait_for_stream(
+        &self,
+        shard: ShardRef,
+        changes: &mut watch::Receiver<u64>,
+    ) -> Result<Arc<Stream>, Refusal> {
         let known = async {
             loop {
                 changes.mark_unchanged();
@@ -226,7 +236,18 @@ impl Node {
             }
         };
         let known = tokio::time::timeout(CATALOG_WAIT_MAX, known).await;
-        let stream = known.ok().flatten().ok_or(Refusal::NotHere)?;
+        known.ok().flatten().ok_or(Refusal::NotHere)
+    }
+
+    /// Returns the handle of a shard that the catalog places here, and opens it if it does not run.
+    async fn open_placed(&self, shard: ShardRef) -> Result<ShardHandle, Refusal> {
+        let mut changes = self.0.options.placements.changes();
+        let stream = self.wait_for_stream(shard, &mut changes).await?;
+        if let Some(handle) = self.manager().get(key_of(shard)) {
+            return Ok(handle);
+        }
+        // A slow bucket must not hold up the shards of other streams.
+        let first_head = self.manager().first_head(&stream, shard.shard).await.map_err(failed)?;
         let _guard = self.0.opening.lock().await;
         // The shard would keep outdated settings: `reconcile` sends each change only once, to the shards that run.
         let stream = match changes.has_changed() {
@@ -238,13 +259,17 @@ impl Node {
             return Ok(handle);
         }
         let mode = OpenMode::Create(LogId((self.0.options.random)()));
-        Ok(self.manager().open(&stream, known, mode).await.1)
+        Ok(self.manager().open_with(&stream, known, mode, first_head).await.1)
     }
 
     /// The key of a shard, if it runs on this pod.
     fn running(&self, shard: ShardRef) -> Option<ShardKey> {
         Some(key_of(shard)).filter(|key| self.manager().get(*key).is_some())
     }
+}
+
+fn failed(error: anyhow::Error) -> Refusal {
+    Refusal::Failed(format!("{error:#}"))
 }
 
 fn key_of(shard: ShardRef) -> ShardKey {
@@ -288,6 +313,22 @@ impl Host for Node {
                 None | Some(Unavailable::NotLeader) => Ok(()),
                 Some(why) => Err(Refusal::Failed(why.to_string())),
             }
+        })
+    }
+
+    fn plan_restore(&self, shard: ShardRef) -> Pending<'_, Result<Vec<u8>, Refusal>> {
+        Box::pin(async move {
+            let NodeOptions { placements, manager, clock, .. } = &self.0.options;
+            let stream = self.wait_for_stream(shard, &mut placements.changes()).await?;
+            let plan = manager.plan_restore(&stream, clock.now()).await.map_err(failed)?;
+            let desired_boundaries = encode_boundaries(&plan.boundaries);
+            let mut status = StreamStatus {
+                origins: plan.origins,
+                desired_boundaries,
+                ..StreamStatus::default()
+            };
+            Topology::new(plan.shards).write_to(&mut status);
+            serde_json::to_vec(&status).map_err(|error| failed(error.into()))
         })
     }
 

@@ -4,10 +4,11 @@
 //! children, open their logs, close the parents' logs, open the children to records. A step that fails
 //! (as on a full disk) is retried.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ChangeError, Entries, LocalCatalog, Phase, Stream};
+use catalog::{ChangeError, Entries, LocalCatalog, Mode, Phase, Stream};
 use futures_util::future::join_all;
 use model::{Clock, LogState, LogStates, ReshardStep, ShardId, ShardMap, ShardState, StreamUid};
 use shard::{ShardKey, Unavailable};
@@ -17,12 +18,20 @@ use tokio::task::JoinHandle;
 use crate::manager::ShardManager;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+const RESTORE_RETRY_PAUSE: Duration = Duration::from_secs(3);
 /// The interval between two searches for shards whose records have all expired.
 const EXPIRY_PAUSE: Duration = Duration::from_secs(60);
 
 pub struct Reconciler {
+    steps: Steps,
+    /// The steps of restores, which run in the background because they wait for a bucket.
+    restores: HashMap<StreamUid, JoinHandle<()>>,
+}
+
+#[derive(Clone)]
+struct Steps {
     catalog: Arc<LocalCatalog>,
-    manager: ShardManager,
+    manager: Arc<ShardManager>,
     clock: Arc<dyn Clock>,
 }
 
@@ -34,6 +43,8 @@ enum StreamStepError {
     Change(#[from] ChangeError),
     #[error("remove the records of a shard")]
     Remove(#[source] std::io::Error),
+    #[error(transparent)]
+    Restore(anyhow::Error),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,16 +61,76 @@ impl Reconciler {
         manager: ShardManager,
         clock: Arc<dyn Clock>,
     ) -> Reconciler {
-        Reconciler { catalog, manager, clock }
+        let steps = Steps { catalog, manager: Arc::new(manager), clock };
+        Reconciler { steps, restores: HashMap::new() }
     }
 
     /// Opens the existing shards, then follows the catalog in the background.
     pub async fn start(mut self) -> JoinHandle<()> {
-        let streams = self.catalog.list(None, usize::MAX);
-        join_all(streams.iter().map(|stream| self.open_existing(stream))).await;
+        let streams = self.steps.catalog.list(None, usize::MAX);
+        join_all(streams.iter().map(|stream| self.steps.open_existing(stream))).await;
         tokio::spawn(async move { self.run().await })
     }
 
+    async fn run(&mut self) {
+        let mut changes = self.steps.catalog.changes();
+        let mut expiry = tokio::time::interval(EXPIRY_PAUSE);
+        loop {
+            changes.mark_unchanged();
+            let failed = self.reconcile_all().await;
+            let retry = tokio::time::sleep(RETRY_PAUSE);
+            tokio::select! {
+                changed = changes.changed() => if changed.is_err() { return },
+                _ = expiry.tick() => self.steps.remove_expired().await,
+                () = retry, if failed => {}
+            }
+        }
+    }
+
+    /// Carries out all steps that are possible now. Returns true when one has to be retried.
+    async fn reconcile_all(&mut self) -> bool {
+        let mut failed = false;
+        let catalog = Arc::clone(&self.steps.catalog);
+        for stream in catalog.list(None, usize::MAX) {
+            let mut stream = Some(stream);
+            while let Some(current) = stream.take() {
+                match self.step(&current).await {
+                    Ok(ReconcileStep::Done) => {}
+                    Ok(ReconcileStep::Later) => failed = true,
+                    Ok(ReconcileStep::Again) => stream = catalog.get(&current.name),
+                    // The stream was changed meanwhile: read it again.
+                    Err(StreamStepError::Change(ChangeError::Conflict(_))) => {
+                        stream = catalog.get(&current.name);
+                    }
+                    Err(error) => {
+                        failed = true;
+                        let error = anyhow::Error::from(error);
+                        tracing::warn!(stream = %current.name, "reconciling a stream failed, will retry: {error:#}");
+                    }
+                }
+            }
+        }
+        failed
+    }
+
+    async fn step(&mut self, stream: &Arc<Stream>) -> Result<ReconcileStep, StreamStepError> {
+        if self.restores.get(&stream.uid).is_some_and(|task| !task.is_finished()) {
+            return Ok(ReconcileStep::Later);
+        }
+        if self.restores.remove(&stream.uid).is_some() {
+            return Ok(ReconcileStep::Again);
+        }
+        let is_restored = stream.awaits_restore() || !stream.shards.being_restored().is_empty();
+        if !is_restored || stream.phase == Phase::Deleting {
+            return self.steps.step(stream).await;
+        }
+        self.restores
+            .insert(stream.uid, tokio::spawn(self.steps.clone().restore(Arc::clone(stream))));
+        Ok(ReconcileStep::Later)
+    }
+}
+
+impl Steps {
     async fn open_existing(&self, stream: &Stream) {
         // The logs of a deleted stream may be gone.
         let existing = stream.shards.shards().iter().filter(|_| stream.phase != Phase::Deleting);
@@ -73,53 +144,39 @@ impl Reconciler {
         self.manager.mark_configured(stream);
     }
 
-    async fn run(&mut self) {
-        let mut changes = self.catalog.changes();
-        let mut expiry = tokio::time::interval(EXPIRY_PAUSE);
-        loop {
-            changes.mark_unchanged();
-            let failed = self.reconcile_all().await;
-            let retry = tokio::time::sleep(RETRY_PAUSE);
-            tokio::select! {
-                changed = changes.changed() => if changed.is_err() { return },
-                _ = expiry.tick() => self.remove_expired().await,
-                () = retry, if failed => {}
-            }
-        }
-    }
-
-    /// Carries out all steps that are possible now. Returns true when one has to be retried.
-    async fn reconcile_all(&mut self) -> bool {
-        let mut failed = false;
-        for stream in self.catalog.list(None, usize::MAX) {
-            let mut stream = Some(stream);
-            while let Some(current) = stream.take() {
-                match self.step(&current).await {
-                    Ok(ReconcileStep::Done) => {}
-                    Ok(ReconcileStep::Later) => failed = true,
-                    Ok(ReconcileStep::Again) => stream = self.catalog.get(&current.name),
-                    // The stream was changed meanwhile: read it again.
-                    Err(StreamStepError::Change(ChangeError::Conflict(_))) => {
-                        stream = self.catalog.get(&current.name);
-                    }
-                    Err(error) => {
-                        failed = true;
-                        let error = anyhow::Error::from(error);
-                        tracing::warn!(stream = %current.name, "reconciling a stream failed, will retry: {error:#}");
-                    }
+    /// Finds the shards of a restore, and then creates their logs.
+    async fn restore(self, stream: Arc<Stream>) {
+        let steps = async {
+            let mut stream = Arc::clone(&stream);
+            if stream.awaits_restore() {
+                let plan = self.manager.plan_restore(&stream, self.clock.now()).await?;
+                let mut planned =
+                    Stream { shards: plan.shards, origins: plan.origins, ..(*stream).clone() };
+                if planned.settings.mode == Mode::OnDemand {
+                    planned.desired = plan.boundaries;
                 }
+                stream = self.catalog.replace(planned).await?;
             }
+            self.step(&stream).await?;
+            let (from, shards) =
+                (stream.origins.last().map(|it| &*it.folder), stream.shards.being_restored().len());
+            tracing::info!(stream = %stream.name, from, shards, "restored a stream");
+            anyhow::Ok(())
+        };
+        if let Err(error) = steps.await {
+            tracing::warn!(stream = %stream.name, "restoring a stream failed, will retry: {error:#}");
+            tokio::time::sleep(RESTORE_RETRY_PAUSE).await;
         }
-        failed
     }
 
-    async fn step(&mut self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
+    async fn step(&self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
         match stream.phase {
             Phase::Deleting => return self.delete(stream).await,
             Phase::Creating | Phase::Updating => {}
             Phase::Active => {
                 self.manager.configure(stream).await;
                 self.manager.delete_objects(stream);
+                self.manager.store_root(stream);
                 return Ok(ReconcileStep::Done);
             }
         }
@@ -161,8 +218,20 @@ impl Reconciler {
 
     async fn open_new(&self, stream: &Stream, shards: &[ShardId]) -> Result<(), StreamStepError> {
         let shards = shards.iter().filter_map(|id| stream.shards.get(*id));
-        let opened = shards
-            .map(|shard| self.manager.open(stream, shard, OpenMode::Create(LogId(rand::random()))));
+        let mut opened = Vec::new();
+        for shard in shards {
+            let head = self
+                .manager
+                .first_head(stream, shard.id)
+                .await
+                .map_err(StreamStepError::Restore)?;
+            opened.push(self.manager.open_with(
+                stream,
+                shard,
+                OpenMode::Create(LogId(rand::random())),
+                head,
+            ));
+        }
         for (shard, handle) in join_all(opened).await {
             if let Some(why) = handle.progress().unavailable {
                 return Err(StreamStepError::Shard(shard, why));
@@ -183,7 +252,7 @@ impl Reconciler {
         Ok((shard, LogState::Closed { end, at }))
     }
 
-    async fn delete(&mut self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
+    async fn delete(&self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
         self.manager.remove_stream(stream).await.map_err(StreamStepError::Remove)?;
         if !self.manager.delete_objects(stream) {
             return Ok(ReconcileStep::Later);

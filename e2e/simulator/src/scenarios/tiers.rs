@@ -78,7 +78,7 @@ async fn inject_bucket_faults(cluster: &Cluster) {
     }
 }
 
-/// Lets all records expire. Then the bucket must become empty, whatever uploads were interrupted.
+/// Lets all records expire. Then only the roots may stay in the bucket, whatever uploads were interrupted.
 async fn expect_empty_bucket(cluster: &Cluster) {
     cluster.heal();
     // An upload can arrive for 40 s.
@@ -86,7 +86,7 @@ async fn expect_empty_bucket(cluster: &Cluster) {
     cluster.clients.history().may_expire = true;
     run::skip_time(YEAR * 2);
     crash_at_a_step(cluster, &[Operation::List, Operation::Delete]).await;
-    until(RECOVERY_MAX * 3, "an empty bucket", || cluster.bucket.objects().is_empty()).await;
+    until(RECOVERY_MAX * 3, "an empty bucket", || !cluster.bucket.has_records()).await;
 }
 
 /// The random faults of pods, disks, the network and the bucket, while shards split and merge and keys change. Tiered storage is
@@ -110,7 +110,7 @@ pub(super) async fn random_tiering() {
         pod.replace_disk(Sim::new(run::number()));
         pod.start();
     }
-    until(RECOVERY_MAX * 2, "an object", || !cluster.bucket.objects().is_empty()).await;
+    until(RECOVERY_MAX * 2, "an object", || cluster.bucket.has_records()).await;
     cluster.verify().await;
     expect_empty_bucket(&cluster).await;
 }

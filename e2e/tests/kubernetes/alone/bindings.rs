@@ -117,7 +117,10 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     std::fs::write(&file, values.replace("leat-records", "lake")).unwrap();
     let _changed = ChangedValues::upgrade(file.to_str().unwrap());
 
-    let key = wait("an object", READY_MAX, || Ok(s3.keys("lake")?.pop())).unwrap();
+    let key = wait("an object", READY_MAX, || {
+        Ok(s3.keys("lake")?.into_iter().find(|key| key.ends_with(".pack")))
+    })
+    .unwrap();
     assert!(key.starts_with(&format!("{}/clicks-", fixture.namespace.name())), "{key}");
     run(&["check"]);
     assert!(!fixture.metrics("all-pool-0").unwrap().contains("leat_tier_downloaded_bytes_total 0"));

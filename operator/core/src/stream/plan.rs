@@ -8,8 +8,9 @@ use model::{
 };
 use resource_rules::status_size::{self, ReplicaTarget};
 use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
-use resources::{Stream, StreamStatus};
+use resources::{Stream, StreamOrigin, StreamStatus};
 
+use super::requests::UNEXPECTED;
 use super::{Observed, PodReply, ShardAction, ShardRequest, lost_shards, recovery, replicas};
 use crate::manifests::Settings;
 use crate::stream::placement::{Demand, ShardCounts};
@@ -20,6 +21,7 @@ pub(super) struct Plan<'a> {
     pub(super) set_name: &'a str,
     pub(super) desired: Boundaries,
     pub(super) topology: Topology,
+    origins: Vec<StreamOrigin>,
     /// The shards of other streams on the pods of the set.
     pub(super) others: ShardCounts,
     pub(super) others_demand: Demand,
@@ -93,6 +95,7 @@ impl<'a> Plan<'a> {
             set_name,
             desired,
             topology,
+            origins: status.origins.clone(),
             others,
             others_demand,
             per_pod: if valid.pool { settings.pool_shards_per_pod } else { valid.shards_per_pod },
@@ -116,12 +119,18 @@ impl<'a> Plan<'a> {
             self.place(observed);
             return;
         }
+        let is_new = self.origins.is_empty() && self.topology.shards.owners().len() == 0;
+        if is_new && self.valid.restore_from.is_some() {
+            return self.begin_restore(stream, status, observed);
+        }
         self.remove_expired(now.saturating_sub(observed.clock_jump));
         replicas::confirm(&mut self.topology, observed);
         let mut lost = replicas::lost_before_opening(&self.topology, observed);
         if observed.is_rolled_out && self.topology.shards.is_changing() {
             lost.extend(self.held().stuck_shards(&self.topology, &self.target(), observed));
         }
+        // Restored shards must keep their ids.
+        lost.retain(|id| self.topology.shards.being_restored().iter().all(|it| it.id != *id));
         if !lost.is_empty() && !stream.stores_video() {
             lost.into_iter().for_each(|shard| self.topology.shards.renumber_pending(shard));
             self.topology.drop_removed();
@@ -136,6 +145,43 @@ impl<'a> Plan<'a> {
         let pods = self.pods();
         replicas::forget_removed_pods(&mut self.topology, self.set_name, pods);
         replicas::add_inspections(&mut self.pending.requests, &self.topology, observed);
+    }
+
+    /// Replaces the first pending shards, which have no logs, by those that a pod finds in the bucket.
+    fn begin_restore(&mut self, stream: &Stream, status: &StreamStatus, observed: &Observed) {
+        let Some(shard) = self.topology.pods.keys().next().copied() else { return };
+        match observed.replies.get(&shard) {
+            Some(PodReply::RestorePlan(plan)) => match self.take_restore(stream, status, plan) {
+                Ok(()) => return self.place(observed),
+                Err(why) => self.failures.push(why),
+            },
+            Some(PodReply::Failed(why)) => self.failures.push(why.clone()),
+            _ => {}
+        }
+        let pods = observed.ready_pods(&self.topology, shard).into_iter().take(1).collect();
+        let request = ShardRequest { pods, shard, action: ShardAction::PlanRestore };
+        self.pending = PendingRequests::new(vec![request], &self.topology, observed);
+    }
+
+    fn take_restore(
+        &mut self,
+        stream: &Stream,
+        status: &StreamStatus,
+        plan: &StreamStatus,
+    ) -> Result<(), String> {
+        let topology = Topology::of(plan).ok().flatten().filter(|_| !plan.origins.is_empty());
+        let shards = topology.ok_or(UNEXPECTED)?.shards;
+        let status = StreamStatus { origins: plan.origins.clone(), ..status.clone() };
+        if let Some(why) =
+            status_size::no_room_for_restore(stream, &status, &shards, &self.target())
+        {
+            return Err(why);
+        }
+        if self.valid.mode != ValidMode::Provisioned {
+            self.desired = decode_boundaries(&plan.desired_boundaries)?;
+        }
+        (self.topology, self.origins) = (Topology::new(shards), status.origins);
+        Ok(())
     }
 
     fn change_shards(
@@ -277,6 +323,7 @@ impl<'a> Plan<'a> {
     pub(super) fn write_to(&self, status: &mut StreamStatus) {
         status.phase = Some(self.phase.to_owned());
         status.desired_boundaries = encode_boundaries(&self.desired);
+        status.origins.clone_from(&self.origins);
         self.topology.write_to(status);
     }
 }
@@ -318,7 +365,7 @@ pub(super) fn continue_reshard(
         PodReply::Logs(_) => {
             replicas::can_open(topology, *shard, observed).then_some((*shard, LogState::Open))
         }
-        PodReply::Removed | PodReply::Failed(_) => None,
+        PodReply::Removed | PodReply::RestorePlan(_) | PodReply::Failed(_) => None,
     };
     // No pod can close a log that is lost.
     let lost =
@@ -334,7 +381,8 @@ pub(super) fn continue_reshard(
         }
         ReshardStep::CloseParents(parents) => {
             // The pods open the children again: one may have lost its volume since its reply.
-            let children = topology.shards.in_state(ShardState::Pending);
+            let mut children = topology.shards.in_state(ShardState::Pending);
+            children.drain(..topology.shards.being_restored().len());
             let requests =
                 [requests(&children, ShardAction::Open), requests(&parents, ShardAction::Close)]
                     .concat();

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::{Offset, ShardId, UnixMillis};
+use resources::StreamStatus;
 use wire::{Call, LogInfo, Refusal, Reply, ShardRef};
 
 pub(super) const UNEXPECTED: &str = "the pod sent an unexpected reply; it may have another version";
@@ -34,10 +35,12 @@ pub enum ShardAction {
     Close,
     /// Delete the log of the shard.
     Remove,
+    /// Read the roots in the bucket, to find the shards that replace this pending one.
+    PlanRestore,
 }
 
 /// The result of a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum PodReply {
     /// The log of the shard exists and takes records.
     Opened,
@@ -51,6 +54,8 @@ pub enum PodReply {
     },
     /// All logs of the shard are deleted.
     Removed,
+    /// The shards, origins and boundaries with which the stream is restored.
+    RestorePlan(Box<StreamStatus>),
     /// The action failed, for this reason.
     Failed(String),
 }
@@ -65,6 +70,7 @@ impl ShardRequest {
             ShardAction::Inspect => vec![Call::GetLogInfo(shard)],
             ShardAction::OpenAndInspect => vec![Call::Open(shard), Call::GetLogInfo(shard)],
             ShardAction::Close => vec![Call::Close { shard, at: now }],
+            ShardAction::PlanRestore => vec![Call::PlanRestore(shard)],
             ShardAction::Remove => vec![Call::Remove(shard)],
         }
     }
@@ -76,6 +82,13 @@ impl ShardRequest {
         let reply = match self.action {
             ShardAction::Open => are_done.then_some(PodReply::Opened),
             ShardAction::Remove => are_done.then_some(PodReply::Removed),
+            ShardAction::PlanRestore => answers.iter().find_map(|answer| match answer {
+                Ok(Reply::RestorePlan(plan)) => {
+                    serde_json::from_slice(plan).ok().map(PodReply::RestorePlan)
+                }
+                Ok(Reply::Refused(Refusal::Failed(why))) => Some(PodReply::Failed(why.clone())),
+                _ => None,
+            }),
             ShardAction::Close => answers.iter().find_map(|answer| match answer {
                 Ok(Reply::Closed { end, at }) => Some(PodReply::Closed { end: *end, at: *at }),
                 _ => None,

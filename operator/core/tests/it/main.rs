@@ -169,6 +169,7 @@ impl Cluster {
                 ShardAction::Open => PodReply::Opened,
                 ShardAction::Close => PodReply::Closed { end: self.ends, at: self.now },
                 ShardAction::Remove => PodReply::Removed,
+                ShardAction::PlanRestore => PodReply::Failed("there is no bucket".into()),
                 ShardAction::Inspect | ShardAction::OpenAndInspect => self.inspect(request),
             };
             self.replies.insert(request.shard, reply);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Stream;
-use consumer::{HeldLease, LeaseState, ReaderOptions, ShardReader, Share, readable};
+use consumer::{HeldLease, LeaseState, ReaderOptions, ShardReader, Share, Start, readable};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use model::{Shard, ShardId, ShardState, StreamUid};
@@ -56,6 +56,7 @@ impl Group {
         }
         let workers = |pipeline: &Arc<Pipeline>, names, reports_missing_source| Workers {
             options: ReaderOptions { names, ..options.clone() },
+            start: None,
             pipeline: Arc::clone(pipeline),
             source: source.clone(),
             reports_missing_source,
@@ -102,6 +103,8 @@ impl Drop for Group {
 
 struct Workers {
     options: ReaderOptions,
+    /// Replaces the start in `options`, once it is known whether the delivery stream had a predecessor in a restored stream.
+    start: Option<Start>,
     pipeline: Arc<Pipeline>,
     source: Source,
     reports_missing_source: bool,
@@ -133,6 +136,9 @@ impl Workers {
             had_source = stream.is_some();
             if let Some(stream) = stream {
                 self.switch_to(stream.uid);
+                if self.start.is_none() {
+                    self.start = self.find_start(&stream).await;
+                }
                 self.find_finished(&stream).await;
                 self.start(&stream);
             }
@@ -194,7 +200,26 @@ impl Workers {
             self.running.values().for_each(AbortHandle::abort);
             self.paused.clear();
             self.finished.clear();
+            self.start = None;
         }
+    }
+
+    /// After a restore, `LATEST` would skip the shards that the earlier delivery stream had not reached.
+    async fn find_start(&self, stream: &Stream) -> Option<Start> {
+        // A stream whose shards are pending may still get restored ones.
+        stream.shards.boundaries()?;
+        let restored = stream.shards.shards().iter().filter(|it| stream.origin_of(it.id).is_some());
+        for shard in restored.rev() {
+            let handle = self.source.shards.find(stream.uid, shard.id)?;
+            let start = tokio::time::timeout(
+                CHECKPOINT_TIMEOUT,
+                self.options.names.restored_start(&handle),
+            );
+            if let Some(start) = start.await.ok()?.ok()? {
+                return Some(start);
+            }
+        }
+        Some(self.options.start)
     }
 
     /// Checks which closed shards without a worker are completely delivered.
@@ -219,6 +244,7 @@ impl Workers {
     }
 
     fn start(&mut self, stream: &Stream) {
+        let Some(start) = self.start else { return };
         let now = Instant::now();
         self.paused.retain(|_, until| now < *until);
         let idle = readable(&stream.shards, |shard| self.finished.contains(&shard))
@@ -233,7 +259,7 @@ impl Workers {
             let work = work(
                 Arc::clone(&self.pipeline),
                 (shard, handle),
-                self.options.clone(),
+                ReaderOptions { start, ..self.options.clone() },
                 self.source.sharing.share.clone(),
                 self.stopped.clone(),
             );

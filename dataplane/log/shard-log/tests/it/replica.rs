@@ -10,7 +10,11 @@ use storage::sim::{Sim, SimStorage};
 use crate::run::{LOG_ID, directory, on_log_thread, open, options, segment_path};
 
 async fn create(sim: &Sim, options: Options) -> Opened<SimStorage> {
-    let head = FirstHead { hard_state: b"vote".to_vec(), image: b"first".to_vec() };
+    let head = FirstHead {
+        hard_state: b"vote".to_vec(),
+        image: b"first".to_vec(),
+        ..FirstHead::default()
+    };
     let mode = OpenMode::Create(LOG_ID);
     shard_log::open_with(sim.storage(), &directory(), mode, options, head).await.unwrap()
 }

@@ -30,6 +30,7 @@ pub(crate) struct LogLocation<S> {
     pub(crate) directory: PathBuf,
     /// `Create` until the log has been open once.
     pub(crate) mode: OpenMode,
+    pub(crate) first_head: FirstHead,
     pub(crate) replication: Option<Arc<Replication>>,
     pub(crate) packing: Option<Arc<Packing>>,
     pub(crate) log_options: shard_log::Options,
@@ -172,9 +173,10 @@ impl<S: Storage> Actor<S> {
         &mut self,
         new: Option<(OpenMode, FirstHead)>,
     ) -> Result<Opened<S>, ReopenError> {
-        let (mode, first_head) = new.unwrap_or((self.location.mode, FirstHead::default()));
+        let (mode, first_head) =
+            new.unwrap_or_else(|| (self.location.mode, self.location.first_head.clone()));
         let mut opened = self.open_files(mode, first_head).await?;
-        self.location.mode = OpenMode::Existing;
+        (self.location.mode, self.location.first_head) = (OpenMode::Existing, FirstHead::default());
         if is_planted(Bug::TruncateAtStart) {
             self.durable_index.get_or_insert(opened.recovered.applied.index);
         }

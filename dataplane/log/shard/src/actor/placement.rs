@@ -26,6 +26,7 @@ use crate::machine::{Command, HOLDERS_MAX, StateMachine};
 use crate::metrics::Cause;
 use crate::remove::discard_replica;
 use crate::replication::Replication;
+use crate::root::RESTORED_INDEX;
 
 impl ReopenError {
     /// True when opening the log again cannot help.
@@ -79,7 +80,7 @@ impl<S: Storage> Actor<S> {
                     self.stand_by(Unavailable::NotLeader);
                     return Ok(());
                 }
-                Some(_) if opened.recovered.last_index == 0 => {
+                Some(_) if is_unused(&opened) => {
                     opened.writer.abandon().await;
                     self.discard().await?;
                 }
@@ -96,7 +97,7 @@ impl<S: Storage> Actor<S> {
             return Ok(());
         };
         let hard_state = group::first_hard_state(replication.new_member());
-        let new = (OpenMode::Create(LogId(log)), FirstHead { hard_state, image: Vec::new() });
+        let new = (OpenMode::Create(LogId(log)), FirstHead { hard_state, ..FirstHead::default() });
         let opened = self.recover(Some(new)).await?;
         self.install(opened)
     }
@@ -187,6 +188,12 @@ impl<S: Storage> Actor<S> {
     pub(super) fn replication(&self) -> Result<Arc<Replication>, ReopenError> {
         self.location.replication.clone().ok_or(ReopenError::NoReplication)
     }
+}
+
+/// True for a log without entries, also if it was created from the root of a shard.
+fn is_unused<S: Storage>(opened: &Opened<S>) -> bool {
+    let last_index = opened.recovered.last_index;
+    last_index == 0 || (last_index, opened.reader.base().index) == (RESTORED_INDEX, RESTORED_INDEX)
 }
 
 /// Refuses a log from before its group was founded, which would found a second one.

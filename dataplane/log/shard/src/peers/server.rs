@@ -35,6 +35,11 @@ pub trait Host: Send + Sync + 'static {
     /// Creates the shard's log if it does not exist, and runs the shard.
     fn open(&self, shard: ShardRef) -> Pending<'_, Result<(), Refusal>>;
 
+    /// Returns the content of [`Reply::RestorePlan`].
+    fn plan_restore(&self, _: ShardRef) -> Pending<'_, Result<Vec<u8>, Refusal>> {
+        Box::pin(async { Err(Refusal::NotHere) })
+    }
+
     fn is_io_uring_refused(&self) -> bool;
 
     /// Counts the traffic that a gateway has forwarded to a shard.
@@ -184,6 +189,7 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
     let manages = matches!(
         call,
         Call::Open(_)
+            | Call::PlanRestore(_)
             | Call::Close { .. }
             | Call::Remove(_)
             | Call::ForgetConsumer { .. }
@@ -213,6 +219,10 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
             Ok(info) => (Reply::Log(info), None),
         },
         Call::Open(shard) => done(host.open(shard).await),
+        Call::PlanRestore(shard) => match host.plan_restore(shard).await {
+            Ok(plan) => (Reply::RestorePlan(plan.into()), None),
+            Err(refusal) => refused(refusal),
+        },
         Call::Remove(shard) => done(host.remove(shard).await),
         Call::Read(read) => match with(read.shard) {
             Err(refusal) => refused(refusal),

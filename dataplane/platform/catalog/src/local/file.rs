@@ -9,6 +9,7 @@ use model::{
     Boundaries, HashKey, HashKeyRange, Offset, ScaleLimits, Shard, ShardId, ShardMap, ShardState,
     StreamName, StreamUid, UnixMillis,
 };
+use resources::StreamOrigin;
 use resources::tiered_storage::TieredStorage;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +26,8 @@ const FORMAT: u32 = 2;
 const FORMAT_WITH_SHARD_LIMITS: u32 = 3;
 /// Format 4 added tiered storage. Only files that name it have this format.
 const FORMAT_WITH_TIERED_STORAGE: u32 = 4;
+/// Format 5 added restores. Only files of restored streams have this format.
+const FORMAT_WITH_RESTORE: u32 = 5;
 const FORMAT_OLDEST: u32 = 1;
 
 #[derive(Deserialize)]
@@ -48,6 +51,10 @@ struct StreamFile {
     /// As in the resource, whose fields never go away.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     tiered_storage: Option<TieredStorage>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    restore_from: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    origins: Vec<StreamOrigin>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     retains_data: bool,
     #[serde(default)]
@@ -173,6 +180,9 @@ fn encode(stream: &Stream) -> Vec<u8> {
     let has_limits = stream.settings.shard_limits != ScaleLimits::default();
     let file = StreamFile {
         format: match has_limits {
+            _ if stream.settings.restore_from.is_some() || !stream.origins.is_empty() => {
+                FORMAT_WITH_RESTORE
+            }
             _ if stream.settings.tiered_storage.is_some() || stream.settings.retains_data => {
                 FORMAT_WITH_TIERED_STORAGE
             }
@@ -194,6 +204,8 @@ fn encode(stream: &Stream) -> Vec<u8> {
         aws_limits: stream.settings.limits == RecordLimits::Aws,
         retention_bytes_per_shard: stream.settings.retention_bytes_per_shard,
         tiered_storage: stream.settings.tiered_storage.as_deref().cloned(),
+        restore_from: stream.settings.restore_from.clone(),
+        origins: stream.origins.clone(),
         retains_data: stream.settings.retains_data,
         on_demand: stream.settings.mode == Mode::OnDemand,
         shard_limits: has_limits.then_some(ShardLimitsFile { min, max }),
@@ -246,6 +258,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             limits: if file.aws_limits { RecordLimits::Aws } else { RecordLimits::Unlimited },
             retention_bytes_per_shard: file.retention_bytes_per_shard,
             tiered_storage: file.tiered_storage.map(Arc::new),
+            restore_from: file.restore_from,
             retains_data: file.retains_data,
             is_hidden: false,
             mode: if file.on_demand { Mode::OnDemand } else { Mode::Provisioned },
@@ -261,6 +274,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             encryption: file.encryption,
         },
         data_keys,
+        origins: file.origins,
         placements: BTreeMap::new(),
         tags: file.tags,
         policy: decode_policy(file.policy)?,
@@ -298,7 +312,7 @@ pub(super) fn decode_account(bytes: &[u8]) -> Result<Account, String> {
 }
 
 fn check_format(format: u32) -> Result<(), String> {
-    let newest = FORMAT_WITH_TIERED_STORAGE;
+    let newest = FORMAT_WITH_RESTORE;
     if (FORMAT_OLDEST..=newest).contains(&format) {
         return Ok(());
     }

@@ -133,7 +133,7 @@ fn the_phase_is_the_operators_until_the_spec_changes() {
     status.phase = Some("ACTIVE".to_owned());
     let updating = resource.to_catalog().unwrap().phase;
     assert_eq!(updating, Phase::Updating, "the stream has no data key yet");
-    let data_keys = wanted.data_keys.iter().map(encode_data_key).collect();
+    let data_keys = wanted.data_keys.iter().map(StreamDataKey::from).collect();
     resource.status.get_or_insert_default().data_keys = data_keys;
     assert_eq!(resource.to_catalog().unwrap().phase, Phase::Active);
     resource.spec.shard_count = Some(3);

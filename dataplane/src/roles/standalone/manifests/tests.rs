@@ -3,7 +3,7 @@ use resources::definitions;
 use super::*;
 
 /// For each field of a Stream that has an effect here, a value other than the default.
-const FIELDS: [(&str, &str); 16] = [
+const FIELDS: [(&str, &str); 17] = [
     ("streamName", "streamName: Orders"),
     ("mode", "mode: OnDemand"),
     ("minShards", "{mode: OnDemand, minShards: 2}"),
@@ -19,6 +19,7 @@ const FIELDS: [(&str, &str); 16] = [
     ("shardLevelMetrics", "shardLevelMetrics: [IncomingBytes]"),
     ("tags", "tags: {team: data}"),
     ("storage", "storage: {retentionBytesPerShard: 1048576}"),
+    ("restoreFrom", "restoreFrom: earlier"),
     ("tieredStorage", "tieredStorage: {directory: {path: tier}}"),
 ];
 const POLICY: &str = r#"resourcePolicy: '{"Version": "2012-10-17", "Statement": [{"Effect": "Deny",

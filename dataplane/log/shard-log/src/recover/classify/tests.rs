@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::format::{LogId, PreviousSegment};
-use crate::recover::first_head;
+use crate::recover::FirstHead;
 
 /// The rows of the table in the module's comment: `Some(false)` is "no", and `None` is "-".
 struct Row {
@@ -72,7 +72,7 @@ fn found(text: &str) -> Vec<FoundSegment<()>> {
             .ok()
             .map(|number| PreviousSegment { number, ..PreviousSegment::default() });
         let head = Head {
-            header: first_head(LogId(1), number_parsed),
+            header: FirstHead::default().header(LogId(1), number_parsed),
             payload: SegmentHead { previous, ..SegmentHead::default() },
             pack: None,
         };

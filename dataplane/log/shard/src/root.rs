@@ -1,0 +1,90 @@
+//! The root of a shard: the part of its state machine that a restore needs, in the format of the image.
+//!
+//! A consumer in a restored installation has a new id. It finds its checkpoints by an *alias*, such as the name of its
+//! delivery stream:
+//!
+//! ```text
+//!  before                  after a restore
+//!  CONSUMER, CONSUMER/...  restored/ALIAS, restored/ALIAS/...
+//!  CONSUMER/alias/ALIAS    restored/ALIAS/start                 the time at which the consumer began
+//! ```
+
+use std::collections::BTreeMap;
+
+use shard_log::{FirstHead, Position};
+
+use crate::commit::TERM;
+use crate::machine::{StateMachine, belongs_to};
+
+/// The index before the first entry of a restored log. It is not 0, so that new replicas get the image.
+pub(crate) const RESTORED_INDEX: u64 = 1;
+const ALIAS: &str = "/alias/";
+const RESTORED: &str = "restored";
+
+#[must_use]
+pub fn alias_checkpoint(consumer: &str, alias: &str) -> String {
+    format!("{consumer}{ALIAS}{alias}")
+}
+
+#[must_use]
+pub fn restored_consumer(alias: &str) -> String {
+    format!("{RESTORED}/{alias}")
+}
+
+#[must_use]
+pub fn restored_start(alias: &str) -> String {
+    format!("{RESTORED}/{alias}/start")
+}
+
+impl StateMachine {
+    pub(crate) fn root(&self) -> StateMachine {
+        StateMachine { group: None, source_position: None, ..self.clone() }
+    }
+
+    /// The first content of a log that continues after the objects of this root.
+    ///
+    /// # Errors
+    /// A later version of this program has written the root.
+    pub fn restored(root: &[u8]) -> Result<FirstHead, serde_json::Error> {
+        let mut machine = StateMachine::from_image(root)?.root();
+        machine.checkpoints = by_alias(&machine.checkpoints);
+        let timestamp = machine.manifest().and_then(|it| it.last_timestamp()).unwrap_or_default();
+        let base = Position {
+            index: RESTORED_INDEX,
+            term: TERM,
+            offset: machine.uploaded_end(),
+            timestamp,
+        };
+        Ok(FirstHead { hard_state: Vec::new(), image: machine.image(), base })
+    }
+}
+
+/// The checkpoints of an earlier restore stay, unless a consumer has gone on from them.
+fn by_alias(checkpoints: &BTreeMap<String, u64>) -> BTreeMap<String, u64> {
+    let mut restored = checkpoints.clone();
+    restored.retain(|name, _| belongs_to(name, RESTORED));
+    for (marker, start) in checkpoints.iter().filter(|(name, _)| !belongs_to(name, RESTORED)) {
+        let Some((consumer, alias)) = marker.split_once(ALIAS) else { continue };
+        let own =
+            checkpoints.iter().filter(|(name, _)| belongs_to(name, consumer) && *name != marker);
+        let new = restored_consumer(alias);
+        restored.extend(own.map(|(name, next)| (name.replacen(consumer, &new, 1), *next)));
+        restored.insert(restored_start(alias), *start);
+    }
+    restored
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn checkpoints_are_restored_by_their_alias() {
+        let root = br#"{"closed_at":null,"checkpoints":{"d-1":5,"d-1/copies":3,"d-1/alias/lake":70,"d-10":9,
+            "restored/lake":2,"restored/other":1}}"#;
+        assert_eq!(
+            String::from_utf8(StateMachine::restored(root).unwrap().image).unwrap(),
+            r#"{"closed_at":null,"checkpoints":{"restored/lake":5,"restored/lake/copies":3,"restored/lake/start":70,"restored/other":1}}"#
+        );
+    }
+}

@@ -1,0 +1,92 @@
+//! Decrypts the data keys of a stream.
+
+use std::collections::BTreeMap;
+
+use catalog::{DataKey, Stream};
+use encryption::{Keyring, MasterKeys};
+use model::StreamName;
+use resources::StreamOrigin;
+
+/// The data keys that the master keys can decrypt. Reads and writes that need another data key fail.
+pub(crate) fn keyring(stream: &Stream, master_keys: &MasterKeys) -> Keyring {
+    let keys = unwrap_all(&stream.name, &stream.data_keys, stream.key_context(), master_keys);
+    let mut keyring = Keyring { keys, current: stream.settings.encryption };
+    // A change of the master key does not interrupt the writes to an encrypted stream.
+    if keyring.current == Some(DataKey::NOT_CREATED)
+        && let Some(newest) = keyring.keys.keys().next_back().copied()
+    {
+        keyring.current = Some(newest);
+    }
+    keyring
+}
+
+/// The keys of restored shards, which take no records.
+pub(crate) fn keyring_of_origin(
+    name: &StreamName,
+    origin: &StreamOrigin,
+    master_keys: &MasterKeys,
+) -> Keyring {
+    let entries = Vec::from_iter(origin.data_keys.iter().flat_map(DataKey::try_from));
+    let context = origin.uid().unwrap_or_default().to_le_bytes();
+    Keyring { keys: unwrap_all(name, &entries, context, master_keys), current: None }
+}
+
+fn unwrap_all(
+    stream: &StreamName,
+    entries: &[DataKey],
+    context: [u8; 8],
+    master_keys: &MasterKeys,
+) -> BTreeMap<u32, encryption::DataKey> {
+    // On Kubernetes, a data key has two entries, and a key file decrypts one of them.
+    let unwrap = |entries: &[DataKey]| {
+        let number = entries.first()?.number;
+        let attempts =
+            entries.iter().map(|it| master_keys.unwrap(&it.key_id, &context, &it.wrapped));
+        let unwrapped = attempts.reduce(Result::or)?.inspect_err(|error| {
+            tracing::error!(%stream, number, %error, "cannot decrypt a data key of a stream, records encrypted with it cannot be read");
+        });
+        Some((number, unwrapped.ok()?))
+    };
+    entries.chunk_by(|one, next| one.number == next.number).filter_map(unwrap).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::Settings;
+    use model::{Boundaries, StreamUid, UnixMillis};
+
+    use super::*;
+
+    fn clicks() -> Stream {
+        let (name, shards) = ("clicks".parse().unwrap(), Boundaries::uniform(1).unwrap());
+        Stream::new(name, StreamUid(7), UnixMillis(0), shards, Settings::default())
+    }
+
+    #[test]
+    fn only_the_master_keys_and_the_keys_of_its_namespace_decrypt_a_data_key() {
+        let master_keys = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
+        let mut stream = clicks();
+        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis", Some("shop"))
+            .unwrap();
+        let in_pods_of = |namespace| keyring(&stream, &master_keys.of_namespace(namespace));
+        assert_eq!(in_pods_of("shop"), keyring(&stream, &master_keys));
+        assert_eq!((in_pods_of("shop").keys.len(), in_pods_of("bank").keys.len()), (1, 0));
+    }
+
+    #[test]
+    fn an_earlier_data_key_encrypts_records_until_the_new_one_exists() {
+        let master_keys = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
+        let mut stream = clicks();
+        assert_eq!(keyring(&stream, &master_keys).current, None);
+        stream.settings.encryption = Some(DataKey::NOT_CREATED);
+        let missing = Some(DataKey::NOT_CREATED);
+        assert_eq!(keyring(&stream, &master_keys).current, missing, "the shards refuse writes");
+        streams_api::set_master_key(&mut stream, &master_keys, "alias/aws/kinesis", None).unwrap();
+        assert_eq!(keyring(&stream, &master_keys).current, Some(1));
+
+        stream.settings.encryption = Some(DataKey::NOT_CREATED);
+        assert_eq!(keyring(&stream, &master_keys).current, Some(1));
+        let others = MasterKeys::parse(&MasterKeys::new_file()).unwrap();
+        assert_eq!(keyring(&stream, &others).current, missing, "the earlier key is lost");
+    }
+}

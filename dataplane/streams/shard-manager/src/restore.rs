@@ -1,0 +1,125 @@
+//! Restores a stream from the roots that an earlier stream has left in a bucket.
+//!
+//! ```text
+//!  the root of the stream ─► plan ─► the earlier shards, with new children ─► a log for each, from its own root
+//! ```
+//!
+//! The earlier shards keep their ids and read the earlier objects. They are closed, so nothing changes these objects, and no
+//! sequence number is given out twice.
+
+use anyhow::{Context, bail, ensure};
+use catalog::{Stored, Stream};
+use encryption::MasterKeys;
+use model::{Boundaries, ShardId, ShardMap, UnixMillis};
+use resources::{StreamDataKey, StreamOrigin};
+use shard::StateMachine;
+use shard_log::FirstHead;
+use tier::Folder;
+
+use crate::keyring::keyring_of_origin;
+use crate::tiers::{StreamFolders, shard_folder};
+
+/// The most folders that an error names.
+const NAMED_MAX: usize = 10;
+
+/// The state with which a restored stream begins.
+pub(crate) struct RestorePlan {
+    pub(crate) shards: ShardMap,
+    pub(crate) origins: Vec<StreamOrigin>,
+    /// Those of the earlier stream's open shards.
+    pub(crate) boundaries: Boundaries,
+}
+
+/// The root of a stream: its entry in the format of a catalog file, without what a manifest or the API sets again.
+pub(crate) fn describe(stream: &Stream) -> Vec<u8> {
+    let Stream { name, uid, created, desired, .. } = stream.clone();
+    let mut bare = Stream::new(name, uid, created, desired, catalog::Settings::default());
+    bare.settings.retention_hours = stream.settings.retention_hours;
+    bare.shards = stream.shards.clone();
+    bare.data_keys.clone_from(&stream.data_keys);
+    bare.origins.clone_from(&stream.origins);
+    bare.encode()
+}
+
+pub(crate) async fn plan(
+    stream: &Stream,
+    folders: &StreamFolders,
+    keys: &MasterKeys,
+    now: UnixMillis,
+) -> anyhow::Result<RestorePlan> {
+    let wanted = stream.settings.restore_from.as_deref().context("it is not set")?;
+    let (folder, earlier) = find(wanted, folders).await?;
+    let (kept, hours) = (earlier.settings.retention_hours, stream.settings.retention_hours);
+    ensure!(
+        kept <= hours,
+        "{folder} kept its records for {kept} hours; set at least this retentionPeriodHours, which you can lower later"
+    );
+    let origin = StreamOrigin {
+        folder,
+        next_shard: earlier.shards.next_id(),
+        data_keys: earlier.data_keys.iter().map(StreamDataKey::from).collect(),
+    };
+    if let Some(newest) = earlier.data_keys.last() {
+        ensure!(
+            keyring_of_origin(&stream.name, &origin, keys).keys.contains_key(&newest.number),
+            "the records are encrypted under another master key {}; install the earlier key file. On Kubernetes, also use \
+             the earlier namespace",
+            newest.key_id
+        );
+    }
+    let oldest = earlier.shards.shards().first().map_or(0, |shard| shard.id.0);
+    let origins = earlier.origins.into_iter().filter(|it| oldest < it.next_shard).chain([origin]);
+    let (shards, boundaries) = earlier.shards.restored(now).context("the root has no shards")?;
+    Ok(RestorePlan { shards, origins: origins.collect(), boundaries })
+}
+
+/// `wanted` is the name of a folder, or that of a stream.
+async fn find(wanted: &str, folders: &StreamFolders) -> anyhow::Result<(String, Stream)> {
+    if let Some(stream) = read_stream(&folders.of(wanted)).await? {
+        return Ok((wanted.to_owned(), stream));
+    }
+    let (names, mut found) = (folders.names().await?, Vec::new());
+    for name in names.iter().filter(|it| StreamOrigin::stream_of(it) == Some(wanted)) {
+        found.extend(read_stream(&folders.of(name)).await?.map(|stream| (name.clone(), stream)));
+    }
+    found.sort_by_key(|(_, stream)| std::cmp::Reverse(stream.created));
+    if 1 < found.len() {
+        let names = Vec::from_iter(found.iter().take(NAMED_MAX).map(|(name, _)| &**name));
+        bail!(
+            "several streams had the name {wanted}; name a folder, the newest first: {}",
+            names.join(", ")
+        );
+    }
+    found.pop().with_context(|| {
+        let others = if names.is_empty() {
+            "none".to_owned()
+        } else {
+            names[..names.len().min(NAMED_MAX)].join(", ")
+        };
+        format!(
+            "no folder {} has the root of a stream; the first folders beside it: {others}",
+            folders.of(&format!("{wanted}-ID"))
+        )
+    })
+}
+
+async fn read_stream(folder: &Folder) -> anyhow::Result<Option<Stream>> {
+    let root = folder.read_root().await?.map(|root| Stream::decode(&root));
+    root.transpose().map_err(|why| anyhow::anyhow!("the root of {folder}: {why}"))
+}
+
+/// The first content of the log of a restored shard. A shard without a root had uploaded nothing.
+pub(crate) async fn first_head(
+    stream: &Stream,
+    shard: ShardId,
+    folders: &StreamFolders,
+) -> anyhow::Result<FirstHead> {
+    // After several restores, the newest stream that ran the shard has the newest checkpoints.
+    for origin in stream.origins.iter().rev().filter(|it| shard.0 < it.next_shard) {
+        let folder = shard_folder(&folders.of(&origin.folder), shard);
+        if let Some(root) = folder.read_root().await? {
+            return StateMachine::restored(&root).with_context(|| format!("the root of {folder}"));
+        }
+    }
+    Ok(FirstHead::default())
+}
