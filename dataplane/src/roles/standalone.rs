@@ -245,7 +245,9 @@ pub(crate) async fn serve(
     let connector = Channels::default();
     let available_bytes = crate::budgets::available_bytes() as u64;
     let models = Arc::new(model_pool::Models::new(&args.data_dir, &files_dir, available_bytes));
+    let restore_errors = shard_manager::RestoreErrors::default();
     let applier = Applier {
+        restore_errors: restore_errors.clone(),
         streams: Arc::clone(&catalog),
         sources: Arc::clone(&sources),
         catalogs: catalogs.clone(),
@@ -348,7 +350,8 @@ pub(crate) async fn serve(
         ShardManager::new(engine.clone(), shards.clone(), directory, Arc::clone(&keys))
     };
     let reconcile = |catalog: &Arc<LocalCatalog>, manager| {
-        Reconciler::new(Arc::clone(catalog), manager, Arc::clone(&clock)).start()
+        Reconciler::new(Arc::clone(catalog), manager, Arc::clone(&clock), restore_errors.clone())
+            .start()
     };
     let reconciling = [
         reconcile(&catalog, manager().with_tiers(tiers)).await,
@@ -373,7 +376,15 @@ pub(crate) async fn serve(
         delivery_errors,
     });
     let (mut applied, mut warnings) = (Vec::new(), Vec::new());
-    manifests::apply(&*catalog, &wanted.streams, &keys, &mut applied, &mut warnings).await?;
+    manifests::apply(
+        &*catalog,
+        &wanted.streams,
+        &keys,
+        &restore_errors,
+        &mut applied,
+        &mut warnings,
+    )
+    .await?;
     warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     // Deliveries can write to the streams, which now have the encryption of the manifests.
     let delivering = delivering.start();

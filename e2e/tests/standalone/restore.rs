@@ -1,5 +1,6 @@
 //! Restores from a directory as the bucket, with nothing else of the earlier Leat but its key file.
 
+use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -93,14 +94,11 @@ fn records(leat: &Leat) -> Vec<Value> {
     records
 }
 
-/// `leat apply` would wait for the stream.
 fn check_waits(leat: &Leat, manifest: &str, reason: &str) {
     let mut applying = command(&leat.endpoint(), "apply -f -").spawn().unwrap();
-    std::io::Write::write_all(&mut applying.stdin.take().unwrap(), manifest.as_bytes()).unwrap();
-    wait(reason, WAIT_MAX, || Ok(leat.log().contains(reason).then_some(()))).unwrap();
-    assert!(run(leat, "get streams", "").unwrap().contains("CREATING"));
-    applying.kill().unwrap();
-    applying.wait().unwrap();
+    applying.stdin.take().unwrap().write_all(manifest.as_bytes()).unwrap();
+    let warnings = String::from_utf8(applying.wait_with_output().unwrap().stderr).unwrap();
+    assert!(warnings.contains("stays CREATING") && warnings.contains(reason), "{warnings}");
 }
 
 #[tokio::test]

@@ -36,6 +36,7 @@ pub(super) struct Applier {
     pub(super) applications: RunningApplications,
     pub(super) videos: VideoStore,
     pub(super) bindings: Arc<resource_rules::bindings::Bindings>,
+    pub(super) restore_errors: shard_manager::RestoreErrors,
     pub(super) files_dir: PathBuf,
     pub(super) default_tier: Option<resources::tiered_storage::TieredStorage>,
 }
@@ -62,6 +63,7 @@ impl Applier {
                 &*self.streams,
                 &wanted.streams,
                 &self.keys,
+                &self.restore_errors,
                 &mut changes,
                 &mut warnings,
             )

@@ -18,6 +18,7 @@ use resource_rules::{BucketLocation, Manifest, SpecError, ValidMode, ValidStream
 use resources::tiered_storage::TieredStorage;
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
 use serde_json::json;
+use shard_manager::RestoreErrors;
 
 use super::config_objects::ConfigObjects;
 use crate::kinds::{Manifests, new_entry};
@@ -26,6 +27,8 @@ use crate::usable_fields::{POD_FIELDS, works_in_standalone};
 
 /// The timeout for applied streams to become ACTIVE.
 const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
+/// The catalog does not report the errors of restores.
+const SETTLE_PAUSE: Duration = Duration::from_millis(200);
 
 /// The resources in the files.
 #[derive(Default)]
@@ -205,6 +208,7 @@ pub(super) async fn apply(
     catalog: &dyn Catalog,
     streams: &[ValidStream],
     keys: &MasterKeys,
+    restore_errors: &RestoreErrors,
     lines: &mut Vec<String>,
     warnings: &mut Vec<String>,
 ) -> anyhow::Result<()> {
@@ -224,17 +228,19 @@ pub(super) async fn apply(
         warnings.extend(before.and_then(|before| warning_of_change(&before, wanted)));
     }
     let mut changes = catalog.changes();
+    let current = || streams.iter().filter_map(|wanted| catalog.get(&wanted.name));
     let settled = async {
-        let is_active = |wanted: &ValidStream| {
-            catalog.get(&wanted.name).is_none_or(|stream| stream.phase == Phase::Active)
-        };
-        while !streams.iter().all(is_active) && changes.changed().await.is_ok() {}
+        while !current().all(|it| it.phase == Phase::Active || restore_errors.get(&it).is_some()) {
+            let _ = tokio::time::timeout(SETTLE_PAUSE, changes.changed()).await;
+        }
     };
     if tokio::time::timeout(SETTLE_WAIT_MAX, settled).await.is_err() {
-        warnings.push(
-            "some streams are not ACTIVE yet; the log of the server has any errors".to_owned(),
-        );
+        warnings.push("some streams are not ACTIVE yet".to_owned());
     }
+    let failure = |it: Arc<Stream>| {
+        Some(format!("stream/{} stays CREATING: {}", it.name, restore_errors.get(&it)?))
+    };
+    warnings.extend(current().filter_map(failure));
     Ok(())
 }
 

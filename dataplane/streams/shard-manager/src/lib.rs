@@ -18,5 +18,6 @@ pub use manager::{ShardManager, shard_directory, stream_directory};
 pub use node::{Node, NodeOptions, Placements};
 pub use on_demand::{ScalingIntervals, start_scaling};
 pub use reconciler::Reconciler;
+pub use restore::RestoreErrors;
 pub use retention_clock::RetentionClock;
 pub use tiers::{OpenBucket, Tiers};

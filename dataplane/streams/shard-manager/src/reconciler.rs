@@ -16,6 +16,7 @@ use shard_log::{LogId, OpenMode};
 use tokio::task::JoinHandle;
 
 use crate::manager::ShardManager;
+use crate::restore::RestoreErrors;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const RESTORE_RETRY_PAUSE: Duration = Duration::from_secs(3);
@@ -33,6 +34,7 @@ struct Steps {
     catalog: Arc<LocalCatalog>,
     manager: Arc<ShardManager>,
     clock: Arc<dyn Clock>,
+    restore_errors: RestoreErrors,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -60,8 +62,9 @@ impl Reconciler {
         catalog: Arc<LocalCatalog>,
         manager: ShardManager,
         clock: Arc<dyn Clock>,
+        restore_errors: RestoreErrors,
     ) -> Reconciler {
-        let steps = Steps { catalog, manager: Arc::new(manager), clock };
+        let steps = Steps { catalog, manager: Arc::new(manager), clock, restore_errors };
         Reconciler { steps, restores: HashMap::new() }
     }
 
@@ -145,9 +148,8 @@ impl Steps {
     }
 
     /// Finds the shards of a restore, and then creates their logs.
-    async fn restore(self, stream: Arc<Stream>) {
+    async fn restore(self, mut stream: Arc<Stream>) {
         let steps = async {
-            let mut stream = Arc::clone(&stream);
             if stream.awaits_restore() {
                 let plan = self.manager.plan_restore(&stream, self.clock.now()).await?;
                 let mut planned =
@@ -164,7 +166,10 @@ impl Steps {
             anyhow::Ok(())
         };
         if let Err(error) = steps.await {
-            tracing::warn!(stream = %stream.name, "restoring a stream failed, will retry: {error:#}");
+            let why = format!("{error:#}");
+            if self.restore_errors.set(&stream, &why) {
+                tracing::warn!(stream = %stream.name, "restoring a stream failed, will retry: {why}");
+            }
             tokio::time::sleep(RESTORE_RETRY_PAUSE).await;
         }
     }

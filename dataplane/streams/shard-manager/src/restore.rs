@@ -7,10 +7,13 @@
 //! The earlier shards keep their ids and read the earlier objects. They are closed, so nothing changes these objects, and no
 //! sequence number is given out twice.
 
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
 use anyhow::{Context, bail, ensure};
 use catalog::{Stored, Stream};
 use encryption::MasterKeys;
-use model::{Boundaries, ShardId, ShardMap, UnixMillis};
+use model::{Boundaries, ShardId, ShardMap, StreamUid, UnixMillis};
 use resources::{StreamDataKey, StreamOrigin};
 use shard::StateMachine;
 use shard_log::FirstHead;
@@ -28,6 +31,30 @@ pub(crate) struct RestorePlan {
     pub(crate) origins: Vec<StreamOrigin>,
     /// Those of the earlier stream's open shards.
     pub(crate) boundaries: Boundaries,
+}
+
+/// Why restores fail in a single process. Clones share the errors.
+#[derive(Clone, Default)]
+pub struct RestoreErrors(Arc<Mutex<HashMap<StreamUid, (u64, String)>>>);
+
+impl RestoreErrors {
+    /// The last error with this version of the stream.
+    #[must_use]
+    pub fn get(&self, stream: &Stream) -> Option<String> {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.get(&stream.uid)
+            .filter(|(version, _)| *version == stream.version)
+            .map(|it| it.1.clone())
+    }
+
+    /// Returns true if the error is new.
+    pub(crate) fn set(&self, stream: &Stream, why: &str) -> bool {
+        let (mut all, error) = (
+            self.0.lock().unwrap_or_else(PoisonError::into_inner),
+            (stream.version, why.to_owned()),
+        );
+        all.insert(stream.uid, error.clone()) != Some(error)
+    }
 }
 
 /// The root of a stream: its entry in the format of a catalog file, without what a manifest or the API sets again.
