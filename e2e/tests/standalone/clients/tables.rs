@@ -144,6 +144,11 @@ mod offline {
     }
 
     #[test]
+    fn all_versions_of_kcl_continue_in_a_restored_stream() {
+        without_network(|| run(with_program("streams/kcl_restore.py", &[])));
+    }
+
+    #[test]
     fn opentofu_applies_changes_and_destroys_resources() {
         without_network(|| run(python("tables/opentofu.py")));
     }
