@@ -142,9 +142,9 @@ fn format_1_is_read() {
     let read = Stream::decode(&serde_json::to_vec(&old).unwrap()).unwrap();
     assert_eq!(read.settings, Settings::default());
     assert!(read.consumers.is_empty() && read.data_keys.is_empty());
-    let newer = serde_json::json!({"format": 5, "colour": "blue"}).to_string();
+    let newer = serde_json::json!({"format": 6, "colour": "blue"}).to_string();
     let refused = Stream::decode(newer.as_bytes()).unwrap_err();
-    assert!(refused.starts_with("format 5"), "{refused}");
+    assert!(refused.starts_with("format 6"), "{refused}");
 }
 
 #[test]
