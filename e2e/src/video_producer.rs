@@ -95,12 +95,18 @@ impl VideoProducer {
         Ok(result)
     }
 
+    /// # Errors
+    /// The process cannot be killed.
+    pub fn stop(&mut self) -> std::io::Result<()> {
+        self.child.kill()
+    }
+
     /// Ends it, and checks that each persisted fragment is there once, and that the stream plays without a gap.
     ///
     /// # Errors
     /// What is wrong.
     pub fn check(mut self) -> anyhow::Result<()> {
-        self.child.kill()?;
+        self.stop()?;
         run_script("check", &self.directory, &self.environment)
     }
 }

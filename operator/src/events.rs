@@ -30,6 +30,11 @@ impl Note {
     pub(crate) fn invalid(text: String) -> Note {
         Note { is_warning: true, reason: reasons::INVALID, text }
     }
+
+    /// A restored stream has not found its records.
+    pub(crate) fn without_records(text: String) -> Note {
+        Note { is_warning: true, reason: "NoRecordsFound", text }
+    }
 }
 
 pub(crate) fn of_changes(changes: &[ObjectChange]) -> Option<Note> {

@@ -130,12 +130,12 @@ pub(crate) fn has_finalizer(resource: &impl Resource) -> bool {
     resource.finalizers().iter().any(|name| name == names::FINALIZER)
 }
 
-/// Adds or removes the finalizer, and changes the spec of a stream in the same request; `None` when there is nothing to change.
+/// Adds or removes the finalizer, and changes the spec and the identity of a stream in the same request; `None` when there is nothing to change.
 pub(crate) async fn set_finalizer<K: Resource + Clone + Debug + DeserializeOwned>(
     api: &Api<K>,
     resource: &K,
     wanted: bool,
-    edit: Option<&SpecEdit>,
+    (edit, identity): (Option<&SpecEdit>, Option<&str>),
 ) -> Result<Option<K>, ExecuteError> {
     if has_finalizer(resource) == wanted {
         return Ok(None);
@@ -149,6 +149,9 @@ pub(crate) async fn set_finalizer<K: Resource + Clone + Debug + DeserializeOwned
         "resourceVersion": resource.resource_version(),
         "finalizers": finalizers,
     }});
+    if let Some(identity) = identity {
+        patch["metadata"]["annotations"] = json!({names::IDENTITY: identity});
+    }
     let mut params = params();
     if let Some(edit) = edit {
         add_edit(&mut patch, edit);
@@ -156,6 +159,19 @@ pub(crate) async fn set_finalizer<K: Resource + Clone + Debug + DeserializeOwned
     }
     let patched = api.patch(&resource.name_any(), &params, &Patch::Merge(&patch)).await;
     patched.map(Some).map_err(ExecuteError::Finalizers)
+}
+
+/// Writes the annotation with the identity, unless the resource was changed since it was read.
+pub(crate) async fn set_identity<K: Resource + Clone + Debug + DeserializeOwned>(
+    api: &Api<K>,
+    resource: &K,
+    identity: &str,
+) -> Result<K, ExecuteError> {
+    let annotations = json!({names::IDENTITY: identity});
+    let patch = json!({"metadata": {"resourceVersion": resource.resource_version(), "annotations": annotations}});
+    api.patch(&resource.name_any(), &params(), &Patch::Merge(patch))
+        .await
+        .map_err(ExecuteError::Spec)
 }
 
 /// Deletes an object. Succeeds when there is none.

@@ -332,9 +332,15 @@ pub(crate) async fn fresh_set(
 }
 
 fn count<'a>(claims: impl Iterator<Item = &'a ObjectMeta>) -> VolumeClaims {
-    claims.fold(VolumeClaims::default(), |VolumeClaims { all, deleting }, claim| VolumeClaims {
-        all: all + 1,
-        deleting: deleting + usize::from(claim.deletion_timestamp.is_some()),
+    claims.fold(VolumeClaims::default(), |VolumeClaims { all, deleting, pods }, claim| {
+        let is_deleted = claim.deletion_timestamp.is_some();
+        let name = claim.name.as_deref().filter(|_| !is_deleted);
+        let ordinal = name.and_then(|name| name.rsplit('-').next()?.parse::<u16>().ok());
+        VolumeClaims {
+            all: all + 1,
+            deleting: deleting + usize::from(is_deleted),
+            pods: pods.max(ordinal.map_or(0, |it| u32::from(it) + 1)),
+        }
     })
 }
 

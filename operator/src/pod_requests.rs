@@ -139,7 +139,9 @@ pub(crate) async fn send_requests(
         let reply = request.reply(&answers);
         let what = match request.action {
             ShardAction::Open | ShardAction::OpenAndInspect => RequestedAction::Open,
-            ShardAction::Inspect | ShardAction::PlanRestore => RequestedAction::Inspect,
+            ShardAction::Inspect | ShardAction::PlanRestore | ShardAction::ListFormerStreams => {
+                RequestedAction::Inspect
+            }
             ShardAction::Close => RequestedAction::Close,
             ShardAction::Remove => RequestedAction::Remove,
         };

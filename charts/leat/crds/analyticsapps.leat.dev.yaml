@@ -2090,6 +2090,10 @@ spec:
                 required:
                 - pod
                 type: object
+              restoredUid:
+                description: 'After a restore from a backup: the uid that the resource had at first.'
+                nullable: true
+                type: string
               statefulSet:
                 description: The StatefulSet whose pod runs the application, for runtime SQL.
                 nullable: true

@@ -4253,6 +4253,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - pod
                 x-kubernetes-list-type: map
+              restoredUid:
+                description: 'After a restore from a backup: the uid that the resource had at first.'
+                nullable: true
+                type: string
               statefulSet:
                 description: The StatefulSet whose pods deliver the records.
                 nullable: true

@@ -851,6 +851,12 @@ spec:
                       format: uint32
                       minimum: 0.0
                       type: integer
+                    versionOnVolumes:
+                      description: 'If its logs were found on the volumes: the version of its last settings.'
+                      format: uint64
+                      minimum: 0.0
+                      nullable: true
+                      type: integer
                   required:
                   - folder
                   - nextShard
@@ -932,6 +938,10 @@ spec:
                           type: array
                         logId:
                           description: The id that the logs of all replicas have, in hexadecimal digits. A new shard has none.
+                          nullable: true
+                          type: string
+                        onlyCandidate:
+                          description: 'During a restore from volumes: the id of the only replica that may become the leader, or 0.'
                           nullable: true
                           type: string
                         pods:

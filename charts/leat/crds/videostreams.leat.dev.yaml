@@ -2415,6 +2415,10 @@ spec:
                 description: CREATING, ACTIVE, UPDATING or DELETING, as Status in the AWS API.
                 nullable: true
                 type: string
+              restoredUid:
+                description: 'After a restore from a backup: the uid that the resource had at first.'
+                nullable: true
+                type: string
             type: object
         required:
         - spec

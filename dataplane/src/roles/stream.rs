@@ -5,7 +5,7 @@
 //!  data-dir/lock               one process at a time, and the format level
 //!  data-dir/clock.json         the time by which records expire
 //!  data-dir/catalog.json       a copy of the catalog, for a start without the API server
-//!  data-dir/shards/...         records
+//!  data-dir/shards/...         records, and the resources of former streams
 //! ```
 
 use std::path::{Path, PathBuf};
@@ -17,13 +17,13 @@ use catalog::Stream;
 use catalog_kube::{ShardPlacement, Streams};
 use connectors::{ObjectStores, aws};
 use encryption::MasterKeys;
-use model::{Clock, FormatLevel, ShardId};
+use model::{Clock, FormatLevel, ShardId, StreamUid};
 use node_config::{
     ADMIN_PORT, BOUND_SECRETS_FILE, CONTROL_HOST, WIRE_PORT, delivery_host, pod_host,
 };
 use peer::set_up_socket;
 use prometheus_client::registry::Registry;
-use resource_rules::secret_names;
+use resource_rules::{secret_names, stream_uid};
 use resources::tiered_storage::TieredStorage;
 use rustls::server::Acceptor;
 use shard::peers::{LinkServer, Links, ServeOptions, serve};
@@ -95,11 +95,12 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let admin = peer::listen((args.pod.listen, ADMIN_PORT))?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
-    let streams = Streams::start(client, Some(&namespace), Some(data_dir)).await?;
+    let shards_dir = data_dir.join("shards");
+    let on_removal = Box::new(keep_former_streams(shards_dir.clone()));
+    let streams = Streams::start_with(client, Some(&namespace), Some(data_dir), on_removal).await?;
     connectors.follow(Arc::clone(&streams));
     let manager =
-        ShardManager::new(engine.clone(), Shards::default(), data_dir.join("shards"), keys)
-            .with_tiers(tiers);
+        ShardManager::new(engine.clone(), Shards::default(), shards_dir, keys).with_tiers(tiers);
     let own_host = pod_host(&pod, &config.stateful_set, &namespace);
     let placements =
         Arc::new(PodPlacements { streams, stateful_set: config.stateful_set, pod: pod.clone() });
@@ -142,6 +143,15 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     }
     tracing::info!("stopped");
     Ok(())
+}
+
+fn keep_former_streams(directory: PathBuf) -> impl Fn(&resources::Stream) {
+    move |resource| {
+        if let Err(error) = shard_manager::keep_former_stream(&directory, resource) {
+            let stream = resource.stream_name();
+            tracing::error!(stream, %error, "storing a former stream failed, so no other stream can take over its logs");
+        }
+    }
 }
 
 /// Keeps the credentials for the buckets of tiered storage up to date. Never ends.
@@ -254,6 +264,11 @@ impl Placements for PodPlacements {
         });
         let shards = |placed: Vec<_>| placed.iter().filter(is_here).map(|it| it.shard).collect();
         of_set.map(|(stream, placed)| (stream, shards(placed))).collect()
+    }
+
+    fn resource_name(&self, stream: StreamUid) -> Option<String> {
+        let found = self.streams.select(|it| stream_uid(it) == Some(stream.0)).pop()?;
+        found.resource.metadata.name.clone()
     }
 
     fn changes(&self) -> watch::Receiver<u64> {

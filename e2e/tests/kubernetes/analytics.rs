@@ -42,7 +42,7 @@ spec:
 "#;
 
 /// Starts the application with streams of its own.
-fn start(fixture: &Fixture, name: &str) {
+pub(crate) fn start(fixture: &Fixture, name: &str) {
     let mut yaml = APPLICATION.replace("NAME", name);
     for result in RESULTS {
         fixture.apply(&format!("{name}-{result}"), "{shardCount: 1, pool: results}");

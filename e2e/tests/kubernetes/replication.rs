@@ -1,10 +1,12 @@
 //! The suite `replication`: streams with three replicas on three nodes, each volume with a file system of its own.
 
+mod backup;
 mod capacity;
 mod faults;
 mod history;
 mod outages;
 mod products;
+mod restores;
 mod tiers;
 mod upgrade;
 

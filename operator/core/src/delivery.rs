@@ -151,7 +151,7 @@ fn conflict(
         return Some(invalid(why));
     }
     let source = observed.stream.as_ref().filter(|_| named_source(stream).is_none())?;
-    foreign_stream(source, "DeliveryStream", &stream.metadata)
+    foreign_stream(source, "DeliveryStream", stream)
 }
 
 /// The name of the source Stream in the spec; `None` for DirectPut.

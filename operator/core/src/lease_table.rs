@@ -28,7 +28,7 @@ pub fn decide_lease_table<'a>(
         |conditions| LeaseTableStatus { observed_generation: Some(generation), conditions };
     let outage = stream.and_then(|stream| stream_outage(stream, reasons::PODS_NOT_READY));
     if let Some(refusal) =
-        refusal(table, all).or_else(|| foreign_stream(stream?, "LeaseTable", &table.metadata))
+        refusal(table, all).or_else(|| foreign_stream(stream?, "LeaseTable", table))
     {
         return WorkloadDecision::only_status(
             status(report_refusal((before, before), refusal, outage, generation, now)),

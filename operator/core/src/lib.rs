@@ -26,6 +26,7 @@ pub use analytics::flink::{
     decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
     snapshot_trigger,
 };
+pub use analytics::sql::{adopt_claim, has_outdated_claim_template};
 pub use changes::ObjectChange;
 pub use delivery::has_named_source;
 pub use difference::first_difference;
@@ -36,9 +37,9 @@ pub use obstacles::{Obstacles, UnreadyPod};
 pub use pod_owners::{Children, is_orphaning, is_ours};
 pub use status::report_rejection;
 pub use stream::{
-    BoundClaim, Decision, Finalizer, Observed, PodAnswer, PodCheck, PodLogs, PodReply, PodRestart,
-    Removal, RestartKind, SHARDS_FIELDS, ShardAction, ShardFailure, ShardRequest, SpecEdit,
-    VolumeClaims, decide, failure_reason, has_replicas, is_owner, owners,
+    BoundClaim, Decision, Finalizer, FormerStreams, Observed, PodAnswer, PodCheck, PodLogs,
+    PodReply, PodRestart, Removal, RestartKind, SHARDS_FIELDS, ShardAction, ShardFailure,
+    ShardRequest, SpecEdit, VolumeClaims, decide, failure_reason, has_replicas, is_owner, owners,
 };
 pub use unreconciled::{uninstalled, unreadable};
 pub use workload::{Workload, WorkloadDecision, WorkloadObserved};

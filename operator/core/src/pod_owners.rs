@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use resource_rules::identity::{Identified, annotated_uid};
 use resource_rules::names::FIELD_MANAGER;
 use resources::Stream;
 use resources::conditions::{ConditionState, reasons, types};
@@ -55,10 +56,14 @@ pub(crate) fn foreign_object<'a>(
 pub(crate) fn foreign_stream(
     storage: &Stream,
     kind: &str,
-    resource: &ObjectMeta,
+    resource: &impl Identified,
 ) -> Option<ConditionState> {
     let owners = storage.metadata.owner_references.as_deref().unwrap_or_default();
-    if owners.iter().any(|owner| Some(&owner.uid) == resource.uid.as_ref()) {
+    // A restore from a backup removes the owners.
+    let is_restored =
+        owners.is_empty() && annotated_uid(&storage.metadata) == Some(resource.first_uid());
+    let resource = resource.meta();
+    if is_restored || owners.iter().any(|owner| Some(&owner.uid) == resource.uid.as_ref()) {
         return None;
     }
     let name = storage.metadata.name.as_deref().unwrap_or_default();

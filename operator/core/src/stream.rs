@@ -21,6 +21,7 @@ mod replicas;
 mod requests;
 mod restarts;
 mod shard_count;
+mod volume_restore;
 mod volume_size;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +29,7 @@ use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use model::{ShardId, ShardLoad, ShardState, UnixMillis};
+use resource_rules::identity::Identified;
 use resource_rules::tiered_storage::require_bucket;
 use resource_rules::{Topology, names, secret_names, validate};
 use resources::conditions::{ConditionState, reasons, types};
@@ -45,7 +47,9 @@ use condition_states::{condition_states, outage};
 use plan::{Plan, continue_reshard};
 pub use removal::Removal;
 use removal::{delete, former_objects};
-pub use requests::{PodAnswer, PodLogs, PodReply, ShardAction, ShardRequest, failure_reason};
+pub use requests::{
+    FormerStreams, PodAnswer, PodLogs, PodReply, ShardAction, ShardRequest, failure_reason,
+};
 pub use restarts::{PodRestart, RestartKind, has_replicas};
 pub use shard_count::{SHARDS_FIELDS, SpecEdit, is_owner};
 pub use volume_size::BoundClaim;
@@ -161,6 +165,8 @@ pub struct VolumeClaims {
     pub all: usize,
     /// The number of deleted claims that still exist, because a pod uses them.
     pub deleting: usize,
+    /// The number of pods up to the last one with a claim that is not deleted.
+    pub pods: u32,
 }
 
 /// The next changes for a stream.
@@ -179,6 +185,10 @@ pub struct Decision {
     /// A change of the spec. The operator writes it together with the finalizer, or when there is
     /// nothing else to change.
     pub edit: Option<SpecEdit>,
+    /// A new value of the annotation with the identity. The operator writes it like `edit`.
+    pub identity: Option<String>,
+    /// The text of a warning event.
+    pub warning: Option<String>,
     pub finalizer: Finalizer,
     /// Objects to delete.
     pub removal: Option<Removal>,
@@ -277,7 +287,13 @@ pub fn decide(
     if !finalizers.into_iter().any(|name| name == names::FINALIZER) {
         // The next check continues with the finalizer in place.
         let edit = shard_count::for_new_stream(stream, &valid);
-        return Decision { status, edit, finalizer: Finalizer::Add, ..Decision::default() };
+        return Decision {
+            status,
+            edit,
+            identity: missing_identity(stream),
+            finalizer: Finalizer::Add,
+            ..Decision::default()
+        };
     }
 
     let former = former_objects(stream, observed);
@@ -314,6 +330,8 @@ pub fn decide(
         false => shard_count::missing(stream, &plan),
     };
     let finished = lost_shards::finished_annotation(stream, &plan.topology, observed);
+    // A restore has yet to read it.
+    let finished = finished.filter(|_| plan.phase != "CREATING");
     let edit = edit.or(finished.map(SpecEdit::RemoveAnnotation));
     let checked_shards = checked_shards(&plan.topology, observed);
     let restart = restarts::next(stream, &plan.topology, &set.evictions, observed, settings)
@@ -332,10 +350,18 @@ pub fn decide(
         status,
         finalizer: Finalizer::Keep,
         edit: edit.filter(|_| is_status_current),
+        // Its absence marks a copy from an earlier version.
+        identity: missing_identity(stream).filter(|_| !before.shards.is_empty()),
+        warning: plan.warning,
         removal: None,
         restart,
         next: Some(if settled { EXPIRY_PAUSE } else { RETRY_PAUSE }),
     }
+}
+
+/// The owner of a hidden stream writes its identity.
+fn missing_identity(stream: &Stream) -> Option<String> {
+    stream.missing_identity().filter(|_| !stream.has_owner_resource())
 }
 
 fn checked_shards(topology: &Topology, observed: &Observed) -> Vec<(ShardId, Vec<String>)> {

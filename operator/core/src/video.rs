@@ -71,9 +71,7 @@ impl Workload for VideoStream {
         let pods = Pods::of(&observed.children, &observed.obstacles);
         let pod_refusal = foreign.clone().filter(|_| self.needs_pods());
         let refusal = spec_errors(self, settings).or(pod_refusal).map(invalid);
-        if let Some(refusal) =
-            refusal.or_else(|| foreign_stream(media?, "VideoStream", &self.metadata))
-        {
+        if let Some(refusal) = refusal.or_else(|| foreign_stream(media?, "VideoStream", self)) {
             let outage = media.and_then(|media| stream_outage(media, reasons::PODS_NOT_READY));
             let (before, outage) = (&status.conditions, outage.or_else(|| pods.outage()));
             status.conditions = report_refusal((before, before), refusal, outage, generation, now);

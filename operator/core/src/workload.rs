@@ -8,7 +8,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, OwnerReference};
 use kube_core::object::{HasSpec, HasStatus};
 use kube_core::{Resource, ResourceExt};
 use model::UnixMillis;
-use resource_rules::{Admission, secret_names};
+use resource_rules::identity::{Identified, annotation, identity_of};
+use resource_rules::{Admission, names, secret_names};
 use resources::pods::PodSettings;
 use resources::{Stream, StreamSpec};
 use serde::Serialize;
@@ -32,6 +33,7 @@ pub trait Workload:
     + HasSpec<Spec: Serialize>
     + HasStatus<Status: PartialEq>
     + Admission
+    + Identified
     + Clone
 {
     const ROLE: PodRole;
@@ -171,7 +173,7 @@ impl<K: Workload> WorkloadObserved<K> {
 }
 
 /// The change of the hidden stream that stores the records of a resource, if it is missing or differs.
-pub(crate) fn hidden_stream_change<K: Resource<DynamicType = ()>>(
+pub(crate) fn hidden_stream_change<K: Resource<DynamicType = ()> + Identified>(
     resource: &K,
     existing: Option<&Stream>,
     name: &str,
@@ -180,6 +182,11 @@ pub(crate) fn hidden_stream_change<K: Resource<DynamicType = ()>>(
     let mut wanted = Stream::new(name, spec);
     wanted.metadata.namespace = resource.namespace();
     wanted.metadata.owner_references = Some(vec![owner(&K::kind(&()), resource.meta(), true)]);
+    let identity = identity_of(&wanted.metadata, resource.first_uid());
+    wanted.annotations_mut().insert(names::IDENTITY.to_owned(), identity);
+    if let Some(request) = annotation(resource.meta(), names::RESTORE_VOLUMES) {
+        wanted.annotations_mut().insert(names::RESTORE_VOLUMES.to_owned(), request.to_owned());
+    }
     let existing = existing.iter().map(|stream| ("Stream", json!(stream))).collect();
     differing(vec![("Stream", json!(wanted))], &existing).pop()
 }

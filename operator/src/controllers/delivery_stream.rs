@@ -11,7 +11,8 @@ use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use model::{Clock, ShardState, SystemClock, UnixMillis};
 use operator_core::{has_named_source, is_orphaning};
-use resource_rules::{Topology, names, uid};
+use resource_rules::identity::Identified;
+use resource_rules::{Topology, names};
 use resources::{DeliveryStream, Stream};
 use wire::LEASE;
 
@@ -146,7 +147,7 @@ async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), 
     let source = find_source(stream, parts);
     let source = source.filter(|source| source.metadata.deletion_timestamp.is_none());
     let Some(source) = source else { return Ok(()) };
-    let (Some(shards), Some(uid)) = (StreamLocation::of(&source), uid(&stream.metadata)) else {
+    let (Some(shards), Some(uid)) = (StreamLocation::of(&source), stream.first_id()) else {
         return Ok(());
     };
     let topology = source.status.as_ref().map(Topology::of).transpose();

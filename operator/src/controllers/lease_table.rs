@@ -36,6 +36,8 @@ impl Reconciler for LeaseTables {
         if table.metadata.deletion_timestamp.is_some() {
             return Ok((Action::await_change(), Outcome::Unchanged));
         }
+        let identified = parts.identify(table).await?;
+        let table = identified.as_ref().unwrap_or(table);
         let stream = ObjectRef::new(&names::table_stream(&table.name_any()))
             .within(&table.namespace().unwrap_or_default());
         let (stream, all, now) =

@@ -16,8 +16,9 @@ use kube::{Client, Resource, ResourceExt};
 use model::{Clock, SystemClock, UnixMillis};
 use operator_core::manifests::Settings;
 use operator_core::{ObjectChange, report_rejection};
+use resource_rules::identity::Identified;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::execute::{self, ExecuteError};
@@ -201,9 +202,30 @@ impl ControllerParts {
         Ok(())
     }
 
+    /// Stores the identity of a resource in its status or its annotation. Returns the changed resource.
+    pub(super) async fn identify<K: Kind + Identified>(
+        &self,
+        resource: &K,
+    ) -> Result<Option<K>, ExecuteError> {
+        let api = self.api(resource);
+        let changed = if let Some(uid) = resource.missing_restored_uid() {
+            let metadata = json!({"resourceVersion": resource.resource_version()});
+            let patch = Patch::Merge(json!({"metadata": metadata, "status": {"restoredUid": uid}}));
+            api.patch_status(&resource.name_any(), &execute::params(), &patch)
+                .await
+                .map_err(ExecuteError::Status)?
+        } else if let Some(identity) = resource.missing_identity() {
+            execute::set_identity(&api, resource, &identity).await?
+        } else {
+            return Ok(None);
+        };
+        self.count_write(K::LABEL);
+        Ok(Some(changed))
+    }
+
     /// Adds or removes the finalizer. After it is added, the next reconcile continues at once.
     pub(super) async fn set_finalizer<K: Kind>(&self, resource: &K, is_wanted: bool) -> Reconciled {
-        execute::set_finalizer(&self.api(resource), resource, is_wanted, None).await?;
+        execute::set_finalizer(&self.api(resource), resource, is_wanted, (None, None)).await?;
         self.count_write(K::LABEL);
         let action =
             if is_wanted { Action::requeue(Duration::ZERO) } else { Action::await_change() };

@@ -183,6 +183,8 @@ async fn carry_out(
         checked_shards,
         mut status,
         edit,
+        identity,
+        warning,
         finalizer,
         removal,
         restart,
@@ -194,8 +196,13 @@ async fn carry_out(
     }
     if finalizer != Finalizer::Keep {
         let wanted = finalizer == Finalizer::Add;
-        let written =
-            execute::set_finalizer(&ctx.parts.api(stream), stream, wanted, edit.as_ref()).await?;
+        let written = execute::set_finalizer(
+            &ctx.parts.api(stream),
+            stream,
+            wanted,
+            (edit.as_ref(), identity.as_deref()),
+        )
+        .await?;
         ctx.memory.succeeded(stream);
         let Some(written) = written else {
             // The finalizer was removed before. Other finalizers may still delay the deletion.
@@ -244,7 +251,11 @@ async fn carry_out(
         Some(edit) => Some(execute::edit_spec(&ctx.parts.client, stream, &edit).await?),
         None => None,
     };
-    let written = written.or(edited);
+    let mut written = written.or(edited);
+    if let Some(identity) = identity.filter(|_| written.is_none()) {
+        written = Some(execute::set_identity(&ctx.parts.api(stream), stream, &identity).await?);
+    }
+    notes.extend(warning.map(Note::without_records));
     let is_changed = written.is_some() || !applied.is_empty();
     if let Some(written) = written {
         ctx.parts.count_write(Stream::LABEL);

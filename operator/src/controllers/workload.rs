@@ -53,6 +53,8 @@ pub(super) async fn reconcile<K: Kind + Workload>(
     all: &Store<DeserializeGuard<K>>,
     stream: Option<Stream>,
 ) -> Reconciled {
+    let identified = Box::pin(parts.identify(resource)).await?.map(Box::new);
+    let resource = identified.as_deref().unwrap_or(resource);
     let (namespace, set) = (&resource.namespace().unwrap_or_default(), resource.stateful_set());
     let lookups = child_names(&set).map(|(kind, name)| async move {
         let object = parts.child(namespace, kind, &name).await?;

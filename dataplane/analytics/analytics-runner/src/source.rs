@@ -147,21 +147,27 @@ impl InputReader {
                 let mut first_new = (Offset(0), UnixMillis(0));
                 if let Some(Resume { delivered, position, checkpoint }) = &self.resume {
                     let oldest = handle.start_offset().await?;
-                    let known = position.as_ref().filter(|known| known.stream == stream.uid.0);
+                    // A position may be beyond the records that a restore has brought back.
+                    let end = match stream.origin_of(shard.id) {
+                        Some(_) => handle.offset_at(UnixMillis(u64::MAX)).await?,
+                        None => Offset(u64::MAX),
+                    };
+                    let known = position.as_ref().filter(|known| stream.continues(known.stream));
                     let first = match known.map(|known| known.shards.get(&shard.id.0)) {
                         // The stream is new for the application.
                         None => handle.offset_at(self.from.max(*delivered)).await?,
                         // The shard was created later.
                         Some(None) => oldest,
-                        Some(Some(offset)) => Offset(*offset),
+                        Some(Some(offset)) => Offset(*offset).min(end),
                     };
                     first_new = (first, *delivered);
                     next = next.min(first);
                     let retention = Duration::from_hours(stream.settings.retention_hours.into());
                     let is_old = self.from.saturating_add(retention) < now;
-                    match checkpoint.as_ref().filter(|known| known.stream == stream.uid.0) {
+                    match checkpoint.as_ref().filter(|known| stream.continues(known.stream)) {
                         Some(known) => {
-                            next = Offset(known.shards.get(&shard.id.0).copied().unwrap_or(0));
+                            next = Offset(known.shards.get(&shard.id.0).copied().unwrap_or(0))
+                                .min(end);
                             self.is_incomplete |= next < oldest.min(first);
                         }
                         None => {

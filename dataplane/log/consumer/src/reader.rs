@@ -90,7 +90,12 @@ impl ConsumerNames {
     /// The shard does not respond.
     pub async fn restored_start(&self, shard: &ShardHandle) -> Result<Option<Start>, AppendError> {
         let Some(alias) = &self.alias else { return Ok(None) };
-        let millis = shard.checkpoint(&shard::restored_start(alias)).await?;
+        // A consumer that was restored together with the log has kept its name.
+        let millis = match shard.checkpoint(&shard::alias_checkpoint(&self.position, alias)).await?
+        {
+            None => shard.checkpoint(&shard::restored_start(alias)).await?,
+            own => own,
+        };
         Ok(millis.map(|it| Start::At(UnixMillis(it.0))))
     }
 

@@ -79,6 +79,7 @@ struct LogThread {
 
 enum Job {
     Open(Box<OpenJob>),
+    Stop { directory: PathBuf, reply: oneshot::Sender<()> },
     Delete { directory: PathBuf, reply: oneshot::Sender<io::Result<()>> },
     List { reply: oneshot::Sender<Vec<ShardHandle>> },
     CloseAll { reply: oneshot::Sender<()> },
@@ -166,6 +167,14 @@ impl Engine {
         let job =
             |reply| Job::Open(Box::new(OpenJob { directory, mode, first_head, options, reply }));
         self.ask(thread, job).await
+    }
+
+    /// Stops the shard in `directory` if it runs. Its log stays.
+    pub async fn stop(&self, directory: PathBuf) {
+        let thread = self.place(&directory);
+        // After a shutdown, no shard runs.
+        let _ = self.ask(thread, |reply| Job::Stop { directory: directory.clone(), reply }).await;
+        self.placed().remove(&directory);
     }
 
     /// Stops the shard in `directory` if it runs, and deletes its log if there is one.
@@ -347,6 +356,10 @@ async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receive
                     }
                 }
                 thread.open_all(opens).await;
+            }
+            Job::Stop { directory, reply } => {
+                thread.close(&directory).await;
+                let _ = reply.send(());
             }
             Job::Delete { directory, reply } => {
                 thread.close(&directory).await;

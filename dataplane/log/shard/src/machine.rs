@@ -14,7 +14,7 @@ use model::{Offset, UnixMillis};
 use serde::{Deserialize, Serialize};
 use tier::{Change, Manifest};
 
-/// The maximum number of checkpoints of one shard. It bounds the size of the image. A delivery stream has three
+/// The maximum number of checkpoints of one shard. It bounds the size of the image. A delivery stream has four
 /// checkpoints.
 pub const CONSUMERS_MAX: usize = 1_024;
 /// The maximum number of leases of a replicated shard. Together with all checkpoints, they fit into the image.

@@ -2,7 +2,7 @@
 
 mod refresh;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -51,6 +51,7 @@ pub struct ShardPlacement {
 }
 
 type ByName<K> = BTreeMap<StreamName, Cached<K>>;
+type OnRemoval<K> = Box<dyn Fn(&K) + Send + Sync>;
 
 /// All resources of one kind, in one namespace or in all namespaces.
 pub struct ResourceCache<K: CatalogResource> {
@@ -62,6 +63,7 @@ pub struct ResourceCache<K: CatalogResource> {
     changes: watch::Sender<u64>,
     copy: Option<PathBuf>,
     comparisons: Comparisons,
+    on_removal: OnRemoval<K>,
 }
 
 /// The catalog cannot be read when the process starts.
@@ -88,6 +90,20 @@ impl<K: CatalogResource> ResourceCache<K> {
         namespace: Option<&str>,
         directory: Option<&Path>,
     ) -> Result<Arc<ResourceCache<K>>, WatchError> {
+        ResourceCache::start_with(client, namespace, directory, Box::new(|_| {})).await
+    }
+
+    /// The same as [`start`](Self::start). `on_removal` gets each resource that the API server no longer has, before the
+    /// cache and its copy forget it.
+    ///
+    /// # Errors
+    /// See [`WatchError`].
+    pub async fn start_with(
+        client: Client,
+        namespace: Option<&str>,
+        directory: Option<&Path>,
+        on_removal: OnRemoval<K>,
+    ) -> Result<Arc<ResourceCache<K>>, WatchError> {
         let cache = Arc::new(ResourceCache {
             client,
             namespace: namespace.map(str::to_owned),
@@ -95,6 +111,7 @@ impl<K: CatalogResource> ResourceCache<K> {
             changes: watch::Sender::new(0),
             copy: directory.map(|directory| directory.join(format!("{}.json", K::STORE))),
             comparisons: Comparisons::default(),
+            on_removal,
         });
         let copied = match &cache.copy {
             Some(file) => copy::read(file).map_err(WatchError::Copy)?,
@@ -262,6 +279,9 @@ impl<K: CatalogResource> ResourceCache<K> {
                 Some(Ok(Event::Init)) => listed.clear(),
                 Some(Ok(Event::InitApply(resource))) => listed.extend(parsed(resource)),
                 Some(Ok(Event::InitDone)) => {
+                    let uids: HashSet<_> = listed.iter().map(ResourceExt::uid).collect();
+                    let removed = self.select(|it| !uids.contains(&it.uid()));
+                    removed.iter().for_each(|it| (self.on_removal)(&it.resource));
                     if !*ready.borrow() {
                         self.remove_newer_than(&listed);
                     }
@@ -275,6 +295,7 @@ impl<K: CatalogResource> ResourceCache<K> {
                 }
                 Some(Ok(Event::Delete(resource))) => {
                     if let Some(resource) = parsed(resource) {
+                        (self.on_removal)(&resource);
                         self.remove(&resource);
                     }
                 }

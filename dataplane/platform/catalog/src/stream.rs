@@ -201,6 +201,12 @@ impl Stream {
             && self.shards.owners().len() == 0
     }
 
+    /// True if positions in the stream with this uid are valid here: it is this stream, or was restored into it.
+    #[must_use]
+    pub fn continues(&self, uid: u64) -> bool {
+        self.uid.0 == uid || self.origins.iter().any(|origin| origin.uid() == Some(uid))
+    }
+
     /// The earlier stream that wrote the records of a restored shard.
     #[must_use]
     pub fn origin_of(&self, shard: ShardId) -> Option<&StreamOrigin> {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use catalog::{Entries, Store};
 use kube_core::ResourceExt;
 use model::{StreamName, StreamUid, UnixMillis};
+use resource_rules::identity::Identified;
 use resource_rules::{application_version, application_version_hash, names, requested_version};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AnalyticsAppSpec, AppState, ApplicationStatus};
@@ -83,6 +84,10 @@ stored!(Application);
 impl CatalogResource for AnalyticsApp {
     type Entry = Application;
     const STORE: &'static str = "applications";
+
+    fn id(&self) -> Option<u64> {
+        self.first_id()
+    }
 
     fn to_entry(&self, header: Header) -> Result<Application, String> {
         let changed = self.status.as_ref().and_then(|status| status.application_changed.as_ref());

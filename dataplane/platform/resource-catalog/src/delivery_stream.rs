@@ -7,6 +7,7 @@ use catalog::{Entries, Store};
 use model::guid::{guid, guid_of};
 use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::delivery::{DeliverySettings, SettingsHashes, destination_version};
+use resource_rules::identity::Identified;
 use resource_rules::{SpecError, delivery_settings, fixed_in_delivery_stream, names};
 use resources::delivery_stream::DeliveryStreamSpec;
 use serde::{Deserialize, Serialize};
@@ -160,6 +161,10 @@ stored!(DeliveryStream);
 impl CatalogResource for resources::DeliveryStream {
     type Entry = DeliveryStream;
     const STORE: &'static str = "delivery-streams";
+
+    fn id(&self) -> Option<u64> {
+        self.first_id()
+    }
 
     fn to_entry(&self, header: Header) -> Result<DeliveryStream, String> {
         let status = self.status.as_ref();

@@ -63,6 +63,11 @@ pub trait CatalogResource:
     /// Changes the spec and the annotations so that they describe `entry`.
     fn write(&mut self, entry: &Self::Entry);
 
+    /// The id of the entry.
+    fn id(&self) -> Option<u64> {
+        resource_rules::uid(self.meta())
+    }
+
     /// The name in the AWS API.
     fn aws_name(&self) -> String {
         aws_only::read(self).remove(Self::NAME_MEMBER).unwrap_or_else(|| self.name_any())
@@ -111,7 +116,7 @@ pub trait CatalogResource:
         let metadata = self.meta();
         self.to_entry(Header {
             name: self.aws_name().parse().map_err(|error| format!("name: {error}"))?,
-            uid: StreamUid(resource_rules::uid(metadata).ok_or("metadata.uid is no UUID")?),
+            uid: StreamUid(self.id().ok_or("metadata.uid is no UUID")?),
             // Every known API server uses a number. The version is compared here, and returned unchanged.
             version: self.resource_version().and_then(|it| it.parse().ok()).unwrap_or_default(),
             created: metadata.creation_timestamp.as_ref().map(millis).unwrap_or_default(),

@@ -5,6 +5,7 @@ use std::fmt;
 
 use catalog::{Entries, Store};
 use model::{StreamName, StreamUid, UnixMillis};
+use resource_rules::identity::Identified;
 use resources::video_stream::VideoStreamSpec;
 use serde::{Deserialize, Serialize};
 
@@ -89,6 +90,10 @@ impl CatalogResource for resources::VideoStream {
     type Entry = VideoStream;
     const STORE: &'static str = "video-streams";
     const NAME_MEMBER: &'static str = "StreamName";
+
+    fn id(&self) -> Option<u64> {
+        self.first_id()
+    }
 
     fn to_entry(&self, header: Header) -> Result<VideoStream, String> {
         Ok(VideoStream {

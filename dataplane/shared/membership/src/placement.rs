@@ -18,11 +18,17 @@ pub struct Placement {
     pub confirmed_version: u64,
     /// The replica that goes on alone in this generation, because most others are lost.
     pub survivor: Option<MemberId>,
+    /// After a restore from volumes, the only replica that may begin an election, or [`NO_CANDIDATE`](Self::NO_CANDIDATE).
+    /// Volumes are copied at different times, so a majority can lack entries that another replica has committed.
+    pub only_candidate: Option<MemberId>,
     /// The pod that should lead. Only catalogs have it here: the status of a resource has it as the pod of the shard.
     pub preferred_leader: Option<String>,
 }
 
 impl Placement {
+    /// No member has this id.
+    pub const NO_CANDIDATE: MemberId = 0;
+
     /// The placement of a shard whose log is on `pod` and has not been replicated.
     #[must_use]
     pub fn of_single(log: u64, pod: String) -> Placement {

@@ -7,6 +7,7 @@ pub mod bindings;
 mod bucket_location;
 pub mod delivery;
 mod hidden_streams;
+pub mod identity;
 mod manifest;
 pub mod names;
 mod references;

@@ -16,6 +16,10 @@ pub const FINALIZER: &str = "leat.dev/finalizer";
 pub const ABANDON_SHARDS: &str = "leat.dev/abandon-shards";
 /// The annotation of a Stream with the numbers of shards that go on from one replica, because most others are lost.
 pub const RECOVER_SHARDS: &str = "leat.dev/recover-shards";
+/// The annotation with the [identity](crate::identity) of a resource: `NAMESPACE/NAME/UID`.
+pub const IDENTITY: &str = "leat.dev/identity";
+/// The annotation with a user's [request](crate::identity::VolumeRequest) about the volumes of a new stream.
+pub const RESTORE_VOLUMES: &str = "leat.dev/restore-volumes";
 
 /// The maximum length of a StatefulSet's name. Kubernetes appends a hash to the name and stores the
 /// result in a label of the pods, which can have 63 characters.

@@ -102,7 +102,10 @@ pub fn stream_uid(stream: &Stream) -> Option<u64> {
 /// The same id for any resource.
 #[must_use]
 pub fn uid(metadata: &ObjectMeta) -> Option<u64> {
-    let uid = metadata.uid.as_deref()?;
+    id_of(metadata.uid.as_deref()?)
+}
+
+pub(crate) fn id_of(uid: &str) -> Option<u64> {
     let digits: String = uid.chars().filter(|c| *c != '-').take(16).collect();
     let is_hex = digits.len() == 16 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     is_hex.then(|| u64::from_str_radix(&digits, 16).ok()).flatten()
@@ -140,6 +143,7 @@ fn encode_placement(placement: &Placement, pod: &str) -> StreamShardPlacement {
         complete: placement.is_complete,
         confirmed_version: placement.confirmed_version,
         survivor: placement.survivor.map(id),
+        only_candidate: placement.only_candidate.map(id),
     }
 }
 
@@ -158,6 +162,8 @@ fn decode_placement(stored: &StreamShardPlacement, pod: &str) -> Result<Placemen
         confirmed_version: stored.confirmed_version,
         survivor: id(&stored.survivor)
             .map_err(|_| "placement.survivor is not a hexadecimal number")?,
+        only_candidate: id(&stored.only_candidate)
+            .map_err(|_| "placement.onlyCandidate is not a hexadecimal number")?,
         preferred_leader: None,
     })
 }

@@ -127,6 +127,9 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
     if let Err(what) = spec.restore_from.iter().try_for_each(|it| check_restore_from(it, origins)) {
         errors.refuse("spec.restoreFrom", what);
     }
+    if let Err(what) = crate::identity::VolumeRequest::of(&stream.metadata) {
+        errors.refuse("metadata.annotations[leat.dev/restore-volumes]", what);
+    }
     let policy = spec.resource_policy.as_deref().map(Policy::parse).transpose();
     let policy = policy.unwrap_or_else(|error| {
         errors.refuse("spec.resourcePolicy", error.to_string());
@@ -183,7 +186,8 @@ pub fn check_restore_from(wanted: &str, origins: &[StreamOrigin]) -> Result<(), 
     if !is_name(wanted) && !StreamOrigin::stream_of(wanted).is_some_and(is_name) {
         return Err("name a stream, or its folder NAME-ID; the path before it is the prefix in tieredStorage".into());
     }
-    match origins.last().map(|origin| &*origin.folder) {
+    let in_bucket = origins.last().filter(|origin| origin.version_on_volumes.is_none());
+    match in_bucket.map(|origin| &*origin.folder) {
         Some(folder) if folder != wanted && StreamOrigin::stream_of(folder) != Some(wanted) => {
             Err(format!(
                 "the stream was restored from {folder}; remove the field, or create another Stream"

@@ -354,6 +354,10 @@ pub struct AnalyticsAppStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
 
+    /// After a restore from a backup: the uid that the resource had at first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored_uid: Option<String>,
+
     /// STARTING, RUNNING, STOPPING, FORCE_STOPPING, READY (stopped), UPDATING, AUTOSCALING,
     /// ROLLING_BACK or DELETING, as ApplicationStatus in the AWS API.
     #[serde(skip_serializing_if = "Option::is_none")]

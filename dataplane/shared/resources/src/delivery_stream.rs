@@ -463,6 +463,10 @@ pub struct DeliveryStreamStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
 
+    /// After a restore from a backup: the uid that the resource had at first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored_uid: Option<String>,
+
     /// CREATING, CREATING_FAILED, ACTIVE, DELETING or DELETING_FAILED, as DeliveryStreamStatus in
     /// the AWS API.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -414,6 +414,9 @@ pub struct StreamShardPlacement {
     /// After a forced recovery: the id of the remaining replica, in hexadecimal digits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub survivor: Option<String>,
+    /// During a restore from volumes: the id of the only replica that may become the leader, or 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub only_candidate: Option<String>,
 }
 
 /// The state of a shard.
@@ -468,9 +471,34 @@ pub struct StreamOrigin {
     /// Its data keys.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub data_keys: Vec<StreamDataKey>,
+    /// If its logs were found on the volumes: the version of its last settings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version_on_volumes: Option<u64>,
 }
 
 impl StreamOrigin {
+    /// The origin of a stream that takes over the logs of `former`.
+    #[must_use]
+    pub fn on_volumes(former: &Stream, id: u64) -> StreamOrigin {
+        let status = former.status.clone().unwrap_or_default();
+        let version = former.metadata.resource_version.as_ref().and_then(|it| it.parse().ok());
+        let version =
+            StreamOrigin::version_base(&status.origins).saturating_add(version.unwrap_or(0));
+        StreamOrigin {
+            folder: format!("{}-{id:016x}", former.stream_name()),
+            next_shard: status.next_shard,
+            data_keys: status.data_keys,
+            version_on_volumes: Some(version),
+        }
+    }
+
+    /// Replicas keep the settings with the highest version, and versions begin anew in another cluster. So the settings of
+    /// a restored stream count on from this version.
+    #[must_use]
+    pub fn version_base(origins: &[StreamOrigin]) -> u64 {
+        origins.last().and_then(|origin| origin.version_on_volumes).unwrap_or(0)
+    }
+
     fn parse(folder: &str) -> Option<(&str, u64)> {
         let (name, id) = folder.rsplit_once('-').filter(|(_, id)| id.len() == 16)?;
         Some((name, u64::from_str_radix(id, 16).ok()?))
@@ -502,6 +530,12 @@ impl Stream {
     pub fn has_owner_resource(&self) -> bool {
         let mut owners = self.metadata.owner_references.iter().flatten();
         owners.any(|owner| matches!(&*owner.kind, "DeliveryStream" | "LeaseTable" | "VideoStream"))
+    }
+
+    /// True for the storage of video streams and lease tables, which do not follow a shard to its children.
+    #[must_use]
+    pub fn has_fixed_shards(&self) -> bool {
+        self.stores_video() || self.stores_table()
     }
 
     /// True for the hidden stream of a LeaseTable.

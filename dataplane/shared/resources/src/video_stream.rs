@@ -377,6 +377,10 @@ pub struct VideoStreamStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
 
+    /// After a restore from a backup: the uid that the resource had at first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored_uid: Option<String>,
+
     /// CREATING, ACTIVE, UPDATING or DELETING, as Status in the AWS API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,

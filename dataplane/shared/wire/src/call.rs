@@ -118,6 +118,8 @@ pub enum Call {
     },
     /// Read the shards with which the stream of this pending shard is restored.
     PlanRestore(ShardRef),
+    /// List the former streams on the pod's volume that had the name of this stream. The shard is ignored.
+    ListFormerStreams(ShardRef),
     /// Pass a message from the replica on the calling pod to the replica of the same log.
     Deliver {
         from: String,
@@ -166,6 +168,7 @@ mod kind {
     pub(super) const SOURCE_POSITION: u8 = 23;
     pub(super) const SET_SOURCE_POSITION: u8 = 24;
     pub(super) const PLAN_RESTORE: u8 = 25;
+    pub(super) const LIST_FORMER_STREAMS: u8 = 26;
 }
 
 const BODY_BYTES: usize = 64;
@@ -180,7 +183,7 @@ impl Call {
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
             Call::SourcePosition(_) | Call::SetSourcePosition { .. } => SOURCE_POSITION_VERSION,
-            Call::PlanRestore(_) => RESTORE_VERSION,
+            Call::PlanRestore(_) | Call::ListFormerStreams(_) => RESTORE_VERSION,
             _ => 1,
         }
     }
@@ -287,6 +290,7 @@ impl Call {
                 body
             }
             Call::PlanRestore(shard) => of(kind::PLAN_RESTORE, shard),
+            Call::ListFormerStreams(shard) => of(kind::LIST_FORMER_STREAMS, shard),
             Call::SourcePosition(shard) => of(kind::SOURCE_POSITION, shard),
             Call::SetSourcePosition { shard, holder, position } => {
                 let mut body = of(kind::SET_SOURCE_POSITION, shard);
@@ -309,7 +313,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::PLAN_RESTORE).contains(&kind) {
+    if !(kind::HELLO..=kind::LIST_FORMER_STREAMS).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -377,6 +381,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::GET_TIER_STATUS => Call::GetTierStatus(shard),
         kind::PREFETCH => Call::Prefetch { shard, from: Offset(get_u64(body)?) },
         kind::PLAN_RESTORE => Call::PlanRestore(shard),
+        kind::LIST_FORMER_STREAMS => Call::ListFormerStreams(shard),
         kind::SOURCE_POSITION => Call::SourcePosition(shard),
         kind::SET_SOURCE_POSITION => {
             let (holder, position) = (get_u64(body)?, get_text(body, SOURCE_POSITION_BYTES_MAX)?);

@@ -32,7 +32,7 @@ const SIZES_VERSION: u16 = 3;
 pub const TIER_VERSION: u16 = 4;
 /// The version that added [`Call::SetSourcePosition`].
 pub const SOURCE_POSITION_VERSION: u16 = 5;
-/// The version that added [`Call::PlanRestore`].
+/// The version that added [`Call::PlanRestore`] and [`Call::ListFormerStreams`].
 const RESTORE_VERSION: u16 = 6;
 pub const SOURCE_POSITION_BYTES_MAX: usize = 120 << 10;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.

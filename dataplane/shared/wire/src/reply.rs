@@ -53,6 +53,8 @@ pub enum Reply {
     SourcePosition(String),
     /// To `PlanRestore`: the shards, origins and boundaries, as JSON of a stream's status.
     RestorePlan(Bytes),
+    /// To `ListFormerStreams`, as JSON.
+    FormerStreams(Bytes),
     /// To `GetLogInfo`.
     Log(LogInfo),
     /// To `GetSizes`.
@@ -132,6 +134,7 @@ mod kind {
     pub(super) const TIER_STATUS: u8 = 143;
     pub(super) const SOURCE_POSITION: u8 = 144;
     pub(super) const RESTORE_PLAN: u8 = 145;
+    pub(super) const FORMER_STREAMS: u8 = 146;
 }
 
 const BODY_BYTES: usize = 64;
@@ -226,6 +229,11 @@ impl Reply {
                 }
                 body
             }
+            Reply::FormerStreams(streams) => {
+                let mut body = frame(kind::FORMER_STREAMS);
+                put_bytes(&mut body, streams);
+                body
+            }
             Reply::RestorePlan(plan) => {
                 let mut body = frame(kind::RESTORE_PLAN);
                 put_bytes(&mut body, plan);
@@ -300,7 +308,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::RESTORE_PLAN).contains(&kind) {
+    if !(kind::HELLO..=kind::FORMER_STREAMS).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -340,6 +348,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::CHECKPOINT => Reply::Checkpoint(Some(get_offset(body)?)),
         kind::SOURCE_POSITION => Reply::SourcePosition(get_text(body, SOURCE_POSITION_BYTES_MAX)?),
         kind::RESTORE_PLAN => Reply::RestorePlan(get_bytes(body)?),
+        kind::FORMER_STREAMS => Reply::FormerStreams(get_bytes(body)?),
         kind::LOAD if body.is_empty() => Reply::Load(None),
         kind::LOAD => Reply::Load(Some(ShardLoad {
             bytes_per_second: get_u64(body)?,

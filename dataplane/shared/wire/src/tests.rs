@@ -56,6 +56,7 @@ fn call() -> impl Strategy<Value = Call> {
         shard().prop_map(Call::GetLogInfo),
         shard().prop_map(Call::GetSizes),
         shard().prop_map(Call::PlanRestore),
+        shard().prop_map(Call::ListFormerStreams),
         shard().prop_map(Call::SourcePosition),
         (shard(), any::<u64>(), text).prop_map(|(shard, holder, position)| {
             Call::SetSourcePosition { shard, holder, position }
@@ -166,6 +167,7 @@ fn reply() -> impl Strategy<Value = Reply> {
         any::<bool>().prop_map(|is_wanted| Reply::Claimed { is_wanted }),
         proptest::option::of(offset()).prop_map(Reply::Checkpoint),
         bytes().prop_map(Reply::RestorePlan),
+        bytes().prop_map(Reply::FormerStreams),
         "\\PC{0,100}".prop_map(Reply::SourcePosition),
         any::<bool>().prop_map(|refused| Reply::Node { is_io_uring_refused: refused }),
         proptest::option::of(load()).prop_map(Reply::Load),

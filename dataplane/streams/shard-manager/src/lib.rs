@@ -3,7 +3,9 @@
 //! [`ShardManager`] opens, configures and removes the shards of a process. [`Reconciler`] and [`start_scaling`] decide on
 //! them in `leat standalone`. On Kubernetes, the operator decides, and [`Node`] follows it.
 
+mod directories;
 mod engine;
+mod former_streams;
 mod keyring;
 mod manager;
 mod node;
@@ -13,8 +15,10 @@ mod restore;
 mod retention_clock;
 mod tiers;
 
+pub use directories::{shard_directory, stream_directory};
 pub use engine::{EngineSettings, log_options, start_engine};
-pub use manager::{ShardManager, shard_directory, stream_directory};
+pub use former_streams::keep_former_stream;
+pub use manager::ShardManager;
 pub use node::{Node, NodeOptions, Placements};
 pub use on_demand::{ScalingIntervals, start_scaling};
 pub use reconciler::Reconciler;

@@ -1,12 +1,8 @@
 //! Opens, configures and removes the shards of this process.
-//!
-//! ```text
-//!  shards/UID/SHARD/*.segment      the records of a shard
-//! ```
 
 use std::collections::HashMap;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -15,10 +11,15 @@ use catalog::{DataKey, RecordLimits, Settings, Stream};
 use encryption::MasterKeys;
 use futures_util::future::join_all;
 use model::{Shard, ShardId, StreamUid, UnixMillis};
+use resource_rules::identity::FormerStream;
+use resource_rules::stream_uid;
+use resources::StreamOrigin;
 use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
 use shard_log::{FirstHead, OpenMode};
 
-use crate::keyring::{keyring, keyring_of_origin};
+use crate::directories::{shard_directory, stream_directory};
+use crate::former_streams;
+use crate::keyring::{has_newest_key, keyring, keyring_of_restored};
 use crate::restore::{self, RestorePlan};
 use crate::tiers::{StreamFolders, Tiers};
 
@@ -84,10 +85,46 @@ impl ShardManager {
         shard: ShardId,
     ) -> anyhow::Result<FirstHead> {
         anyhow::ensure!(!stream.awaits_restore(), "the shards to restore are not known here yet");
-        match stream.origin_of(shard) {
+        let needs_bucket =
+            |it: &&StreamOrigin| it.version_on_volumes.is_none() || self.has_bucket(stream);
+        match stream.origin_of(shard).filter(needs_bucket) {
             Some(_) => restore::first_head(stream, shard, &self.folders(stream)?).await,
             None => Ok(FirstHead::default()),
         }
+    }
+
+    /// The streams with this resource name that have left logs here.
+    pub(crate) fn former_streams(&self, name: &str) -> anyhow::Result<Vec<FormerStream>> {
+        let describe = |(resource, logs): (resources::Stream, _)| {
+            let origin =
+                StreamOrigin::on_volumes(&resource, stream_uid(&resource).unwrap_or_default());
+            let has_key = has_newest_key(&resource.stream_name().parse()?, &origin, &self.keys);
+            Ok(FormerStream { resource, logs, has_key })
+        };
+        former_streams::list(&self.directory, name)?.into_iter().map(describe).collect()
+    }
+
+    /// Gives a stream the logs that it is restored from, unless it has them already. No shard may be opened before.
+    pub(crate) async fn take_over_logs(&self, stream: &Stream) -> io::Result<()> {
+        let on_volumes = stream.origins.iter().rev().filter(|it| it.version_on_volumes.is_some());
+        for former in on_volumes.filter_map(StreamOrigin::uid).map(StreamUid) {
+            if stream_directory(&self.directory, stream.uid).try_exists()? {
+                break;
+            }
+            let logs = former_streams::logs(&stream_directory(&self.directory, former))?;
+            if logs.is_empty() {
+                continue;
+            }
+            // They still run after a deletion with `--cascade=orphan`.
+            for key in logs.into_iter().map(|id| ShardKey { stream: former, shard: ShardId(id) }) {
+                self.shards.remove(key);
+                self.engine.stop(self.directory_of(key)).await;
+            }
+            self.forget(former);
+            former_streams::rename(&self.directory, former, stream.uid)?;
+            tracing::info!(stream = %stream.name, "took over the logs of the former stream {:016x}", former.0);
+        }
+        Ok(())
     }
 
     fn folders(&self, stream: &Stream) -> anyhow::Result<StreamFolders> {
@@ -221,7 +258,7 @@ impl ShardManager {
                 bytes_max: settings.retention_bytes_per_shard,
             },
             keyring: Arc::new(keyring(stream, &self.keys)),
-            version: stream.version,
+            version: StreamOrigin::version_base(&stream.origins).saturating_add(stream.version),
             placement: None,
             tier: None,
         }
@@ -234,21 +271,11 @@ impl ShardManager {
         stream: &Stream,
         shard: ShardId,
     ) -> ShardOptions {
-        if let Some(origin) = stream.origin_of(shard) {
-            options.keyring = Arc::new(keyring_of_origin(&stream.name, origin, &self.keys));
+        if stream.origin_of(shard).is_some() {
+            options.keyring =
+                Arc::new(keyring_of_restored(stream, shard, &options.keyring, &self.keys));
         }
         let tier = self.tiers.as_ref().and_then(|tiers| tiers.options(stream, shard));
         ShardOptions { placement: stream.placements.get(&shard).cloned(), tier, ..options }
     }
-}
-
-/// The directory with the logs of a stream, below the `directory` of a [`ShardManager`].
-#[must_use]
-pub fn stream_directory(directory: &Path, stream: StreamUid) -> PathBuf {
-    directory.join(format!("{:016x}", stream.0))
-}
-
-#[must_use]
-pub fn shard_directory(directory: &Path, key: ShardKey) -> PathBuf {
-    stream_directory(directory, key.stream).join(format!("{:08}", key.shard.0))
 }

@@ -32,6 +32,11 @@ pub trait Placements: Send + Sync {
     /// The streams that can have shards on this pod, and these shards.
     fn placed_here(&self) -> Vec<(Arc<Stream>, Vec<ShardId>)>;
 
+    /// The name of the resource of a stream, which need not have shards yet.
+    fn resource_name(&self, _: StreamUid) -> Option<String> {
+        None
+    }
+
     fn changes(&self) -> watch::Receiver<u64>;
 }
 
@@ -141,6 +146,10 @@ impl Node {
             if is_deleted || self.0.removed.lock().await.contains(&stream.uid) {
                 continue;
             }
+            if let Err(error) = manager.take_over_logs(&stream).await {
+                tracing::error!(stream = %stream.name, %error, "taking over the logs of a former stream failed");
+                continue;
+            }
             let missing = placed.iter().filter_map(|shard| stream.shards.get(*shard));
             let missing = missing.filter(|shard| {
                 let key = ShardKey { stream: stream.uid, shard: shard.id };
@@ -220,29 +229,10 @@ impl Node {
         found.map(|(stream, _)| stream)
     }
 
-    /// The same, for a new shard.
-    async fn wait_for_stream(
-        &self,
-        shard: ShardRef,
-        changes: &mut watch::Receiver<u64>,
-    ) -> Result<Arc<Stream>, Refusal> {
-        let known = async {
-            loop {
-                changes.mark_unchanged();
-                if let Some(stream) = self.stream_of(shard) {
-                    return Some(stream);
-                }
-                changes.changed().await.ok()?;
-            }
-        };
-        let known = tokio::time::timeout(CATALOG_WAIT_MAX, known).await;
-        known.ok().flatten().ok_or(Refusal::NotHere)
-    }
-
     /// Returns the handle of a shard that the catalog places here, and opens it if it does not run.
     async fn open_placed(&self, shard: ShardRef) -> Result<ShardHandle, Refusal> {
         let mut changes = self.0.options.placements.changes();
-        let stream = self.wait_for_stream(shard, &mut changes).await?;
+        let stream = wait_for(&mut changes, || self.stream_of(shard)).await?;
         if let Some(handle) = self.manager().get(key_of(shard)) {
             return Ok(handle);
         }
@@ -258,6 +248,7 @@ impl Node {
         if let Some(handle) = self.manager().get(key_of(shard)) {
             return Ok(handle);
         }
+        self.manager().take_over_logs(&stream).await.map_err(|error| failed(error.into()))?;
         let mode = OpenMode::Create(LogId((self.0.options.random)()));
         Ok(self.manager().open_with(&stream, known, mode, first_head).await.1)
     }
@@ -266,6 +257,24 @@ impl Node {
     fn running(&self, shard: ShardRef) -> Option<ShardKey> {
         Some(key_of(shard)).filter(|key| self.manager().get(*key).is_some())
     }
+}
+
+/// Waits until the catalog has something new that the operator asks about.
+async fn wait_for<T>(
+    changes: &mut watch::Receiver<u64>,
+    find: impl Fn() -> Option<T>,
+) -> Result<T, Refusal> {
+    let known = async {
+        loop {
+            changes.mark_unchanged();
+            if let Some(found) = find() {
+                return Some(found);
+            }
+            changes.changed().await.ok()?;
+        }
+    };
+    let known = tokio::time::timeout(CATALOG_WAIT_MAX, known).await;
+    known.ok().flatten().ok_or(Refusal::NotHere)
 }
 
 fn failed(error: anyhow::Error) -> Refusal {
@@ -319,7 +328,7 @@ impl Host for Node {
     fn plan_restore(&self, shard: ShardRef) -> Pending<'_, Result<Vec<u8>, Refusal>> {
         Box::pin(async move {
             let NodeOptions { placements, manager, clock, .. } = &self.0.options;
-            let stream = self.wait_for_stream(shard, &mut placements.changes()).await?;
+            let stream = wait_for(&mut placements.changes(), || self.stream_of(shard)).await?;
             let plan = manager.plan_restore(&stream, clock.now()).await.map_err(failed)?;
             let desired_boundaries = encode_boundaries(&plan.boundaries);
             let mut status = StreamStatus {
@@ -329,6 +338,17 @@ impl Host for Node {
             };
             Topology::new(plan.shards).write_to(&mut status);
             serde_json::to_vec(&status).map_err(|error| failed(error.into()))
+        })
+    }
+
+    fn former_streams(&self, shard: ShardRef) -> Pending<'_, Result<Vec<u8>, Refusal>> {
+        Box::pin(async move {
+            let placements = &self.0.options.placements;
+            // A catalog that has the new stream has also seen the end of the former one.
+            let name = || placements.resource_name(StreamUid(shard.stream));
+            let name = wait_for(&mut placements.changes(), name).await?;
+            let streams = self.manager().former_streams(&name).map_err(failed)?;
+            serde_json::to_vec(&streams).map_err(|error| failed(error.into()))
         })
     }
 

@@ -19,7 +19,7 @@ use shard::StateMachine;
 use shard_log::FirstHead;
 use tier::Folder;
 
-use crate::keyring::keyring_of_origin;
+use crate::keyring::has_newest_key;
 use crate::tiers::{StreamFolders, shard_folder};
 
 /// The most folders that an error names.
@@ -85,17 +85,17 @@ pub(crate) async fn plan(
         folder,
         next_shard: earlier.shards.next_id(),
         data_keys: earlier.data_keys.iter().map(StreamDataKey::from).collect(),
+        version_on_volumes: None,
     };
-    if let Some(newest) = earlier.data_keys.last() {
-        ensure!(
-            keyring_of_origin(&stream.name, &origin, keys).keys.contains_key(&newest.number),
-            "the records are encrypted under another master key {}; install the earlier key file. On Kubernetes, also use \
-             the earlier namespace",
-            newest.key_id
-        );
-    }
+    ensure!(
+        has_newest_key(&stream.name, &origin, keys),
+        "the records are encrypted under another master key {}; install the earlier key file. On Kubernetes, also use \
+         the earlier namespace",
+        earlier.data_keys.last().map_or("", |key| &key.key_id)
+    );
     let oldest = earlier.shards.shards().first().map_or(0, |shard| shard.id.0);
     let origins = earlier.origins.into_iter().filter(|it| oldest < it.next_shard).chain([origin]);
+    let origins = origins.map(|it| StreamOrigin { version_on_volumes: None, ..it });
     let (shards, boundaries) = earlier.shards.restored(now).context("the root has no shards")?;
     Ok(RestorePlan { shards, origins: origins.collect(), boundaries })
 }

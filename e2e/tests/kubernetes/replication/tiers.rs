@@ -1,6 +1,6 @@
 //! Tiered storage with three replicas on small volumes.
 
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use e2e::cluster::wait;
 
@@ -75,26 +75,6 @@ async fn a_stream_holds_20_times_its_volumes_through_a_wiped_volume_and_an_outag
         .unwrap();
 }
 
-/// All records with their shards, sequence numbers and times.
-fn records(site: &Site) -> Vec<String> {
-    let mut tail = Command::new(e2e::program());
-    tail.args([
-        "tail",
-        "clicks",
-        "--no-follow",
-        "--json",
-        "--endpoint",
-        &crate::installed().endpoint,
-    ]);
-    tail.env("AWS_ACCESS_KEY_ID", &site.fixture.key.id);
-    let output = tail.env("AWS_SECRET_ACCESS_KEY", &site.fixture.key.secret).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let mut lines =
-        Vec::from_iter(String::from_utf8(output.stdout).unwrap().lines().map(String::from));
-    lines.sort();
-    lines
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_comes_back_from_the_bucket_after_the_loss_of_its_namespace() {
     let mut site = Site::new("restore");
@@ -115,7 +95,7 @@ async fn a_stream_comes_back_from_the_bucket_after_the_loss_of_its_namespace() {
     site.fixture.apply("clicks", &spec("shardCount: 2"));
     site.fixture.wait_for_shards("clicks", 2);
     succeeds(start(&site, &["put", "3"]));
-    let want = records(&site);
+    let want = site.fixture.records("clicks");
     // The name of a shard's root begins with the number of its records.
     let uploaded = |key: &String| key.split('/').nth(3)?.split('-').next()?.parse::<usize>().ok();
     let is_uploaded = || {
@@ -124,11 +104,8 @@ async fn a_stream_comes_back_from_the_bucket_after_the_loss_of_its_namespace() {
     };
     wait("the roots", READY_MAX, is_uploaded).unwrap();
 
-    let (cluster, namespace) =
-        (&crate::installed().cluster, site.fixture.namespace.name().to_owned());
-    cluster.kubectl(&["delete", "namespace", &namespace, "--timeout=300s"]).unwrap();
+    site.fixture.replace_namespace();
     let objects = site.s3.keys("lake").unwrap();
-    cluster.kubectl(&["create", "namespace", &namespace]).unwrap();
     site.create_secret();
     site.fixture.key =
         e2e::cluster::leat::access_key(&site.fixture.namespace, "app", "ClusterRole/leat-edit")
@@ -138,7 +115,7 @@ async fn a_stream_comes_back_from_the_bucket_after_the_loss_of_its_namespace() {
     site.fixture.apply("clicks", &spec("shardCount: 2, restoreFrom: clicks"));
     site.fixture.wait_for_condition(CLICKS, "Ready", &["True"]);
     site.fixture.wait_for_replicas("clicks", 3);
-    assert!(records(&site) == want);
+    assert!(site.fixture.records("clicks") == want);
 
     // Each replica has the list of the earlier objects.
     pods_of(SET).for_each(|pod| site.fixture.replace_volume(&pod));

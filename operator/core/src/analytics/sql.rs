@@ -14,10 +14,10 @@ use resources::conditions::{ConditionState, reasons, types};
 use resources::pods::PodSettings;
 use serde_json::{Value, json};
 
-use crate::changes::differing;
+use crate::changes::{ObjectChange, differing};
 use crate::labels::PodRole;
 use crate::manifests::{NodeSet, Settings, manifests};
-use crate::pod_owners::owner;
+use crate::pod_owners::{is_owned_by, owner};
 use crate::pod_states::{Pods, is_current};
 use crate::status::{
     accepted, degraded, invalid, not_ready, report, report_refusal, state, time, unconfirmed,
@@ -174,6 +174,33 @@ fn node_set(app: &AnalyticsApp, observed: &WorkloadObserved<AnalyticsApp>) -> No
         config_maps: members.iter().flat_map(|member| config_map_names(&member.spec)).collect(),
         ..observed.node_set(app, u32::from(should_run))
     }
+}
+
+/// Makes a restored application the owner of its volume claim, because a restore removes the owners of all objects.
+#[must_use]
+pub fn adopt_claim(app: &AnalyticsApp, claim: &Value) -> Option<ObjectChange> {
+    const KIND: &str = "PersistentVolumeClaim";
+    let Value::Object(metadata) = &claim["metadata"] else { return None };
+    let (name, owners) = (&metadata["name"], [owner("AnalyticsApp", &app.metadata, false)]);
+    let object = json!({
+        "apiVersion": "v1",
+        "kind": KIND,
+        "metadata": {"name": name, "namespace": app.metadata.namespace, "uid": metadata["uid"], "ownerReferences": owners},
+    });
+    let reason = format!("{KIND} {} gets its owner", name.as_str()?);
+    (!metadata.contains_key("ownerReferences")).then_some(ObjectChange {
+        kind: KIND,
+        object,
+        reason,
+    })
+}
+
+/// True for a restored StatefulSet whose claims would belong to the earlier application, so that Kubernetes would delete
+/// them at once. The template of claims cannot be changed.
+#[must_use]
+pub fn has_outdated_claim_template(app: &AnalyticsApp, set: &Value) -> bool {
+    let template = &set["spec"]["volumeClaimTemplates"][0];
+    is_owned_by(set, &app.metadata) && !template.is_null() && !is_owned_by(template, &app.metadata)
 }
 
 fn condition_states(

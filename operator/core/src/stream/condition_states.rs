@@ -71,7 +71,7 @@ fn ready(
     if let Some(objects) = former {
         return not_ready(reasons::FORMER_PODS, format!("waiting for the deletion of {objects}"));
     }
-    if let Some(outage) = outage(stream, &plan.topology, observed) {
+    if let Some(outage) = outage(stream, &plan.topology, observed).filter(|_| !plan.is_restoring) {
         return outage;
     }
     if plan.phase == "CREATING" {

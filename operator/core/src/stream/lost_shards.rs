@@ -15,15 +15,10 @@ use super::{Observed, ShardFailure};
 /// The most shards that the command in a message names.
 const NAMED_MAX: usize = 200;
 
-/// Video streams and lease tables do not follow a shard to its children.
-fn has_fixed_shards(stream: &Stream) -> bool {
-    stream.stores_video() || stream.stores_table()
-}
-
 /// The shards in an annotation that can be replaced.
-fn annotated(stream: &Stream, annotation: &str) -> Option<Vec<ShardId>> {
+pub(super) fn annotated(stream: &Stream, annotation: &str) -> Option<Vec<ShardId>> {
     let numbers = stream.metadata.annotations.as_ref()?.get(annotation)?;
-    let numbers = numbers.split(',').filter(|_| !has_fixed_shards(stream));
+    let numbers = numbers.split(',').filter(|_| !stream.has_fixed_shards());
     Some(numbers.filter_map(|number| number.trim().parse().ok().map(ShardId)).collect())
 }
 
@@ -76,18 +71,27 @@ pub(super) fn finished_annotation(
     })
 }
 
+fn kubectl_arguments(stream: &Stream) -> String {
+    let name = stream.metadata.name.as_deref().unwrap_or_default();
+    format!("stream {name} -n {}", stream.metadata.namespace.as_deref().unwrap_or_default())
+}
+
+/// The command that names these shards in an annotation.
+pub(super) fn command(stream: &Stream, annotation: &str, shards: &[ShardId]) -> String {
+    let numbers: Vec<String> = shards.iter().take(NAMED_MAX).map(|id| id.0.to_string()).collect();
+    format!(
+        "kubectl annotate {} --overwrite {annotation}={}",
+        kubectl_arguments(stream),
+        numbers.join(",")
+    )
+}
+
 /// What a user can do about these shards, whose logs have failed.
 pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -> String {
-    let name = stream.metadata.name.as_deref().unwrap_or_default();
-    let namespace = stream.metadata.namespace.as_deref().unwrap_or_default();
-    let numbers: Vec<String> = shards.iter().take(NAMED_MAX).map(|id| id.0.to_string()).collect();
-    let annotate = |annotation| {
-        let numbers = numbers.join(",");
-        format!("kubectl annotate stream {name} -n {namespace} --overwrite {annotation}={numbers}")
-    };
+    let annotate = |annotation| command(stream, annotation, shards);
     let give_up = "Restore the volume. If it is permanently lost, accept the loss of its records";
-    if has_fixed_shards(stream) {
-        format!("{give_up}: kubectl delete stream {name} -n {namespace}")
+    if stream.has_fixed_shards() {
+        format!("{give_up}: kubectl delete {}", kubectl_arguments(stream))
     } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
         format!("{give_up}: {}", annotate(names::ABANDON_SHARDS))
     } else {

@@ -7,11 +7,15 @@ use model::{
     Boundaries, LogState, Offset, ReshardStep, ScaleLimits, ShardId, ShardState, UnixMillis,
 };
 use resource_rules::status_size::{self, ReplicaTarget};
-use resource_rules::{Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries};
-use resources::{Stream, StreamOrigin, StreamStatus};
+use resource_rules::{
+    Topology, ValidMode, ValidStream, decode_boundaries, encode_boundaries, names,
+};
+use resources::{Stream, StreamConsumer, StreamOrigin, StreamStatus};
 
 use super::requests::UNEXPECTED;
-use super::{Observed, PodReply, ShardAction, ShardRequest, lost_shards, recovery, replicas};
+use super::{
+    Observed, PodReply, ShardAction, ShardRequest, lost_shards, recovery, replicas, volume_restore,
+};
 use crate::manifests::Settings;
 use crate::stream::placement::{Demand, ShardCounts};
 
@@ -22,6 +26,12 @@ pub(super) struct Plan<'a> {
     pub(super) desired: Boundaries,
     pub(super) topology: Topology,
     origins: Vec<StreamOrigin>,
+    restored_consumers: Vec<StreamConsumer>,
+    /// The number of pods whose volumes a restore may need.
+    pods_min: u32,
+    /// True while the stream looks for logs on its volumes, or for their leaders.
+    pub(super) is_restoring: bool,
+    pub(super) warning: Option<String>,
     /// The shards of other streams on the pods of the set.
     pub(super) others: ShardCounts,
     pub(super) others_demand: Demand,
@@ -96,6 +106,10 @@ impl<'a> Plan<'a> {
             desired,
             topology,
             origins: status.origins.clone(),
+            restored_consumers: Vec::new(),
+            pods_min: 0,
+            is_restoring: false,
+            warning: None,
             others,
             others_demand,
             per_pod: if valid.pool { settings.pool_shards_per_pod } else { valid.shards_per_pod },
@@ -114,10 +128,20 @@ impl<'a> Plan<'a> {
         observed: &Observed,
         now: UnixMillis,
     ) {
+        if volume_restore::needs_all_volumes(stream, observed, now) {
+            self.pods_min = observed.claims.pods;
+        }
         if self.topology.pods.is_empty() {
             self.topology.shards = model::ShardMap::new(&self.desired, now);
-            self.place(observed);
+            if !volume_restore::is_searching(stream)
+                || self.search_volumes(stream, status, observed, now)
+            {
+                self.place(observed);
+            }
             return;
+        }
+        if self.topology.placements.values().any(|it| it.only_candidate.is_some()) {
+            return self.elect_newest_replicas(stream, observed);
         }
         let is_new = self.origins.is_empty() && self.topology.shards.owners().len() == 0;
         if is_new && self.valid.restore_from.is_some() {
@@ -147,6 +171,70 @@ impl<'a> Plan<'a> {
         replicas::add_inspections(&mut self.pending.requests, &self.topology, observed);
     }
 
+    /// Takes the shards of a former stream, if the pods have found one. Returns true when the search has ended.
+    fn search_volumes(
+        &mut self,
+        stream: &Stream,
+        status: &StreamStatus,
+        observed: &Observed,
+        now: UnixMillis,
+    ) -> bool {
+        let pods =
+            Vec::from_iter((0..self.pods()).map(|ordinal| names::pod(self.set_name, ordinal)));
+        let unready = pods.iter().find(|pod| !observed.pods_ready.contains(*pod));
+        let shard = ShardId(0);
+        let result = match (unready, observed.replies.get(&shard)) {
+            (Some(pod), _) => {
+                let obstacle = observed.obstacles.get(pod).unwrap_or(pod);
+                Err(format!("looking for records on the volumes; not ready: {obstacle}"))
+            }
+            (_, Some(PodReply::FormerStreams(found)))
+                if pods.iter().all(|it| found.contains_key(it)) =>
+            {
+                volume_restore::restore(stream, found, now)
+                    .and_then(|it| self.take_volumes(stream, status, it))
+            }
+            (_, Some(PodReply::Failed(why))) => Err(why.clone()),
+            _ => Err("looking for records on the volumes".to_owned()),
+        };
+        let Err(why) = result else { return true };
+        self.is_restoring = true;
+        self.failures.push(why);
+        let request =
+            ShardRequest { pods: pods.clone(), shard, action: ShardAction::ListFormerStreams };
+        self.pending.requests.extend(unready.is_none().then_some(request));
+        false
+    }
+
+    fn take_volumes(
+        &mut self,
+        stream: &Stream,
+        status: &StreamStatus,
+        restored: Option<volume_restore::Restored>,
+    ) -> Result<(), String> {
+        let Some(restored) = restored else {
+            self.warning = Some(
+                "the stream is a copy of an earlier one, but its volumes have no records of it"
+                    .to_owned(),
+            );
+            return Ok(());
+        };
+        self.take_shards(stream, status, restored.topology, restored.boundaries, restored.origins)?;
+        self.restored_consumers = restored.consumers;
+        Ok(())
+    }
+
+    fn elect_newest_replicas(&mut self, stream: &Stream, observed: &Observed) {
+        let pods = self.pods();
+        replicas::forget_removed_pods(&mut self.topology, self.set_name, pods);
+        let (requests, failure) =
+            volume_restore::elect_newest_replicas(stream, &mut self.topology, observed);
+        self.pending = PendingRequests::new(requests, &self.topology, observed);
+        self.failures
+            .push(failure.unwrap_or_else(|| "the newest replicas become the leaders".to_owned()));
+        self.is_restoring = true;
+    }
+
     /// Replaces the first pending shards, which have no logs, by those that a pod finds in the bucket.
     fn begin_restore(&mut self, stream: &Stream, status: &StreamStatus, observed: &Observed) {
         let Some(shard) = self.topology.pods.keys().next().copied() else { return };
@@ -170,17 +258,30 @@ impl<'a> Plan<'a> {
         plan: &StreamStatus,
     ) -> Result<(), String> {
         let topology = Topology::of(plan).ok().flatten().filter(|_| !plan.origins.is_empty());
-        let shards = topology.ok_or(UNEXPECTED)?.shards;
-        let status = StreamStatus { origins: plan.origins.clone(), ..status.clone() };
+        let topology = Topology::new(topology.ok_or(UNEXPECTED)?.shards);
+        let boundaries = decode_boundaries(&plan.desired_boundaries)?;
+        self.take_shards(stream, status, topology, boundaries, plan.origins.clone())
+    }
+
+    /// Begins with the shards of an earlier stream, whose open shards had these boundaries.
+    fn take_shards(
+        &mut self,
+        stream: &Stream,
+        status: &StreamStatus,
+        topology: Topology,
+        boundaries: Boundaries,
+        origins: Vec<StreamOrigin>,
+    ) -> Result<(), String> {
+        let status = StreamStatus { origins, ..status.clone() };
         if let Some(why) =
-            status_size::no_room_for_restore(stream, &status, &shards, &self.target())
+            status_size::no_room_for_restore(stream, &status, &topology.shards, &self.target())
         {
             return Err(why);
         }
         if self.valid.mode != ValidMode::Provisioned {
-            self.desired = decode_boundaries(&plan.desired_boundaries)?;
+            self.desired = boundaries;
         }
-        (self.topology, self.origins) = (Topology::new(shards), status.origins);
+        (self.topology, self.origins) = (topology, status.origins);
         Ok(())
     }
 
@@ -317,14 +418,19 @@ impl<'a> Plan<'a> {
     }
 
     pub(super) fn pods(&self) -> u32 {
-        self.target().pods.max(self.held().pods_in_use())
+        self.target().pods.max(self.held().pods_in_use()).max(self.pods_min)
     }
 
     pub(super) fn write_to(&self, status: &mut StreamStatus) {
         status.phase = Some(self.phase.to_owned());
         status.desired_boundaries = encode_boundaries(&self.desired);
         status.origins.clone_from(&self.origins);
-        self.topology.write_to(status);
+        if !self.restored_consumers.is_empty() {
+            status.consumers.clone_from(&self.restored_consumers);
+        }
+        if !self.topology.pods.is_empty() {
+            self.topology.write_to(status);
+        }
     }
 }
 
@@ -365,7 +471,10 @@ pub(super) fn continue_reshard(
         PodReply::Logs(_) => {
             replicas::can_open(topology, *shard, observed).then_some((*shard, LogState::Open))
         }
-        PodReply::Removed | PodReply::RestorePlan(_) | PodReply::Failed(_) => None,
+        PodReply::Removed
+        | PodReply::RestorePlan(_)
+        | PodReply::FormerStreams(_)
+        | PodReply::Failed(_) => None,
     };
     // No pod can close a log that is lost.
     let lost =

@@ -41,9 +41,7 @@ pub(super) fn choose_survivors(
 
 /// The member that an election would prefer, unless a majority is left, or this member has been named already.
 fn new_survivor(placement: &Placement, remaining: &[RunningReplica<'_>]) -> Option<ReplicaInfo> {
-    let candidates = remaining.iter().filter(|(replica, _)| replica.can_survive);
-    let (best, members) = *candidates.max_by_key(|(it, _)| (it.last_term, it.last_index))?;
-    let members = members?;
+    let (best, members) = replicas::newest(remaining)?;
     let is_named = placement.survivor == Some(best.member)
         && placement.is_before_recovery(members.generation());
     (!is_named && !replicas::has_quorum(members, remaining)).then_some(best)

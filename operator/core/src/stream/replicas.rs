@@ -113,6 +113,13 @@ pub(super) fn remaining<'a>(
     Some(replicas)
 }
 
+/// The replica that an election would prefer, with its members.
+pub(super) fn newest<'a>(replicas: &[RunningReplica<'a>]) -> Option<(ReplicaInfo, &'a Members)> {
+    let candidates = replicas.iter().filter(|(replica, _)| replica.can_survive);
+    let (best, members) = *candidates.max_by_key(|(it, _)| (it.last_term, it.last_index))?;
+    Some((best, members?))
+}
+
 /// True when these replicas can elect a leader.
 pub(super) fn has_quorum(members: &Members, replicas: &[RunningReplica<'_>]) -> bool {
     members.is_quorum(|id| replicas.iter().any(|(replica, _)| replica.member == id))

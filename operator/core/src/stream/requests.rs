@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::{Offset, ShardId, UnixMillis};
+use resource_rules::identity::FormerStream;
 use resources::StreamStatus;
 use wire::{Call, LogInfo, Refusal, Reply, ShardRef};
 
@@ -13,6 +14,9 @@ pub type PodAnswer = Result<Reply, String>;
 
 /// The log of a shard on each pod that has answered; `None` for a pod without one.
 pub type PodLogs = BTreeMap<String, Option<LogInfo>>;
+
+/// The former streams on each pod.
+pub type FormerStreams = BTreeMap<String, Vec<FormerStream>>;
 
 /// A request about a shard, which goes to all its pods at once. Requests are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +41,8 @@ pub enum ShardAction {
     Remove,
     /// Read the roots in the bucket, to find the shards that replace this pending one.
     PlanRestore,
+    /// List the former streams on the volume. All pods have to answer.
+    ListFormerStreams,
 }
 
 /// The result of a request.
@@ -56,6 +62,7 @@ pub enum PodReply {
     Removed,
     /// The shards, origins and boundaries with which the stream is restored.
     RestorePlan(Box<StreamStatus>),
+    FormerStreams(FormerStreams),
     /// The action failed, for this reason.
     Failed(String),
 }
@@ -71,6 +78,7 @@ impl ShardRequest {
             ShardAction::OpenAndInspect => vec![Call::Open(shard), Call::GetLogInfo(shard)],
             ShardAction::Close => vec![Call::Close { shard, at: now }],
             ShardAction::PlanRestore => vec![Call::PlanRestore(shard)],
+            ShardAction::ListFormerStreams => vec![Call::ListFormerStreams(shard)],
             ShardAction::Remove => vec![Call::Remove(shard)],
         }
     }
@@ -89,6 +97,16 @@ impl ShardRequest {
                 Ok(Reply::Refused(Refusal::Failed(why))) => Some(PodReply::Failed(why.clone())),
                 _ => None,
             }),
+            ShardAction::ListFormerStreams => {
+                let list = |(pod, answer): (&String, &PodAnswer)| match answer {
+                    Ok(Reply::FormerStreams(json)) => {
+                        Ok((pod.clone(), serde_json::from_slice(json).or(Err(UNEXPECTED))?))
+                    }
+                    _ => Err(failure_reason(std::slice::from_ref(answer))),
+                };
+                let all: Result<_, String> = self.pods.iter().zip(answers).map(list).collect();
+                Some(all.map_or_else(PodReply::Failed, PodReply::FormerStreams))
+            }
             ShardAction::Close => answers.iter().find_map(|answer| match answer {
                 Ok(Reply::Closed { end, at }) => Some(PodReply::Closed { end: *end, at: *at }),
                 _ => None,

@@ -56,7 +56,7 @@ impl World {
             Kind::Video => json!({"retentionHours": 24, "ingest": {"rtsp": {"url": "rtsp://a/b"}}}),
         };
         let metadata = json!({"name": "it", "namespace": "shop", "uid": "one", "generation": 1,
-            "finalizers": [names::FINALIZER]});
+            "finalizers": [names::FINALIZER], "annotations": {names::IDENTITY: "shop/it/one"}});
         World {
             kind,
             resource: json!({"metadata": metadata, "spec": spec, "status": {"observedGeneration": 0}}),

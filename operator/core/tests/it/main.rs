@@ -12,6 +12,7 @@ mod recovery;
 mod replicas;
 mod restarts;
 mod tiers;
+mod volume_restore;
 mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,6 +77,8 @@ struct Cluster {
     /// All requests to pods, in order.
     requested: Vec<ShardRequest>,
     is_gone: bool,
+    /// The former streams on each volume.
+    former: BTreeMap<String, Vec<resource_rules::identity::FormerStream>>,
 }
 
 impl Cluster {
@@ -104,6 +107,7 @@ impl Cluster {
             removed: Vec::new(),
             requested: Vec::new(),
             is_gone: false,
+            former: BTreeMap::new(),
         }
     }
 
@@ -160,6 +164,9 @@ impl Cluster {
         }
         self.removed.extend(decision.removal.clone());
         self.carry_out_edit(decision.edit.as_ref());
+        if let Some(identity) = &decision.identity {
+            self.annotate(names::IDENTITY, identity);
+        }
         let bytes = serde_json::to_vec(&decision.status).unwrap().len();
         assert!(bytes <= 1280 << 10, "a status of {bytes} bytes leaves no room for other fields");
         self.stream.status = Some(decision.status.clone());
@@ -170,6 +177,7 @@ impl Cluster {
                 ShardAction::Close => PodReply::Closed { end: self.ends, at: self.now },
                 ShardAction::Remove => PodReply::Removed,
                 ShardAction::PlanRestore => PodReply::Failed("there is no bucket".into()),
+                ShardAction::ListFormerStreams => self.list_former_streams(request),
                 ShardAction::Inspect | ShardAction::OpenAndInspect => self.inspect(request),
             };
             self.replies.insert(request.shard, reply);
@@ -197,8 +205,8 @@ impl Cluster {
         let Some(edit) = edit else { return };
         let written = self.stream.status.clone();
         let (count, boundaries, fields) = match edit.clone() {
-            SpecEdit::RemoveAnnotation(_) => {
-                self.stream.metadata.annotations = None;
+            SpecEdit::RemoveAnnotation(name) => {
+                self.stream.metadata.annotations.get_or_insert_default().remove(name);
                 return;
             }
             SpecEdit::Write { shard_count, shard_boundaries: None } => {
@@ -238,7 +246,8 @@ impl Cluster {
         if self.children.get("StatefulSet").is_some_and(is_being_deleted) {
             self.children.remove("StatefulSet");
         }
-        self.claims = VolumeClaims { all: self.claims.all - self.claims.deleting, deleting: 0 };
+        self.claims =
+            VolumeClaims { all: self.claims.all - self.claims.deleting, ..VolumeClaims::default() };
     }
 
     fn edit(&mut self, edit: impl FnOnce(&mut StreamSpec)) {
@@ -930,7 +939,7 @@ fn a_new_stream_waits_until_the_pods_and_volumes_of_its_namesake_are_gone() {
     let mut new = Cluster::new(shards(1));
     new.stream.metadata.uid = Some("uid-2".into());
     new.children = cluster.children.clone();
-    new.claims = VolumeClaims { all: 1, deleting: 1 };
+    new.claims = VolumeClaims { all: 1, deleting: 1, pods: 0 };
     let former = new.children["StatefulSet"].clone();
     let waits = |new: &mut Cluster, what: &str| {
         for _ in 0..4 {
@@ -954,7 +963,7 @@ fn a_new_stream_waits_until_the_pods_and_volumes_of_its_namesake_are_gone() {
 fn volumes_deleted_by_a_scale_down_delay_nothing() {
     let mut cluster = Cluster::new(shards(1));
     cluster.settle();
-    cluster.claims = VolumeClaims { all: 3, deleting: 2 };
+    cluster.claims = VolumeClaims { all: 3, deleting: 2, pods: 0 };
     cluster.reconcile();
     assert_eq!(cluster.condition("Ready"), "True Serving: 1 shards; 1 of 1 pods are ready");
 }

@@ -52,7 +52,10 @@ fn shards_without_a_log_are_replaced_only_when_a_user_gives_them_up() {
     assert_eq!(cluster.topology().shards.boundaries(), boundaries);
     assert!(cluster.requested.iter().all(|request| request.action == ShardAction::Open));
     assert_eq!(cluster.condition("Ready"), "True Serving: 3 shards; 1 of 1 pods are ready");
-    assert_eq!(cluster.stream.metadata.annotations, None);
+    assert_eq!(
+        resource_rules::identity::annotation(&cluster.stream.metadata, names::ABANDON_SHARDS),
+        None
+    );
 }
 
 #[test]

@@ -42,7 +42,7 @@ fn the_newest_remaining_replica_is_kept_and_children_take_the_new_records() {
     cluster.settle();
     assert_eq!((cluster.end(), cluster.open()), (Some(Offset(7)), 1));
     assert_eq!(cluster.topology().shards.children(SHARD).count(), 2);
-    assert_eq!(cluster.stream.metadata.annotations, None);
+    assert!(!cluster.stream.metadata.annotations.unwrap().contains_key(names::RECOVER_SHARDS));
 }
 
 #[test]

@@ -112,7 +112,10 @@ impl<S: Storage> Replica<S> {
         // The library expects a new leader's entries to be durable, and the only voter wins without waiting for them.
         let is_writing =
             self.members().is_only_voter(self.member()) && log.persisted < log.last_index();
-        self.applied().is_some() && !is_writing
+        let only_candidate = self.changes.placement().and_then(|it| it.only_candidate);
+        self.applied().is_some()
+            && !is_writing
+            && only_candidate.is_none_or(|member| member == self.member())
     }
 
     /// Elects a replica without a timeout if no other is wanted. Returns true if it has become the leader.

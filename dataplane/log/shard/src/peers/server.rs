@@ -40,6 +40,11 @@ pub trait Host: Send + Sync + 'static {
         Box::pin(async { Err(Refusal::NotHere) })
     }
 
+    /// Returns the content of [`Reply::FormerStreams`].
+    fn former_streams(&self, _: ShardRef) -> Pending<'_, Result<Vec<u8>, Refusal>> {
+        Box::pin(async { Err(Refusal::NotHere) })
+    }
+
     fn is_io_uring_refused(&self) -> bool;
 
     /// Counts the traffic that a gateway has forwarded to a shard.
@@ -190,6 +195,7 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         call,
         Call::Open(_)
             | Call::PlanRestore(_)
+            | Call::ListFormerStreams(_)
             | Call::Close { .. }
             | Call::Remove(_)
             | Call::ForgetConsumer { .. }
@@ -221,6 +227,10 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         Call::Open(shard) => done(host.open(shard).await),
         Call::PlanRestore(shard) => match host.plan_restore(shard).await {
             Ok(plan) => (Reply::RestorePlan(plan.into()), None),
+            Err(refusal) => refused(refusal),
+        },
+        Call::ListFormerStreams(shard) => match host.former_streams(shard).await {
+            Ok(streams) => (Reply::FormerStreams(streams.into()), None),
             Err(refusal) => refused(refusal),
         },
         Call::Remove(shard) => done(host.remove(shard).await),

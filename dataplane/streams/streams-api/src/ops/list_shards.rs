@@ -205,7 +205,7 @@ fn parse_filter(
         None | Some(FilterType::FromTrimHorizon) => Ok(ShardSelection::All),
         Some(FilterType::AtLatest) => Ok(ShardSelection::AtLatest),
         Some(FilterType::AtTrimHorizon) => {
-            Ok(ShardSelection::At(horizon(stream, service.retention_time()).max(stream.created)))
+            Ok(ShardSelection::At(horizon(stream, service.retention_time())))
         }
         Some(FilterType::AtTimestamp) => Ok(ShardSelection::At(timestamp()?)),
         Some(FilterType::FromTimestamp) => Ok(ShardSelection::From(timestamp()?)),
