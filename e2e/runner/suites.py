@@ -115,8 +115,10 @@ REPLICATION = modules("kubernetes", "replication")
 PLANTED = modules("kubernetes", "replication::planted")
 OUTAGES = modules("kubernetes", "replication::outages")
 PRODUCTS = modules("kubernetes", "replication::products")
+RESTORES = modules("kubernetes", "replication::restores")
 TIERS = modules("kubernetes", "replication::tiers")
 UPGRADE = modules("kubernetes", "replication::upgrade")
+FAULTS = f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {RESTORES} - {TIERS} - {UPGRADE}"
 PACKAGED = modules("kubernetes", "packaged")
 PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named(
@@ -221,12 +223,11 @@ SUITES = [
         "faults of replicas in the simulator and on three nodes, with a check of the histories",
         [
             RustTests("seeds", SIMULATOR_SEEDS),
-            RustTests(
-                "faults", f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {TIERS} - {UPGRADE}", HISTORIES, DISKS
-            ),
+            RustTests("faults", FAULTS, HISTORIES, DISKS),
             RustTests("planted", PLANTED, HISTORIES, DISKS),
             RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),
             RustTests("outages", OUTAGES, [*BASE, THREE_NODES], DISKS, threads=1),
+            RustTests("restores", RESTORES, [*CLIENTS, THREE_NODES], DISKS),
             RustTests("tiers", TIERS, [*BASE, THREE_NODES], DISKS),
             RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],

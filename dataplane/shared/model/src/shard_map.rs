@@ -100,9 +100,15 @@ impl ShardMap {
         let boundaries = self.boundaries()?;
         self.next_id = self.next_id.checked_add(RESTORE_ID_GAP)?;
         self.in_state(ShardState::Open).into_iter().for_each(|id| self.begin_halving(id, now));
+        Some((self.pending(), boundaries))
+    }
+
+    /// The same shards, whose logs all have to be opened first.
+    #[must_use]
+    pub fn pending(mut self) -> ShardMap {
         self.shards.iter_mut().for_each(|shard| shard.state = ShardState::Pending);
         self.index_owners();
-        Some((self, boundaries))
+        self
     }
 
     /// The pending shards of a [restored](Self::restored) map that are closed once their logs exist.

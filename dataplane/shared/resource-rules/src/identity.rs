@@ -119,8 +119,9 @@ macro_rules! identified_by_status {
             }
 
             fn missing_restored_uid(&self) -> Option<&str> {
+                // The API server gives a new resource the observed generation 0.
                 let is_seen = self.status.as_ref().is_some_and(|it| {
-                    it.observed_generation.is_some() || it.restored_uid.is_some()
+                    Some(0) < it.observed_generation || it.restored_uid.is_some()
                 });
                 uid_of_original(&self.metadata).filter(|_| !is_seen)
             }
@@ -150,7 +151,7 @@ mod tests {
     fn only_a_new_resource_with_the_same_name_and_namespace_is_a_copy() {
         let copy = format!("shop/gate/{FIRST}");
         for (identity, status, id) in [
-            (copy.clone(), Value::Null, 1),
+            (copy.clone(), json!({"observedGeneration": 0}), 1),
             (copy.clone(), json!({"observedGeneration": 1}), 2),
             (String::new(), json!({"observedGeneration": 1, "restoredUid": FIRST}), 1),
             (format!("bank/gate/{FIRST}"), Value::Null, 2),

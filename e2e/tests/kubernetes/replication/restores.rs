@@ -37,9 +37,14 @@ metadata: {name: direct}
 spec: {pool: results, buffering: {intervalSeconds: 0}, destination: {stream: {name: late}}}
 "#;
 
+async fn put(fixture: &Fixture, text: &str) {
+    let put = fixture.client.put_record().stream_name("clicks").partition_key("k");
+    put.data(Blob::new(text)).send().await.unwrap();
+}
+
 fn wait_for_all(fixture: &Fixture) {
     let kinds = "streams,videostreams,leasetables,aapp,dstream";
-    fixture.kubectl(&["wait", "--for=condition=Ready", kinds, "--all", "--timeout=300s"]);
+    fixture.kubectl(&["wait", "--for=condition=Ready", kinds, "--all", "--timeout=120s"]);
 }
 
 /// Waits until the distinct records of a stream fulfil a condition.
@@ -82,10 +87,12 @@ async fn all_products_go_on_from_volumes_that_were_copied_at_different_times() {
     fixture.wait_for_condition("stream/direct-delivery", "Ready", &["True"]);
     // Its destination does not exist yet.
     let aws = concat!(env!("CARGO_MANIFEST_DIR"), "/.venv/bin/aws");
-    let put =
+    let arguments =
         ["firehose", "put-record", "--delivery-stream-name=direct", "--record=Data=undelivered"];
-    fixture.run_client(aws.as_ref(), &put);
-    fixture.wait_for_put("clicks").await;
+    fixture.run_client(aws.as_ref(), &arguments);
+    // The delivery stream began after the first probe.
+    put(&fixture, "probe:0").await;
+    put(&fixture, "probe:once").await;
     let directory = tempfile::tempdir().unwrap();
     let mut camera = start_camera(&fixture, &directory);
     camera.wait_for_progress().unwrap();
@@ -136,7 +143,7 @@ async fn all_products_go_on_from_volumes_that_were_copied_at_different_times() {
     wait_for_rows(&fixture, "late", |rows| rows.contains("undelivered")).await;
     let relayed = read_all(&fixture.client, "relayed").await;
     assert_eq!(
-        relayed.iter().filter(|it| *it == "probe:0").count(),
+        relayed.iter().filter(|it| *it == "probe:once").count(),
         1,
         "the delivery has its checkpoints"
     );
@@ -152,10 +159,6 @@ async fn all_products_go_on_from_volumes_that_were_copied_at_different_times() {
 async fn kept_volumes_come_back_only_on_request() {
     let spec = "{storage: {deletionPolicy: Retain}}";
     let fixture = Fixture::with_clicks("retained", 1, spec).await;
-    let put = async |text: &str| {
-        let put = fixture.client.put_record().stream_name("clicks").partition_key("k");
-        put.data(Blob::new(text)).send().await.unwrap();
-    };
     let texts = async || {
         fixture.wait_for_condition(CLICKS, "Ready", &["True"]);
         fixture.wait_for_put("clicks").await;
@@ -171,11 +174,11 @@ async fn kept_volumes_come_back_only_on_request() {
             .apply(&stream("clicks", spec).replace("{name: clicks}", &metadata))
             .unwrap();
     };
-    put("first").await;
+    put(&fixture, "first").await;
     fixture.kubectl(&["delete", CLICKS]);
     fixture.apply("clicks", spec);
     assert!(texts().await.is_empty());
-    put("second").await;
+    put(&fixture, "second").await;
 
     // The pod goes on running these shards.
     fixture.kubectl(&["delete", CLICKS, "--cascade=orphan"]);

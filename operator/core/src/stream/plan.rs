@@ -154,7 +154,7 @@ impl<'a> Plan<'a> {
             lost.extend(self.held().stuck_shards(&self.topology, &self.target(), observed));
         }
         // Restored shards must keep their ids.
-        lost.retain(|id| self.topology.shards.being_restored().iter().all(|it| it.id != *id));
+        lost.retain(|id| self.origins.iter().all(|origin| origin.next_shard <= id.0));
         if !lost.is_empty() && !stream.stores_video() {
             lost.into_iter().for_each(|shard| self.topology.shards.renumber_pending(shard));
             self.topology.drop_removed();

@@ -193,9 +193,7 @@ fn plan(
     let (closed, boundaries) =
         topology.shards.clone().restored(now).ok_or("no shard ids are left")?;
     let oldest = topology.shards.shards().first().map_or(0, |shard| shard.id.0);
-    if !stream.has_fixed_shards() {
-        topology.shards = closed;
-    }
+    topology.shards = if stream.has_fixed_shards() { topology.shards.pending() } else { closed };
     let origin = StreamOrigin::on_volumes(former, stream_uid(former).unwrap_or(0));
     let origins = status.origins.into_iter().filter(|it| oldest < it.next_shard).chain([origin]);
     Ok(Some(Restored {
