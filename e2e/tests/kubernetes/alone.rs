@@ -207,11 +207,24 @@ async fn calls_to_an_unreachable_node_end_within_seconds() {
         with_clicks_on_both_nodes("vanished", 2, "{shardCount: 2, shardsPerPod: 1}").await;
     // A gateway on the other node, and no retries in the client, so that the test sees the
     // gateway's replies.
-    let gateways = ["-n", e2e::cluster::leat::NAMESPACE, "get", "pods", "-o"];
-    let path = r#"jsonpath={range .items[?(@.spec.nodeName=="node-1")]}{.metadata.name} {.status.podIP}{"\n"}{end}"#;
-    let pods = installed().cluster.kubectl(&[&gateways[..], &[path]].concat()).unwrap();
-    let gateway = pods.lines().find(|line| line.starts_with("leat-gateway")).unwrap();
-    let endpoint = format!("http://{}:4567", gateway.split_whitespace().nth(1).unwrap());
+    let slices = [
+        "-n",
+        e2e::cluster::leat::NAMESPACE,
+        "get",
+        "endpointslices",
+        "-l",
+        "kubernetes.io/service-name=leat",
+        "-o",
+    ];
+    let path = r#"jsonpath={range .items[*].endpoints[?(@.nodeName=="node-1")]}{.conditions.ready} {.addresses[0]}{"\n"}{end}"#;
+    // The gateways of an earlier test can still be stopping.
+    let ready_gateway = || {
+        let gateways = installed().cluster.kubectl(&[&slices[..], &[path]].concat())?;
+        Ok(gateways
+            .lines()
+            .find_map(|line| Some(format!("http://{}:4567", line.strip_prefix("true ")?))))
+    };
+    let endpoint = wait("a gateway on node-1", READY_MAX, ready_gateway).unwrap();
     let config = config(&fixture.key, &endpoint).retry_config(RetryConfig::disabled());
     let client = Client::from_conf(config.build());
     let put = |key: usize| {

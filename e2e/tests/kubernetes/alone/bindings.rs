@@ -125,7 +125,9 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     run(&["check"]);
     assert!(!fixture.metrics("all-pool-0").unwrap().contains("leat_tier_downloaded_bytes_total 0"));
     fixture.kubectl(&["delete", "stream/clicks", "--timeout=200s"]);
-    assert_eq!(s3.keys("lake").unwrap(), [""; 0]);
+    let is_root_of_views = |key: &String| key.contains("/views-") && key.ends_with(".root");
+    let keys = s3.keys("lake").unwrap();
+    assert!(keys.iter().all(is_root_of_views), "{keys:?}");
 
     let video = "{apiVersion: leat.dev/v1alpha1, kind: VideoStream, metadata: {name: archive}, spec: {pool: all, \
         retentionHours: 1, retentionSizeMiB: 64, warmStorage: {}, encryption: {keyId: alias/aws/kinesis}}}";
@@ -136,6 +138,6 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
         script.args([&installed().endpoint, step]).env("AWS_ENDPOINT_URL_S3", s3.endpoint());
         succeeds(script.spawn().unwrap());
     }
-    let key = s3.keys("lake").unwrap().pop().unwrap();
+    let key = s3.keys("lake").unwrap().into_iter().rfind(|key| !is_root_of_views(key)).unwrap();
     assert!(key.starts_with(fixture.namespace.name()) && key.ends_with(".encrypted"), "{key}");
 }
