@@ -17,8 +17,15 @@ pub(crate) fn start(
     budgets: Budgets,
     registry: &mut Registry,
 ) -> Tiers {
-    let tiering = Tiering::new(Limits::within(budgets.tier << 20), Metrics::register(registry));
-    Tiers::new(tiering, default, Box::new(move |bucket| stores.open_for_own_data(bucket)))
+    Tiers::new(
+        tiering(budgets, registry),
+        default,
+        Box::new(move |bucket| stores.open_for_own_data(bucket)),
+    )
+}
+
+pub(crate) fn tiering(budgets: Budgets, registry: &mut Registry) -> Arc<Tiering> {
+    Tiering::new(Limits::within(budgets.tier << 20), Metrics::register(registry))
 }
 
 pub(crate) fn warm_buckets(stores: ObjectStores, default: Option<TieredStorage>) -> Arc<Buckets> {

@@ -122,7 +122,14 @@ FAULTS = f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {RESTORES} - {TI
 PACKAGED = modules("kubernetes", "packaged")
 PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named(
-    "deliveries::", "products::", "tiers::", "in_warm_storage", "default_bucket", "read_a_delivery_stream", "flink::"
+    "deliveries::",
+    "products::",
+    "tiers::",
+    "in_warm_storage",
+    "default_bucket",
+    "with_a_bucket",
+    "read_a_delivery_stream",
+    "flink::",
 )
 SIMULATE = 'e2e/simulate.sh --first "$LEAT_TEST_SEED"'
 SIMULATIONS = f"{SIMULATE} random_faults random_packing random_tiering --seeds 10000 && {SIMULATE} --seeds 200"

@@ -153,10 +153,15 @@ impl Material {
         let mut data = self.certificate(subject, live, now)?;
         data.extend(secrets.key_file.map(|it| (KEYS_ENTRY.to_owned(), it)));
         data.extend(secrets.bound.map(|it| (node_config::BOUND_SECRETS_FILE.to_owned(), it)));
-        if role == PodRole::Video {
-            let keys = self.master_keys.of_namespace(namespace).of_faces().to_file();
-            data.insert(node_config::FACE_KEYS_FILE.to_owned(), ByteString(keys.into()));
-        }
+        let keys = self.master_keys.of_namespace(namespace);
+        let key_file = match role {
+            PodRole::Video => Some((node_config::FACE_KEYS_FILE, keys.of_faces())),
+            PodRole::Analytics => Some((node_config::STATE_KEYS_FILE, keys.of_sql_state())),
+            PodRole::Stream | PodRole::Delivery => None,
+        };
+        data.extend(
+            key_file.map(|(name, keys)| (name.to_owned(), ByteString(keys.to_file().into()))),
+        );
         let name = secret_name(stateful_set);
         let secret = Secret {
             metadata: ObjectMeta {

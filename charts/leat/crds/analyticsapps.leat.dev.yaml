@@ -73,7 +73,7 @@ spec:
                   s3:
                     description: |-
                       The bucket that stores the checkpoints. Required for runtime Flink, which has no volume. With
-                      runtime SQL, the pod's volume stores them.
+                      runtime SQL, it gets a copy of the checkpoint and the snapshots, for the loss of the volume.
                     nullable: true
                     properties:
                       bucket:

@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use catalog::Catalog;
 use catalog_kube::{Cached, Namespace, ResourceCache, Streams, WatchError};
+use connectors::ObjectStores;
 use kube::core::object::HasSpec;
 use kube::{Client, ResourceExt};
 use node_config::{ADMIN_PORT, BOUND_SECRETS_FILE, NodeConfig};
@@ -136,6 +137,12 @@ impl Pod {
     fn writer(&self, catalog: &Arc<dyn Catalog>) -> Arc<dyn connectors::Streams> {
         let streams = self.shared.streams(&self.context.account, Arc::clone(catalog), None);
         Arc::new(OwnStreams { streams, catalog: Arc::clone(catalog) })
+    }
+
+    /// The buckets for data that Leat reads again.
+    fn stores(&self) -> ObjectStores {
+        ObjectStores::new(Arc::clone(&self.secrets) as _, &self.args.region)
+            .with_bindings(Arc::new(self.args.bindings.clone()))
     }
 
     fn namespace(&self) -> &str {

@@ -232,6 +232,7 @@ pub(crate) async fn serve(
             config: Arc::clone(&config),
             stores: Arc::clone(&context.stores),
         }),
+        buckets: None,
         metrics: analytics_runner::Metrics::register(&mut registry),
         region: args.region.clone(),
         account: args.account_id.clone(),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use e2e::cluster::wait;
 use rand::RngExt;
+use serde_json::{Value, json};
 
 use crate::deliveries::{Site, python, succeeds};
 use crate::load::{Load, read_all};
@@ -102,29 +103,8 @@ spec:
     outputs: [{name: O, stream: {name: doubled}, format: CSV}]
 "#;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn results_are_complete_although_pods_are_killed() {
-    let fixture = Fixture::with_clicks("analytics", 2, "{shardCount: 2}").await;
-    start(&fixture, "counts");
-    start(&fixture, "whole");
-    let load = Load::start(&fixture.client, "clicks", 8);
-    let (kills, mut restored) = (e2e::repetitions(2, 50), 0);
-    let mut random = e2e::seeded_rng(11);
-    for kill in 0..kills {
-        wait_for_start(&fixture);
-        tokio::time::sleep(Duration::from_millis(random.random_range(100..2_500))).await;
-        restored += u32::from(wait_for_start(&fixture).contains("continues from its checkpoint"));
-        fixture.delete_pod("counts-analytics-0");
-        if kill == 0 {
-            fixture.delete_pod("clicks-stream-0");
-        }
-    }
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    let report = load.finish().await;
-    assert!(100 < report.total(), "{report:?}");
-    report.check(&fixture.client, "clicks").await;
-    assert!(kills / 3 <= restored, "{restored} starts from a checkpoint");
-
+/// Waits until `counts` has all results of the undisturbed application `whole`. Returns the records.
+async fn wait_for_equal_results(fixture: &Fixture) -> Vec<String> {
     let source = read_all(&fixture.client, "clicks").await;
     // After a crash, the results of the last moments can arrive twice.
     let distinct = |rows: Vec<String>| -> BTreeSet<String> {
@@ -156,6 +136,33 @@ async fn results_are_complete_although_pods_are_killed() {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
+    source
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn results_are_complete_although_pods_are_killed() {
+    let fixture = Fixture::with_clicks("analytics", 2, "{shardCount: 2}").await;
+    start(&fixture, "counts");
+    start(&fixture, "whole");
+    let load = Load::start(&fixture.client, "clicks", 8);
+    let (kills, mut restored) = (e2e::repetitions(2, 50), 0);
+    let mut random = e2e::seeded_rng(11);
+    for kill in 0..kills {
+        wait_for_start(&fixture);
+        tokio::time::sleep(Duration::from_millis(random.random_range(100..2_500))).await;
+        restored += u32::from(wait_for_start(&fixture).contains("continues from its checkpoint"));
+        fixture.delete_pod("counts-analytics-0");
+        if kill == 0 {
+            fixture.delete_pod("clicks-stream-0");
+        }
+    }
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    let report = load.finish().await;
+    assert!(100 < report.total(), "{report:?}");
+    report.check(&fixture.client, "clicks").await;
+    assert!(kills / 3 <= restored, "{restored} starts from a checkpoint");
+
+    let source = wait_for_equal_results(&fixture).await;
     eprintln!(
         "{} records, {kills} pods deleted, {restored} starts from a checkpoint",
         source.len()
@@ -218,6 +225,74 @@ async fn an_application_that_lost_its_volume_waits_for_a_reset() {
     fixture.kubectl(&["patch", "aapp", "counts", "--type=merge", "-p", reset]);
     wait_for_progress("resetTime", "2026-12-29T00:00:00Z");
     assert!(delivered < read_all(&fixture.client, "counts-copies").await.len());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_application_with_a_bucket_outlives_its_volume_and_its_resource() {
+    let mut site = Site::new("state-bucket");
+    site.fixture.apply("clicks", "{shardCount: 2, encryption: {keyId: alias/aws/kinesis}}");
+    site.fixture.wait_for_put("clicks").await;
+    start(&site.fixture, "counts");
+    start(&site.fixture, "whole");
+    let secret = |key| json!({"name": "s3", "key": key});
+    let credentials =
+        json!({"accessKeyIdRef": secret("id"), "secretAccessKeyRef": secret("secret")});
+    let s3 = json!({"bucket": "lake", "prefix": "state/", "endpoint": site.s3.endpoint(), "credentials": credentials});
+    let patch = json!({"spec": {"checkpointing": {"s3": s3}, "snapshots": {"take": "early"}}});
+    site.fixture.kubectl(&["patch", "aapp", "counts", "--type=merge", "-p", &patch.to_string()]);
+    let load = Load::start(&site.fixture.client, "clicks", 8);
+    let wait_for_uploads = |site: &Site| {
+        let newest =
+            || Ok(site.s3.keys("lake")?.into_iter().filter(|key| key.ends_with(".root")).max());
+        for _ in 0..3 {
+            let before = wait("a root", READY_MAX, newest).unwrap();
+            wait("the next root", READY_MAX, || Ok(newest()?.filter(|key| before < *key))).unwrap();
+        }
+    };
+    let wait_for_download = |site: &Site| {
+        let continues = || {
+            let log = site.fixture.namespace.kubectl(&["logs", "counts-analytics-0"])?;
+            let parts = ["its files from the bucket", "continues from its checkpoint"];
+            Ok(parts.iter().all(|part| log.contains(part)).then_some(()))
+        };
+        wait("a start from the bucket", READY_MAX, continues).unwrap();
+    };
+    wait_for_uploads(&site);
+    site.s3.kill();
+    site.fixture.wait_for_condition("aapp/counts", "Degraded", &["True", "an upload failed"]);
+    site.fixture.lose_volume("counts-analytics-0");
+    site.fixture.wait_for_condition(
+        "aapp/counts",
+        "Ready",
+        &["False", "the bucket cannot be read"],
+    );
+    site.s3.restart().unwrap();
+    wait_for_download(&site);
+    wait_for_uploads(&site);
+
+    // Only the name of the folder is left, as in a new cluster.
+    let mut app: Value =
+        serde_json::from_str(&site.fixture.kubectl(&["get", "aapp/counts", "-o", "json"])).unwrap();
+    site.fixture.kubectl(&["delete", "aapp/counts", "--cascade=foreground"]);
+    site.fixture.kubectl(&[
+        "wait",
+        "--for=delete",
+        "pvc/data-counts-analytics-0",
+        "--timeout=300s",
+    ]);
+    let id = &site.s3.keys("lake").unwrap()[0]["state/counts-".len()..][..16];
+    let identity = format!("{}/counts/{id}", site.fixture.namespace.name());
+    app["metadata"] = json!({"name": "counts", "annotations": {"leat.dev/identity": identity}});
+    (app["spec"]["snapshots"], app["status"]) = (Value::Null, Value::Null);
+    site.fixture.namespace.apply(&app.to_string()).unwrap();
+    wait_for_download(&site);
+    let snapshots = ["get", "aapp/counts", "-o", "jsonpath={.status.progress.snapshots[*].name}"];
+    wait("the snapshot", READY_MAX, || {
+        Ok((site.fixture.kubectl(&snapshots) == "early").then_some(()))
+    })
+    .unwrap();
+    load.finish().await;
+    wait_for_equal_results(&site.fixture).await;
 }
 
 #[test]

@@ -162,13 +162,17 @@ impl Applications {
             let uid = application.uid;
             if let Some(settings) = wanted.remove(&uid).filter(|_| !self.running.contains_key(&uid))
             {
-                let context = Arc::clone(&self.context);
+                let (context, reported) = (Arc::clone(&self.context), reported(application));
+                let folder = context
+                    .buckets
+                    .as_ref()
+                    .and_then(|it| it.folder(application, reported.is_some()));
                 let running = crate::running::start(
                     context,
                     settings.clone(),
                     snapshots(application),
-                    self.files(uid),
-                    reported(application),
+                    (self.files(uid), folder),
+                    reported,
                     previous.get(&uid),
                 );
                 self.running.insert(uid, (settings, running));

@@ -20,7 +20,7 @@ use crate::progress::{Position, SavedProgress, millis};
 use crate::state_files::{file_name, link, remove_directory};
 
 const MANIFEST: &str = "manifest.json";
-const ENGINE: &str = "engine";
+pub(crate) const ENGINE: &str = "engine";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Manifest {
@@ -59,7 +59,26 @@ fn read_manifest(directory: &Path) -> io::Result<serde_json::Result<Manifest>> {
     fs::read(directory.join(MANIFEST)).map(|text| serde_json::from_slice(&text))
 }
 
+impl Manifest {
+    /// The names of the other files in its directory.
+    pub(crate) fn file_names(&self) -> Vec<String> {
+        self.files.iter().copied().map(file_name).chain([ENGINE.to_owned()]).collect()
+    }
+}
+
 impl StoredCheckpoint {
+    /// Opens the files, so that a later checkpoint cannot take them away. Returns `None` if one has done so already.
+    pub(crate) fn open_files(&self) -> io::Result<Option<Vec<(String, File)>>> {
+        let open = |name: String| File::open(self.directory.join(&name)).map(|file| (name, file));
+        let files: io::Result<Vec<_>> = self.manifest.file_names().into_iter().map(open).collect();
+        // A later snapshot can get the same directory.
+        match read_manifest(&self.directory) {
+            Ok(Ok(manifest)) if manifest == self.manifest => files.map(Some),
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+            _ => Ok(None),
+        }
+    }
+
     pub(crate) fn read_engine(&self) -> io::Result<Vec<u8>> {
         let bytes = fs::read(self.directory.join(ENGINE))?;
         match XxHash64::oneshot(0, &bytes) == self.manifest.checksum {
@@ -69,9 +88,14 @@ impl StoredCheckpoint {
     }
 
     pub(crate) fn remove(&self) -> io::Result<()> {
-        crashsafe::remove_file(&self.directory.join(MANIFEST))?;
-        remove_directory(&self.directory)
+        remove_checkpoint(&self.directory)
     }
+}
+
+/// Removes the manifest first, so that nobody takes the remaining files for a damaged checkpoint.
+fn remove_checkpoint(directory: &Path) -> io::Result<()> {
+    crashsafe::remove_file(&directory.join(MANIFEST))?;
+    remove_directory(directory)
 }
 
 impl Checkpoints {
@@ -159,6 +183,6 @@ impl Checkpoints {
             .directories()?
             .into_values()
             .filter(|it| kept.is_none_or(|kept| kept.directory != *it));
-        others.into_iter().try_for_each(|directory| remove_directory(&directory))
+        others.into_iter().try_for_each(|directory| remove_checkpoint(&directory))
     }
 }

@@ -210,6 +210,7 @@ impl CheckpointWriter {
         error.iter().for_each(|error| tracing::error!(application = self.application, "{error}"));
         let is_written = error.is_none();
         self.status.set_checkpoint_error(error);
+        self.status.checkpoint_written.notify_one();
         is_written
     }
 }

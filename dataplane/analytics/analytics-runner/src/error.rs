@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use analytics::StateError;
 
 use crate::app::{AppErrors, joined};
+use crate::bucket::BucketError;
 use crate::tables::TableError;
 
 #[derive(Debug, thiserror::Error)]
@@ -30,6 +31,11 @@ pub(crate) enum RunError {
         file.display()
     )]
     ProgressLost { file: PathBuf, delivered_until: String },
+    #[error(
+        "spec.checkpointing.s3: the volume has no progress, and the bucket cannot be read: {0}. To go on without the bucket, remove \
+         this field"
+    )]
+    Download(#[from] BucketError),
     #[error("spec.snapshots.restore: the snapshot {0} cannot be restored: {1}")]
     Snapshot(String, String),
     #[error(

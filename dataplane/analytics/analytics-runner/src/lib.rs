@@ -1,7 +1,7 @@
 //! Runs SQL applications on the records of streams.
 //!
 //! ```text
-//!  app: settings and code ─► running: restarts ─► recovery: where to continue ◄─ progress, checkpoint: files
+//!  app: settings and code ─► running: restarts ─► recovery: where to continue ◄─ progress, checkpoint: files ◄─► bucket
 //!                                                    ▼                                 ▲
 //!                                                  runner ──────────────────────► checkpointer
 //!                                                    ▼
@@ -19,6 +19,7 @@
 mod app;
 mod applications;
 mod avro;
+mod bucket;
 mod checkpoint;
 mod checkpointer;
 mod context;
@@ -50,6 +51,7 @@ pub use app::{Endpoint, Outline, table_warnings, warnings};
 pub use applications::{
     Applications, RunningApplications, StateMemory, check_spec, list_snapshots,
 };
+pub use bucket::{ReadKeys, StateBuckets};
 pub use context::{Context, ReferenceTables, TableData};
 pub use files::AppFiles;
 pub use metrics::Metrics;

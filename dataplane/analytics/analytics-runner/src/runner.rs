@@ -13,6 +13,9 @@ use tokio::time::Instant;
 use twox_hash::XxHash64;
 
 use crate::app::{App, joined};
+use crate::bucket::StateFolder;
+use crate::bucket::download::download;
+use crate::bucket::upload::{Uploader, Uploads};
 use crate::checkpointer::{Checkpointer, StepBoundary};
 use crate::context::Context;
 use crate::error::RunError;
@@ -24,7 +27,7 @@ use crate::progress::{Position, ReportedProgress, SavedProgress, to_signed};
 use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
 use crate::results::Results;
 use crate::settings::{Settings, SnapshotSettings};
-use crate::source::{InputReader, InputSource, Resume};
+use crate::source::{InputReader, Resume};
 use crate::status::StatusReport;
 use crate::steps::{InputEvent, InputEvents, InputStep, StepReader};
 use crate::tables::Tables;
@@ -49,6 +52,7 @@ pub(crate) struct RunParts {
     pub(crate) settings: Settings,
     pub(crate) snapshots: watch::Receiver<SnapshotSettings>,
     pub(crate) files: AppFiles,
+    pub(crate) folder: Option<StateFolder>,
     pub(crate) status: Arc<StatusReport>,
     pub(crate) reported: Option<ReportedProgress>,
     pub(crate) outputs: ExpectedOutputs,
@@ -71,9 +75,9 @@ pub(crate) enum RunEnd {
 }
 
 pub(crate) struct Runner<'a> {
-    context: &'a Context,
+    context: &'a Arc<Context>,
     settings: &'a Settings,
-    status: &'a StatusReport,
+    status: &'a Arc<StatusReport>,
     files: &'a AppFiles,
     app: Arc<App>,
     /// `None` until the results of its last step are delivered.
@@ -85,6 +89,9 @@ pub(crate) struct Runner<'a> {
     inputs: InputEvents,
     targets: Arc<[Target]>,
     checkpointer: Checkpointer,
+    /// It starts with the first step, because only then the inputs are known to exist, and whether they are encrypted.
+    uploader: Option<Uploader>,
+    uploads: Option<Uploads>,
     progress: SavedProgress,
     /// All records before this time were processed.
     reached: UnixMillis,
@@ -102,6 +109,14 @@ impl<'a> Runner<'a> {
     pub(crate) async fn new(parts: &'a RunParts) -> Result<Runner<'a>, RunError> {
         let RunParts { context, settings, files, status, reported, .. } = parts;
         let (name, sql) = (&settings.name, &settings.sql);
+        if let Some(folder) = &parts.folder
+            && Box::pin(download(folder, files, settings.reset_time.as_ref())).await?
+        {
+            tracing::info!(
+                application = name,
+                "an SQL application has got its files from the bucket"
+            );
+        }
         let point =
             block_in_place(|| starting_point(files, settings, reported.as_ref(), parts.now))?;
         let (started, is_restart) = (point.started(), matches!(point, StartingPoint::Known(_)));
@@ -121,10 +136,7 @@ impl<'a> Runner<'a> {
             } else {
                 started
             };
-            let (catalog, stream) = match &input.source {
-                InputSource::Stream(name) => (&context.catalog, name),
-                InputSource::DeliveryStream(name) => (&context.sources, name),
-            };
+            let (catalog, stream) = context.stream_of(&input.source);
             InputReader::new(
                 Arc::clone(catalog),
                 context.shards.clone(),
@@ -181,6 +193,8 @@ impl<'a> Runner<'a> {
             inputs: inputs.start(),
             targets,
             checkpointer,
+            uploader: parts.folder.clone().map(|folder| Uploader::new(folder, files.clone())),
+            uploads: None,
             progress,
             reached,
             positions,
@@ -211,6 +225,9 @@ impl<'a> Runner<'a> {
         self.checkpointer.wait().await;
         let saved = self.checkpoint().await;
         self.checkpointer.wait().await;
+        if let Some(uploads) = self.uploads.take() {
+            uploads.finish().await;
+        }
         saved.and(ended)
     }
 
@@ -268,6 +285,7 @@ impl<'a> Runner<'a> {
                     self.inputs.merge_waiting_step(&mut step);
                 }
                 self.status.set_error(None);
+                self.start_uploads();
                 self.process(step).await?;
             }
             InputEvent::Unavailable(error) => {
@@ -281,6 +299,13 @@ impl<'a> Runner<'a> {
             InputEvent::Failed(error) => return Err(RunError::App(error)),
         }
         Ok(())
+    }
+
+    fn start_uploads(&mut self) {
+        let Some(uploader) = self.uploader.take() else { return };
+        let (context, app) = (Arc::clone(self.context), Arc::clone(&self.app));
+        let key_id = move || app.inputs.iter().find_map(|input| context.key_of(&input.source));
+        self.uploads = Some(uploader.start(&self.settings.name, Arc::clone(self.status), key_id));
     }
 
     async fn save_if_due(&mut self) -> Result<(), RunError> {

@@ -8,6 +8,7 @@ use tokio::task::{JoinHandle, block_in_place};
 use tokio::time::Instant;
 
 use crate::app::warnings;
+use crate::bucket::StateFolder;
 use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
@@ -67,7 +68,7 @@ pub(crate) fn start(
     context: Arc<Context>,
     settings: Settings,
     snapshots: SnapshotSettings,
-    files: AppFiles,
+    (files, folder): (AppFiles, Option<StateFolder>),
     reported: Option<ReportedProgress>,
     previous: Option<&PreviousRun>,
 ) -> Running {
@@ -84,6 +85,7 @@ pub(crate) fn start(
         settings,
         snapshots: wanted,
         files,
+        folder,
         status,
         reported,
         outputs: outputs.clone(),

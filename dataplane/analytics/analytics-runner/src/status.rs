@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use analytics::without_values;
 use model::UnixMillis;
 use resources::analytics_app::AppProgress;
+use tokio::sync::Notify;
 
 use crate::metrics::AppMetrics;
 use crate::progress::{rfc_3339, to_signed};
@@ -36,7 +37,7 @@ pub struct Status {
     pub last_refusal: Option<(UnixMillis, String)>,
     /// The number of rows that came too late for their window.
     pub late: u64,
-    /// Why the application does not go on, why its last checkpoint failed, or why an output receives nothing.
+    /// Why the application does not go on, why its last checkpoint or upload failed, or why an output receives nothing.
     pub error: Option<String>,
 }
 
@@ -80,6 +81,7 @@ impl StatusReader {
 /// Where an application reports its state.
 pub(crate) struct StatusReport {
     pub(crate) metrics: AppMetrics,
+    pub(crate) checkpoint_written: Notify,
     is_started: AtomicBool,
     is_updating: AtomicBool,
     is_code_invalid: AtomicBool,
@@ -88,6 +90,7 @@ pub(crate) struct StatusReport {
     last_checkpoint: AtomicU64,
     error: Mutex<Option<String>>,
     checkpoint_error: Mutex<Option<String>>,
+    upload_error: Mutex<Option<String>>,
     unused_outputs: Mutex<Option<String>>,
     last_refusal: Mutex<Option<(UnixMillis, String)>>,
 }
@@ -103,7 +106,9 @@ impl StatusReport {
             watermark: AtomicI64::new(i64::MIN),
             last_checkpoint: AtomicU64::new(0),
             error: Mutex::new(None),
+            checkpoint_written: Notify::new(),
             checkpoint_error: Mutex::new(None),
+            upload_error: Mutex::new(None),
             unused_outputs: Mutex::new(None),
             last_refusal: Mutex::new(None),
         }
@@ -147,6 +152,10 @@ impl StatusReport {
         *self.checkpoint_error.lock().unwrap_or_else(PoisonError::into_inner) = error;
     }
 
+    pub(crate) fn set_upload_error(&self, error: Option<String>) {
+        *self.upload_error.lock().unwrap_or_else(PoisonError::into_inner) = error;
+    }
+
     pub(crate) fn set_unused_outputs(&self, error: Option<String>) {
         *self.unused_outputs.lock().unwrap_or_else(PoisonError::into_inner) = error;
     }
@@ -174,7 +183,7 @@ impl StatusReport {
             refused: metrics.refused.get(),
             last_refusal: self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone(),
             late: metrics.late.get(),
-            error: [&self.error, &self.checkpoint_error, &self.unused_outputs]
+            error: [&self.error, &self.checkpoint_error, &self.upload_error, &self.unused_outputs]
                 .into_iter()
                 .find_map(error),
         }

@@ -94,7 +94,9 @@ impl Folder {
         }
     }
 
-    pub(crate) async fn delete(&self, names: &[String]) -> Result<(), TierError> {
+    /// # Errors
+    /// The bucket has failed. The call can be repeated.
+    pub async fn delete(&self, names: &[String]) -> Result<(), TierError> {
         let Some(first) = names.first() else { return Ok(()) };
         let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
         // Google Cloud Storage needs a request for each key.
@@ -114,12 +116,16 @@ impl Folder {
         self.shared.bucket.url(&self.key(name)).into()
     }
 
-    pub(crate) async fn list(&self, count_max: usize) -> Result<Vec<String>, TierError> {
+    /// # Errors
+    /// The bucket has failed.
+    pub async fn list(&self, count_max: usize) -> Result<Vec<String>, TierError> {
         let list = self.shared.bucket.list(&self.path, count_max);
         self.request(Operation::List, "", REQUEST_MAX, list).await
     }
 
-    pub(crate) async fn put(&self, name: &str, bytes: Bytes) -> Result<(), TierError> {
+    /// # Errors
+    /// The bucket has failed. The object may exist nevertheless.
+    pub async fn put(&self, name: &str, bytes: Bytes) -> Result<(), TierError> {
         let (key, length) = (self.key(name), bytes.len());
         let time_max =
             REQUEST_MAX + Duration::from_secs((length / PUT_BYTES_PER_SECOND_MIN) as u64);
@@ -128,7 +134,9 @@ impl Folder {
         Ok(())
     }
 
-    pub(crate) async fn get(&self, name: &str, range: Range<u64>) -> Result<Bytes, TierError> {
+    /// # Errors
+    /// See [`TierError`].
+    pub async fn get(&self, name: &str, range: Range<u64>) -> Result<Bytes, TierError> {
         let (key, length) = (self.key(name), range.end - range.start);
         let get = self.shared.bucket.get(&key, range);
         let bytes = self.request(Operation::Get, name, REQUEST_MAX, get).await?;
@@ -137,7 +145,8 @@ impl Folder {
         (bytes.len() as u64 == length).then_some(bytes).ok_or_else(|| self.damaged(name))
     }
 
-    pub(crate) fn damaged(&self, name: &str) -> TierError {
+    #[must_use]
+    pub fn damaged(&self, name: &str) -> TierError {
         TierError::Damaged(self.url(name))
     }
 

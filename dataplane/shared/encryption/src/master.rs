@@ -116,6 +116,12 @@ impl MasterKeys {
         self.derived("leat: faces")
     }
 
+    /// The keys for the state of SQL applications in buckets. They decrypt no records, and never change either.
+    #[must_use]
+    pub fn of_sql_state(&self) -> MasterKeys {
+        self.derived("leat: SQL state")
+    }
+
     fn derived(&self, purpose: &str) -> MasterKeys {
         let derive = |key: &[u8]| sign(key, purpose.as_bytes());
         let keys = self.keys.iter().map(|(id, key)| (id.clone(), derive(key))).collect();

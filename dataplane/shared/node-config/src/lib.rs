@@ -14,6 +14,8 @@ pub const FILE: &str = "node.json";
 pub const BOUND_SECRETS_FILE: &str = "bound-secrets.json";
 /// The entry of the video pods' Secret with the key file for the face collections of their namespace.
 pub const FACE_KEYS_FILE: &str = "face.keys";
+/// The entry of the analytics pods' Secret with the key file for their state in buckets.
+pub const STATE_KEYS_FILE: &str = "state.keys";
 /// The port of the node-to-node protocol.
 pub const WIRE_PORT: u16 = 7400;
 /// The port on which gateways accept signaling clients from other gateways.

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::names::{IDENTITY, RESTORE_VOLUMES};
 use crate::topology::id_of;
 
-const UID_CHARS: usize = 36;
+const UID_CHARS_MAX: usize = 36;
 
 /// A stream that has logs on a volume, but is no longer in the catalog.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -66,11 +66,11 @@ pub fn identity_of(metadata: &ObjectMeta, uid: &str) -> String {
     format!("{}/{}/{uid}", namespace.unwrap_or_default(), name.unwrap_or_default())
 }
 
-/// The uid in the annotation, unless the annotation belongs to another resource.
+/// The uid in the annotation, or the id with which it begins, unless the annotation belongs to another resource.
 #[must_use]
 pub fn annotated_uid(metadata: &ObjectMeta) -> Option<&str> {
     let uid = annotation(metadata, IDENTITY)?.strip_prefix(&identity_of(metadata, ""))?;
-    (uid.len() == UID_CHARS && id_of(uid).is_some()).then_some(uid)
+    (uid.len() <= UID_CHARS_MAX && id_of(uid).is_some()).then_some(uid)
 }
 
 /// A kind of resource that has the annotation.

@@ -203,7 +203,7 @@ pub struct Checkpointing {
     pub min_pause_seconds: Option<u32>,
 
     /// The bucket that stores the checkpoints. Required for runtime Flink, which has no volume. With
-    /// runtime SQL, the pod's volume stores them.
+    /// runtime SQL, it gets a copy of the checkpoint and the snapshots, for the loss of the volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub s3: Option<S3Location>,
 }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use analytics_runner::{
-    Applications, ReferenceTables, ReportedProgress, RunningApplications, StateMemory, TableData,
-    list_snapshots,
+    Applications, ReferenceTables, ReportedProgress, RunningApplications, StateBuckets,
+    StateMemory, TableData, list_snapshots,
 };
 use bytes::Bytes;
 use catalog::Catalog;
@@ -19,6 +19,7 @@ use connectors::Stores;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use resource_catalog::Application;
+use resource_rules::identity::Identified;
 use resource_rules::names;
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, ReferenceDataSource};
@@ -26,8 +27,9 @@ use serde_json::{Value, json};
 
 use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
-use crate::budgets::available_bytes;
+use crate::budgets::{Budgets, available_bytes};
 use crate::data_dir::DataDirLock;
+use crate::roles::stream::read_keys;
 use crate::services::tables::object;
 
 /// The time to wait for another process to leave the data directory, and the pause between two attempts.
@@ -46,10 +48,19 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
             locked => break locked?,
         }
     };
+    let key_file = Path::new(&config.tls_dir).join(node_config::STATE_KEYS_FILE);
     let mut pod = Pod::start(args, config).await?;
     let (deliveries, cache) = (pod.watch().await?, pod.watch().await?);
     let sources: Arc<dyn Catalog> =
         Arc::new(HiddenStreams::of_deliveries(&pod.streams, &deliveries, pod.namespace()));
+    let reports = Reports { cache: Arc::clone(&cache), namespace: pod.namespace().to_owned() };
+    let restored = reports.clone();
+    let buckets = StateBuckets {
+        stores: pod.stores(),
+        tiering: crate::tiers::tiering(Budgets::of_pod(), &mut pod.registry),
+        keys: Arc::new(move || read_keys(&key_file).map_err(|error| format!("{error:#}"))),
+        is_restored: Box::new(move |application| restored.is_restored(application)),
+    };
     let context = analytics_runner::Context {
         catalog: Arc::clone(&pod.catalog),
         shards: pod.shared.shards.clone(),
@@ -60,6 +71,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
             config_maps: Api::namespaced(pod.client.clone(), pod.namespace()),
             stores: Arc::clone(&pod.context.stores),
         }),
+        buckets: Some(buckets),
         metrics: analytics_runner::Metrics::register(&mut pod.registry),
         region: pod.context.region.clone(),
         account: pod.context.account.clone(),
@@ -69,7 +81,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let worker = SqlApplications {
         running: Applications::new(context, memory, &directory, RunningApplications::default()),
         directory,
-        reports: Reports { cache: Arc::clone(&cache), namespace: pod.namespace().to_owned() },
+        reports,
     };
     pod.run(&cache, worker).await
 }
@@ -132,12 +144,18 @@ impl Worker for SqlApplications {
 }
 
 /// The progress in the status of applications.
+#[derive(Clone)]
 struct Reports {
     cache: Arc<ResourceCache<AnalyticsApp>>,
     namespace: String,
 }
 
 impl Reports {
+    fn is_restored(&self, application: &Application) -> bool {
+        let resource = self.cache.resource(&self.namespace, &application.name);
+        resource.is_some_and(|it| it.restored_uid().is_some())
+    }
+
     fn last(&self, application: &Application) -> Option<ReportedProgress> {
         let resource = self.cache.resource(&self.namespace, &application.name)?;
         let progress = resource.status.as_ref()?.progress.clone()?;

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use catalog_kube::{Cached, Namespace, ResourceCache};
-use connectors::ObjectStores;
 use encryption::MasterKeys;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType, Recorder, Reporter};
@@ -24,9 +23,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let key_file = Path::new(&config.tls_dir).join(node_config::FACE_KEYS_FILE);
     let pod = Pod::start(args, config).await?;
     let (videos, collections) = (pod.watch().await?, pod.watch::<FaceCollection>().await?);
-    let stores = ObjectStores::new(Arc::clone(&pod.secrets) as _, &pod.args.region)
-        .with_bindings(Arc::new(pod.args.bindings.clone()));
-    let buckets = crate::tiers::warm_buckets(stores, pod.args.pod.default_tier());
+    let buckets = crate::tiers::warm_buckets(pod.stores(), pod.args.pod.default_tier());
     let tasks = VideoTasks::new(video_analysis::Context {
         video: video::of_namespace(
             &pod.shared,
