@@ -101,8 +101,11 @@ impl ApiServer {
     /// Sets or removes the annotation that forces the recovery of the first shard.
     pub(crate) fn set_recovery(&self, is_forced: bool) {
         trace(("forced recovery", is_forced));
-        let annotations = || [(names::RECOVER_SHARDS.to_owned(), "0".to_owned())].into();
-        self.resource.borrow_mut().metadata.annotations = is_forced.then(annotations);
+        let mut resource = self.resource.borrow_mut();
+        let annotations = resource.metadata.annotations.get_or_insert_default();
+        annotations.remove(names::RECOVER_SHARDS);
+        annotations.extend(is_forced.then(|| (names::RECOVER_SHARDS.to_owned(), "0".to_owned())));
+        drop(resource);
         self.edit(|_| {});
     }
 

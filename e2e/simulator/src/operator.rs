@@ -12,6 +12,7 @@ use operator_core::{
     ShardRequest, decide,
 };
 use peer::Peer;
+use resource_rules::identity::annotation;
 use resource_rules::names;
 use storage::sim::Sim;
 use tokio::time::{Instant, sleep, timeout};
@@ -84,8 +85,9 @@ impl Operator {
         }
 
         // This is the worst case: the check is out of date for as long as a scenario keeps its annotation.
-        let failure =
-            resource.metadata.annotations.iter().map(|_| ShardFailure::Log(String::new()));
+        let failure = annotation(&resource.metadata, names::RECOVER_SHARDS)
+            .into_iter()
+            .map(|_| ShardFailure::Log(String::new()));
         let failures = failure.map(|failure| (ShardId(0), failure)).collect();
         observed.check = Some(PodCheck { failures, ..PodCheck::default() });
 
@@ -99,6 +101,13 @@ impl Operator {
         }
         if decision.finalizer == Finalizer::Add {
             resource.metadata.finalizers = Some(vec![names::FINALIZER.into()]);
+        }
+        if let Some(identity) = decision.identity.take() {
+            resource
+                .metadata
+                .annotations
+                .get_or_insert_default()
+                .insert(names::IDENTITY.into(), identity);
         }
         resource.status = Some(std::mem::take(&mut decision.status));
         decision
