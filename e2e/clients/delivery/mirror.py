@@ -51,7 +51,9 @@ class Throttler(http.server.BaseHTTPRequestHandler):
             reply = connection.getresponse()
             status, response = reply.status, reply.read()
             members = json.loads(response)
-            self.shard_of_iterator[members.get("ShardIterator") or members.get("NextShardIterator")] = shard
+            # The end of a shard has no iterator, and neither has a request to list the shards.
+            if iterator := members.get("ShardIterator") or members.get("NextShardIterator"):
+                self.shard_of_iterator[iterator] = shard
         self.send_response(status)
         self.send_header("content-length", str(len(response)))
         self.end_headers()
