@@ -116,13 +116,15 @@ PLANTED = modules("kubernetes", "replication::planted")
 OUTAGES = modules("kubernetes", "replication::outages")
 PRODUCTS = modules("kubernetes", "replication::products")
 RESTORES = modules("kubernetes", "replication::restores")
+DISASTER = modules("kubernetes", "replication::disaster")
 TIERS = modules("kubernetes", "replication::tiers")
 UPGRADE = modules("kubernetes", "replication::upgrade")
-FAULTS = f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {RESTORES} - {TIERS} - {UPGRADE}"
+FAULTS = f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {RESTORES} - {DISASTER} - {TIERS} - {UPGRADE}"
 PACKAGED = modules("kubernetes", "packaged")
 PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named(
     "deliveries::",
+    "disaster::",
     "products::",
     "tiers::",
     "in_warm_storage",
@@ -235,6 +237,7 @@ SUITES = [
             RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),
             RustTests("outages", OUTAGES, [*BASE, THREE_NODES], DISKS, threads=1),
             RustTests("restores", RESTORES, [*CLIENTS, THREE_NODES], DISKS),
+            RustTests("disaster", DISASTER, [*CLIENTS, THREE_NODES], DISKS),
             RustTests("tiers", TIERS, [*BASE, THREE_NODES], DISKS),
             RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],

@@ -12,6 +12,7 @@ mod ports;
 pub mod power_cut_fs;
 mod put_script;
 pub mod raw_http;
+pub mod roots;
 mod signaling;
 pub mod small_disk;
 mod video_producer;

@@ -149,6 +149,15 @@ spec:
                 minimum: 1.0
                 nullable: true
                 type: integer
+              restoreFrom:
+                description: |-
+                  Begins with the items that an earlier table has copied to the default bucket: the name of this table in the AWS API,
+                  or of its folder, NAME-ID. Only for a new table; can be removed.
+                maxLength: 145
+                minLength: 3
+                nullable: true
+                pattern: ^[a-zA-Z0-9_.-]+$
+                type: string
               sortKey:
                 description: The attribute that orders the items with the same partition key. Cannot be changed.
                 nullable: true
@@ -198,6 +207,8 @@ spec:
               rule: has(self.pool) == has(oldSelf.pool) && (!has(self.pool) || self.pool == oldSelf.pool)
             - message: 'tableName cannot be changed: create another LeaseTable'
               rule: has(self.tableName) == has(oldSelf.tableName) && (!has(self.tableName) || self.tableName == oldSelf.tableName)
+            - message: 'restoreFrom is only for a new table: delete this LeaseTable first'
+              rule: '!has(self.restoreFrom) || has(oldSelf.restoreFrom)'
           status:
             default:
               observedGeneration: 0

@@ -60,6 +60,12 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: Records in a bucket cannot be read. The log of the pod names the object.
+  - alert: LeatTableCopyFails
+    expr: increase(leat_tier_table_errors_total[5m]) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: A lease table cannot be copied to its bucket, or restored from it. The log of the pod has the reason.
   - alert: LeatDeliveryIsLate
     expr: max by (namespace, DeliveryStreamName) ({__name__=~"aws_firehose_DeliveryTo.*_DataFreshness"}) > 1800
     for: 5m

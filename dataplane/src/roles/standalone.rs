@@ -206,8 +206,12 @@ pub(crate) async fn serve(
         .with_bindings(Arc::clone(&bindings))
         .with_files_dir(Some(files_dir.clone()));
     let warm_buckets = crate::tiers::warm_buckets(stores.clone(), default_tier.clone());
-    let tiers =
-        crate::tiers::start(stores, default_tier.clone(), Budgets::of_standalone(), &mut registry);
+    let tiers = Arc::new(crate::tiers::start(
+        stores,
+        default_tier.clone(),
+        Budgets::of_standalone(),
+        &mut registry,
+    ));
     let parts = DeliveryParts {
         secrets: Arc::clone(&config) as Arc<dyn connectors::Secrets>,
         bindings: Arc::clone(&bindings),
@@ -251,6 +255,7 @@ pub(crate) async fn serve(
         restore_errors: restore_errors.clone(),
         streams: Arc::clone(&catalog),
         sources: Arc::clone(&sources),
+        table_streams: Arc::clone(&table_streams),
         catalogs: catalogs.clone(),
         config,
         keys: Arc::clone(&keys),
@@ -355,15 +360,16 @@ pub(crate) async fn serve(
             .start()
     };
     let reconciling = [
-        reconcile(&catalog, manager().with_tiers(tiers)).await,
+        reconcile(&catalog, manager().with_tiers(Arc::clone(&tiers))).await,
         reconcile(&sources, manager()).await,
         reconcile(&video_media, manager()).await,
-        reconcile(&table_streams, manager()).await,
-        hidden_streams::start(Arc::clone(&videos.catalog), video_media, Arc::clone(&keys)),
+        reconcile(&table_streams, manager().with_tiers(tiers)).await,
+        hidden_streams::start(Arc::clone(&videos.catalog), video_media, Arc::clone(&keys), false),
         hidden_streams::start(
             Arc::clone(&account.catalogs.lease_tables),
             table_streams,
             Arc::clone(&keys),
+            default_tier.is_some(),
         ),
     ];
     let delivering = Deliveries::new(deliveries::DeliveriesOptions {

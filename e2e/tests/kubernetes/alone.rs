@@ -1,6 +1,6 @@
 //! Tests with faults that affect the whole cluster. `e2e/test.sh` runs them one at a time.
 
-mod bindings;
+pub(crate) mod bindings;
 mod deliveries;
 mod flink;
 mod format_level;

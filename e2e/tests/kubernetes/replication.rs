@@ -2,6 +2,7 @@
 
 mod backup;
 mod capacity;
+mod disaster;
 mod faults;
 mod history;
 mod outages;

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use aws_sdk_kinesis::types::ShardIteratorType;
 use e2e::cluster::wait;
-use e2e::{Leat, Start};
-use serde_json::Value;
+use e2e::{Leat, Start, roots};
+use model::{Clock, SystemClock};
+use serde_json::{Value, json};
 
 use crate::clients::rust_sdk;
 use crate::commands::{command, resource, run};
@@ -16,15 +17,22 @@ use crate::lost_files::{read_files, split};
 
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
-struct Site(tempfile::TempDir);
+pub(crate) struct Site(tempfile::TempDir);
 
 impl Site {
+    pub(crate) fn with_default_bucket() -> Site {
+        let site = Site(tempfile::tempdir().unwrap());
+        let default = "tieredStorage: {directory: {path: tier}, uploadIntervalSeconds: 5}";
+        std::fs::write(site.path("default.yaml"), default).unwrap();
+        site
+    }
+
     fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 
     /// A Leat with an empty data directory. Only the first one creates the key file.
-    fn start(&self, name: &str, keys_of: &str) -> Leat {
+    pub(crate) fn start(&self, name: &str, keys_of: &str) -> Leat {
         std::fs::create_dir_all(self.path("files")).unwrap();
         let mut start = Start::on(&self.path(name))
             .with(&["--files-dir", self.path("files").to_str().unwrap()]);
@@ -32,7 +40,18 @@ impl Site {
             let keys = self.path(keys_of).join("encryption.keys");
             start = start.with(&["--encryption-key-file", keys.to_str().unwrap()]);
         }
+        if self.path("default.yaml").exists() {
+            start = start.with(&["--tiered-storage", self.path("default.yaml").to_str().unwrap()]);
+        }
         Leat::start(&start).unwrap()
+    }
+
+    /// Waits until the paths of the objects fulfil a condition, and returns them.
+    pub(crate) fn wait_for_keys(&self, holds: impl Fn(&[String]) -> bool) -> Vec<String> {
+        let keys = || {
+            Vec::from_iter(files_in(&self.path("files")).iter().map(|it| it.display().to_string()))
+        };
+        wait("objects", WAIT_MAX, || Ok(Some(keys()).filter(|keys| holds(keys)))).unwrap()
     }
 
     fn folders(&self) -> Vec<PathBuf> {
@@ -73,7 +92,7 @@ fn delivery(path: &str, seconds: u32) -> String {
     resource("DeliveryStream", "lake", &spec)
 }
 
-fn apply(leat: &Leat, manifests: &str) {
+pub(crate) fn apply(leat: &Leat, manifests: &str) {
     run(leat, "apply -f -", manifests).unwrap();
 }
 
@@ -163,4 +182,78 @@ async fn records_and_checkpoints_come_back_twice_and_the_earlier_objects_stay() 
     let has_files = || site.folders().iter().filter(|it| !files_in(it).is_empty()).count();
     wait("the deletion", WAIT_MAX, || Ok((has_files() == 2).then_some(()))).unwrap();
     assert!(read_files(oldest) == objects);
+}
+
+fn call_table(leat: &Leat, operation: &str, mut input: Value) -> Value {
+    input["TableName"] = "orders".into();
+    let response = leat.raw(&format!(
+        "POST / HTTP/1.1\r\nHost: leat\r\nConnection: close\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n\
+         Authorization: AWS4-HMAC-SHA256 Credential=any/20270101/us-east-1/dynamodb/aws4_request, SignedHeaders=host, Signature=0\r\n\
+         X-Amz-Date: 20270101T000000Z\r\nContent-Type: application/x-amz-json-1.0\r\nContent-Length: {}\r\n\r\n{input}",
+        input.to_string().len()
+    ));
+    serde_json::from_str(response.unwrap().split_once("\r\n\r\n").unwrap().1).unwrap()
+}
+
+#[test]
+fn a_lease_table_comes_back_only_with_its_keys_and_its_encryption() {
+    const ENCRYPTED: &str = "encryption: {keyId: alias/aws/kinesis}";
+    let table = |key: &str, more: &str| {
+        resource(
+            "LeaseTable",
+            "orders",
+            &format!("{{partitionKey: {{name: {key}, type: String}}, {more}}}"),
+        )
+    };
+    let put = |leat: &Leat, id: &str| {
+        assert_eq!(call_table(leat, "PutItem", json!({"Item": {"id": {"S": id}}})), json!({}));
+    };
+    let scan = |leat: &Leat| {
+        let items = || Ok(call_table(leat, "Scan", json!({}))["Items"].as_array().cloned());
+        wait("the items", WAIT_MAX, items).unwrap()
+    };
+    let site = Site::with_default_bucket();
+    let first = site.start("first", "first");
+    // A stream of the same name does not get in the way.
+    apply(&first, &(table("id", ENCRYPTED) + &resource("Stream", "orders", "{}")));
+    put(&first, "a secret");
+    put(&first, "another secret");
+    // Only a write leads to another copy.
+    let before = SystemClock.now().0;
+    put(&first, "a secret");
+    let want = scan(&first);
+    site.wait_for_keys(|keys| roots::has_table(keys, "orders", before));
+    let restore = table("id", &format!("{ENCRYPTED}, restoreFrom: orders"));
+    let error = run(&first, "apply -f -", &restore).unwrap_err();
+    assert!(error.contains("spec.restoreFrom: is only for a new table"), "{error}");
+    first.kill();
+    let objects = read_files(&site.path("files"));
+    assert!(
+        objects.iter().all(|(_, content)| !String::from_utf8_lossy(content).contains("secret"))
+    );
+
+    let stranger = site.start("stranger", "stranger");
+    check_waits(&stranger, &restore, "encrypted under another master key");
+    assert_eq!(
+        call_table(&stranger, "DescribeTable", json!({}))["Table"]["TableStatus"],
+        "CREATING"
+    );
+    let other_key = table("key", &format!("{ENCRYPTED}, restoreFrom: orders"));
+    check_waits(
+        &site.start("other", "first"),
+        &other_key,
+        r#"has partitionKey {name: "id", type: String} and no sortKey"#,
+    );
+    let second = site.start("second", "first");
+    check_waits(&second, &table("id", "restoreFrom: orders"), "is encrypted; set encryption");
+    apply(&second, &restore);
+    assert_eq!(scan(&second), want);
+    put(&second, "new");
+    second.kill();
+    let second = site.start("second", "first");
+    assert_eq!(scan(&second).len(), 3);
+    site.wait_for_keys(|keys| objects.len() < keys.len());
+    call_table(&second, "DeleteTable", json!({}));
+    site.wait_for_keys(|keys| keys.len() == objects.len());
+    assert!(read_files(&site.path("files")) == objects);
 }

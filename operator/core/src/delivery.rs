@@ -171,7 +171,11 @@ fn source_change(
     observed: &WorkloadObserved<DeliveryStream>,
 ) -> Option<ObjectChange> {
     let name = names::source_stream(stream.metadata.name.as_deref().unwrap_or_default());
-    hidden_stream_change(stream, observed.stream.as_ref(), &name, source_stream_spec(&stream.spec)?)
+    hidden_stream_change(
+        stream,
+        observed.stream.as_ref(),
+        Stream::new(&name, source_stream_spec(&stream.spec)?),
+    )
 }
 
 /// The first error that a pod reports for this generation.

@@ -4,9 +4,12 @@
 
 use kube_core::ResourceExt;
 use model::UnixMillis;
+use resource_rules::tiered_storage::require_table_bucket;
 use resource_rules::{names, table_stream_spec, validate_lease_table};
 use resources::conditions::{ConditionState, reasons, types};
+use resources::tiered_storage::TieredStorage;
 use resources::{LeaseTable, LeaseTableStatus, Stream};
+use serde_json::json;
 
 use crate::pod_owners::foreign_stream;
 use crate::pod_states::stream_outage;
@@ -20,6 +23,7 @@ pub fn decide_lease_table<'a>(
     table: &LeaseTable,
     all: impl Iterator<Item = &'a LeaseTable>,
     stream: Option<&Stream>,
+    default_tier: Option<&TieredStorage>,
     now: UnixMillis,
 ) -> WorkloadDecision<LeaseTableStatus> {
     let generation = table.metadata.generation.unwrap_or_default();
@@ -28,7 +32,7 @@ pub fn decide_lease_table<'a>(
         |conditions| LeaseTableStatus { observed_generation: Some(generation), conditions };
     let outage = stream.and_then(|stream| stream_outage(stream, reasons::PODS_NOT_READY));
     if let Some(refusal) =
-        refusal(table, all).or_else(|| foreign_stream(stream?, "LeaseTable", table))
+        refusal(table, all, default_tier).or_else(|| foreign_stream(stream?, "LeaseTable", table))
     {
         return WorkloadDecision::only_status(
             status(report_refusal((before, before), refusal, outage, generation, now)),
@@ -36,12 +40,11 @@ pub fn decide_lease_table<'a>(
         );
     }
 
-    let change = hidden_stream_change(
-        table,
-        stream,
-        &names::table_stream(&table.name_any()),
-        table_stream_spec(&table.spec),
-    );
+    let mut wanted =
+        Stream::new(&names::table_stream(&table.name_any()), table_stream_spec(&table.spec));
+    let schema = json!(table.spec.schema(table.table_name())).to_string();
+    wanted.annotations_mut().insert(names::TABLE_SCHEMA.to_owned(), schema);
+    let change = hidden_stream_change(table, stream, wanted);
     let storage = stream.and_then(|stream| stream.status.as_ref());
     let of_storage = |type_| find(&storage?.conditions, type_);
     let ready = outage.unwrap_or_else(|| match of_storage(types::READY) {
@@ -73,8 +76,10 @@ pub fn decide_lease_table<'a>(
 fn refusal<'a>(
     table: &LeaseTable,
     all: impl Iterator<Item = &'a LeaseTable>,
+    default_tier: Option<&TieredStorage>,
 ) -> Option<ConditionState> {
-    if let Err(errors) = validate_lease_table(table) {
+    let has_bucket = |()| require_table_bucket(&table.spec, default_tier).map_err(|it| vec![it]);
+    if let Err(errors) = validate_lease_table(table).and_then(has_bucket) {
         return Some(invalid(
             errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "),
         ));
@@ -88,7 +93,7 @@ fn refusal<'a>(
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{from_value, json};
+    use serde_json::from_value;
 
     use super::*;
 
@@ -107,7 +112,7 @@ mod tests {
     #[test]
     fn a_table_is_ready_when_its_own_stream_is() {
         let decide = |uid, stream: Option<&Stream>| {
-            decide_lease_table(&table("orders", uid), [].iter(), stream, UnixMillis(0))
+            decide_lease_table(&table("orders", uid), [].iter(), stream, None, UnixMillis(0))
         };
         let first = decide("1", None);
         assert_eq!(reason(&first, types::READY), reasons::PODS_NOT_READY);
@@ -132,10 +137,25 @@ mod tests {
     }
 
     #[test]
+    fn a_restore_needs_the_default_bucket() {
+        let mut table = table("orders", "1");
+        table.spec.restore_from = Some("Orders".to_owned());
+        let decide = |default| decide_lease_table(&table, [].iter(), None, default, UnixMillis(0));
+        assert_eq!(reason(&decide(None), types::ACCEPTED), reasons::INVALID);
+        let default = TieredStorage::default();
+        let stream: Stream = from_value(decide(Some(&default)).changes[0].object.clone()).unwrap();
+        assert_eq!(stream.spec.restore_from, table.spec.restore_from);
+        assert_eq!(
+            stream.annotations()[names::TABLE_SCHEMA],
+            r#"{"name":"Orders","partitionKey":{"name":"leaseKey","type":"String"}}"#
+        );
+    }
+
+    #[test]
     fn the_older_table_keeps_a_name() {
         let all = [table("old", "1"), table("new", "2")];
         let accepted = all.each_ref().map(|it| {
-            reason(&decide_lease_table(it, all.iter(), None, UnixMillis(0)), types::ACCEPTED)
+            reason(&decide_lease_table(it, all.iter(), None, None, UnixMillis(0)), types::ACCEPTED)
         });
         assert_eq!(accepted, [reasons::VALID, reasons::INVALID]);
     }

@@ -78,8 +78,11 @@ impl Workload for VideoStream {
             return WorkloadDecision::only_status(status, RETRY_PAUSE);
         }
         let name = names::media_stream(self.metadata.name.as_deref().unwrap_or_default());
-        let mut changes =
-            Vec::from_iter(hidden_stream_change(self, media, &name, media_stream_spec(&self.spec)));
+        let mut changes = Vec::from_iter(hidden_stream_change(
+            self,
+            media,
+            Stream::new(&name, media_stream_spec(&self.spec)),
+        ));
         let set = observed.node_set(self, u32::from(!observed.members.is_empty()));
         let needs_secret = foreign.is_none() && 0 < set.pods;
         let owners = if needs_secret { set.owners.clone() } else { Vec::new() };

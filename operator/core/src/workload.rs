@@ -10,8 +10,8 @@ use kube_core::{Resource, ResourceExt};
 use model::UnixMillis;
 use resource_rules::identity::{Identified, annotation, identity_of};
 use resource_rules::{Admission, names, secret_names};
+use resources::Stream;
 use resources::pods::PodSettings;
-use resources::{Stream, StreamSpec};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -176,10 +176,8 @@ impl<K: Workload> WorkloadObserved<K> {
 pub(crate) fn hidden_stream_change<K: Resource<DynamicType = ()> + Identified>(
     resource: &K,
     existing: Option<&Stream>,
-    name: &str,
-    spec: StreamSpec,
+    mut wanted: Stream,
 ) -> Option<ObjectChange> {
-    let mut wanted = Stream::new(name, spec);
     wanted.metadata.namespace = resource.namespace();
     wanted.metadata.owner_references = Some(vec![owner(&K::kind(&()), resource.meta(), true)]);
     let identity = identity_of(&wanted.metadata, resource.first_uid());

@@ -43,8 +43,13 @@ impl Reconciler for LeaseTables {
         let (stream, all, now) =
             (parts.caches.streams.get(&stream), self.0.state(), SystemClock.now());
         let stream = stream.as_ref().and_then(|guarded| guarded.0.as_ref().ok());
-        let WorkloadDecision { mut changes, mut status, next, .. } =
-            decide_lease_table(table, all.iter().flat_map(|guarded| &guarded.0), stream, now);
+        let WorkloadDecision { mut changes, mut status, next, .. } = decide_lease_table(
+            table,
+            all.iter().flat_map(|guarded| &guarded.0),
+            stream,
+            parts.settings.tiered_storage.as_ref(),
+            now,
+        );
 
         let before = table.status.clone().unwrap_or_default();
         parts

@@ -11,6 +11,7 @@
 
 use std::collections::BTreeMap;
 
+use model::Offset;
 use shard_log::{FirstHead, Position};
 
 use crate::commit::TERM;
@@ -48,14 +49,15 @@ impl StateMachine {
     pub fn restored(root: &[u8]) -> Result<FirstHead, serde_json::Error> {
         let mut machine = StateMachine::from_image(root)?.root();
         machine.checkpoints = by_alias(&machine.checkpoints);
-        let timestamp = machine.manifest().and_then(|it| it.last_timestamp()).unwrap_or_default();
-        let base = Position {
-            index: RESTORED_INDEX,
-            term: TERM,
-            offset: machine.uploaded_end(),
-            timestamp,
-        };
-        Ok(FirstHead { hard_state: Vec::new(), image: machine.image(), base })
+        Ok(machine.first_head(machine.uploaded_end()))
+    }
+
+    /// The first content of a log that begins at an offset, with this state.
+    #[must_use]
+    pub fn first_head(&self, offset: Offset) -> FirstHead {
+        let timestamp = self.manifest().and_then(|it| it.last_timestamp()).unwrap_or_default();
+        let base = Position { index: RESTORED_INDEX, term: TERM, offset, timestamp };
+        FirstHead { hard_state: Vec::new(), image: self.image(), base }
     }
 }
 

@@ -14,6 +14,7 @@ pub struct Metrics {
     pub(crate) uploaded_bytes: Counter,
     pub(crate) downloaded_bytes: Counter,
     pub read_errors: Counter,
+    pub table_errors: Counter,
     pub failing_shards: Gauge,
     pub late_shards: Gauge,
 }
@@ -38,7 +39,8 @@ impl Metrics {
         let metrics = Metrics::default();
         let Metrics { requests, request_errors, uploaded_bytes, downloaded_bytes, .. } =
             metrics.clone();
-        let Metrics { read_errors, failing_shards, late_shards, .. } = metrics.clone();
+        let Metrics { read_errors, table_errors, failing_shards, late_shards, .. } =
+            metrics.clone();
         let registry = registry.sub_registry_with_prefix("leat_tier");
         registry.register("requests", "Requests to buckets", requests);
         registry.register("request_errors", "Requests to buckets that failed", request_errors);
@@ -50,6 +52,11 @@ impl Metrics {
             downloaded_bytes,
         );
         registry.register("read_errors", "Reads of records in buckets that failed", read_errors);
+        registry.register(
+            "table_errors",
+            "Copies and restores of lease tables that failed",
+            table_errors,
+        );
         registry.register(
             "failing_shards",
             "Shards whose upload or deletion fails",

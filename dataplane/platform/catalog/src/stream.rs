@@ -8,6 +8,7 @@ use membership::Placement;
 use model::{
     Boundaries, ConsumerName, ScaleLimits, ShardId, ShardMap, StreamName, StreamUid, UnixMillis,
 };
+use resources::lease_table::TableSchema;
 use resources::tiered_storage::TieredStorage;
 use resources::{StreamDataKey, StreamOrigin};
 
@@ -61,8 +62,10 @@ pub struct Settings {
     pub restore_from: Option<String>,
     /// True if `storage.deletionPolicy` is `Retain`.
     pub retains_data: bool,
-    /// True on Kubernetes for the storage of another resource, which gets no default bucket.
+    /// True on Kubernetes for the storage of another resource, whose records are not uploaded.
     pub is_hidden: bool,
+    /// For the storage of a lease table. A single process sets it only if there is a default bucket.
+    pub table: Option<Arc<TableSchema>>,
     pub mode: Mode,
     /// For mode OnDemand.
     pub shard_limits: ScaleLimits,
@@ -252,6 +255,7 @@ impl Default for Settings {
             restore_from: None,
             retains_data: false,
             is_hidden: false,
+            table: None,
             mode: Mode::Provisioned,
             shard_limits: ScaleLimits::default(),
             distribution: Distribution::UserPartitionKey,

@@ -86,6 +86,11 @@ impl LocalResource for resources::LeaseTable {
                 "partitionKey and sortKey cannot be changed: create another LeaseTable".to_owned()
             );
         }
+        if new.restore_from.is_some() && old.restore_from.is_none() {
+            return Err(
+                "spec.restoreFrom: is only for a new table; delete this one first".to_owned()
+            );
+        }
         if new.indexes.is_empty() {
             new.indexes = old.indexes;
         }

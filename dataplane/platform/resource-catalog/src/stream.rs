@@ -9,8 +9,10 @@ use catalog::{
     Stream as CatalogStream,
 };
 use model::{Boundaries, ScaleLimits, ShardMap, UnixMillis, limits};
+use resource_rules::identity::annotation;
 use resource_rules::{
-    Topology, ValidMode, decode_boundaries, encode_boundaries, retention_hours_range, validate,
+    Topology, ValidMode, decode_boundaries, encode_boundaries, names, retention_hours_range,
+    validate,
 };
 use resources::{
     DeletionPolicy, DistributionStrategy, Encryption, Limits, Mode as SpecMode, ShardLevelMetric,
@@ -88,6 +90,8 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
         let key = data_keys.iter().rfind(|key| key.key_id == encryption.key_id);
         key.map_or(DataKey::NOT_CREATED, |key| key.number)
     };
+    let schema =
+        annotation(&resource.metadata, names::TABLE_SCHEMA).filter(|_| resource.stores_table());
     Settings {
         // The schema limits these values, but a resource may be older than the limits.
         retention_hours: match resource.stores_table() {
@@ -105,6 +109,7 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
         retains_data: spec.storage.as_ref().and_then(|it| it.deletion_policy)
             == Some(DeletionPolicy::Retain),
         is_hidden: resource.is_hidden(),
+        table: schema.and_then(|it| serde_json::from_str(it).ok()).map(Arc::new),
         mode: match spec.mode {
             Some(SpecMode::OnDemand) => Mode::OnDemand,
             _ => Mode::Provisioned,

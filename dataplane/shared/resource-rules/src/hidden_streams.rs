@@ -63,6 +63,7 @@ pub fn table_stream_spec(table: &LeaseTableSpec) -> StreamSpec {
         encryption: table.encryption.clone(),
         replicas: table.replicas,
         pool: Some(table.pool.clone().unwrap_or_else(|| "lease-tables".to_owned())),
+        restore_from: table.restore_from.clone(),
         // The table holds back the records that it still needs.
         storage: storage(None, Some(16 << 20)),
         ..StreamSpec::default()

@@ -20,6 +20,8 @@ pub const RECOVER_SHARDS: &str = "leat.dev/recover-shards";
 pub const IDENTITY: &str = "leat.dev/identity";
 /// The annotation with a user's [request](crate::identity::VolumeRequest) about the volumes of a new stream.
 pub const RESTORE_VOLUMES: &str = "leat.dev/restore-volumes";
+/// The annotation of the Stream of a lease table: its `TableSchema`, as JSON.
+pub const TABLE_SCHEMA: &str = "leat.dev/table-schema";
 
 /// The maximum length of a StatefulSet's name. Kubernetes appends a hash to the name and stores the
 /// result in a label of the pods, which can have 63 characters.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use resources::tiered_storage::TieredStorage;
-use resources::{DeletionPolicy, Stream};
+use resources::{DeletionPolicy, LeaseTableSpec, Stream};
 use serde::Deserialize;
 
 use crate::bucket_location::BucketLocation;
@@ -37,7 +37,7 @@ pub struct StreamFields<'a> {
 }
 
 impl TierSettings {
-    /// The storage of another resource gets no default.
+    /// Of the streams that store another resource, only those of lease tables get the default.
     #[must_use]
     pub fn of(stream: &Stream, default: Option<&TieredStorage>) -> Option<TierSettings> {
         let storage = stream.spec.storage.as_ref();
@@ -46,7 +46,10 @@ impl TierSettings {
             has_size_limit: storage.is_some_and(|it| it.retention_bytes_per_shard.is_some()),
             retains_data: storage.and_then(|it| it.deletion_policy) == Some(DeletionPolicy::Retain),
         };
-        TierSettings::resolve(fields, default.filter(|_| !stream.has_owner_resource()))
+        TierSettings::resolve(
+            fields,
+            default.filter(|_| !stream.has_owner_resource() || stream.stores_table()),
+        )
     }
 
     /// Each of the stream's fields overrides that of the default. Returns `None` if neither names a bucket. A stream with
@@ -87,6 +90,21 @@ pub fn require_bucket(
     let names_bucket = |it: &TieredStorage| BucketLocation::of(it.bucket_fields()).is_some();
     if is_wanted && !own.into_iter().chain(default).any(names_bucket) {
         return Err(no_bucket("spec.tieredStorage"));
+    }
+    Ok(())
+}
+
+/// Refuses the restore of a lease table in an installation without a default.
+///
+/// # Errors
+/// The error of the field.
+pub fn require_table_bucket(
+    table: &LeaseTableSpec,
+    default: Option<&TieredStorage>,
+) -> Result<(), SpecError> {
+    if table.restore_from.is_some() && default.is_none() {
+        let what = "the installation has no default bucket; set the chart's tieredStorage, or --tiered-storage";
+        return Err(SpecError { field: "spec.restoreFrom".into(), what: what.to_owned() });
     }
     Ok(())
 }

@@ -184,15 +184,13 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
 pub fn check_restore_from(wanted: &str, origins: &[StreamOrigin]) -> Result<(), String> {
     let is_name = |text: &str| text.parse::<StreamName>().is_ok();
     if !is_name(wanted) && !StreamOrigin::stream_of(wanted).is_some_and(is_name) {
-        return Err("name a stream, or its folder NAME-ID; the path before it is the prefix in tieredStorage".into());
+        return Err("write the earlier name, or its folder NAME-ID; the path before it is the prefix in tieredStorage".into());
     }
     let in_bucket = origins.last().filter(|origin| origin.version_on_volumes.is_none());
     match in_bucket.map(|origin| &*origin.folder) {
-        Some(folder) if folder != wanted && StreamOrigin::stream_of(folder) != Some(wanted) => {
-            Err(format!(
-                "the stream was restored from {folder}; remove the field, or create another Stream"
-            ))
-        }
+        Some(folder) if folder != wanted && StreamOrigin::stream_of(folder) != Some(wanted) => Err(
+            format!("the restore was from {folder}; remove the field, or create another resource"),
+        ),
         _ => Ok(()),
     }
 }

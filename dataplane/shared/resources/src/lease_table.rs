@@ -44,6 +44,10 @@ use crate::{Encryption, schemas};
         "rule": "has(self.tableName) == has(oldSelf.tableName) && \
             (!has(self.tableName) || self.tableName == oldSelf.tableName)",
         "message": "tableName cannot be changed: create another LeaseTable"
+    },
+    {
+        "rule": "!has(self.restoreFrom) || has(oldSelf.restoreFrom)",
+        "message": "restoreFrom is only for a new table: delete this LeaseTable first"
     }
 ]))]
 pub struct LeaseTableSpec {
@@ -86,6 +90,12 @@ pub struct LeaseTableSpec {
     #[schemars(length(min = 1, max = 40), extend("pattern" = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
+
+    /// Begins with the items that an earlier table has copied to the default bucket: the name of this table in the AWS API,
+    /// or of its folder, NAME-ID. Only for a new table; can be removed.
+    #[schemars(length(min = 3, max = 145), extend("pattern" = "^[a-zA-Z0-9_.-]+$"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restore_from: Option<String>,
 
     /// The tags in the AWS API.
     #[schemars(extend("maxProperties" = 50))]
@@ -151,6 +161,33 @@ pub struct LeaseTableStatus {
     pub conditions: Vec<Condition>,
 }
 
+/// What the stream of a table must know of it for the copy in a bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct TableSchema {
+    /// The name in the AWS API.
+    pub name: String,
+    /// As in the spec.
+    pub partition_key: KeyAttribute,
+    /// As in the spec.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sort_key: Option<KeyAttribute>,
+}
+
+impl TableSchema {
+    /// The keys, as a manifest has them.
+    #[must_use]
+    pub fn describe_keys(&self) -> String {
+        let describe =
+            |key: &KeyAttribute| format!("{{name: {:?}, type: {:?}}}", key.name, key.key_type);
+        let sort = self
+            .sort_key
+            .as_ref()
+            .map_or("no sortKey".to_owned(), |key| format!("sortKey {}", describe(key)));
+        format!("partitionKey {} and {sort}", describe(&self.partition_key))
+    }
+}
+
 impl LeaseTable {
     /// The name in the AWS API.
     #[must_use]
@@ -160,6 +197,16 @@ impl LeaseTable {
 }
 
 impl LeaseTableSpec {
+    /// The schema of the table with this name in the AWS API.
+    #[must_use]
+    pub fn schema(&self, name: &str) -> TableSchema {
+        TableSchema {
+            name: name.to_owned(),
+            partition_key: self.partition_key.clone(),
+            sort_key: self.sort_key.clone(),
+        }
+    }
+
     /// The keys of the table and of its indexes.
     pub fn key_attributes(&self) -> impl Iterator<Item = &KeyAttribute> {
         let of_indexes = self.indexes.iter().map(|index| (&index.partition_key, &index.sort_key));

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use analytics_runner::RunningApplications;
 use anyhow::ensure;
-use catalog::LocalCatalog;
+use catalog::{Entries, LocalCatalog, Phase};
 use encryption::MasterKeys;
 use resource_catalog::LocalResource;
+use resource_rules::check_restore_from;
 use resources::analytics_app::ApplicationStatus;
 use tokio::sync::Mutex;
 use tokio::task::block_in_place;
@@ -22,7 +23,7 @@ use crate::args::StandaloneArgs;
 use crate::kinds::{Catalogs, Manifests};
 use crate::services::manifests::{Applied, ApplyFiles, ManifestFile};
 
-/// The time for applications and video streams to start.
+/// The time for applications, video streams and restored tables to start.
 const START_MAX: Duration = Duration::from_secs(10);
 const START_POLL_PAUSE: Duration = Duration::from_millis(10);
 
@@ -30,6 +31,7 @@ pub(super) struct Applier {
     pub(super) streams: Arc<LocalCatalog>,
     /// The streams that store the records of DirectPut producers.
     pub(super) sources: Arc<LocalCatalog>,
+    pub(super) table_streams: Arc<LocalCatalog>,
     pub(super) catalogs: Catalogs,
     pub(super) config: Arc<ConfigStore>,
     pub(super) keys: Arc<MasterKeys>,
@@ -136,11 +138,39 @@ impl Applier {
                 self.videos.fragments(&stream).err()?;
                 Some(format!("videostream/{} is not ACTIVE yet", stream.name))
             });
-            let starting: Vec<String> = applications.chain(videos).collect();
+            let mut starting: Vec<String> = applications.chain(videos).collect();
+            let mut failed = Vec::new();
+            for table in wanted.lease_tables.iter().filter(|it| it.spec.restore_from.is_some()) {
+                let name = table.table_name();
+                match self.is_restored(name) {
+                    Ok(true) => {}
+                    Ok(false) => starting.push(format!("leasetable/{name} is not ACTIVE yet")),
+                    Err(why) => failed.push(format!("leasetable/{name}: {why}")),
+                }
+            }
             if starting.is_empty() || deadline < Instant::now() {
-                return starting;
+                return [starting, failed].concat();
             }
             tokio::time::sleep(START_POLL_PAUSE).await;
+        }
+    }
+
+    /// Returns true once a table has found its copy in the bucket.
+    fn is_restored(&self, table: &str) -> Result<bool, String> {
+        let table = table.parse().ok().and_then(|name| self.catalogs.lease_tables.get(&name));
+        let Some(table) = table else { return Ok(true) };
+        let Some(stream) = self.table_streams.get(&table.uid.hidden_name()) else {
+            return Ok(false);
+        };
+        let wanted = table.spec.restore_from.as_deref().unwrap_or_default();
+        check_restore_from(wanted, &stream.origins)
+            .map_err(|why| format!("spec.restoreFrom: {why}"))?;
+        // The error of an earlier spec does not count.
+        let is_current = stream.settings.restore_from == table.spec.restore_from
+            && stream.settings.encryption.is_some() == table.spec.encryption.is_some();
+        match self.restore_errors.get(&stream).filter(|_| is_current) {
+            Some(why) => Err(format!("stays CREATING: {why}")),
+            None => Ok(stream.phase == Phase::Active),
         }
     }
 }

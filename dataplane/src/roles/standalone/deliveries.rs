@@ -258,7 +258,8 @@ impl Deliveries {
                 .map(|id| Encryption { key_id: id.to_owned() });
             delivery_errors.set(stream.uid, Some(why));
         }
-        hidden_streams::reconcile(sources, keys, (stream.name.clone(), stream.uid), &spec).await
+        hidden_streams::reconcile(sources, keys, (stream.name.clone(), stream.uid), &spec, None)
+            .await
     }
 
     async fn delete(&mut self, stream: &DeliveryStream) -> Result<bool, DeliveryStepError> {

@@ -9,6 +9,7 @@ use model::{Boundaries, Clock, StreamName, StreamUid, SystemClock, limits};
 use resource_catalog::{LeaseTable, VideoStream};
 use resource_rules::{media_stream_spec, table_stream_spec};
 use resources::StreamSpec;
+use resources::lease_table::TableSchema;
 use tokio::task::JoinHandle;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -24,6 +25,10 @@ pub(super) enum HiddenStreamError {
 /// A resource that always has a hidden stream.
 pub(super) trait StreamOwner: Stored {
     fn hidden_stream(&self) -> (StreamUid, StreamSpec);
+
+    fn table_schema(&self) -> Option<TableSchema> {
+        None
+    }
 }
 
 impl StreamOwner for VideoStream {
@@ -37,20 +42,26 @@ impl StreamOwner for LeaseTable {
         let retention_period_hours = Some(limits::TABLE_RETENTION_HOURS);
         (self.uid, StreamSpec { retention_period_hours, ..table_stream_spec(&self.spec) })
     }
+
+    fn table_schema(&self) -> Option<TableSchema> {
+        Some(self.spec.schema(self.name.as_str()))
+    }
 }
 
-/// Starts a background task that keeps one stream in `hidden` for each owner.
+/// Starts a background task that keeps one stream in `hidden` for each owner. `has_bucket` is true if there is a default
+/// bucket.
 pub(super) fn start<T: StreamOwner>(
     owners: Arc<dyn Entries<T>>,
     hidden: Arc<LocalCatalog>,
     keys: Arc<MasterKeys>,
+    has_bucket: bool,
 ) -> JoinHandle<()> {
     tokio::spawn(async move {
         let (mut owner_changes, mut stream_changes) = (owners.changes(), hidden.changes());
         loop {
             owner_changes.mark_unchanged();
             stream_changes.mark_unchanged();
-            let is_done = reconcile_all(&*owners, &hidden, &keys).await;
+            let is_done = reconcile_all(&*owners, &hidden, &keys, has_bucket).await;
             tokio::select! {
                 changed = owner_changes.changed() => if changed.is_err() { return },
                 changed = stream_changes.changed() => if changed.is_err() { return },
@@ -65,12 +76,14 @@ async fn reconcile_all<T: StreamOwner>(
     owners: &dyn Entries<T>,
     hidden: &LocalCatalog,
     keys: &MasterKeys,
+    has_bucket: bool,
 ) -> bool {
     let (mut is_done, mut owned) = (true, Vec::new());
     for owner in owners.list(None, usize::MAX) {
         let (uid, spec) = owner.hidden_stream();
         owned.push(uid);
-        if let Err(error) = reconcile(hidden, keys, (uid.hidden_name(), uid), &spec).await {
+        let table = owner.table_schema().filter(|_| has_bucket);
+        if let Err(error) = reconcile(hidden, keys, (uid.hidden_name(), uid), &spec, table).await {
             is_done = false;
             let error = anyhow::Error::from(error);
             tracing::warn!(resource = %owner.name(), "configuring the storage of a resource failed, retrying: {error:#}");
@@ -93,33 +106,43 @@ pub(super) async fn reconcile(
     keys: &MasterKeys,
     (name, uid): (StreamName, StreamUid),
     spec: &StreamSpec,
+    table: Option<TableSchema>,
 ) -> Result<bool, HiddenStreamError> {
     let desired =
         Boundaries::uniform(spec.shard_count.unwrap_or(1)).expect("the owner's spec is valid");
     let Some(current) = catalog.get(&name) else {
         let mut new = Stream::new(name, uid, SystemClock.now(), desired, Settings::default());
-        configure(&mut new, spec, keys)?;
+        configure(&mut new, spec, table, keys)?;
         catalog.create(new).await?;
         return Ok(false);
     };
+    // A restore can wait for a correction of the spec.
+    let awaits_restore = current.phase == Phase::Creating && current.awaits_restore();
     // With another uid, the stream of a deleted owner is still being removed.
-    if current.uid != uid || current.phase != Phase::Active {
+    if current.uid != uid || (current.phase != Phase::Active && !awaits_restore) {
         return Ok(current.uid == uid && current.phase == Phase::Updating);
     }
     let mut wanted = Stream { desired, ..(*current).clone() };
-    configure(&mut wanted, spec, keys)?;
-    if wanted.desired != current.desired
-        || wanted.settings.encryption != current.settings.encryption
-    {
+    configure(&mut wanted, spec, table, keys)?;
+    let is_new_for_shards = wanted.desired != current.desired
+        || wanted.settings.encryption != current.settings.encryption;
+    if is_new_for_shards && !awaits_restore {
         wanted.phase = Phase::Updating;
     }
     if wanted != *current {
         catalog.replace(wanted).await?;
     }
-    Ok(true)
+    Ok(!awaits_restore)
 }
 
-fn configure(stream: &mut Stream, spec: &StreamSpec, keys: &MasterKeys) -> Result<(), UnwrapError> {
+fn configure(
+    stream: &mut Stream,
+    spec: &StreamSpec,
+    table: Option<TableSchema>,
+    keys: &MasterKeys,
+) -> Result<(), UnwrapError> {
+    stream.settings.table = table.map(Arc::new);
+    stream.settings.restore_from.clone_from(&spec.restore_from);
     stream.settings.retention_hours =
         spec.retention_period_hours.unwrap_or(limits::RETENTION_HOURS_MIN);
     stream.settings.record_kib_max = spec.max_record_size_kib.unwrap_or(limits::RECORD_KIB_DEFAULT);

@@ -13,7 +13,7 @@ use encryption::{MasterKeys, UnwrapError};
 use model::{Boundaries, Clock, ScaleLimits, StreamUid, SystemClock};
 use resource_rules::bindings::Bindings;
 use resource_rules::check_restore_from;
-use resource_rules::tiered_storage::require_bucket;
+use resource_rules::tiered_storage::{require_bucket, require_table_bucket};
 use resource_rules::{BucketLocation, Manifest, SpecError, ValidMode, ValidStream, warm_storage};
 use resources::tiered_storage::TieredStorage;
 use resources::{DeliveryStream as DeliveryStreamResource, DistributionStrategy, ShardLevelMetric};
@@ -147,7 +147,7 @@ impl DesiredResources {
         Ok(())
     }
 
-    /// Checks that tiered storage and warm storage have a bucket. The error lists every fault.
+    /// Checks that tiered storage, warm storage and restores have a bucket. The error lists every fault.
     pub(super) fn check_buckets(&mut self, default: Option<&TieredStorage>) -> anyhow::Result<()> {
         for stream in
             self.streams.iter_mut().filter(|it| it.tiered_storage.is_none() && default.is_none())
@@ -170,7 +170,11 @@ impl DesiredResources {
             let error = warm_storage::location(video.spec.warm_storage.as_ref()?, default).err()?;
             Some(format!("videostream/{}: {error}, or directory", video.metadata.name.as_ref()?))
         });
-        refuse_all(streams.chain(videos))
+        let tables = self.others.lease_tables.iter().filter_map(|table| {
+            let error = require_table_bucket(&table.spec, default).err()?;
+            Some(format!("leasetable/{}: {error}", table.table_name()))
+        });
+        refuse_all(streams.chain(videos).chain(tables))
     }
 
     /// Lines that tell people where the files of the resources are.
@@ -339,6 +343,7 @@ fn configure(
         restore_from: wanted.restore_from.clone(),
         retains_data: wanted.retains_data,
         is_hidden: false,
+        table: None,
         mode,
         shard_limits,
         // Fields that the manifest does not set stay as the API set them, from here on.

@@ -13,6 +13,7 @@ mod on_demand;
 mod reconciler;
 mod restore;
 mod retention_clock;
+mod table_backup;
 mod tiers;
 
 pub use directories::{shard_directory, stream_directory};

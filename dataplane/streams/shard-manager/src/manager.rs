@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context;
-use catalog::{DataKey, RecordLimits, Settings, Stream};
+use catalog::{DataKey, Phase, RecordLimits, Settings, Stream};
 use encryption::MasterKeys;
 use futures_util::future::join_all;
 use model::{Shard, ShardId, StreamUid, UnixMillis};
@@ -16,11 +16,13 @@ use resource_rules::stream_uid;
 use resources::StreamOrigin;
 use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
 use shard_log::{FirstHead, OpenMode};
+use table_store::TableBackup;
 
 use crate::directories::{shard_directory, stream_directory};
 use crate::former_streams;
 use crate::keyring::{has_newest_key, keyring, keyring_of_restored};
 use crate::restore::{self, RestorePlan};
+use crate::table_backup::{self, TableBackups};
 use crate::tiers::{StreamFolders, Tiers};
 
 pub struct ShardManager {
@@ -28,7 +30,8 @@ pub struct ShardManager {
     shards: Shards,
     directory: PathBuf,
     keys: Arc<MasterKeys>,
-    tiers: Option<Tiers>,
+    tiers: Option<Arc<Tiers>>,
+    table_backups: TableBackups,
     configured: Mutex<HashMap<StreamUid, Configured>>,
 }
 
@@ -49,24 +52,39 @@ impl ShardManager {
         directory: PathBuf,
         keys: Arc<MasterKeys>,
     ) -> ShardManager {
-        ShardManager { engine, shards, directory, keys, tiers: None, configured: Mutex::default() }
+        ShardManager {
+            engine,
+            shards,
+            directory,
+            keys,
+            tiers: None,
+            table_backups: TableBackups::default(),
+            configured: Mutex::default(),
+        }
     }
 
     /// Without this call, no stream has tiered storage.
     #[must_use]
-    pub fn with_tiers(self, tiers: Tiers) -> ShardManager {
-        ShardManager { tiers: Some(tiers), ..self }
+    pub fn with_tiers(self, tiers: impl Into<Arc<Tiers>>) -> ShardManager {
+        ShardManager { tiers: Some(tiers.into()), ..self }
     }
 
     /// Deletes the objects of expired shards in the background, or all objects of a deleted stream. Returns true once there
     /// are none left to delete.
     pub fn delete_objects(&self, stream: &Stream) -> bool {
+        if stream.phase == Phase::Deleting {
+            self.table_backups.stop(stream.uid);
+        }
         self.tiers.as_ref().is_none_or(|tiers| tiers.delete_former_shards(stream))
     }
 
     /// Keeps the root of a stream up to date, in the background.
     pub(crate) fn store_root(&self, stream: &Stream) {
-        self.tiers.iter().for_each(|tiers| tiers.store_root(stream, || restore::describe(stream)));
+        let Some(tiers) = &self.tiers else { return };
+        match stream.settings.table {
+            Some(_) => self.table_backups.start(stream, tiers, &self.shards, &self.keys),
+            None => tiers.store_root(stream, || restore::describe(stream, None)),
+        }
     }
 
     pub(crate) async fn plan_restore(
@@ -74,7 +92,13 @@ impl ShardManager {
         stream: &Stream,
         now: UnixMillis,
     ) -> anyhow::Result<RestorePlan> {
-        let plan = async { restore::plan(stream, &self.folders(stream)?, &self.keys, now).await };
+        let plan = async {
+            let folders = self.folders(stream)?;
+            match stream.settings.table {
+                Some(_) => table_backup::plan(stream, &folders, &self.keys, now).await,
+                None => restore::plan(stream, &folders, &self.keys, now).await,
+            }
+        };
         plan.await.context("spec.restoreFrom")
     }
 
@@ -85,6 +109,9 @@ impl ShardManager {
         shard: ShardId,
     ) -> anyhow::Result<FirstHead> {
         anyhow::ensure!(!stream.awaits_restore(), "the shards to restore are not known here yet");
+        if table_backup::origin(stream).is_some() {
+            return Ok(TableBackup::first_head());
+        }
         let needs_bucket =
             |it: &&StreamOrigin| it.version_on_volumes.is_none() || self.has_bucket(stream);
         match stream.origin_of(shard).filter(needs_bucket) {
@@ -139,6 +166,7 @@ impl ShardManager {
     /// Forgets a stream that is no longer in the catalog.
     pub fn forget(&self, stream: StreamUid) {
         self.lock().remove(&stream);
+        self.table_backups.stop(stream);
         self.tiers.iter().for_each(|tiers| tiers.forget(stream));
     }
 

@@ -162,7 +162,10 @@ impl Steps {
             self.step(&stream).await?;
             let (from, shards) =
                 (stream.origins.last().map(|it| &*it.folder), stream.shards.being_restored().len());
-            tracing::info!(stream = %stream.name, from, shards, "restored a stream");
+            // A table is restored once its items are imported.
+            if stream.settings.table.is_none() {
+                tracing::info!(stream = %stream.name, from, shards, "restored a stream");
+            }
             anyhow::Ok(())
         };
         if let Err(error) = steps.await {

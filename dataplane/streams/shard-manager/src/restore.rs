@@ -10,8 +10,9 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use anyhow::{Context, bail, ensure};
-use catalog::{Stored, Stream};
+use anyhow::{Context, anyhow, bail, ensure};
+use bytes::Bytes;
+use catalog::{DataKey, Stored, Stream};
 use encryption::MasterKeys;
 use model::{Boundaries, ShardId, ShardMap, StreamUid, UnixMillis};
 use resources::{StreamDataKey, StreamOrigin};
@@ -58,10 +59,13 @@ impl RestoreErrors {
 }
 
 /// The root of a stream: its entry in the format of a catalog file, without what a manifest or the API sets again.
-pub(crate) fn describe(stream: &Stream) -> Vec<u8> {
+/// `items_key` is the data key of the items that follow in the root of a lease table.
+pub(crate) fn describe(stream: &Stream, items_key: Option<u32>) -> Vec<u8> {
     let Stream { name, uid, created, desired, .. } = stream.clone();
     let mut bare = Stream::new(name, uid, created, desired, catalog::Settings::default());
     bare.settings.retention_hours = stream.settings.retention_hours;
+    bare.settings.table.clone_from(&stream.settings.table);
+    bare.settings.encryption = items_key;
     bare.shards = stream.shards.clone();
     bare.data_keys.clone_from(&stream.data_keys);
     bare.origins.clone_from(&stream.origins);
@@ -74,8 +78,7 @@ pub(crate) async fn plan(
     keys: &MasterKeys,
     now: UnixMillis,
 ) -> anyhow::Result<RestorePlan> {
-    let wanted = stream.settings.restore_from.as_deref().context("it is not set")?;
-    let (folder, earlier) = find(wanted, folders).await?;
+    let (folder, earlier) = find(stream, folders).await?;
     let (kept, hours) = (earlier.settings.retention_hours, stream.settings.retention_hours);
     ensure!(
         kept <= hours,
@@ -89,9 +92,7 @@ pub(crate) async fn plan(
     };
     ensure!(
         has_newest_key(&stream.name, &origin, keys),
-        "the records are encrypted under another master key {}; install the earlier key file. On Kubernetes, also use \
-         the earlier namespace",
-        earlier.data_keys.last().map_or("", |key| &key.key_id)
+        other_master_key(earlier.data_keys.last())
     );
     let oldest = earlier.shards.shards().first().map_or(0, |shard| shard.id.0);
     let origins = earlier.origins.into_iter().filter(|it| oldest < it.next_shard).chain([origin]);
@@ -100,20 +101,33 @@ pub(crate) async fn plan(
     Ok(RestorePlan { shards, origins: origins.collect(), boundaries })
 }
 
-/// `wanted` is the name of a folder, or that of a stream.
-async fn find(wanted: &str, folders: &StreamFolders) -> anyhow::Result<(String, Stream)> {
-    if let Some(stream) = read_stream(&folders.of(wanted)).await? {
+pub(crate) fn other_master_key(key: Option<&DataKey>) -> anyhow::Error {
+    anyhow!(
+        "the data is encrypted under another master key {}; install the earlier key file. On Kubernetes, also use the \
+         earlier namespace",
+        key.map_or("", |key| &key.key_id)
+    )
+}
+
+/// Finds the folder and the stream that `restore_from` names.
+pub(crate) async fn find(
+    new: &Stream,
+    folders: &StreamFolders,
+) -> anyhow::Result<(String, Stream)> {
+    let wanted = new.settings.restore_from.as_deref().context("it is not set")?;
+    let kind = if new.settings.table.is_some() { "table" } else { "stream" };
+    if let Some((stream, _)) = read_root(&folders.of(wanted)).await? {
         return Ok((wanted.to_owned(), stream));
     }
     let (names, mut found) = (folders.names().await?, Vec::new());
     for name in names.iter().filter(|it| StreamOrigin::stream_of(it) == Some(wanted)) {
-        found.extend(read_stream(&folders.of(name)).await?.map(|stream| (name.clone(), stream)));
+        found.extend(read_root(&folders.of(name)).await?.map(|(stream, _)| (name.clone(), stream)));
     }
     found.sort_by_key(|(_, stream)| std::cmp::Reverse(stream.created));
     if 1 < found.len() {
         let names = Vec::from_iter(found.iter().take(NAMED_MAX).map(|(name, _)| &**name));
         bail!(
-            "several streams had the name {wanted}; name a folder, the newest first: {}",
+            "several {kind}s had the name {wanted}; name a folder, the newest first: {}",
             names.join(", ")
         );
     }
@@ -124,15 +138,19 @@ async fn find(wanted: &str, folders: &StreamFolders) -> anyhow::Result<(String, 
             names[..names.len().min(NAMED_MAX)].join(", ")
         };
         format!(
-            "no folder {} has the root of a stream; the first folders beside it: {others}",
+            "no folder {} has the root of a {kind}; the first folders beside it: {others}",
             folders.of(&format!("{wanted}-ID"))
         )
     })
 }
 
-async fn read_stream(folder: &Folder) -> anyhow::Result<Option<Stream>> {
-    let root = folder.read_root().await?.map(|root| Stream::decode(&root));
-    root.transpose().map_err(|why| anyhow::anyhow!("the root of {folder}: {why}"))
+/// Returns the stream that a root describes, and what follows after a zero byte.
+pub(crate) async fn read_root(folder: &Folder) -> anyhow::Result<Option<(Stream, Bytes)>> {
+    let Some(root) = folder.read_root().await? else { return Ok(None) };
+    let end = root.iter().position(|byte| *byte == 0).unwrap_or(root.len());
+    let stream =
+        Stream::decode(&root[..end]).map_err(|why| anyhow!("the root of {folder}: {why}"))?;
+    Ok(Some((stream, root.slice(root.len().min(end + 1)..))))
 }
 
 /// The first content of the log of a restored shard. A shard without a root had uploaded nothing.

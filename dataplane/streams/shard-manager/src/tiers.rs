@@ -1,8 +1,9 @@
 //! The buckets of the streams in this process: their roots, and the deletion of objects that no shard uses any more.
 //!
 //! ```text
-//!  PREFIXNAME-UID/root/       the root of a stream
-//!  PREFIXNAME-UID/SHARD/      the objects and the root of a shard
+//!  PREFIXNAME-UID/root/                 the root of a stream
+//!  PREFIXNAME-UID/SHARD/                the objects and the root of a shard
+//!  PREFIXlease-tables/NAME-UID/root/    a lease table
 //! ```
 
 use std::collections::{BTreeSet, HashMap};
@@ -18,8 +19,9 @@ use shard::{Retention, TierOptions};
 use tier::{Folder, RootWriter, SharedBucket, TierError, Tiering};
 use tokio::task::JoinHandle;
 
-const RETRY_PAUSE_MIN: Duration = Duration::from_secs(1);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
+pub(crate) const RETRY_PAUSE_MIN: Duration = Duration::from_secs(1);
+pub(crate) const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
+const TABLES_FOLDER: &str = "lease-tables/";
 
 pub type OpenBucket = Box<dyn Fn(&Bucket) -> Box<dyn tier::Bucket> + Send + Sync>;
 
@@ -42,9 +44,9 @@ pub(crate) struct StreamFolders {
 type Root = (Folder, Vec<u8>);
 
 /// Work in the background. Dropping it stops the work.
-struct Task<T> {
-    goal: T,
-    task: JoinHandle<()>,
+pub(crate) struct Task<T> {
+    pub(crate) goal: T,
+    pub(crate) task: JoinHandle<()>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -77,15 +79,19 @@ impl Tiers {
     }
 
     /// Returns the settings of a stream and its folder, or `None` if it has no bucket.
-    fn resolve(&self, stream: &Stream) -> Option<(TierSettings, Folder)> {
+    pub(crate) fn resolve(&self, stream: &Stream) -> Option<(TierSettings, Folder)> {
+        let table = stream.settings.table.as_ref();
         let fields = StreamFields {
             tiered_storage: stream.settings.tiered_storage.as_deref(),
-            has_size_limit: stream.settings.retention_bytes_per_shard.is_some(),
+            has_size_limit: stream.settings.retention_bytes_per_shard.is_some() && table.is_none(),
             retains_data: stream.settings.retains_data,
         };
-        let default = self.default.as_ref().filter(|_| !stream.settings.is_hidden);
-        let settings = TierSettings::resolve(fields, default)?;
-        let path = settings.location.folder(stream.name.as_str(), stream.uid.0);
+        let default =
+            self.default.as_ref().filter(|_| !stream.settings.is_hidden || table.is_some());
+        let mut settings = TierSettings::resolve(fields, default)?;
+        settings.location.prefix.extend(table.map(|_| TABLES_FOLDER));
+        let name = table.map_or(stream.name.as_str(), |table| &table.name);
+        let path = settings.location.folder(name, stream.uid.0);
         let folder = Folder::new(self.bucket(&settings.location.bucket), &path);
         Some((settings, folder))
     }
@@ -97,7 +103,7 @@ impl Tiers {
 
     pub(crate) fn options(&self, stream: &Stream, shard: ShardId) -> Option<TierOptions> {
         let (TierSettings { upload_interval, local_age, local_bytes, .. }, folder) =
-            self.resolve(stream)?;
+            self.resolve(stream).filter(|_| stream.settings.table.is_none())?;
         let (local, own) =
             (Retention { age: local_age, bytes_max: local_bytes }, shard_folder(&folder, shard));
         let (folder, restored_root) = match stream.origin_of(shard) {

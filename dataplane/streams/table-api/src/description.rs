@@ -8,6 +8,7 @@ use model::guid::{guid, guid_of};
 use resource_catalog::LeaseTable;
 use resources::lease_table::TableIndex;
 use serde_json::{Value, json};
+use table_store::TableError;
 
 use crate::billing;
 use crate::errors::TABLES;
@@ -19,25 +20,18 @@ const SIZE_WAIT_MAX: Duration = Duration::from_secs(1);
 
 pub(crate) async fn describe(service: &TableService, table: &LeaseTable) -> Value {
     let (spec, arn) = (&table.spec, TABLES.arn(&service.options.identity, &table.name));
-    let shard = service.active_shard(table);
-    let size = async {
-        service
-            .options
-            .runtime
-            .store
-            .read(shard?, |items| (items.count(), items.bytes()))
-            .await
-            .ok()
-    };
-    let (count, bytes) =
-        tokio::time::timeout(SIZE_WAIT_MAX, size).await.ok().flatten().unwrap_or_default();
+    let (shard, store) = (service.active_shard(table), &service.options.runtime.store);
+    let size = async { Some(store.read(shard?, |items| (items.count(), items.bytes())).await) };
+    let size = tokio::time::timeout(SIZE_WAIT_MAX, size).await.ok().flatten();
+    let is_active = shard.is_some() && size != Some(Err(TableError::Restoring));
+    let (count, bytes) = size.and_then(Result::ok).unwrap_or_default();
     let types: BTreeMap<_, _> =
         spec.key_attributes().map(|key| (&key.name, key.key_type.letter())).collect();
     let mut description = json!({
         "TableName": table.name,
         "TableArn": arn,
         "TableId": guid(guid_of(&table.uid.0.to_be_bytes())),
-        "TableStatus": if shard.is_some() { "ACTIVE" } else { "CREATING" },
+        "TableStatus": if is_active { "ACTIVE" } else { "CREATING" },
         "CreationDateTime": Timestamp(table.created),
         "KeySchema": key_schema(KeySchema::of_table(spec)),
         "ItemCount": count,

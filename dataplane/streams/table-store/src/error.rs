@@ -22,6 +22,8 @@ pub enum TableError {
     Gap(Offset),
     #[error("the log of the table has lost its snapshot; restore its files, or delete the table")]
     SnapshotLost,
+    #[error("the table is being restored from its bucket")]
+    Restoring,
     #[error(
         "a later version of Leat has written the record at offset {0} of the table; upgrade Leat"
     )]

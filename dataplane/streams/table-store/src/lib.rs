@@ -11,6 +11,7 @@
 //! until the copy has reached the end of the log. From time to time, a process appends a snapshot and lets the shard delete
 //! the records before it.
 
+mod backup;
 mod copy;
 mod error;
 mod items;
@@ -21,6 +22,7 @@ mod snapshot;
 mod store;
 mod worker;
 
+pub use backup::TableBackup;
 pub use error::TableError;
 pub use items::{StoredItems, TABLE_BYTES_MAX};
 pub use store::TableStore;

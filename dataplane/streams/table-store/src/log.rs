@@ -21,14 +21,19 @@ impl TableLog {
         Ok(self.0.offset_at(UnixMillis(u64::MAX)).await.map_err(TableError::unavailable)?.0)
     }
 
+    /// The offset of the oldest record.
+    pub(crate) async fn start(&self) -> Result<u64, TableError> {
+        Ok(self.0.start_offset().await.map_err(TableError::unavailable)?.0)
+    }
+
     /// The offset from which on the shard keeps all records.
     pub(crate) async fn held_start(&self) -> Result<u64, TableError> {
         let hold = self.0.checkpoint(RETENTION_HOLD).await.map_err(TableError::unavailable)?;
-        let start = self.0.start_offset().await.map_err(TableError::unavailable)?;
+        let start = self.start().await?;
         if hold.is_none() {
-            self.hold(start.0).await?;
+            self.hold(start).await?;
         }
-        Ok(hold.unwrap_or_default().max(start).0)
+        Ok(hold.unwrap_or_default().0.max(start))
     }
 
     /// Lets the shard delete the records before `offset`, and no others.

@@ -43,8 +43,12 @@ pub(crate) struct SnapshotItem<'a> {
 }
 
 impl TableRecord<'_> {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        postcard::to_allocvec(self).expect("all lists have a known length")
+    }
+
     pub(crate) fn to_buffer(&self) -> RecordBuffer {
-        let data = postcard::to_allocvec(self).expect("all lists have a known length");
+        let data = self.encode();
         let mut buffer = RecordBuffer::with_capacity(RecordBuffer::encoded_bytes("", data.len()));
         buffer.push("", &data);
         buffer

@@ -9,6 +9,8 @@ use crate::memory::BudgetShare;
 use crate::record::TableRecord;
 
 const PART_BYTES: usize = 512 << 10;
+/// The first offset in the log of a restored table.
+pub(crate) const RESTORED_START: u64 = 1;
 
 /// Appends the items that the records before `base` result in, and releases these records.
 pub(crate) async fn write(
@@ -44,7 +46,11 @@ pub(crate) async fn read(
         }
         _ => Continue(()),
     });
-    let (offsets, absent_version) = found.await?.ok_or(TableError::SnapshotLost)?;
+    let (offsets, absent_version) = match found.await? {
+        Some(found) => found,
+        None if log.start().await? == RESTORED_START => return Err(TableError::Restoring),
+        None => return Err(TableError::SnapshotLost),
+    };
     restored.absent_version = absent_version;
     let failure = log.read(offsets.clone(), |_, record| match record {
         TableRecord::SnapshotPart { base, items } if base == offsets.start => {

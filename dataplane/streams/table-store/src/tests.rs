@@ -9,7 +9,7 @@ use prometheus_client::registry::Registry;
 use shard::{
     Engine, EngineOptions, Metrics, Retention, ShardKey, ShardOptions, Shards, Throughput,
 };
-use shard_log::{LogId, OpenMode, RecordBuffer};
+use shard_log::{FirstHead, LogId, OpenMode, RecordBuffer};
 
 use super::*;
 use crate::copy::TableCopy;
@@ -26,6 +26,10 @@ struct TableShard {
 
 impl TableShard {
     async fn new() -> TableShard {
+        TableShard::with(FirstHead::default()).await
+    }
+
+    async fn with(head: FirstHead) -> TableShard {
         let options = EngineOptions {
             backend: storage::Backend::Blocking,
             threads: 1,
@@ -53,7 +57,7 @@ impl TableShard {
         };
         let directory = tempfile::tempdir().unwrap();
         let shard = engine
-            .open(directory.path().join("shard"), OpenMode::Create(LogId(1)), options)
+            .open_with(directory.path().join("shard"), OpenMode::Create(LogId(1)), head, options)
             .await
             .unwrap();
         TableShard { log: TableLog(shard), _parts: (engine, directory) }
@@ -100,6 +104,31 @@ async fn concurrent_increments_of_several_processes_each_count_once() {
     let mut seen = join_all(clients).await.concat();
     seen.sort_unstable();
     assert_eq!(seen, Vec::from_iter(0..225));
+}
+
+#[tokio::test]
+async fn a_restored_table_serves_nothing_before_its_import_and_ignores_a_second_one() {
+    let earlier = TableShard::new().await;
+    let store = earlier.store();
+    for key in ["a", "b", "c"] {
+        put(&store, key, key.repeat(400 << 10).into()).await.unwrap();
+    }
+    let exported = TableBackup::new(earlier.log.0.clone()).export().await.unwrap();
+
+    let shard = TableShard::with(TableBackup::first_head()).await;
+    let (store, backup) = (shard.store(), TableBackup::new(shard.log.0.clone()));
+    let interrupted = vec![SnapshotItem { key: b"a", value: b"a", version: 0 }];
+    shard.log.append(&TableRecord::SnapshotPart { base: 1, items: interrupted }).await.unwrap();
+    assert_eq!(put(&store, "c", vec![1]).await, Err(TableError::Restoring));
+    assert_eq!(backup.export().await, Err(TableError::Restoring));
+    backup.import(&exported).await.unwrap();
+    put(&store, "c", vec![1]).await.unwrap();
+    store.write(TABLE, b"b".into(), |_| (ItemEdit::Delete, ())).await.unwrap();
+    backup.import(&exported).await.unwrap();
+    for store in [store, shard.store()] {
+        assert!(get(&store, "a").await == Some(vec![b'a'; 400 << 10]));
+        assert_eq!([get(&store, "b").await, get(&store, "c").await], [None, Some(vec![1])]);
+    }
 }
 
 #[tokio::test]

@@ -11,11 +11,11 @@ use crate::deliveries::{host, python, succeeds};
 use crate::{Fixture, READY_MAX, install, installed};
 
 /// Restores the installation for the next test when dropped.
-struct ChangedValues;
+pub(crate) struct ChangedValues;
 
 impl ChangedValues {
     /// Upgrades the installation with a file of values, and waits until only its new pods run.
-    fn upgrade(values: &str) -> ChangedValues {
+    pub(crate) fn upgrade(values: &str) -> ChangedValues {
         let selector = "app.kubernetes.io/component in (gateway,operator)";
         let old_pods = kubectl(&["get", "pods", "-o", "name", "-l", selector]);
         let (changed, chart) = (ChangedValues, leat::chart());

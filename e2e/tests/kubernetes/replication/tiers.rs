@@ -96,10 +96,8 @@ async fn a_stream_comes_back_from_the_bucket_after_the_loss_of_its_namespace() {
     site.fixture.wait_for_shards("clicks", 2);
     succeeds(start(&site, &["put", "3"]));
     let want = site.fixture.records("clicks");
-    // The name of a shard's root begins with the number of its records.
-    let uploaded = |key: &String| key.split('/').nth(3)?.split('-').next()?.parse::<usize>().ok();
     let is_uploaded = || {
-        Ok((site.s3.keys("lake")?.iter().filter_map(uploaded).sum::<usize>() == want.len())
+        Ok((e2e::roots::uploaded_records(&site.s3.keys("lake")?) == want.len() as u64)
             .then_some(()))
     };
     wait("the roots", READY_MAX, is_uploaded).unwrap();

@@ -105,8 +105,12 @@ mod references {
 
 /// With their defaults, these clients may call AWS or the metadata service of a cloud. So they get no network.
 mod offline {
+    use e2e::roots;
+
     use super::super::certificate;
     use super::*;
+    use crate::commands::resource;
+    use crate::restore::{Site, apply};
 
     /// Runs the current test again, in a network namespace with only loopback. Only there does `test` run.
     fn without_network(test: impl FnOnce()) {
@@ -144,8 +148,43 @@ mod offline {
     }
 
     #[test]
-    fn all_versions_of_kcl_continue_in_a_restored_stream() {
-        without_network(|| run(with_program("streams/kcl_restore.py", &[])));
+    fn all_versions_of_kcl_continue_from_the_bucket_with_checkpoints_beyond_its_records() {
+        const WORKERS: [&str; 3] = ["kcl-1", "kcl-2", "kcl"];
+        let kcl = |leat: &Leat, args: &[&str]| {
+            let mut script = with_program("streams/kcl_restore.py", args);
+            let output = connect(&mut script, leat, "http").output().unwrap();
+            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            String::from_utf8(output.stdout).unwrap()
+        };
+        let consume = |leat: &Leat, steps| kcl(leat, &[&["consume", steps], &WORKERS[..]].concat());
+        without_network(|| {
+            let site = Site::with_default_bucket();
+            let first = site.start("first", "first");
+            apply(&first, &resource("Stream", "orders", "{}"));
+            kcl(&first, &["put", "0"]);
+            site.wait_for_keys(|keys| roots::uploaded_records(keys) == 20);
+            apply(
+                &first,
+                &resource("Stream", "orders", "{tieredStorage: {uploadIntervalSeconds: 3600}}"),
+            );
+            kcl(&first, &["put", "1"]);
+            let consumed = consume(&first, "0,1").trim().parse().unwrap();
+            site.wait_for_keys(|keys| {
+                WORKERS.iter().all(|it| roots::has_table(keys, it, consumed))
+            });
+            first.kill();
+
+            let second = site.start("second", "first");
+            apply(&second, &resource("Stream", "orders", "{restoreFrom: orders}"));
+            for name in WORKERS {
+                let spec = format!(
+                    "{{partitionKey: {{name: leaseKey, type: String}}, restoreFrom: {name}}}"
+                );
+                apply(&second, &resource("LeaseTable", name, &spec));
+            }
+            kcl(&second, &["put", "2"]);
+            consume(&second, "2");
+        });
     }
 
     #[test]

@@ -38,6 +38,7 @@ const CASES: &str = r#"
     LeatBucketFails              5     0     1  leat_tier_failing_shards
     LeatBucketFails              5     0     1  leat_tier_late_shards
     LeatBucketReadsFail         10     0   1+1  leat_tier_read_errors_total
+    LeatTableCopyFails          10     0   1+1  leat_tier_table_errors_total
     LeatDeliveryIsLate           5  1800  1801  aws_firehose_DeliveryToS3_DataFreshness
     LeatDeliveryLosesRecords     0     4     5  aws_firehose_Lost_Records_total
     LeatDeliveryLosesRecords     0     0     1  aws_firehose_Expired_Records_total

@@ -10,6 +10,7 @@ use model::{
     StreamName, StreamUid, UnixMillis,
 };
 use resources::StreamOrigin;
+use resources::lease_table::TableSchema;
 use resources::tiered_storage::TieredStorage;
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +27,7 @@ const FORMAT: u32 = 2;
 const FORMAT_WITH_SHARD_LIMITS: u32 = 3;
 /// Format 4 added tiered storage. Only files that name it have this format.
 const FORMAT_WITH_TIERED_STORAGE: u32 = 4;
-/// Format 5 added restores. Only files of restored streams have this format.
+/// Format 5 added restores. Only files of restored streams, and of lease tables with a bucket, have this format.
 const FORMAT_WITH_RESTORE: u32 = 5;
 const FORMAT_OLDEST: u32 = 1;
 
@@ -55,6 +56,8 @@ struct StreamFile {
     restore_from: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     origins: Vec<StreamOrigin>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    table: Option<TableSchema>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     retains_data: bool,
     #[serde(default)]
@@ -183,6 +186,7 @@ fn encode(stream: &Stream) -> Vec<u8> {
             _ if stream.settings.restore_from.is_some() || !stream.origins.is_empty() => {
                 FORMAT_WITH_RESTORE
             }
+            _ if stream.settings.table.is_some() => FORMAT_WITH_RESTORE,
             _ if stream.settings.tiered_storage.is_some() || stream.settings.retains_data => {
                 FORMAT_WITH_TIERED_STORAGE
             }
@@ -206,6 +210,7 @@ fn encode(stream: &Stream) -> Vec<u8> {
         tiered_storage: stream.settings.tiered_storage.as_deref().cloned(),
         restore_from: stream.settings.restore_from.clone(),
         origins: stream.origins.clone(),
+        table: stream.settings.table.as_deref().cloned(),
         retains_data: stream.settings.retains_data,
         on_demand: stream.settings.mode == Mode::OnDemand,
         shard_limits: has_limits.then_some(ShardLimitsFile { min, max }),
@@ -261,6 +266,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             restore_from: file.restore_from,
             retains_data: file.retains_data,
             is_hidden: false,
+            table: file.table.map(Arc::new),
             mode: if file.on_demand { Mode::OnDemand } else { Mode::Provisioned },
             shard_limits: file
                 .shard_limits

@@ -3,7 +3,7 @@
 use resources::LeaseTable;
 use resources::lease_table::KeyAttribute;
 
-use super::{Refusals, SpecError, bounds};
+use super::{Refusals, SpecError, bounds, check_restore_from};
 
 /// Validates a lease table.
 ///
@@ -41,6 +41,9 @@ pub fn validate_lease_table(table: &LeaseTable) -> Result<(), Vec<SpecError>> {
         |at| format!("spec.indexes[{at}].name"),
         spec.indexes.iter().map(|index| &*index.name),
     );
+    if let Err(what) = spec.restore_from.iter().try_for_each(|it| check_restore_from(it, &[])) {
+        refusals.refuse("spec.restoreFrom", what);
+    }
     refusals.replicas("spec.replicas", spec.replicas);
     bounds::check::<LeaseTable>(spec, &mut refusals);
     refusals.into_result()
