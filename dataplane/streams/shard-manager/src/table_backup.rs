@@ -13,7 +13,7 @@ use encryption::{Keyring, MasterKeys, Opener, Sealer};
 use model::{Clock, ShardMap, StreamUid, SystemClock, UnixMillis};
 use resource_rules::tiered_storage::TierSettings;
 use resources::StreamOrigin;
-use shard::{ShardHandle, ShardKey, Shards};
+use shard::{ShardKey, Shards};
 use table_store::{TableBackup, TableError};
 use tier::{Folder, RootWriter};
 
@@ -63,7 +63,7 @@ impl TableBackups {
     ) {
         let Some(settings) = BackupSettings::of(stream, tiers, keys) else { return };
         let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
-        if tasks.get(&stream.uid).is_none_or(|it| it.goal != settings) {
+        if tasks.get(&stream.uid).is_none_or(|it| it.goal != settings || it.task.is_finished()) {
             let (goal, keys, turn) = (settings.clone(), Arc::clone(keys), Arc::clone(&self.turn));
             let task =
                 tokio::spawn(BackupTask { settings, shards: shards.clone(), keys, turn }.run());
@@ -78,19 +78,19 @@ impl TableBackups {
 
 impl BackupTask {
     /// Imports the items if the table waits for them, and then copies them at each interval in which they have changed.
+    /// Ends when the shard has left this process.
     async fn run(self) {
         let (mut copied, mut pause) = (None, RETRY_PAUSE_MIN);
         let mut writer = RootWriter::new(&self.settings.folder);
-        loop {
-            let Some(shard) = self.leader() else {
+        while let Some(shard) = self.shards.get(self.settings.shard) {
+            if shard.progress().unavailable.is_some() {
                 tokio::time::sleep(FOLLOWER_PAUSE).await;
                 continue;
-            };
+            }
             match self.step(&TableBackup::new(shard), &mut writer, copied).await {
                 Ok(version) => {
-                    let Some(interval) = self.settings.interval else { return };
                     (copied, pause) = (Some(version), RETRY_PAUSE_MIN);
-                    tokio::time::sleep(interval).await;
+                    tokio::time::sleep(self.settings.interval.unwrap_or(Duration::MAX)).await;
                 }
                 Err(error) => {
                     self.settings.folder.tiering().metrics.table_errors.inc();
@@ -100,10 +100,6 @@ impl BackupTask {
                 }
             }
         }
-    }
-
-    fn leader(&self) -> Option<ShardHandle> {
-        self.shards.get(self.settings.shard).filter(|it| it.progress().unavailable.is_none())
     }
 
     /// Returns the version of the items that needs no further copy.

@@ -129,6 +129,14 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     let keys = s3.keys("lake").unwrap();
     assert!(keys.iter().all(is_root_of_views), "{keys:?}");
 
+    let table = "{apiVersion: leat.dev/v1alpha1, kind: LeaseTable, metadata: {name: leases}, spec: {pool: all, \
+        partitionKey: {name: id, type: String}}}";
+    let has_copy = || anyhow::Ok(e2e::roots::has_table(&s3.keys("lake")?, "leases", 0));
+    fixture.namespace.apply(table).unwrap();
+    wait("the copy of the table", READY_MAX, || Ok(has_copy()?.then_some(()))).unwrap();
+    fixture.kubectl(&["delete", "leasetable/leases"]);
+    wait("the deletion of the copy", READY_MAX, || Ok((!has_copy()?).then_some(()))).unwrap();
+
     let video = "{apiVersion: leat.dev/v1alpha1, kind: VideoStream, metadata: {name: archive}, spec: {pool: all, \
         retentionHours: 1, retentionSizeMiB: 64, warmStorage: {}, encryption: {keyId: alias/aws/kinesis}}}";
     fixture.namespace.apply(video).unwrap();
