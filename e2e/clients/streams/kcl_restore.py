@@ -3,8 +3,8 @@
 kcl_restore.py put STEP                    puts a record for each key
 kcl_restore.py consume STEPS WORKER...     each worker must get exactly the records of these steps, such as 0,1
 
-A worker is a version of the KCL with its defaults, or `fast` for KCL 3 with short intervals. Its table has the same name.
-After `consume`, the output is a time in milliseconds: the tables have changed since, and their checkpoints have not.
+A worker is a version of the KCL with its defaults, or `fast` for KCL 3 with short intervals. Its table has its name.
+`consume` prints a time in milliseconds. Since then, the tables have changed, but not their checkpoints.
 """
 
 import os
