@@ -58,7 +58,9 @@ def main(endpoint: str, step: str) -> None:
     want = frames_of(media)
 
     def keys() -> list[str]:
-        return [found["Key"] for found in s3.list_objects_v2(Bucket="lake").get("Contents", [])]
+        objects = s3.list_objects_v2(Bucket="lake").get("Contents", [])
+        # In a default bucket, each stream has a root.
+        return [found["Key"] for found in objects if not found["Key"].endswith(".root")]
 
     def open_media(count: int | None = None) -> Any:
         numbers = [fragment["FragmentNumber"] for fragment in archive.list_fragments(StreamName=STREAM)["Fragments"][:count]]
