@@ -21,7 +21,8 @@ crds:
 # AWS API creates: 1, 3 or 5. Existing resources keep their number.
 defaultReplicas: 1
 
-# Raises the format level of all volumes with records, and restarts their pods. Level 2 compresses older records.
+# Raises the format level of all volumes with records, and restarts their pods. Level 2 compresses older records,
+# and level 3 also recognizes retries after a restart.
 # The level cannot be lowered, and earlier versions no longer open the volumes (docs/disk-space.md).
 # With 0, an existing installation keeps its level, and a new one gets the highest.
 formatLevel: 0

@@ -15,6 +15,8 @@ pub(crate) struct Budgets {
     pub(crate) reads: usize,
     /// For the pack that is being built.
     pub(crate) pack: usize,
+    /// For the receipts by which shards recognize retries.
+    pub(crate) receipts: usize,
     /// For the objects of tiered storage that are being uploaded, and for those that have been downloaded.
     pub(crate) tier: usize,
     /// For calls of other pods in progress, and as much for their responses.
@@ -57,8 +59,9 @@ impl Budgets {
             tail: share(64),
             reads: share(64),
             pack: share(128).min(64),
+            receipts: share(64),
             tier: share(96),
-            calls: share(128),
+            calls: share(96),
             replication_sent: share(128),
             replication_received: share(32),
             requests: share(256),
@@ -97,6 +100,7 @@ mod tests {
             let it = Budgets::within(limit);
             let stream =
                 it.tail + it.reads + 2 * it.calls + it.replication_sent + it.replication_received;
+            let stream = stream + it.receipts;
             let gateway = it.requests * 17 / 16 + it.lease_tables + it.events + 2 * it.playback;
             assert!(stream <= limit * 9 / 16 && it.delivery <= limit / 4, "{limit}: {it:?}");
             assert!(stream + it.pack + it.tier <= limit * 25 / 32, "{limit}: {it:?}");

@@ -42,7 +42,10 @@ impl DataDirLock {
         }
         let files = vec![lock(&path.join(LOCK), data_dir)?];
         // The process that raised the level may have been killed before its sync.
-        crashsafe::sync_dir(data_dir).with_context(|| format!("sync {}", data_dir.display()))?;
+        for directory in [data_dir, &path] {
+            crashsafe::sync_dir(directory)
+                .with_context(|| format!("sync {}", directory.display()))?;
+        }
         Ok(DataDirLock { level: read_level(&path.join(LEVEL_FILE))?, files })
     }
 
@@ -76,8 +79,11 @@ impl DataDirLock {
             self.level = level;
             return Ok(());
         }
-        self.replace_lock_file(data_dir, level)
-            .with_context(|| format!("raise the format level of {}", data_dir.display()))?;
+        let raised = match self.level {
+            FormatLevel::First => self.replace_lock_file(data_dir, level),
+            _ => write_level(&data_dir.join(LOCK), level),
+        };
+        raised.with_context(|| format!("raise the format level of {}", data_dir.display()))?;
         self.level = level;
         if !is_new(data_dir) {
             tracing::info!(
@@ -93,7 +99,7 @@ impl DataDirLock {
         crashsafe::create_dir_all(&new)?;
         self.files.push(lock(&new.join(LOCK), data_dir)?);
         crashsafe::write_file(&new.join("README"), EXPLANATION.as_bytes())?;
-        crashsafe::write_file(&new.join(LEVEL_FILE), format!("{level}\n").as_bytes())?;
+        write_level(&new, level)?;
         // If another process creates the file again in between, the renaming fails, and only that process runs.
         fs::remove_file(&path)?;
         fs::rename(&new, &path)?;
@@ -123,6 +129,10 @@ fn try_lock(file: &File, path: &Path) -> anyhow::Result<bool> {
         Err(rustix::io::Errno::WOULDBLOCK) => Ok(false),
         locked => locked.map(|()| true).with_context(|| format!("lock {}", path.display())),
     }
+}
+
+fn write_level(lock_dir: &Path, level: FormatLevel) -> anyhow::Result<()> {
+    Ok(crashsafe::write_file(&lock_dir.join(LEVEL_FILE), format!("{level}\n").as_bytes())?)
 }
 
 fn read_level(path: &Path) -> anyhow::Result<FormatLevel> {
@@ -155,16 +165,18 @@ mod tests {
         // A crash during an earlier attempt left this.
         fs::create_dir(data_dir.join(NEW_LOCK)).unwrap();
         let mut lock = DataDirLock::acquire(data_dir).unwrap();
-        for level in [FormatLevel::First, FormatLevel::Packs, FormatLevel::Packs] {
+        for level in
+            [FormatLevel::First, FormatLevel::Packs, FormatLevel::Packs, FormatLevel::Receipts]
+        {
             lock.raise(data_dir, level).unwrap();
             assert!(refusal(data_dir).contains("is in use by another leat"));
-            assert_eq!(data_dir.join(LOCK).is_dir(), level == FormatLevel::Packs);
+            assert_eq!(data_dir.join(LOCK).is_dir(), FormatLevel::Packs <= level);
         }
         drop(lock);
         let mut lock = DataDirLock::acquire(data_dir).unwrap();
-        assert_eq!(lock.level, FormatLevel::Packs);
+        assert_eq!(lock.level, FormatLevel::Receipts);
         let error = lock.raise(data_dir, FormatLevel::First).unwrap_err().to_string();
-        assert!(error.contains("has level 2, which cannot be lowered"), "{error}");
+        assert!(error.contains("has level 3, which cannot be lowered"), "{error}");
     }
 
     #[test]
@@ -175,8 +187,8 @@ mod tests {
         assert!(refusal(directory.path()).contains("lock/format-level: No such file"));
         for (content, want) in [
             (
-                "3\n",
-                "has format level 3, and this version has the format levels 1 to 2; run a later",
+                "4\n",
+                "has format level 4, and this version has the format levels 1 to 3; run a later",
             ),
             ("", "no valid format level"),
             ("0", "no valid format level"),

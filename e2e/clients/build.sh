@@ -15,7 +15,7 @@ maven() {
     fi
 }
 
-(cd go && go build -o /dev/null .)
+(cd go && go build -o /dev/null ./...)
 # A server for tests of WebRTC.
 (cd turn && go build -o ../../../../target/turn/turn .)
 ../../npm.sh js

@@ -79,7 +79,7 @@ BROWSER = [CONSOLE_TOOLS, CHROMIUM, Setup("faketime", "e2e/packages.sh faketime"
 VIEWS = [*RUST, *BROWSER, PYTHON, ONNX_RUNTIME, FACES]
 DISKS = [*NODES, needs.LOOP_DEVICES]
 
-LIBRARIES = modules("standalone", "clients::sdks", "clients::consumers", "tables::references")
+LIBRARIES = modules("standalone", "clients::sdks", "retries::sdks", "clients::consumers", "tables::references")
 OFFLINE = modules("standalone", "tables::offline")
 CAMERAS = modules("standalone", "camera")
 REAL_MODELS = modules("standalone", "detr")

@@ -7,6 +7,7 @@ pub mod cluster;
 pub mod destinations;
 pub mod fault_proxy;
 mod leat;
+pub mod lost_replies;
 pub mod manual;
 mod ports;
 pub mod power_cut_fs;

@@ -178,7 +178,7 @@ pub(crate) async fn check(
         peers.progress(*shard, pods).await
     };
     let pods: Vec<String> = peers.by_pod.keys().copied().cloned().collect();
-    let measured = if level < FormatLevel::NEWEST { &shards[..] } else { &[] };
+    let measured = if level < FormatLevel::Packs { &shards[..] } else { &[] };
     let (nodes, answers, sizes, problems) = tokio::join!(
         peers.call(&pods, &[Call::GetNodeInfo]),
         join_all(shards.iter().map(ask)),

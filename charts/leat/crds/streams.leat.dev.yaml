@@ -50,6 +50,13 @@ spec:
               A Kinesis data stream: records in shards, in order within each shard, kept for a retention
               period.
             properties:
+              deduplicateRetries:
+                description: |-
+                  Whether the retry of an AWS SDK gets the sequence numbers of its first attempt, instead of
+                  storing the records again. true when not set. Set it to false if different calls can have the
+                  same header amz-sdk-invocation-id and the same body, as when a test replays a request.
+                nullable: true
+                type: boolean
               encryption:
                 description: Encrypts new records on disk. Without this field, records are not encrypted.
                 nullable: true

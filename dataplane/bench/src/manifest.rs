@@ -119,6 +119,7 @@ fn batch(number: u64) -> anyhow::Result<Batch> {
         length: 0,
         record_count: 1,
         kind: BatchKind::Records,
+        receipt_bytes: 0,
         previous_checksum: 0,
         log_id: LogId(1),
         segment: 0,

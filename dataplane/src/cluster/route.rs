@@ -19,8 +19,10 @@ pub(crate) type Routes = ByShard<Peer>;
 pub(crate) fn start(streams: Arc<Streams>, tls: Arc<NodeTls>) -> (Shards, Routes) {
     let connectors = PodConnectors::new(tls);
     connectors.follow(Arc::clone(&streams));
-    let mut router =
-        Router::new(move |pod: &PodAddress| Peer::new(connectors.to_host(pod.host.clone())));
+    let mut router = Router::new(
+        move |pod: &PodAddress| Peer::new(connectors.to_host(pod.host.clone())),
+        rand::random,
+    );
     let handles = (router.shards.clone(), router.routes.clone());
     let mut changes = streams.changes();
     router.route(placements(&streams));

@@ -76,7 +76,8 @@ pub(crate) async fn run(args: PutArgs) -> anyhow::Result<()> {
         progress.reset();
     }
     let chunks = read_in_background(input, name, progress.clone());
-    let mut writer = StreamWriter::new(client, stream, Duration::from_secs(args.retry_seconds));
+    let mut writer =
+        StreamWriter::new(client.clone(), stream, Duration::from_secs(args.retry_seconds));
     let result = tokio::select! {
         written = write_all(chunks, &mut writer, &progress) => written,
         _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),
@@ -85,7 +86,14 @@ pub(crate) async fn run(args: PutArgs) -> anyhow::Result<()> {
     note(&format!("wrote {} to {stream}", counted(writer.written(), "record")));
     if 0 < writer.repeated() {
         let records = counted(writer.repeated(), "record");
-        note(&format!("warning: a response was lost, so the stream may have {records} twice"));
+        note(&match client.is_leat() {
+            true => format!(
+                "sent {records} again, because a response was lost; docs/retries.md says when Leat stores them once"
+            ),
+            false => {
+                format!("warning: a response was lost, so the stream may have {records} twice")
+            }
+        });
     }
     result.map_err(|error| match writer.first_unwritten() {
         Some(line) if let Some(last) = writer.last_sent_ahead() => anyhow!(

@@ -170,6 +170,7 @@ pub(crate) async fn serve(
             reads_mib: args.memory_reads.unwrap_or(Budgets::of_standalone().reads),
             replication: None,
             pack_mib: Budgets::of_standalone().pack,
+            receipts_mib: Budgets::of_standalone().receipts,
             format_level: lock.level,
         },
         &clock,

@@ -83,6 +83,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
         reads_mib: budgets.reads,
         replication: Some(Arc::clone(&replication)),
         pack_mib: budgets.pack,
+        receipts_mib: budgets.receipts,
         format_level: lock.level,
     };
     let (engine, is_io_uring_refused) = start_engine(&settings, &clock, &mut registry)?;

@@ -147,7 +147,9 @@ impl Endpoint {
         };
         let services = self.accounts.find(&owner)?;
         let reserve = || self.memory.reserve_reply(service, operation);
-        let request = aws_service::Request { operation, encoding, caller: &caller, body: &body };
+        let invocation = aws_service::Invocation::of(&parts.headers);
+        let request =
+            aws_service::Request { operation, encoding, caller: &caller, body: &body, invocation };
         let (reply, reply_memory) =
             aws_service::call_with_memory(services.get(service), request, reserve).await?;
         let revoked = || {
@@ -240,7 +242,8 @@ fn revocation(
         let kept = Arc::clone(&kept);
         async move {
             let (services, operation, caller, body) = &*kept;
-            let request = aws_service::Request { operation, encoding, caller, body };
+            let request =
+                aws_service::Request { operation, encoding, caller, body, invocation: None };
             aws_service::check_permission(services.get(service), request).await
         }
     }))

@@ -6,10 +6,10 @@ use std::sync::{Arc, PoisonError, RwLock};
 use aws_protocol::{ApiError, Blob, ErrorCode};
 use bytes::Bytes;
 use firehose_api::{Intake, PutError, PutResults, RecordId};
-use model::{HashKey, StreamUid};
+use model::{Attempt, HashKey, StreamUid};
 use resource_catalog::DeliveryStream;
 use resource_rules::bindings::Bindings;
-use streams_api::{NewRecord, StreamsService};
+use streams_api::{NewRecord, StreamsService, repeatable_hash_keys};
 
 /// Writes records to the stream with the name of the delivery stream.
 pub(crate) struct SourceIntake {
@@ -37,7 +37,12 @@ impl DeliveryErrors {
 }
 
 impl Intake for SourceIntake {
-    fn put<'a>(&'a self, stream: &'a DeliveryStream, records: Vec<Bytes>) -> PutResults<'a> {
+    fn put<'a>(
+        &'a self,
+        stream: &'a DeliveryStream,
+        records: Vec<Bytes>,
+        attempt: Option<Attempt>,
+    ) -> PutResults<'a> {
         Box::pin(async move {
             if let Some(why) = self.delivery_errors.get(stream.uid) {
                 let unavailable = || {
@@ -50,10 +55,11 @@ impl Intake for SourceIntake {
             let blobs: Vec<Blob<'_>> =
                 records.iter().map(|record| Blob::from(&record[..])).collect();
             // All records of a request go to one random shard, in one write.
-            let hash_key = HashKey(rand::random());
+            let repeatable = attempt.and_then(|attempt| repeatable_hash_keys(attempt, 1).next());
+            let hash_key = repeatable.unwrap_or_else(|| HashKey(rand::random()));
             let outgoing: Vec<NewRecord<'_>> =
                 blobs.iter().map(|data| NewRecord { hash_key, partition_key: "", data }).collect();
-            match self.streams.put(&stream.name, &outgoing).await {
+            match self.streams.put_once(&stream.name, &outgoing, attempt).await {
                 Ok(puts) => {
                     let id =
                         |put: streams_api::StoredRecord| RecordId(put.sequence_number.to_string());

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use aws_protocol::Blob;
 use consumer::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
-use model::{HashKey, Offset, SequenceNumber, ShardId, ShardPosition, ShardState, UnixMillis};
+use model::{
+    Attempt, HashKey, Offset, SequenceNumber, ShardId, ShardPosition, ShardState, UnixMillis,
+};
 use shard::{AppendError, Claim, Lease, ReadError, ReadRequest, ShardHandle, Unavailable};
 use shard_log::RecordBuffer;
 use shard_manager::Placements;
@@ -64,7 +66,7 @@ impl Clients {
     }
 
     /// Pauses for `mean` on average. Returns false if the client has to end.
-    async fn pause(&self, mean: Duration) -> bool {
+    pub(crate) async fn pause(&self, mean: Duration) -> bool {
         sleep(up_to(mean * 2)).await;
         !self.0.is_stopping.get()
     }
@@ -88,6 +90,17 @@ impl Clients {
     ) -> Vec<Option<SequenceNumber>> {
         let bytes = || if per_mille(50) { 6_000 } else { 8 + below(100) };
         let records: Vec<_> = keys.iter().map(|_| self.history().begin_record(bytes())).collect();
+        self.send(gateway, keys, &records, None).await
+    }
+
+    /// Sends a request, or one of its attempts. Each record has its id in the history.
+    pub(crate) async fn send(
+        &self,
+        gateway: &Gateway,
+        keys: &[HashKey],
+        records: &[(usize, Vec<u8>)],
+        attempt: Option<Attempt>,
+    ) -> Vec<Option<SequenceNumber>> {
         let blobs: Vec<Blob<'_>> = records.iter().map(|(_, data)| data.as_slice().into()).collect();
         let new = keys.iter().zip(&blobs).map(|(key, data)| NewRecord {
             hash_key: *key,
@@ -95,7 +108,7 @@ impl Clients {
             data,
         });
         let name = gateway.catalog.get().stream.name.clone();
-        let results = gateway.service.put(&name, &new.collect::<Vec<_>>()).await;
+        let results = gateway.service.put_once(&name, &new.collect::<Vec<_>>(), attempt).await;
         let results = results.unwrap_or_else(|error| vec![Err(error); keys.len()]);
         let report = |((id, _), result): (
             &(usize, Vec<u8>),
@@ -113,6 +126,7 @@ impl Clients {
             }
             Err(error) => {
                 let outcome = match &error.message {
+                    _ if attempt.is_some() => WriteOutcome::Unknown,
                     text if text.contains("may have been stored") => WriteOutcome::Unknown,
                     text if text.contains("disk is full") => {
                         self.outcome(&Unavailable::DiskFull.into())

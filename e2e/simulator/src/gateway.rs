@@ -12,7 +12,7 @@ use streams_api::{LoadCounters, Metrics, StreamsOptions, StreamsService};
 
 use crate::api_server::{ApiServer, CatalogCopy, shard_key};
 use crate::network::{Host, Network, pod_name, pod_number};
-use crate::pod::WallClock;
+use crate::pod::{WallClock, metric};
 use crate::run;
 
 #[derive(Clone)]
@@ -20,12 +20,14 @@ pub(crate) struct Gateway {
     pub(crate) catalog: Arc<CatalogCopy>,
     pub(crate) service: StreamsService,
     shards: Shards,
+    registry: Arc<Registry>,
 }
 
 impl Gateway {
     pub(crate) fn start(host: Host, network: &Network, api_server: &ApiServer) -> Gateway {
         let catalog = Arc::clone(&api_server.copies[host]);
         let shards = route(host, network.clone(), Arc::clone(&catalog));
+        let mut registry = Registry::default();
         let service = StreamsService::new(StreamsOptions {
             catalog: Arc::clone(&catalog) as _,
             shards: shards.clone(),
@@ -33,13 +35,18 @@ impl Gateway {
             identity: Identity { region: "us-east-1".into(), account: "000000000000".into() },
             random: run::number,
             keys: Arc::clone(&api_server.master_keys),
-            metrics: Metrics::register(&mut Registry::default()),
+            metrics: Metrics::register(&mut registry),
             event_bytes_max: 0,
             authorizer: None,
             load_counters: LoadCounters::default(),
             subscribers: Default::default(),
         });
-        Gateway { catalog, service, shards }
+        Gateway { catalog, service, shards, registry: Arc::new(registry) }
+    }
+
+    /// True once the gateway has stored records without the answer of an ancestor.
+    pub(crate) fn has_unchecked_writes(&self) -> bool {
+        0 < metric(&self.registry, "leat_api_unchecked_writes_total")
     }
 
     /// A shard that the gateway does not know refuses all requests.
@@ -50,7 +57,8 @@ impl Gateway {
 
 /// Returns the handles of a host, which follow its copy of the catalog.
 fn route(host: Host, network: Network, catalog: Arc<CatalogCopy>) -> Shards {
-    let mut router = Router::new(move |pod: &PodAddress| network.peer(host, pod_number(&pod.name)));
+    let connect = move |pod: &PodAddress| network.peer(host, pod_number(&pod.name));
+    let mut router = Router::new(connect, run::number);
     let shards = router.shards.clone();
     let mut changes = catalog.changes();
     tokio::spawn(async move {

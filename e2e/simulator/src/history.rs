@@ -28,6 +28,8 @@ pub(crate) struct History {
     pub(crate) may_expire: bool,
     /// Reads may skip the records before this time in any case.
     pub(crate) expired_before: UnixMillis,
+    /// Tells whether a retry may be stored in two shards, because a gateway has reported that it could not rule that out.
+    pub(crate) may_repeat: Option<Box<dyn Fn() -> bool>>,
     /// The first record that has to be encrypted.
     encrypted_from: Option<usize>,
     /// By the id in their data.
@@ -118,16 +120,21 @@ impl History {
         self.records[id].place.is_some()
     }
 
+    pub(crate) fn is_acknowledged(&self, id: usize) -> bool {
+        self.records[id].outcome == WriteOutcome::Acknowledged
+    }
+
     fn place(&mut self, id: usize, shard: ShardId, offset: Offset, time: Option<UnixMillis>) {
         let record = &mut self.records[id];
         ensure!(record.outcome != WriteOutcome::Refused, "record {id} was refused, but is stored");
         let first = *record.place.get_or_insert((shard, offset));
+        let is_repeated = first.0 != shard && self.may_repeat.as_ref().is_some_and(|it| it());
         ensure!(
-            first == (shard, offset),
+            first == (shard, offset) || is_repeated,
             "record {id} is at {first:?} and at {:?}",
             (shard, offset)
         );
-        if let Some(time) = time {
+        if let Some(time) = time.filter(|_| !is_repeated) {
             let first = *record.second.get_or_insert(time.as_seconds());
             ensure!(
                 first == time.as_seconds(),

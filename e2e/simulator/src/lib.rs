@@ -23,6 +23,7 @@ mod pod;
 mod process;
 mod run;
 mod scenarios;
+mod sdk;
 mod setup;
 mod verify;
 

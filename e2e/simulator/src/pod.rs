@@ -12,6 +12,7 @@ use model::{Clock, ShardId, UnixMillis};
 use prometheus_client::registry::Registry;
 use shard::peers::{Host as _, LinkServer, ServeOptions, serve};
 use shard::{Engine, EngineOptions, Metrics, Packing, Progress, Replication, ShardHandle, Shards};
+use shard_log::{ReceiptBudget, ReceiptOptions};
 use shard_manager::{Node, NodeOptions, ShardManager};
 use storage::Backend;
 use storage::sim::{Faults, Sim};
@@ -26,12 +27,17 @@ use crate::setup::Setup;
 
 const SHARDS_DIRECTORY: &str = "/shards";
 /// Small segments, so that a few entries fill them.
-pub(crate) const LOG_OPTIONS: shard_log::Options = shard_log::Options {
-    segment_bytes_min: 32 << 10,
-    segment_bytes_max: 64 << 10,
-    tail_bytes_max: 0,
-    idle_before_seal: None,
-};
+pub(crate) fn log_options(setup: Setup) -> shard_log::Options {
+    let budget = Arc::new(ReceiptBudget::new(setup.receipt_bytes_max));
+    shard_log::Options {
+        // Only a log with larger segments than its smallest one is ever sealed.
+        segment_bytes_min: if setup.pack_delay.is_some() { 8 << 10 } else { 32 << 10 },
+        segment_bytes_max: 64 << 10,
+        tail_bytes_max: 0,
+        idle_before_seal: setup.pack_delay,
+        receipts: ReceiptOptions { budget, are_stored: setup.stores_receipts },
+    }
+}
 
 pub(crate) fn healthy_disk() -> Faults {
     Faults { latency_max: millis(2), ..Faults::default() }
@@ -39,6 +45,15 @@ pub(crate) fn healthy_disk() -> Faults {
 
 pub(crate) fn log_directory(shard: ShardId) -> PathBuf {
     format!("{SHARDS_DIRECTORY}/{:016x}/{:08}", shard_key(shard).stream.0, shard.0).into()
+}
+
+/// The value of a metric without labels.
+pub(crate) fn metric(registry: &Registry, name: &str) -> u64 {
+    let mut text = String::new();
+    prometheus_client::encoding::text::encode(&mut text, registry)
+        .expect("a string takes any text");
+    let value = text.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+    value.expect("the metric exists")
 }
 
 #[derive(Default)]
@@ -56,7 +71,7 @@ pub(crate) struct Pod {
     pub(crate) host: Host,
     network: Network,
     bucket: Bucket,
-    setup: Setup,
+    pub(crate) setup: Setup,
     catalog: Arc<CatalogCopy>,
     master_keys: Arc<MasterKeys>,
     clock: Arc<WallClock>,
@@ -130,13 +145,8 @@ impl Pod {
         self.handle(shard).map(|handle| handle.progress())
     }
 
-    /// The value of a metric without labels.
     pub(crate) fn metric(&self, name: &str) -> u64 {
-        let mut text = String::new();
-        prometheus_client::encoding::text::encode(&mut text, &self.registry.borrow())
-            .expect("a string takes any text");
-        let value = text.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
-        value.expect("the metric exists")
+        metric(&self.registry.borrow(), name)
     }
 
     /// Starts the process, unless it runs.
@@ -155,15 +165,7 @@ impl Pod {
             threads: 1,
             tail_bytes_max: pick(&[0, 64 << 10, 4 << 20]),
             read_bytes_max: 0,
-            log: match self.setup.pack_delay {
-                // Only a log with larger segments than its smallest one is ever sealed.
-                Some(delay) => shard_log::Options {
-                    segment_bytes_min: 8 << 10,
-                    idle_before_seal: Some(delay),
-                    ..LOG_OPTIONS
-                },
-                None => LOG_OPTIONS,
-            },
+            log: log_options(self.setup),
             replication: Some(Arc::clone(&replication)),
             packing: self
                 .setup

@@ -29,6 +29,10 @@ pub(crate) struct Setup {
     pub(crate) pack_delay: Option<Duration>,
     /// The time to compress one bundle.
     pub(crate) bundle_time: Duration,
+    /// The memory for receipts in each pod.
+    pub(crate) receipt_bytes_max: usize,
+    /// False below format level 3.
+    pub(crate) stores_receipts: bool,
 }
 
 impl Setup {
@@ -47,6 +51,8 @@ impl Setup {
             pacing: Pacing::default(),
             pack_delay: None,
             bundle_time: Duration::ZERO,
+            receipt_bytes_max: 64 << 20,
+            stores_receipts: true,
         }
     }
 

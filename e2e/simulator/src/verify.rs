@@ -10,7 +10,7 @@ use storage::sim::Faults;
 use tokio::time::sleep;
 
 use crate::cluster::{Cluster, RECOVERY_MAX};
-use crate::pod::{LOG_OPTIONS, Pod, log_directory};
+use crate::pod::{Pod, log_directory, log_options};
 use crate::run::{ensure, millis, trace, until, within};
 
 impl Cluster {
@@ -107,7 +107,8 @@ type EntryContent = (u64, u64, UnixMillis, bytes::Bytes);
 async fn record_entries(pod: &Pod, shard: ShardId, end: Offset) -> Vec<(Offset, EntryContent)> {
     pod.disk().set_faults(Faults::default());
     let (storage, directory) = (pod.disk().storage(), log_directory(shard));
-    let log = shard_log::open(storage, &directory, OpenMode::Existing, LOG_OPTIONS).await;
+    let log =
+        shard_log::open(storage, &directory, OpenMode::Existing, log_options(pod.setup)).await;
     let reader = log.expect("the log of a replica opens after a power cut").reader;
     ensure!(
         end <= reader.durable_end(),

@@ -57,7 +57,10 @@ async fn run_with(fault: Fault) {
         fixture.wait_for_shards("clicks", shards);
         fixture.wait_for_replicas("clicks", 3);
     }
-    clients.finish().await.check().unwrap();
+    let history = clients.finish().await;
+    let failed_writes = history.failed_writes();
+    history.check().unwrap();
+    assert_eq!(failed_writes, 0, "the loss of one replica only delays writes");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -24,6 +24,7 @@ mod process;
 mod released;
 mod repair;
 mod restore;
+mod retries;
 mod signaling;
 mod tiers;
 mod video;

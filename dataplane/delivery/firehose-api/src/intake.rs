@@ -4,6 +4,7 @@ use std::future::Future;
 use std::pin::Pin;
 
 use bytes::Bytes;
+use model::Attempt;
 use resource_catalog::DeliveryStream;
 
 /// The id that PutRecord returns for a record.
@@ -30,6 +31,11 @@ pub type PutResults<'a> =
 
 /// Stores the records of producers.
 pub trait Intake: Send + Sync {
-    /// Completes when every record is durable or has failed.
-    fn put<'a>(&'a self, stream: &'a DeliveryStream, records: Vec<Bytes>) -> PutResults<'a>;
+    /// Completes when every record is durable or has failed. Records that another attempt has stored get the same ids.
+    fn put<'a>(
+        &'a self,
+        stream: &'a DeliveryStream,
+        records: Vec<Bytes>,
+        attempt: Option<Attempt>,
+    ) -> PutResults<'a>;
 }

@@ -28,7 +28,7 @@ pub enum Bug {
     ReuseReadContext,
     /// A leader that steps down reports its proposals as not stored.
     RefuseWhenDeposed,
-    /// A gateway repeats a write whose outcome is unknown.
+    /// A gateway repeats a write whose outcome is unknown, and the shard takes it for a new one.
     ResendUnknown,
     /// A new leader does not know who holds the leases.
     ForgetLeases,
@@ -96,6 +96,18 @@ pub enum Bug {
     DeleteBeforeManifest,
     /// An object is added to the manifest although another upload has overtaken it.
     TrustDeposedUploader,
+    /// A replica keeps the receipts of entries that it has truncated.
+    KeepTruncatedReceipts,
+    /// Recovery does not read the receipts of sealed segments.
+    ForgetReceipts,
+    /// The first attempt of a request is stored without a look at the receipts.
+    TrustFirstAttempt,
+    /// A gateway does not ask the closed ancestors of a shard for receipts.
+    SkipAncestors,
+    /// Requests with the same id and different bodies have the same key.
+    KeyWithoutBody,
+    /// A shard takes a resend although it may have forgotten the receipt of the first send.
+    ResendPastWindow,
 }
 
 thread_local! {

@@ -1,6 +1,6 @@
 //! The log's entries as entries of Raft.
 //!
-//! An entry's context has its kind and its timestamp. Its offset is not sent, because it follows from the entries before
+//! An entry's context has its kind, its timestamp and the length of its receipts. Its offset is not sent, because it follows from the entries before
 //! it. The library begins each term with an entry without context and data, which is stored as an empty command.
 
 use bytes::{Buf, BufMut, Bytes};
@@ -9,18 +9,24 @@ use raft::eraftpb::Entry;
 use shard_log::format::{BatchHeader, BatchKind};
 use shard_log::{EntryKind, Payload, Position};
 
+/// A bit of the kind: the length of the receipts follows. Earlier versions drop a message with it.
+const HAS_RECEIPTS: u8 = 0x80;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EntryHeader {
     pub(crate) kind: EntryKind,
     pub(crate) timestamp: UnixMillis,
+    /// The receipts are the end of the data.
+    pub(crate) receipt_bytes: u16,
 }
 
 impl EntryHeader {
-    pub(crate) const BYTES: usize = 13;
+    pub(crate) const BYTES_MAX: usize = 15;
 
     pub(crate) fn of(entry: &Entry) -> EntryHeader {
         // The log replaces this timestamp with that of the previous entry.
-        let first_of_term = EntryHeader { kind: EntryKind::Command, timestamp: UnixMillis(0) };
+        let first_of_term =
+            EntryHeader { kind: EntryKind::Command, timestamp: UnixMillis(0), receipt_bytes: 0 };
         EntryHeader::decode(&mut &entry.context[..]).unwrap_or(first_of_term)
     }
 
@@ -30,23 +36,30 @@ impl EntryHeader {
             EntryKind::Records(count) => (1, count),
             EntryKind::SealedRecords(count) => (2, count),
         };
-        bytes.put_u8(kind);
+        bytes.put_u8(if self.receipt_bytes == 0 { kind } else { kind | HAS_RECEIPTS });
         bytes.put_u32_le(record_count);
         bytes.put_u64_le(self.timestamp.0);
+        if self.receipt_bytes != 0 {
+            bytes.put_u16_le(self.receipt_bytes);
+        }
     }
 
     pub(crate) fn decode(bytes: &mut impl Buf) -> Option<EntryHeader> {
-        let kind = match (bytes.try_get_u8().ok()?, bytes.try_get_u32_le().ok()?) {
-            (0, 0) => EntryKind::Command,
+        let first = bytes.try_get_u8().ok()?;
+        let has_receipts = first & HAS_RECEIPTS != 0;
+        let kind = match (first & !HAS_RECEIPTS, bytes.try_get_u32_le().ok()?) {
+            (0, 0) if !has_receipts => EntryKind::Command,
             (1, count @ 1..) => EntryKind::Records(count),
             (2, count @ 1..) => EntryKind::SealedRecords(count),
             _ => return None,
         };
-        Some(EntryHeader { kind, timestamp: UnixMillis(bytes.try_get_u64_le().ok()?) })
+        let timestamp = UnixMillis(bytes.try_get_u64_le().ok()?);
+        let receipt_bytes = if has_receipts { bytes.try_get_u16_le().ok()? } else { 0 };
+        Some(EntryHeader { kind, timestamp, receipt_bytes })
     }
 
     pub(crate) fn with_data(self, index: u64, term: u64, data: Bytes) -> Entry {
-        let mut context = Vec::with_capacity(Self::BYTES);
+        let mut context = Vec::with_capacity(Self::BYTES_MAX);
         self.encode(&mut context);
         Entry { index, term, data, context: context.into(), ..Entry::default() }
     }
@@ -59,7 +72,15 @@ pub(crate) fn from_batch(header: &BatchHeader, data: Bytes) -> Entry {
         BatchKind::SealedRecords => EntryKind::SealedRecords(header.record_count),
         _ => EntryKind::Command,
     };
-    EntryHeader { kind, timestamp: header.timestamp }.with_data(header.index, header.term, data)
+    let BatchHeader { timestamp, index, term, .. } = *header;
+    EntryHeader { kind, timestamp, receipt_bytes: 0 }.with_data(index, term, data)
+}
+
+pub(crate) fn with_receipts(entry: Entry, receipts: Option<&[u8]>) -> Entry {
+    let Some(receipts) = receipts else { return entry };
+    let receipt_bytes = u16::try_from(receipts.len()).expect("they were part of this entry");
+    let header = EntryHeader { receipt_bytes, ..EntryHeader::of(&entry) };
+    header.with_data(entry.index, entry.term, [&entry.data, receipts].concat().into())
 }
 
 pub(crate) fn is_records(entry: &Entry) -> bool {
@@ -76,14 +97,25 @@ pub(crate) fn without_records(entry: &Entry) -> Entry {
     Entry { data, ..entry.clone() }
 }
 
+pub(crate) fn remove_receipts(entry: &mut Entry) {
+    let header = EntryHeader::of(entry);
+    if header.receipt_bytes != 0 {
+        let records = entry.data.slice(..entry.data.len() - usize::from(header.receipt_bytes));
+        let header = EntryHeader { receipt_bytes: 0, ..header };
+        *entry = header.with_data(entry.index, entry.term, records);
+    }
+}
+
 pub(crate) fn to_log(entry: &Entry) -> shard_log::Entry {
-    let EntryHeader { kind, timestamp } = EntryHeader::of(entry);
-    shard_log::Entry { kind, term: entry.term, timestamp, payload: Payload::concat(&[&entry.data]) }
+    let EntryHeader { kind, timestamp, receipt_bytes } = EntryHeader::of(entry);
+    let (records, receipts) = entry.data.split_at(entry.data.len() - usize::from(receipt_bytes));
+    let payload = Payload::with_receipts(&[records], receipts);
+    shard_log::Entry { kind, term: entry.term, timestamp, payload }
 }
 
 /// Returns the position that the log has after an entry.
 pub(crate) fn position_after(before: Position, entry: &Entry) -> Position {
-    let EntryHeader { kind, timestamp } = EntryHeader::of(entry);
+    let EntryHeader { kind, timestamp, .. } = EntryHeader::of(entry);
     let offset = match kind {
         EntryKind::Command => before.offset,
         EntryKind::Records(count) | EntryKind::SealedRecords(count) => {

@@ -7,7 +7,7 @@
 //!  1      reject      1 in a negative reply
 //!  80     term, log id, sender, receiver, the sender's clock, log term, index, commit, commit term, reject hint
 //!  1 + n  context
-//!  rest   Append: entries after `index`, each with term (8), header (13), length (4) and payload. Reset: see `reset.rs`
+//!  rest   Append: entries after `index`, each with term (8), header (13 or 15), length (4) and payload. Reset: see `reset.rs`
 //! ```
 //!
 //! The library's own encoding is not used: its parser has no limit on nesting, and the library panics on values that
@@ -26,7 +26,7 @@ use crate::members::MembersFormat;
 use crate::reset::Reset;
 
 const FIXED_BYTES: usize = 87;
-const ENTRY_BYTES: usize = 8 + EntryHeader::BYTES + 4;
+const ENTRY_BYTES: usize = 8 + EntryHeader::BYTES_MAX + 4;
 /// A smaller payload is copied into its message. Otherwise it would keep a much larger buffer in memory.
 const SHARED_BYTES_MIN: usize = 16 << 10;
 
@@ -281,7 +281,11 @@ fn decode_entries(mut bytes: Bytes, message: &Message) -> Option<Vec<Entry>> {
         let term = bytes.try_get_u64_le().ok()?;
         let header = EntryHeader::decode(&mut bytes)?;
         let length = bytes.try_get_u32_le().ok()? as usize;
-        if !(term_min..=message.term).contains(&term) || BATCH_BYTES_MAX - HEADER_BYTES < length {
+        let length_min =
+            if header.receipt_bytes == 0 { 0 } else { usize::from(header.receipt_bytes) + 1 };
+        if !(term_min..=message.term).contains(&term)
+            || !(length_min..=BATCH_BYTES_MAX - HEADER_BYTES).contains(&length)
+        {
             return None;
         }
         (index, term_min) = (index.checked_add(1)?, term);
@@ -310,7 +314,8 @@ mod tests {
     }
 
     fn append(terms: &[u64]) -> Message {
-        let header = EntryHeader { kind: EntryKind::Records(2), timestamp: UnixMillis(9) };
+        let header =
+            EntryHeader { kind: EntryKind::Records(2), timestamp: UnixMillis(9), receipt_bytes: 0 };
         let entry = |(index, term): (u64, &u64)| header.with_data(index, *term, "records".into());
         Message {
             msg_type: MessageType::MsgAppend,
@@ -352,6 +357,21 @@ mod tests {
         for message in [append(&[3, 5, 5]), snapshot, vote] {
             assert_eq!(round_trip(&message), Some(message));
         }
+    }
+
+    #[test]
+    fn receipts_arrive_with_their_records_or_can_be_left_out() {
+        let with_receipts = |receipt_bytes| {
+            let mut message = append(&[3]);
+            let header = EntryHeader { receipt_bytes, ..EntryHeader::of(&message.entries[0]) };
+            message.entries[0] = header.with_data(8, 3, "records receipts".into());
+            message
+        };
+        let mut message = with_receipts(9);
+        assert_eq!(round_trip(&message).as_ref(), Some(&message));
+        crate::entry::remove_receipts(&mut message.entries[0]);
+        assert_eq!(message, append(&[3]));
+        assert_eq!(round_trip(&with_receipts(16)), None);
     }
 
     #[test]

@@ -51,6 +51,8 @@ pub struct ReplicaOptions {
     pub pod: Arc<Pod>,
     /// Tells whether so many entries wait for the link to a pod that old ones should not be added.
     pub is_congested: Box<dyn Fn(&str) -> bool>,
+    /// Tells whether a pod runs a version that cannot decode receipts.
+    pub refuses_receipts: Box<dyn Fn(&str) -> bool>,
 }
 
 /// What the caller has to do, in the order of the events.
@@ -108,6 +110,7 @@ pub struct Replica<S: Storage> {
     balance: balance::Balance,
     reserves: space::Reserves,
     is_congested: Box<dyn Fn(&str) -> bool>,
+    refuses_receipts: Box<dyn Fn(&str) -> bool>,
     /// The context of the last confirmation of the leadership, and the commit index once a majority has answered.
     confirmation: (u64, Option<u64>),
     events: Vec<ReplicaEvent>,
@@ -166,6 +169,7 @@ impl<S: Storage> Replica<S> {
             balance: balance::Balance::new(&pod),
             reserves: space::Reserves::default(),
             is_congested: options.is_congested,
+            refuses_receipts: options.refuses_receipts,
             pod,
             confirmation: (0, None),
             events: Vec::new(),
@@ -395,7 +399,8 @@ impl<S: Storage> Replica<S> {
     /// The entries have no terms and indexes yet.
     fn to_raft(&self, entries: Vec<shard_log::Entry>) -> Vec<Entry> {
         let convert = |shard_log::Entry { kind, timestamp, payload, .. }| {
-            let mut entry = EntryHeader { kind, timestamp }.with_data(0, 0, payload.into_bytes());
+            let header = EntryHeader { kind, timestamp, receipt_bytes: payload.receipt_bytes() };
+            let mut entry = header.with_data(0, 0, payload.into_bytes());
             self.store().format.mark(&mut entry);
             entry
         };

@@ -16,6 +16,7 @@ use crate::format::{
     BATCH_BYTES_MAX, BatchHeader, BatchKind, IMAGE_BYTES_MAX, LogId, Payload, encode_in_place,
 };
 use crate::prepare::{PendingRemoval, Preparer, is_small};
+use crate::receipts::{ReceiptFiles, TableEntry};
 use crate::segment::{End, Segment};
 use crate::state::{Shared, State};
 use crate::terms::HARD_STATE_BYTES_MAX;
@@ -51,6 +52,7 @@ pub struct Writer<S: Storage> {
     pub(crate) written_until: u64,
     /// The content of the witness file, if it is valid.
     pub(crate) witness: Option<Witness>,
+    pub(crate) receipt_files: ReceiptFiles,
     /// The operation that failed or is in progress. If its future is dropped, the result is unknown.
     pub(crate) fenced: Option<&'static str>,
 }
@@ -210,6 +212,8 @@ impl<S: Storage> Writer<S> {
     pub async fn mark_durable(&mut self) -> Result<(), LogAppendError> {
         self.check_fence()?;
         if !self.is_marked() {
+            // Recovery relies on these files if it finds a mark.
+            self.receipt_files.wait().await;
             let mark = (self.non_entry(BatchKind::DurableMark), Payload::concat(&[]));
             self.write_durable(&mut vec![mark]).await?;
             self.marked = true;
@@ -294,6 +298,7 @@ impl<S: Storage> Writer<S> {
     pub async fn abandon(mut self) {
         // If a segment was being prepared, recovery removes it.
         self.preparer.wait_until_idle().await;
+        self.receipt_files.wait().await;
         self.shared.close();
         // A pack that is being created or renamed is the last one.
         drop(self.shared.files.write().await);
@@ -320,6 +325,10 @@ impl<S: Storage> Writer<S> {
             }
             written => written,
         }
+    }
+
+    pub(crate) fn update_receipt_files(&mut self) {
+        self.receipt_files.update(&self.shared, self.options.receipts.are_stored);
     }
 
     fn current_witness(&self) -> Witness {
@@ -363,12 +372,11 @@ impl<S: Storage> Writer<S> {
         self.make_room(payload.buffer.len()).await?;
         let (file, position) = self.prepare_end(payload.buffer.len()).await?;
         let end = self.state().written();
-        let (header, buffer) = self.encode(&new, payload, end);
+        let (encoded, buffer) = self.encode(&new, payload, end);
         self.fenced = Some("write"); // After an error or a dropped future, the end of the log is unknown.
         let (written, buffer) = file.write_at(buffer, position).await;
         self.finish_write(written, 0)?;
-        self.push(header, buffer);
-        Ok(header)
+        Ok(self.push(encoded, buffer))
     }
 
     /// Removes as many batches of one term from the front as fit into one segment, at least one, and writes them
@@ -391,15 +399,16 @@ impl<S: Storage> Writer<S> {
         let (file, position) = self.prepare_end(bytes).await?;
         let mut end = self.state().written();
         let encoded = batches.drain(..count).map(|(new, payload)| {
-            let (header, buffer) = self.encode(&new, payload, end);
-            end = End::after(&header);
-            (header, buffer)
+            let (encoded, buffer) = self.encode(&new, payload, end);
+            end = End::after(&encoded.header);
+            (encoded, buffer)
         });
-        let (headers, buffers): (Vec<_>, Vec<_>) = encoded.unzip();
+        let (encoded, buffers): (Vec<_>, Vec<_>) = encoded.unzip();
         self.fenced = Some("write");
         let (written, buffers) = file.write_durable_at(buffers, position).await;
         self.finish_write(written, last_start)?;
-        headers.iter().zip(buffers).for_each(|(header, buffer)| self.push(*header, buffer));
+        let written = encoded.into_iter().zip(buffers);
+        let headers = written.map(|(encoded, buffer)| self.push(encoded, buffer)).collect();
         self.advance_durable();
         Ok(headers)
     }
@@ -419,13 +428,20 @@ impl<S: Storage> Writer<S> {
     }
 
     /// Encodes a batch of the active segment that follows `end`.
-    fn encode(&self, new: &NewBatch, payload: Payload, end: End) -> (BatchHeader, AlignedBuffer) {
-        let segment = self.state().active().number;
-        encode_in_place(&self.header(new, segment, end), payload)
+    fn encode(&self, new: &NewBatch, payload: Payload, end: End) -> (EncodedBatch, AlignedBuffer) {
+        let (segment, receipts) = (self.state().active().number, payload.receipts().into());
+        let payload =
+            if self.options.receipts.are_stored { payload } else { payload.without_receipts() };
+        let (header, buffer) = encode_in_place(&self.header(new, segment, end), payload);
+        (EncodedBatch { header, receipts }, buffer)
     }
 
-    /// Adds a batch that was written to the active segment and to the tail.
-    fn push(&mut self, header: BatchHeader, buffer: AlignedBuffer) {
+    /// Adds a batch that was written to the active segment, to the tail and to the receipts.
+    fn push(&mut self, batch: EncodedBatch, buffer: AlignedBuffer) -> BatchHeader {
+        let EncodedBatch { header, receipts } = batch;
+        if let Some(entry) = TableEntry::of(&header, receipts) {
+            self.shared.receipts.push(entry);
+        }
         self.marked = false;
         self.state().active_mut().push(&header);
         if header.kind.is_entry() {
@@ -433,6 +449,7 @@ impl<S: Storage> Writer<S> {
         }
         self.shared.resized.notify_one();
         self.prepare_next();
+        header
     }
 
     /// Returns the file and the position for a write of this size, and writes zeros there if necessary. They clear an
@@ -486,6 +503,7 @@ impl<S: Storage> Writer<S> {
             length: 0,
             record_count: new.record_count,
             kind: new.kind,
+            receipt_bytes: 0,
             previous_checksum: end.checksum,
             log_id: self.shared.log_id,
             segment,
@@ -511,6 +529,12 @@ pub(crate) struct NewBatch {
     pub(crate) record_count: u32,
     pub(crate) term: u64,
     pub(crate) timestamp: UnixMillis,
+}
+
+struct EncodedBatch {
+    header: BatchHeader,
+    /// Also those that are not written.
+    receipts: Box<[u8]>,
 }
 
 fn active_file<F>(active: &Segment<F>) -> Rc<F> {

@@ -12,6 +12,7 @@ use crate::format::{self, BatchHeader, BatchKind, HEADER_BYTES, LogId};
 pub struct Batch {
     header: BatchHeader,
     payload: Bytes,
+    receipts: Bytes,
     /// True when the payload is encrypted on disk.
     is_sealed: bool,
 }
@@ -38,11 +39,14 @@ impl Batch {
 
     /// Creates a batch that was just encoded at the start of `bytes` with this header.
     pub(crate) fn from_encoded(header: BatchHeader, bytes: &Bytes) -> Batch {
-        Batch::new(header, bytes.slice(HEADER_BYTES..header.length as usize))
+        let end = header.without_receipts().length as usize;
+        let receipts = bytes.slice(end..header.length as usize);
+        Batch { receipts, ..Batch::new(header, bytes.slice(HEADER_BYTES..end)) }
     }
 
     pub(crate) fn new(header: BatchHeader, payload: Bytes) -> Batch {
-        Batch { header, payload, is_sealed: header.kind == BatchKind::SealedRecords }
+        let is_sealed = header.kind == BatchKind::SealedRecords;
+        Batch { header, payload, receipts: Bytes::new(), is_sealed }
     }
 
     /// Creates a batch that another process read and verified. It has only the fields that readers need.
@@ -58,6 +62,7 @@ impl Batch {
             length: 0,
             record_count: 0,
             kind: BatchKind::Records,
+            receipt_bytes: 0,
             previous_checksum: 0,
             log_id: LogId(0),
             segment: 0,
@@ -67,7 +72,7 @@ impl Batch {
             timestamp,
             durable_end: 0,
         };
-        Batch { header, payload, is_sealed }
+        Batch { is_sealed, ..Batch::new(header, payload) }
     }
 
     /// True when the records are encrypted on disk.
@@ -90,8 +95,8 @@ impl Batch {
 
     #[must_use]
     pub fn into_decrypted(self, payload: Bytes) -> Batch {
-        let header = BatchHeader { kind: BatchKind::Records, ..self.header };
-        Batch { header, payload, is_sealed: true }
+        let header = BatchHeader { kind: BatchKind::Records, ..self.header.without_receipts() };
+        Batch { is_sealed: true, ..Batch::new(header, payload) }
     }
 
     #[must_use]
@@ -99,9 +104,14 @@ impl Batch {
         &self.header
     }
 
+    /// The payload without its receipts.
     #[must_use]
     pub fn payload(&self) -> &Bytes {
         &self.payload
+    }
+
+    pub(crate) fn receipts(&self) -> &[u8] {
+        &self.receipts
     }
 
     /// Returns the batch's records from `from` on, in their order. There are none if the batch has no user

@@ -1,4 +1,5 @@
-//! A *bundle* is a batch that contains consecutive entries of one term, compressed and without padding.
+//! A *bundle* is a batch that contains consecutive entries of one term, compressed, and without padding and
+//! receipts.
 //!
 //! The header has the term, and the offset, index and timestamp of the first entry. The payload is:
 //!
@@ -70,7 +71,7 @@ impl BundleEntries {
     }
 
     pub(crate) fn accepts(&self, entry: &BatchHeader) -> bool {
-        let fits = self.bytes + entry.length as usize <= ENTRIES_BYTES_MAX;
+        let fits = self.bytes + entry.without_receipts().length as usize <= ENTRIES_BYTES_MAX;
         self.entries.first().is_none_or(|first| fits && first.header().term == entry.term)
     }
 
@@ -88,8 +89,9 @@ impl BundleEntries {
     }
 
     pub(crate) fn push(&mut self, entry: Batch) {
-        self.bytes += entry.header().length as usize;
-        self.entries.push(entry);
+        let header = entry.header().without_receipts();
+        self.bytes += header.length as usize;
+        self.entries.push(Batch::new(header, entry.payload().clone()));
     }
 
     /// Compresses the entries, which takes about a millisecond, and verifies the result. Returns `None` if the bundle would
@@ -178,6 +180,7 @@ mod tests {
         length: 0,
         record_count: 0,
         kind: BatchKind::Bundle,
+        receipt_bytes: 0,
         previous_checksum: 0,
         log_id: LogId(1),
         segment: 2,

@@ -223,6 +223,7 @@ mod tests {
                 length: 0,
                 record_count: 0,
                 kind: BatchKind::Command,
+                receipt_bytes: 0,
                 previous_checksum: 0,
                 log_id: LogId(1),
                 segment: 1,

@@ -11,7 +11,8 @@
 //!  12       4      record_count
 //!  16       1      kind               1 head, 2 records, 3 command, 4 hard state, 5 durable mark,
 //!                                  6 sealed records, 7 head of a pack, 8 bundle
-//!  17       3      zero
+//!  17       1      zero
+//!  18       2      receipt_bytes      the end of a payload with records that has their receipts; 0 below format level 3
 //!  20       4      previous_checksum  of the previous batch, also across segments; 0 for the first batch
 //!  24       8      log_id             random, chosen when the log is created
 //!  32       8      segment            number of the segment that contains the batch
@@ -39,13 +40,13 @@
 //!
 //! Decoding never panics, and it checks each length against a limit before it uses it.
 
-use std::iter;
-
-use bytes::Bytes;
 use model::{Offset, UnixMillis};
 use storage::{AlignedBuffer, BLOCK_BYTES};
 
 use crate::index::IndexEntry;
+pub use payload::Payload;
+
+mod payload;
 
 pub const HEADER_BYTES: usize = 80;
 /// The longest batch, including its header: enough for an AWS request of 10 MiB with all metadata.
@@ -126,6 +127,8 @@ pub struct BatchHeader {
     /// The number of records in the payload; 0 for all kinds except `Records` and `SealedRecords`.
     pub record_count: u32,
     pub kind: BatchKind,
+    /// The part of `length` that the receipts after the records take.
+    pub receipt_bytes: u16,
     pub previous_checksum: u32,
     pub log_id: LogId,
     pub segment: u64,
@@ -150,9 +153,15 @@ impl BatchHeader {
         padded(self.length as usize)
     }
 
-    /// The size of the payload if it has records, and otherwise 0.
+    /// The size of the records, which is 0 for other kinds.
     pub(crate) fn record_payload_bytes(&self) -> u64 {
-        if self.kind.has_records() { u64::from(self.length) - HEADER_BYTES as u64 } else { 0 }
+        let bytes = self.without_receipts().length as usize - HEADER_BYTES;
+        if self.kind.has_records() { bytes as u64 } else { 0 }
+    }
+
+    pub(crate) fn without_receipts(&self) -> BatchHeader {
+        let length = self.length - u32::from(self.receipt_bytes);
+        BatchHeader { length, receipt_bytes: 0, ..*self }
     }
 
     pub(crate) fn index_entry(&self, position: u64) -> IndexEntry {
@@ -189,32 +198,8 @@ pub const fn padded(length: usize) -> usize {
     length.div_ceil(BLOCK_BYTES) * BLOCK_BYTES
 }
 
-/// The payload of a batch, with room for the header before it and with the padding after it.
-#[derive(Debug)]
-pub struct Payload {
-    pub(crate) buffer: AlignedBuffer,
-    /// The length of the header and the payload.
-    pub(crate) length: usize,
-}
-
-impl Payload {
-    /// Copies the parts into one payload.
-    #[must_use]
-    pub fn concat(parts: &[&[u8]]) -> Payload {
-        let header = &[0; HEADER_BYTES][..];
-        let parts: Vec<&[u8]> = iter::once(header).chain(parts.iter().copied()).collect();
-        let length = parts.iter().map(|part| part.len()).sum();
-        Payload { buffer: AlignedBuffer::concat(&parts), length }
-    }
-
-    #[must_use]
-    pub fn into_bytes(self) -> Bytes {
-        Bytes::from_owner(self.buffer).slice(HEADER_BYTES..self.length)
-    }
-}
-
 /// Encodes a batch with the payload `parts`, including the padding. Returns it with its header, which has the
-/// computed `checksum` and `length`; the values in `header` are ignored.
+/// computed `checksum`, `length` and `receipt_bytes`; the values in `header` are ignored.
 ///
 /// # Panics
 /// The batch is longer than [`BATCH_BYTES_MAX`].
@@ -228,7 +213,7 @@ pub(crate) fn encode_in_place(
     header: &BatchHeader,
     payload: Payload,
 ) -> (BatchHeader, AlignedBuffer) {
-    let Payload { buffer: mut encoded, length } = payload;
+    let Payload { buffer: mut encoded, length, receipt_bytes } = payload;
     assert!(length <= BATCH_BYTES_MAX, "the group commit never forms a batch above the limit");
     let length_field = u32::try_from(length).expect("BATCH_BYTES_MAX fits u32");
 
@@ -237,6 +222,7 @@ pub(crate) fn encode_in_place(
     head[8..12].copy_from_slice(&length_field.to_le_bytes());
     head[12..16].copy_from_slice(&header.record_count.to_le_bytes());
     head[16] = header.kind as u8;
+    head[18..20].copy_from_slice(&receipt_bytes.to_le_bytes());
     head[20..24].copy_from_slice(&header.previous_checksum.to_le_bytes());
     head[24..32].copy_from_slice(&header.log_id.0.to_le_bytes());
     head[32..40].copy_from_slice(&header.segment.to_le_bytes());
@@ -249,7 +235,7 @@ pub(crate) fn encode_in_place(
     encoded[..HEADER_BYTES].copy_from_slice(&head);
     let checksum = crc_fast::crc32_iscsi(&encoded[CHECKSUM_START..length]);
     encoded[4..8].copy_from_slice(&checksum.to_le_bytes());
-    (BatchHeader { checksum, length: length_field, ..*header }, encoded)
+    (BatchHeader { checksum, length: length_field, receipt_bytes, ..*header }, encoded)
 }
 
 /// Reads the batch at the start of `bytes` and verifies its checksum. Further bytes are ignored.
@@ -487,12 +473,13 @@ impl<'a> Fields<'a> {
         let length = self.u32()?;
         let record_count = self.u32()?;
         let kind = BatchKind::decode(self.u8()?)?;
-        let zero: [u8; 3] = self.array()?;
+        let (zero, receipt_bytes) = (self.u8()?, self.u16()?);
         let header = BatchHeader {
             checksum,
             length,
             record_count,
             kind,
+            receipt_bytes,
             previous_checksum: self.u32()?,
             log_id: LogId(self.u64()?),
             segment: self.u64()?,
@@ -503,7 +490,9 @@ impl<'a> Fields<'a> {
             durable_end: self.u64()?,
         };
         let count_fits = kind.has_records() == (record_count != 0);
-        (count_fits && zero == [0; 3]).then_some(header)
+        let receipts_fit = receipt_bytes == 0
+            || kind.has_records() && HEADER_BYTES + usize::from(receipt_bytes) < length as usize;
+        (count_fits && receipts_fit && zero == 0).then_some(header)
     }
 
     fn previous_segment(&mut self) -> Option<PreviousSegment> {

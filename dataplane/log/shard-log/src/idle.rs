@@ -50,7 +50,10 @@ impl<S: Storage> Writer<S> {
         self.preparer.discard().await.map_err(LogAppendError::NextSegment)?;
         let previous = self.state().active().as_previous();
         let end = self.state().written();
+        let now = end.timestamp.saturating_add(self.options.idle_before_seal.unwrap_or_default());
+        self.shared.receipts.with(|table| table.expire(now));
         self.continue_at(Some(previous), end).await?;
+        self.update_receipt_files();
         self.update_witness().await;
         Ok(())
     }

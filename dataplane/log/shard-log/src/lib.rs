@@ -18,6 +18,7 @@
 //!   be reset to continue at the *base* of another replica: the position before that log's first entry.
 //! - A [`Packer`] replaces sealed segments by *packs*, which are compressed and have almost no padding. Readers get the
 //!   same entries from both.
+//! - An entry can have *receipts*, by which a reader finds the records that a request has stored recently.
 //! - A [`survey`] verifies a log that is not open, and [`salvage`] copies the undamaged records into a new one.
 //! - After a failed write or sync the writer is *fenced*: the end of the log is unknown until the log has
 //!   been dropped and opened again. A write that fails because the disk is full does not fence it.
@@ -40,6 +41,7 @@ mod pack;
 mod position;
 mod prepare;
 mod read;
+mod receipts;
 mod record_buffer;
 mod recover;
 mod roll;
@@ -63,6 +65,7 @@ pub use format::{LogId, Payload};
 pub use pack::{PackCandidate, PackMode, PackOutcome, Packer};
 pub use position::Position;
 pub use read::{PartialRead, ReadRequest, Reader};
+pub use receipts::{EntryReceipts, FoundReceipts, ReceiptBudget, ReceiptOptions};
 pub use record_buffer::RecordBuffer;
 pub use recover::{Command, Cut, FirstHead, OpenMode, Opened, Recovered, open, open_with};
 pub use salvage::{SalvageError, SalvagePlan, salvage};
@@ -83,6 +86,7 @@ pub struct Options {
     pub tail_bytes_max: usize,
     /// The time without writes after which a large active segment is sealed. Only a log that is packed gains from that.
     pub idle_before_seal: Option<Duration>,
+    pub receipts: ReceiptOptions,
 }
 
 impl Options {
@@ -95,6 +99,7 @@ impl Options {
             segment_bytes_max: 64 << 20,
             tail_bytes_max: 4 << 20,
             idle_before_seal: None,
+            receipts: ReceiptOptions::default(),
         }
     }
 }

@@ -4,14 +4,16 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use model::{Offset, UnixMillis};
+use model::{Offset, RequestPart, UnixMillis};
 use planted::{Bug, is_planted};
 use storage::Storage;
 
 use crate::batch::Batch;
 use crate::error::ReadError;
+use crate::format::BatchHeader;
 use crate::index::{INTERVAL_BYTES, IndexEntry};
 use crate::position::Position;
+use crate::receipts::FoundReceipts;
 use crate::scan::{CHUNK_BYTES_MAX, ReadAhead, SegmentScan};
 use crate::segment::Segment;
 use crate::state::Shared;
@@ -112,6 +114,25 @@ impl<S: Storage> Reader<S> {
     #[must_use]
     pub fn last_timestamp(&self) -> UnixMillis {
         self.shared.state.borrow().written().timestamp
+    }
+
+    /// Looks for earlier attempts of a request among the written entries, committed or not.
+    #[must_use]
+    pub fn receipts(&self, part: &RequestPart, now: UnixMillis) -> FoundReceipts {
+        self.shared.receipts.with(|table| {
+            table.expire(now);
+            table.find(part)
+        })
+    }
+
+    /// The encoded receipts of an entry, unless they are forgotten. The entry on disk may lack them, as in a pack.
+    #[must_use]
+    pub fn receipts_of(&self, entry: &BatchHeader) -> Option<Box<[u8]>> {
+        self.shared.receipts.with(|table| {
+            let found = table.starting_at(entry.base_offset).next()?;
+            (found.offsets == (entry.base_offset..entry.end_offset()))
+                .then(|| found.receipts.clone())
+        })
     }
 
     /// The size of the log before packing, without the free space in its segments.

@@ -7,23 +7,14 @@ use bytes::Bytes;
 use storage::{AlignedBuffer, BLOCK_BYTES};
 
 use crate::format::{self, HEADER_BYTES, Payload, RECORD_HEADER_BYTES, padded};
+use crate::receipts::EntryReceipts;
 
 /// From this size on, records become a batch of their own. Its padding then costs 3 % of the disk or less on average.
 const OWN_BATCH_BYTES_MIN: usize = 64 << 10;
 
 impl From<RecordBuffer> for Payload {
-    /// Copies the records unless they are [aligned](RecordBuffer::is_aligned).
     fn from(records: RecordBuffer) -> Payload {
-        let RecordBuffer { bytes, start, .. } = records;
-        let length = HEADER_BYTES + bytes.len() - start;
-        let aligned = match start.checked_sub(HEADER_BYTES) {
-            Some(header_start) => AlignedBuffer::from_vec(bytes, header_start),
-            None => Err(bytes),
-        };
-        match aligned {
-            Ok(buffer) => Payload { buffer, length },
-            Err(bytes) => Payload::concat(&[&bytes[start..]]),
-        }
+        records.into_payload(&[])
     }
 }
 
@@ -44,8 +35,8 @@ impl RecordBuffer {
         if payload_bytes < OWN_BATCH_BYTES_MIN {
             return RecordBuffer { bytes: Vec::with_capacity(payload_bytes), ..Default::default() };
         }
-        let mut bytes =
-            Vec::<u8>::with_capacity(BLOCK_BYTES + padded(HEADER_BYTES + payload_bytes));
+        let length = HEADER_BYTES + payload_bytes + EntryReceipts::RECEIPT_BYTES_MAX;
+        let mut bytes = Vec::<u8>::with_capacity(BLOCK_BYTES + padded(length));
         let address = bytes.as_ptr().addr();
         let start = padded(address) - address + HEADER_BYTES;
         bytes.resize(start, 0);
@@ -118,6 +109,22 @@ impl RecordBuffer {
         &self.bytes[self.start..]
     }
 
+    /// Copies the records unless they are [aligned](Self::is_aligned).
+    #[must_use]
+    pub fn into_payload(self, receipts: &[u8]) -> Payload {
+        let RecordBuffer { mut bytes, start, .. } = self;
+        let end = bytes.len();
+        if let Some(header_start) = start.checked_sub(HEADER_BYTES) {
+            bytes.extend_from_slice(receipts);
+            let length = bytes.len() - header_start;
+            match AlignedBuffer::from_vec(bytes, header_start) {
+                Ok(buffer) => return Payload::new(buffer, length, receipts.len()),
+                Err(unaligned) => bytes = unaligned,
+            }
+        }
+        Payload::with_receipts(&[&bytes[start..end]], receipts)
+    }
+
     #[must_use]
     pub fn into_bytes(self) -> Bytes {
         Bytes::from(self.bytes).slice(self.start..)
@@ -140,7 +147,8 @@ mod tests {
             let records = records(RecordBuffer::encoded_bytes("key", data_bytes), data_bytes);
             assert!(records.is_aligned());
             let address = records.payload().as_ptr();
-            assert_eq!(Payload::from(records).buffer[HEADER_BYTES..].as_ptr(), address);
+            let payload = records.into_payload(&[7; EntryReceipts::RECEIPT_BYTES_MAX]);
+            assert_eq!(payload.buffer[HEADER_BYTES..].as_ptr(), address);
         }
     }
 
@@ -150,11 +158,11 @@ mod tests {
         for (capacity, data_bytes) in [(100, 50), (80_000, 70_000), (0, 70_000), (70_000, 900_000)]
         {
             let records = records(capacity, data_bytes);
-            let want = Payload::concat(&[records.payload()]);
+            let want = Payload::with_receipts(&[records.payload()], b"receipt");
             assert_eq!(records.clone().into_bytes(), records.payload());
-            for got in [records.clone(), records].map(Payload::from) {
+            for got in [records.clone(), records].map(|it| it.into_payload(b"receipt")) {
                 assert!(*got.buffer == *want.buffer, "{data_bytes} in {capacity}");
-                assert_eq!(got.length, want.length);
+                assert_eq!((got.length, got.receipts()), (want.length, &b"receipt"[..]));
             }
         }
     }

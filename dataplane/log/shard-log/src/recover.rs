@@ -33,14 +33,13 @@ use crate::batch::Batch;
 use crate::cursor::{Cursor, CursorError};
 use crate::error::{Corruption, OpenError};
 use crate::format::{
-    BatchHeader, BatchKind, DecodeError, IMAGE_BYTES_MAX, LogId, PackLayout, PreviousSegment,
-    SegmentHead, encode_batch, is_unknown_batch, is_unknown_head,
+    BatchHeader, BatchKind, DecodeError, IMAGE_BYTES_MAX, LogId, PackLayout, SegmentHead,
+    encode_batch, is_unknown_batch, is_unknown_head,
 };
-use crate::index::SparseIndex;
 use crate::pack::PACKING_FILE;
-use crate::position::Position;
 use crate::prepare::{NewSegment, PendingRemoval, Preparer, SPARE_FILE};
 use crate::read::Reader;
+use crate::receipts::{ReceiptFiles, SharedTable, TableEntry};
 use crate::segment::{self, End, Segment};
 use crate::segment_cursor::SegmentCursor;
 use crate::state::{Shared, State};
@@ -50,10 +49,12 @@ use crate::witness::Witness;
 pub(crate) use classify::Head;
 use classify::{Classification, FoundSegment, classify};
 pub use first_head::FirstHead;
+use link::link;
 pub use recovered::{Command, Cut, Recovered};
 
 mod classify;
 mod first_head;
+mod link;
 mod recovered;
 
 /// The size of one disk read.
@@ -105,9 +106,13 @@ pub async fn open_with<S: Storage>(
     options: Options,
     first_head: FirstHead,
 ) -> Result<Opened<S>, OpenError> {
-    let directory_path = directory.to_owned();
-    let mut recovery =
-        Recovery { storage, directory: directory_path, options, temporary_files: Vec::new() };
+    let mut recovery = Recovery {
+        storage,
+        directory: directory.to_owned(),
+        temporary_files: Vec::new(),
+        receipt_files: ReceiptFiles::default(),
+        options,
+    };
     if let OpenMode::Create(_) = mode {
         recovery
             .storage
@@ -140,6 +145,7 @@ struct Recovery<S> {
     directory: PathBuf,
     options: Options,
     temporary_files: Vec<&'static str>,
+    receipt_files: ReceiptFiles,
 }
 
 impl<S: Storage> Recovery<S> {
@@ -164,6 +170,7 @@ impl<S: Storage> Recovery<S> {
         };
         let exists = |name: &&str| entries.iter().any(|entry| entry.name == *name);
         self.temporary_files = [PACKING_FILE, SPARE_FILE].into_iter().filter(exists).collect();
+        self.receipt_files = ReceiptFiles::among(&entries);
         let mut numbers: Vec<u64> =
             entries.iter().filter_map(|entry| segment::parse_file_name(&entry.name)).collect();
         numbers.sort_unstable();
@@ -274,6 +281,7 @@ impl<S: Storage> Recovery<S> {
             ..Recovered::default()
         };
         let mut opened = self.assemble(log_id, VecDeque::from([segment]), recovered, false);
+        restore_receipts(&mut opened.writer, Vec::new()).await;
         opened.writer.update_witness().await;
         Ok(opened)
     }
@@ -287,10 +295,11 @@ impl<S: Storage> Recovery<S> {
         let members = found.into_iter().filter(|segment| chain.contains(&segment.number));
         let (mut segments, log_id, mut recovered) = link(members);
         self.replay_sealed(&segments, &mut recovered).await?;
+        let mut receipts = Vec::new();
         let active = segments.back_mut().expect("the chain is not empty");
         let is_marked = match active.pack {
             Some(_) => self.scan_pack(active, &mut recovered).await.map(|()| false)?,
-            None => self.scan(log_id, active, &mut recovered).await?,
+            None => self.scan(log_id, active, &mut recovered, &mut receipts).await?,
         };
         let active = segments.back().expect("the chain is not empty");
         let found = Witness::new(log_id, &segments[0], active, &active.end);
@@ -314,6 +323,7 @@ impl<S: Storage> Recovery<S> {
         self.remove_leftovers(&removed).await?;
         let mut opened = self.assemble(log_id, segments, recovered, is_marked);
         opened.writer.witness = witness;
+        restore_receipts(&mut opened.writer, receipts).await;
         // An earlier end can wait for the next durable mark, which saves a write for each shard at the start.
         if witness.is_none_or(|witness| !witness.has_same_segments(&found)) {
             opened.writer.update_witness().await;
@@ -328,6 +338,7 @@ impl<S: Storage> Recovery<S> {
         log_id: LogId,
         active: &mut Segment<S::File>,
         recovered: &mut Recovered,
+        receipts: &mut Vec<TableEntry>,
     ) -> Result<bool, OpenError> {
         let file = Rc::clone(active.file.as_ref().expect("just opened"));
         let mut cursor =
@@ -339,6 +350,7 @@ impl<S: Storage> Recovery<S> {
                     cursor.skip(batch.header().padded_bytes());
                     active.push(batch.header());
                     recovered.replay(&batch);
+                    receipts.extend(TableEntry::of(batch.header(), batch.receipts().into()));
                     is_marked = batch.header().kind == BatchKind::DurableMark;
                     if batch.header().kind == BatchKind::HardState {
                         recovered.hard_state = batch.payload().to_vec();
@@ -477,6 +489,7 @@ impl<S: Storage> Recovery<S> {
             changed: Notify::new(),
             resized: Notify::new(),
             unused: Rc::clone(&preparer.unused),
+            receipts: SharedTable::new(&self.options.receipts.budget),
             first_new_segment,
         });
         let writer = Writer {
@@ -495,10 +508,21 @@ impl<S: Storage> Recovery<S> {
             // The extents are unknown after a start. At worst, small writes are slow until the next segment.
             written_until: u64::MAX,
             witness: None,
+            receipt_files: self.receipt_files,
             fenced: None,
         };
         Opened { writer, reader: Reader { shared, resume: Rc::default() }, recovered }
     }
+}
+
+/// Fills the table of a log that has just been opened. `active` has the entries of its active segment.
+async fn restore_receipts<S: Storage>(writer: &mut Writer<S>, active: Vec<TableEntry>) {
+    let may_lack_newest = writer.options.receipts.are_stored && !writer.marked;
+    writer.receipt_files.load(&writer.shared, may_lack_newest).await;
+    let (table, end) = (&writer.shared.receipts, writer.state().written());
+    active.into_iter().for_each(|entry| table.push(entry));
+    table.with(|table| table.skip_to(end.offset));
+    writer.update_receipt_files();
 }
 
 pub(crate) fn is_head_of(segment: u64, header: &BatchHeader) -> bool {
@@ -527,55 +551,4 @@ pub(crate) fn continues(header: &BatchHeader, log_id: LogId, segment: u64, end: 
         && header.base_offset == end.offset
         && header.index == end.index + u64::from(header.kind.is_entry())
         && end.timestamp <= header.timestamp
-}
-
-/// Builds the segments from the heads. The end of each sealed segment comes from the next head. Also returns the
-/// log's id, and the state in the head of the active segment.
-fn link<F: LogFile>(
-    members: impl Iterator<Item = FoundSegment<F>>,
-) -> (VecDeque<Segment<F>>, LogId, Recovered) {
-    let mut segments: VecDeque<Segment<F>> = VecDeque::new();
-    let (mut log_id, mut recovered) = (LogId(0), Recovered::default());
-    for member in members {
-        let Head { header, payload, pack } =
-            member.head.expect("every member of the chain has a head");
-        let (terms, hard_state) = Terms::decode(&payload.hard_state).expect("the head is valid");
-        let size_bytes = member.file.size_bytes();
-        if let (Some(sealed), Some(previous)) = (segments.back_mut(), &payload.previous) {
-            seal(sealed, previous, &header);
-            sealed.terms = terms;
-        }
-        let mut segment = Segment::new(member.file, size_bytes, &header);
-        if let Some(layout) = pack {
-            segment.set_layout(layout);
-        }
-        segments.push_back(segment);
-        log_id = header.log_id;
-        recovered = Recovered {
-            hard_state: hard_state.to_vec(),
-            image: payload.image,
-            image_index: payload.image_index,
-            applied: Position::after(&header),
-            ..Recovered::default()
-        };
-    }
-    (segments, log_id, recovered)
-}
-
-fn seal<F>(sealed: &mut Segment<F>, previous: &PreviousSegment, next: &BatchHeader) {
-    sealed.file = None;
-    if sealed.pack.is_some() {
-        sealed.index.truncate(next.index);
-    } else {
-        sealed.end_position = previous.end_position;
-        sealed.payload_bytes = None;
-        sealed.index = SparseIndex::from_entries(previous.index.clone());
-    }
-    sealed.end = End {
-        offset: next.base_offset,
-        index: next.index,
-        term: next.term,
-        timestamp: next.timestamp,
-        checksum: next.previous_checksum,
-    };
 }

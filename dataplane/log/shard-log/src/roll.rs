@@ -22,6 +22,7 @@ impl<S: Storage> Writer<S> {
         let previous = self.state().active().as_previous();
         let end = self.state().written();
         self.start_segment(Some(previous), end, self.next_segment(), bytes).await?;
+        self.update_receipt_files();
         self.update_witness().await;
         Ok(())
     }
@@ -59,6 +60,8 @@ impl<S: Storage> Writer<S> {
             .take(next, (head_bytes + bytes) as u64)
             .await
             .map_err(LogAppendError::NextSegment)?;
+        // Recovery can do without the receipt file of only one sealed segment.
+        self.receipt_files.wait().await;
 
         let new = NewBatch {
             kind: BatchKind::Head,

@@ -5,6 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use model::{Offset, UnixMillis};
 use storage::Storage;
@@ -12,6 +13,7 @@ use tokio::sync::{Notify, RwLock};
 
 use crate::format::LogId;
 use crate::prepare::UnusedFiles;
+use crate::receipts::SharedTable;
 use crate::segment::{self, End, Segment};
 use crate::tail::Tail;
 
@@ -35,6 +37,7 @@ pub(crate) struct Shared<S: Storage> {
     /// Notifies one waiter when the sizes of the log are changing.
     pub(crate) resized: Notify,
     pub(crate) unused: Rc<UnusedFiles>,
+    pub(crate) receipts: Arc<SharedTable>,
     /// The segment that was active when the log was opened.
     pub(crate) first_new_segment: u64,
 }

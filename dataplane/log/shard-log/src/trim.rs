@@ -80,6 +80,7 @@ impl<S: Storage> Writer<S> {
         let is_released =
             |it: &Self| limits.local.is_some_and(|local| local.release_oldest(&it.state()));
         while is_released(self) && self.remove_oldest().await? {}
+        self.update_receipt_files();
         Ok(())
     }
 
@@ -151,6 +152,7 @@ impl<S: Storage> Writer<S> {
             *state.by_number(number).expect("only the writer removes segments") = kept;
             state.tail.truncate(index);
         }
+        self.shared.receipts.with(|table| table.truncate(end.offset));
         self.remove_after(number, end).await
     }
 
@@ -180,6 +182,10 @@ impl<S: Storage> Writer<S> {
             return Err(error.into());
         }
         self.state().tail.truncate(0);
+        self.shared.receipts.with(|table| {
+            table.truncate(Offset::FIRST);
+            table.skip_to(base.offset);
+        });
         self.remove_after(0, End::at(base)).await
     }
 
@@ -285,6 +291,7 @@ impl<S: Storage> Writer<S> {
             let active = state.segments.len() - 1;
             state.segments.drain(first..active).map(|segment| segment.number).collect()
         };
+        self.update_receipt_files();
         self.update_witness().await;
         for number in cut_off {
             self.remove_file(number).await.map_err(TruncateError::Remove)?;

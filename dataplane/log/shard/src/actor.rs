@@ -22,10 +22,11 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use crate::error::{AppendError, Unavailable, chain};
-use crate::handle::{ShardOptions, Write};
+use crate::handle::Write;
 use crate::leases::{Claim, Lease, Leases};
 use crate::machine::{RETENTION_HOLD, StateMachine};
 use crate::metrics::{Cause, UnwritableGuard};
+use crate::options::ShardOptions;
 use crate::shared::SharedShard;
 use crate::throttle::Throttle;
 use crate::uploader::Uploader;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::{Offset, Receipt};
 pub use shard_log::OpenError;
 
 /// The reason why a shard refuses writes. The shard accepts writes again when the cause is gone.
@@ -54,6 +55,12 @@ pub enum AppendError {
     /// active.
     #[error("another process holds the lease of this consumer")]
     NotHeld,
+    /// Another attempt of the request has stored some of the records, with these receipts. The caller appends the others again.
+    #[error("another attempt of the request has stored records")]
+    Duplicate(Vec<Receipt>),
+    /// Only for the proxy of a remote shard, which has asked for receipts from an earlier offset on. This is the shard's end.
+    #[error("the shard has forgotten receipts")]
+    ReceiptsForgotten(Offset),
 }
 
 pub type CloseError = Unavailable;

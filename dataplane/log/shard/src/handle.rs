@@ -5,99 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use encryption::Keyring;
-use membership::Placement;
-use model::{LogSizes, Offset, TierStatus, UnixMillis};
-use planted::{Bug, is_planted};
+use model::{LogSizes, Offset, Receipt, RequestPart, TierStatus, UnixMillis};
 use shard_log::{Batch, LogId, LogSnapshot, Record, RecordBuffer};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
-use wire::Leader;
+use wire::{Deduplication, Leader};
 
 use crate::error::{AppendError, CloseError, ReadError, Unavailable};
 use crate::leases::{Claim, Lease};
-use crate::machine::{Command, SOURCE_LEASE, Settings, StateMachine};
-
-/// The settings of a shard. They can change while the shard runs.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShardOptions {
-    pub throughput: Throughput,
-    pub retention: Retention,
-    /// The keys that encrypt new records, and the keys of earlier records.
-    pub keyring: Arc<Keyring>,
-    /// The version of the catalog's entry with these settings. A replica uses those of its log if they are newer.
-    pub version: u64,
-    /// `None` for a shard that has never been replicated.
-    pub placement: Option<Arc<Placement>>,
-    /// `None` without tiered storage.
-    pub tier: Option<TierOptions>,
-}
-
-/// Replicas need not agree on these settings, because records leave a disk only after their upload is committed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TierOptions {
-    /// The folder with the objects of this shard alone.
-    pub folder: tier::Folder,
-    /// For a restored shard, the folder for its root. The objects then belong to an earlier stream, and are never deleted.
-    pub restored_root: Option<tier::Folder>,
-    /// The longest time that a record waits for its upload. With `None`, earlier objects are still read and deleted.
-    pub upload_interval: Option<Duration>,
-    /// Uploaded records leave the disk beyond these limits.
-    pub local: Retention,
-}
-
-impl ShardOptions {
-    pub(crate) fn settings(&self) -> Settings {
-        Settings {
-            version: self.version,
-            retention_seconds: self.retention.age.as_secs(),
-            retention_bytes: self.retention.bytes_max,
-            data_key: self.keyring.current,
-        }
-    }
-
-    /// True when a replica's log has these settings, in whichever version.
-    pub(crate) fn has_settings(&self, settings: Settings) -> bool {
-        Settings { version: self.version, ..settings } == self.settings()
-    }
-
-    /// Returns these options with the settings of a replica's log, if those are newer. A longer retention and a later data
-    /// key count in any case: they do no harm, and the catalog's versions go back when etcd is restored.
-    pub(crate) fn with_newer(&self, settings: Option<Settings>) -> ShardOptions {
-        let settings = settings.filter(|_| !is_planted(Bug::IgnoreReplicatedSettings));
-        let Some(settings) = settings.filter(|settings| self.version < settings.version) else {
-            return self.clone();
-        };
-        let Settings { version, retention_seconds, retention_bytes: bytes_max, data_key } =
-            settings;
-        let age = Duration::from_secs(retention_seconds).max(self.retention.age);
-        let bytes_max = bytes_max.zip(self.retention.bytes_max).map(|(log, own)| log.max(own));
-        let current = data_key.max(self.keyring.current);
-        ShardOptions {
-            throughput: self.throughput,
-            retention: Retention { age, bytes_max },
-            keyring: Arc::new(Keyring { keys: self.keyring.keys.clone(), current }),
-            version,
-            placement: self.placement.clone(),
-            tier: self.tier.clone(),
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Throughput {
-    Unlimited,
-    /// The limits of an AWS shard: writes of 1 MiB/s and 1,000 records/s, reads of 2 MiB/s and 5 calls/s.
-    Aws,
-}
-
-/// The limits after which records are deleted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Retention {
-    /// Records that are older cannot be read.
-    pub age: Duration,
-    /// While the log is larger than this, its oldest segments are deleted regardless of their age.
-    pub bytes_max: Option<u64>,
-}
+use crate::machine::{Command, SOURCE_LEASE, StateMachine};
+use crate::options::ShardOptions;
 
 /// The progress of a shard. Every handle receives its changes. For a shard on another node, this begins when the
 /// progress is read for the first time.
@@ -235,8 +151,10 @@ pub struct ShardHandle {
 /// A message to a shard's actor.
 #[derive(Debug)]
 pub(crate) enum Write {
+    /// Without records, it only asks a closed shard for receipts.
     Append {
         records: RecordBuffer,
+        deduplication: Option<Deduplication>,
         reply: oneshot::Sender<Result<Appended, AppendError>>,
     },
     /// A command for the state machine. A checkpoint needs the consumer's lease.
@@ -285,6 +203,10 @@ pub(crate) struct Committed {
     pub(crate) machine: StateMachine,
 }
 
+fn first_send(part: RequestPart) -> Deduplication {
+    Deduplication { part, since: None, is_resend: false }
+}
+
 impl ShardHandle {
     /// Returns a handle that refuses all requests with `Stopped`.
     #[must_use]
@@ -309,8 +231,43 @@ impl ShardHandle {
     /// # Panics
     /// When there are no records.
     pub async fn append(&self, records: RecordBuffer) -> Result<Appended, AppendError> {
+        self.append_once(records, None).await
+    }
+
+    /// The same as [`append`](Self::append), but fails with `Duplicate` if the shard has a receipt for any record of `part`.
+    ///
+    /// # Errors
+    /// See [`AppendError`].
+    ///
+    /// # Panics
+    /// When there are no records.
+    pub async fn append_once(
+        &self,
+        records: RecordBuffer,
+        part: Option<RequestPart>,
+    ) -> Result<Appended, AppendError> {
         assert!(0 < records.record_count(), "an append has at least one record");
-        self.ask_write(|reply| Write::Append { records, reply }).await
+        self.send_append(records, part.map(first_send)).await
+    }
+
+    /// Returns the receipts that a closed shard has for the records of `part`. There will be no further ones.
+    ///
+    /// # Errors
+    /// The shard does not answer, or is not closed.
+    pub async fn final_receipts(&self, part: RequestPart) -> Result<Vec<Receipt>, AppendError> {
+        match self.send_append(RecordBuffer::default(), Some(first_send(part))).await {
+            Ok(_) | Err(AppendError::Closed) => Ok(Vec::new()),
+            Err(AppendError::Duplicate(receipts)) => Ok(receipts),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(crate) async fn send_append(
+        &self,
+        records: RecordBuffer,
+        deduplication: Option<Deduplication>,
+    ) -> Result<Appended, AppendError> {
+        self.ask_write(|reply| Write::Append { records, deduplication, reply }).await
     }
 
     /// Closes the shard permanently. Returns the offset after its last record, and the time of closing. Repeated

@@ -41,6 +41,7 @@ mod handle;
 mod leases;
 mod machine;
 mod metrics;
+mod options;
 mod packing;
 pub mod peers;
 mod read_ahead;
@@ -58,13 +59,11 @@ mod uploader;
 pub use by_shard::{ByShard, ShardKey, Shards};
 pub use engine::{Engine, EngineOptions, StartError};
 pub use error::{AppendError, CloseError, OpenError, ReadError, Unavailable};
-pub use handle::{
-    Appended, OwnedRecord, Progress, ReadReply, ReadRequest, Retention, ShardHandle, ShardOptions,
-    Throughput, TierOptions,
-};
+pub use handle::{Appended, OwnedRecord, Progress, ReadReply, ReadRequest, ShardHandle};
 pub use leases::{Claim, Lease};
 pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, SOURCE_LEASE, StateMachine};
 pub use metrics::Metrics;
+pub use options::{Retention, ShardOptions, Throughput, TierOptions};
 pub use packing::Packing;
 #[cfg(feature = "replication")]
 pub use replica::Pacing;

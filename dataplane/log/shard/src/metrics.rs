@@ -19,6 +19,7 @@ pub struct Metrics {
     pub(crate) commits: Counter,
     pub(crate) committed_records: Counter,
     pub(crate) committed_bytes: Counter,
+    pub(crate) duplicate_records: Counter,
     pub(crate) commit_seconds: Histogram,
     pub(crate) commit_bytes: Histogram,
     pub(crate) tail_cuts: Counter,
@@ -65,6 +66,7 @@ impl Metrics {
             commits: Counter::default(),
             committed_records: Counter::default(),
             committed_bytes: Counter::default(),
+            duplicate_records: Counter::default(),
             commit_seconds: Histogram::new(exponential_buckets(0.000_05, 2.0, 16)),
             commit_bytes: Histogram::new(exponential_buckets(1024.0, 4.0, 8)),
             tail_cuts: Counter::default(),
@@ -90,6 +92,11 @@ impl Metrics {
             "committed_records",
             "Records committed",
             metrics.committed_records.clone(),
+        );
+        registry.register(
+            "duplicate_records",
+            "Records that were not stored again, because an earlier attempt had stored them",
+            metrics.duplicate_records.clone(),
         );
         registry.register_with_unit(
             "committed",

@@ -13,6 +13,7 @@ mod convert;
 mod links;
 mod proxy;
 mod replicas;
+mod resends;
 mod router;
 mod server;
 

@@ -70,7 +70,7 @@ mod tests {
             segment_bytes_min: 4 << 20,
             segment_bytes_max: 4 << 20,
             tail_bytes_max: 0,
-            idle_before_seal: None,
+            ..Options::standard()
         };
         let log = shard_log::open(
             Sim::new(1).storage(),

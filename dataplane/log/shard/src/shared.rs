@@ -13,9 +13,10 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot, watch};
 
 use crate::disk_reserve::DiskReserve;
 use crate::error::{ReadError, Unavailable};
-use crate::handle::{Progress, ShardOptions};
+use crate::handle::Progress;
 use crate::machine::StateMachine;
 use crate::metrics::Metrics;
+use crate::options::ShardOptions;
 use crate::read_ahead::ReadAheadSlot;
 use crate::snapshot::Snapshots;
 use crate::throttle::Throttle;

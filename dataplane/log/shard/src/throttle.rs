@@ -6,7 +6,7 @@ use model::UnixMillis;
 use model::limits;
 use model::quota::TokenBucket;
 
-use crate::handle::Throughput;
+use crate::options::Throughput;
 
 /// The token buckets for the writes and reads of one shard. They are not replicated, so a new leader starts with
 /// full buckets.

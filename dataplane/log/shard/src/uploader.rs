@@ -24,8 +24,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::abort::or_abort;
 use crate::error::{AppendError, Unavailable, chain};
-use crate::handle::{TierOptions, Write};
+use crate::handle::Write;
 use crate::machine::{Command, StateMachine};
+use crate::options::TierOptions;
 use crate::shared::SharedShard;
 use crate::tier_state::{Activity, Problems};
 

@@ -3,6 +3,7 @@
 use auth::Caller;
 use aws_protocol::shapes::{Checks, Shape};
 use aws_protocol::{ApiError, Encoding, RequestBody, codec};
+use model::Attempt;
 use serde::Deserialize;
 
 use crate::authorize::authorize;
@@ -87,6 +88,12 @@ impl<'a, S: Service, const TAKES_CBOR: bool> Call<'a, S, TAKES_CBOR> {
     #[must_use]
     pub fn caller(&self) -> &'a Caller {
         self.request.caller
+    }
+
+    /// Identifies the request among the retries of an SDK. This reads the whole body.
+    #[must_use]
+    pub fn attempt(&self) -> Option<Attempt> {
+        Some(self.request.invocation?.attempt(self.caller(), self.body()))
     }
 
     /// Checks that the caller has the permission on `target`, and returns the resource.

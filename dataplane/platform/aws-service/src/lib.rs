@@ -34,6 +34,7 @@ mod call;
 mod changes;
 mod errors;
 mod identity;
+mod invocation;
 mod operations;
 mod permission;
 mod reply;
@@ -47,6 +48,7 @@ pub use call::Call;
 pub use changes::Changes;
 pub use errors::{ResourceKind, internal, invalid_argument, not_served};
 pub use identity::Identity;
+pub use invocation::Invocation;
 pub use permission::{
     AccessRequest, AdditionalPermission, Authorizer, Decision, Permission, ResourceType, Target,
 };

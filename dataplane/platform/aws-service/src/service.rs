@@ -10,6 +10,7 @@ use catalog::ChangeError;
 
 use crate::errors::uncertain;
 use crate::identity::Identity;
+use crate::invocation::Invocation;
 use crate::permission::Authorizer;
 use crate::reply::Reply;
 
@@ -23,6 +24,7 @@ pub struct Request<'a> {
     /// The user who signed the request.
     pub caller: &'a Caller,
     pub body: &'a RequestBody,
+    pub invocation: Option<Invocation<'a>>,
 }
 
 /// An AWS service with the resources of one account.

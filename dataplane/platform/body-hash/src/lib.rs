@@ -3,6 +3,7 @@
 //! On a processor without SHA instructions, the hash for the signature is most of the work of a large request. A busy server
 //! has several such requests at a time, and AVX-512 hashes eight bodies in less than the time of two.
 
+mod fingerprint;
 mod parallel_sha256;
 
 use std::cmp::Reverse;
@@ -11,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use tokio::sync::oneshot;
 
+pub use fingerprint::fingerprint;
 use parallel_sha256::{LANES, length_of};
 
 /// A smaller body is not worth the wait for others.

@@ -70,6 +70,8 @@ pub struct Settings {
     /// For mode OnDemand.
     pub shard_limits: ScaleLimits,
     pub distribution: Distribution,
+    /// False if the retry of an SDK counts as a new request.
+    pub deduplicates_retries: bool,
     /// The throughput that an on-demand stream has shards for before any load arrives, in MiB/s.
     pub warm_mib_per_second: Option<u32>,
     /// The enhanced metrics, which are measured for each shard.
@@ -259,6 +261,7 @@ impl Default for Settings {
             mode: Mode::Provisioned,
             shard_limits: ScaleLimits::default(),
             distribution: Distribution::UserPartitionKey,
+            deduplicates_retries: true,
             warm_mib_per_second: None,
             shard_metrics: BTreeSet::new(),
             encryption: None,

@@ -164,8 +164,15 @@ impl Client {
         operation: &str,
         body: Bytes,
     ) -> Result<T, CallError> {
-        let response = self.send(operation, &[], body).await?;
-        serde_json::from_slice(if response.is_empty() { b"{}" } else { &response }).map_err(
+        self.decode(operation, &self.send(operation, &[], body).await?)
+    }
+
+    pub(crate) fn decode<T: DeserializeOwned>(
+        &self,
+        operation: &str,
+        response: &[u8],
+    ) -> Result<T, CallError> {
+        serde_json::from_slice(if response.is_empty() { b"{}" } else { response }).map_err(
             |error| {
                 let endpoint = self.origin();
                 CallError::Invalid(format!(

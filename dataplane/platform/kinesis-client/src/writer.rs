@@ -2,6 +2,8 @@
 //!
 //! One request is under way at a time. If Leat refuses a record, it refuses the later ones of that shard in the request,
 //! too. Other servers do not promise that, so their requests have at most one record for each key.
+//!
+//! A request whose outcome is unknown is repeated unchanged, so that Leat recognizes it.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -14,6 +16,7 @@ use serde_json::json;
 
 use crate::client::Client;
 use crate::error::CallError;
+use crate::invocation::Invocation;
 use crate::retry::{PAUSE_FIRST, Retries};
 
 /// The limit of PutRecords in older servers.
@@ -56,6 +59,8 @@ pub struct StreamWriter {
     repeated: u64,
     /// The highest number of a record that is or may be stored.
     last_sent: Option<u64>,
+    /// The request to repeat, with the positions of its records in the queue.
+    in_doubt: Option<(Vec<usize>, Invocation)>,
 }
 
 #[derive(Deserialize)]
@@ -85,6 +90,7 @@ impl StreamWriter {
             written: 0,
             repeated: 0,
             last_sent: None,
+            in_doubt: None,
         }
     }
 
@@ -117,7 +123,7 @@ impl StreamWriter {
         self.written
     }
 
-    /// The count of acknowledged records that the stream may have more than once.
+    /// The count of acknowledged records that were sent again after an attempt with an unknown outcome.
     #[must_use]
     pub fn repeated(&self) -> u64 {
         self.repeated
@@ -139,12 +145,15 @@ impl StreamWriter {
     /// # Errors
     /// The error is permanent, or the time for retries is over.
     pub async fn send_batch(&mut self) -> Result<(), CallError> {
-        let batch = select_batch(&self.queue, self.client.is_leat());
+        let new = || (select_batch(&self.queue, self.client.is_leat()), Invocation::random());
+        let (batch, mut invocation) = self.in_doubt.take().unwrap_or_else(new);
         let last = batch.last().map(|at| self.queue[*at].record.number);
         let sent_before = self.last_sent;
         // Before the call, because the caller can drop this future.
         self.last_sent = sent_before.max(last);
-        let reply = self.client.call_once("PutRecords", self.encode(&batch).into()).await;
+        let (headers, body) = (invocation.next_attempt(), self.encode(&batch).into());
+        let reply = self.client.send("PutRecords", &headers, body).await;
+        let reply = reply.and_then(|reply| self.client.decode("PutRecords", &reply));
         let written_before = self.written;
         let error = match reply {
             Ok(PutReply { records }) if records.len() == batch.len() => {
@@ -165,6 +174,8 @@ impl StreamWriter {
         let has_progressed = written_before < self.written;
         if has_progressed {
             self.retries = Retries::default();
+        } else if batch.iter().any(|at| self.queue[*at].may_be_stored) {
+            self.in_doubt = Some((batch, invocation));
         }
         let pause = match error {
             None => return Ok(()),

@@ -120,6 +120,7 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
             Some(DistributionStrategy::Auto) => Distribution::Auto,
             _ => Distribution::UserPartitionKey,
         },
+        deduplicates_retries: spec.deduplicate_retries.unwrap_or(true),
         warm_mib_per_second: spec.warm_throughput_mibps,
         shard_metrics: spec
             .shard_level_metrics
@@ -266,6 +267,10 @@ fn apply_settings(spec: &mut StreamSpec, settings: &Settings, data_keys: &[DataK
         Distribution::UserPartitionKey => {
             spec.record_distribution_strategy.map(|_| DistributionStrategy::UserPartitionKey)
         }
+    };
+    spec.deduplicate_retries = match settings.deduplicates_retries {
+        true => spec.deduplicate_retries.map(|_| true),
+        false => Some(false),
     };
     spec.warm_throughput_mibps = settings.warm_mib_per_second;
     spec.shard_level_metrics = settings.shard_metrics.iter().map(|m| encode_metric(*m)).collect();

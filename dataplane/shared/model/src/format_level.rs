@@ -9,17 +9,23 @@ pub enum FormatLevel {
     First = 1,
     /// Sealed segments are packed.
     Packs = 2,
+    /// Logs store receipts.
+    Receipts = 3,
 }
 
 impl FormatLevel {
-    pub const NEWEST: FormatLevel = FormatLevel::Packs;
+    pub const NEWEST: FormatLevel = FormatLevel::Receipts;
     /// The environment variable with the level for stream pods. Earlier versions in `pods.image` would refuse a flag.
     pub const VARIABLE: &str = "LEAT_FORMAT_LEVEL";
 
     /// The highest level of this version that is not above `number`.
     #[must_use]
     pub fn at_most(number: u32) -> FormatLevel {
-        if number < 2 { FormatLevel::First } else { FormatLevel::Packs }
+        match number {
+            ..2 => FormatLevel::First,
+            2 => FormatLevel::Packs,
+            3.. => FormatLevel::Receipts,
+        }
     }
 }
 

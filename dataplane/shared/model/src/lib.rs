@@ -20,6 +20,7 @@ mod offset;
 mod parallel_md5;
 mod plan;
 pub mod quota;
+mod receipt;
 mod reshard;
 mod scale;
 mod sequence_number;
@@ -38,6 +39,7 @@ pub use names::{
 };
 pub use offset::Offset;
 pub use plan::plan;
+pub use receipt::{Attempt, Positions, RECEIPT_WINDOW, Receipt, RequestKey, RequestPart};
 pub use reshard::{LogState, LogStates, ReshardStep};
 pub use scale::{Passed, ScaleLimits, ShardLoad, scale};
 pub use sequence_number::{

@@ -16,7 +16,7 @@ use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
-use wire::{Call, Progress, Refusal, Reply, ShardRef};
+use wire::{Call, Progress, Reply, ShardRef};
 
 use crate::connection::{Connect, next_reply};
 use crate::greeting::OpenConnection;
@@ -307,11 +307,9 @@ impl Queue {
                 if !queued.reply_to.is_closed() && !queued.is_taken.swap(true, Ordering::Relaxed) {
                     id += 1;
                     pending.lock().insert(id, queued.reply_to);
-                    if queued.call.version() <= version {
-                        output.write_all_buf(&mut queued.call.encode(id)).await?;
-                    } else {
-                        let why = format!("{} runs an older version of Leat", self.name);
-                        pending.deliver(id, Reply::Refused(Refusal::Failed(why)));
+                    match queued.call.in_version(version, &self.name) {
+                        Ok(call) => output.write_all_buf(&mut call.encode(id)).await?,
+                        Err(refusal) => pending.deliver(id, Reply::Refused(refusal)),
                     }
                 }
             }

@@ -70,6 +70,7 @@ pub struct ValidStream {
     /// the next fields.
     pub warm_mib_per_second: Option<u32>,
     pub distribution: Option<DistributionStrategy>,
+    pub deduplicates_retries: bool,
     /// The id of the master key for new records.
     pub key_id: Option<String>,
     pub policy: Option<Arc<Policy>>,
@@ -165,6 +166,7 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
             mode,
             warm_mib_per_second: spec.warm_throughput_mibps,
             distribution: spec.record_distribution_strategy,
+            deduplicates_retries: spec.deduplicate_retries.unwrap_or(true),
             key_id: spec.encryption.as_ref().map(|encryption| encryption.key_id.clone()),
             policy: policy.map(Arc::new),
             shard_level_metrics: spec.shard_level_metrics.clone(),

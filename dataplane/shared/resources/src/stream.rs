@@ -171,6 +171,12 @@ pub struct StreamSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record_distribution_strategy: Option<DistributionStrategy>,
 
+    /// Whether the retry of an AWS SDK gets the sequence numbers of its first attempt, instead of
+    /// storing the records again. true when not set. Set it to false if different calls can have the
+    /// same header amz-sdk-invocation-id and the same body, as when a test replays a request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deduplicate_retries: Option<bool>,
+
     /// Encrypts new records on disk. Without this field, records are not encrypted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encryption: Option<Encryption>,

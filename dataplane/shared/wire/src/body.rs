@@ -1,7 +1,7 @@
 //! The parts that calls and replies share, and their encoding.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use model::{HashKey, Offset, ShardId, UnixMillis};
+use model::{HashKey, Offset, Positions, Receipt, ShardId, UnixMillis};
 
 /// Identifies a shard among all streams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -63,6 +63,10 @@ pub enum Refusal {
     NotHeld,
     /// This replica of the shard does not lead it. The call had no effect.
     NotLeader,
+    /// Some records of the append are stored already, with these receipts.
+    Duplicate(Vec<Receipt>),
+    /// The shard lacks receipts that the append relies on. It ends at this offset.
+    ReceiptsForgotten(Offset),
 }
 
 const REFUSAL_TEXT_BYTES_MAX: usize = 4096;
@@ -103,6 +107,19 @@ pub(crate) fn put_refusal(body: &mut BytesMut, refusal: &Refusal) {
         Refusal::TooManyConsumers => body.put_u8(7),
         Refusal::NotHeld => body.put_u8(8),
         Refusal::NotLeader => body.put_u8(9),
+        Refusal::Duplicate(receipts) => {
+            body.put_u8(10);
+            body.put_u16_le(u16::try_from(receipts.len()).expect("no two have the same position"));
+            for Receipt { positions, first, timestamp } in receipts {
+                positions.encode(body);
+                body.put_u64_le(first.0);
+                body.put_u64_le(timestamp.0);
+            }
+        }
+        Refusal::ReceiptsForgotten(end) => {
+            body.put_u8(11);
+            body.put_u64_le(end.0);
+        }
     }
 }
 
@@ -117,8 +134,17 @@ pub(crate) fn get_refusal(body: &mut Bytes) -> Option<Refusal> {
         7 => Refusal::TooManyConsumers,
         8 => Refusal::NotHeld,
         9 => Refusal::NotLeader,
+        10 => Refusal::Duplicate(
+            (0..get_u16(body)?).map(|_| get_receipt(body)).collect::<Option<_>>()?,
+        ),
+        11 => Refusal::ReceiptsForgotten(get_offset(body)?),
         _ => return None,
     })
+}
+
+fn get_receipt(body: &mut Bytes) -> Option<Receipt> {
+    let (positions, first) = (Positions::decode(body)?, get_offset(body)?);
+    Some(Receipt { positions, first, timestamp: UnixMillis(get_u64(body)?) })
 }
 
 pub(crate) fn put_progress(body: &mut BytesMut, progress: &Progress) {

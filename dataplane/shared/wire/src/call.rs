@@ -4,15 +4,15 @@ use std::{iter, slice};
 
 use bytes::{Buf, BufMut, Bytes};
 use bytes_utils::SegmentedBuf;
-use model::{Offset, Passed, UnixMillis};
+use model::{Offset, Passed, RequestPart, UnixMillis};
 
 use crate::body::{
-    POD_BYTES_MAX, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text, get_u8,
-    get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
+    POD_BYTES_MAX, Refusal, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text,
+    get_u8, get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
 use crate::{
-    DecodeError, REPLICATION_VERSION, RESTORE_VERSION, SIZES_VERSION, SOURCE_POSITION_BYTES_MAX,
-    SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
+    DecodeError, RECEIPTS_VERSION, REPLICATION_VERSION, RESTORE_VERSION, SIZES_VERSION,
+    SOURCE_POSITION_BYTES_MAX, SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
 };
 
 const CONSUMER_BYTES_MAX: usize = 128;
@@ -25,12 +25,13 @@ pub enum Call {
         oldest: u16,
         newest: u16,
     },
-    /// Append records atomically.
+    /// Append records atomically. Without records, only ask a closed shard for receipts.
     Append {
         shard: ShardRef,
         record_count: u32,
         /// The records in the encoding of the log.
         records: Bytes,
+        deduplication: Option<Deduplication>,
     },
     Read(Read),
     /// Get the offset of the first record that arrived at `timestamp` or later.
@@ -131,6 +132,16 @@ pub enum Call {
 
 pub const SAMPLES_MAX: usize = 512;
 
+/// Asks a shard to refuse an append if it has a receipt for any of its records, and otherwise to keep one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Deduplication {
+    pub part: RequestPart,
+    /// An offset that the shard had reached before the first send. The shard refuses if it has forgotten later receipts.
+    pub since: Option<Offset>,
+    /// True if an earlier send may be stored.
+    pub is_resend: bool,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Read {
     pub shard: ShardRef,
@@ -169,9 +180,10 @@ mod kind {
     pub(super) const SET_SOURCE_POSITION: u8 = 24;
     pub(super) const PLAN_RESTORE: u8 = 25;
     pub(super) const LIST_FORMER_STREAMS: u8 = 26;
+    pub(super) const APPEND_ONCE: u8 = 27;
 }
 
-const BODY_BYTES: usize = 64;
+const BODY_BYTES: usize = 64 + RequestPart::ENCODED_BYTES_MAX;
 const KEY_BYTES: usize = 16;
 
 impl Call {
@@ -179,6 +191,7 @@ impl Call {
     #[must_use]
     pub fn version(&self) -> u16 {
         match self {
+            Call::Append { deduplication: Some(_), .. } => RECEIPTS_VERSION,
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
@@ -186,6 +199,23 @@ impl Call {
             Call::PlanRestore(_) | Call::ListFormerStreams(_) => RESTORE_VERSION,
             _ => 1,
         }
+    }
+
+    /// Adapts the call to a node with this version. Such a node may store a first send without a receipt.
+    ///
+    /// # Errors
+    /// The node named `node` does not have the call.
+    pub fn in_version(mut self, version: u16, node: &str) -> Result<Call, Refusal> {
+        match &mut self {
+            call if call.version() <= version => {}
+            Call::Append { record_count: 0, .. }
+            | Call::Append { deduplication: Some(Deduplication { is_resend: true, .. }), .. } => {
+                return Err(Refusal::ReceiptsForgotten(Offset::FIRST));
+            }
+            Call::Append { deduplication, .. } => *deduplication = None,
+            _ => return Err(Refusal::Failed(format!("{node} runs an older version of Leat"))),
+        }
+        Ok(self)
     }
 
     /// The frame of this call. Records are not copied.
@@ -205,8 +235,13 @@ impl Call {
                 body.put_u16_le(*newest);
                 body
             }
-            Call::Append { shard, record_count, records } => {
-                let mut body = of(kind::APPEND, shard);
+            Call::Append { shard, record_count, records, deduplication } => {
+                let mut body = of(deduplication.map_or(kind::APPEND, |_| kind::APPEND_ONCE), shard);
+                if let Some(Deduplication { part, since, is_resend }) = deduplication {
+                    part.encode(&mut body);
+                    body.put_u64_le(since.map_or(u64::MAX, |since| since.0));
+                    body.put_u8(u8::from(*is_resend));
+                }
                 body.put_u32_le(*record_count);
                 put_bytes_length(&mut body, records.len());
                 carried = slice::from_ref(records);
@@ -313,11 +348,17 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::LIST_FORMER_STREAMS).contains(&kind) {
+    if !(kind::HELLO..=kind::APPEND_ONCE).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
     call.filter(|_| body.is_empty()).ok_or(DecodeError::Malformed(kind))
+}
+
+fn get_deduplication(body: &mut Bytes) -> Option<Deduplication> {
+    let part = RequestPart::decode(body)?;
+    let since = Some(get_u64(body)?).filter(|since| *since != u64::MAX).map(Offset);
+    Some(Deduplication { part, since, is_resend: get_u8(body)? != 0 })
 }
 
 fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
@@ -333,8 +374,11 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
     }
     let shard = get_shard(body)?;
     Some(match kind {
-        kind::APPEND => {
-            Call::Append { shard, record_count: get_u32(body)?, records: get_bytes(body)? }
+        kind::APPEND | kind::APPEND_ONCE => {
+            let deduplication =
+                if kind == kind::APPEND { None } else { Some(get_deduplication(body)?) };
+            let (record_count, records) = (get_u32(body)?, get_bytes(body)?);
+            Call::Append { shard, record_count, records, deduplication }
         }
         kind::READ => Call::Read(Read {
             shard,

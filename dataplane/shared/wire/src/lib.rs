@@ -19,11 +19,11 @@ use std::time::Duration;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 pub use body::{Leader, Progress, ReceivedBatch, Refusal, ShardRef};
-pub use call::{Call, Read, SAMPLES_MAX};
+pub use call::{Call, Deduplication, Read, SAMPLES_MAX};
 pub use reply::{LogInfo, Records, ReplicaInfo, ReplicaState, Reply};
 
 /// The protocol versions that this program supports.
-pub const VERSIONS: RangeInclusive<u16> = 1..=RESTORE_VERSION;
+pub const VERSIONS: RangeInclusive<u16> = 1..=RECEIPTS_VERSION;
 /// The version that added replicated shards. See [`Call::version`] and [`Reply::in_version`].
 pub const REPLICATION_VERSION: u16 = 2;
 /// The version that added [`Call::GetSizes`].
@@ -34,6 +34,8 @@ pub const TIER_VERSION: u16 = 4;
 pub const SOURCE_POSITION_VERSION: u16 = 5;
 /// The version that added [`Call::PlanRestore`] and [`Call::ListFormerStreams`].
 const RESTORE_VERSION: u16 = 6;
+/// The version that added [`Deduplication`], and receipts in the entries between replicas.
+pub const RECEIPTS_VERSION: u16 = 7;
 pub const SOURCE_POSITION_BYTES_MAX: usize = 120 << 10;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.
 pub const FRAME_BYTES_MAX: usize = 40 << 20;

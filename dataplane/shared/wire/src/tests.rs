@@ -1,5 +1,8 @@
 use membership::Members;
-use model::{HashKey, Offset, Passed, ShardId, ShardLoad, UnixMillis};
+use model::{
+    HashKey, Offset, Passed, Positions, Receipt, RequestKey, RequestPart, ShardId, ShardLoad,
+    UnixMillis,
+};
 use proptest::prelude::*;
 
 use super::*;
@@ -16,15 +19,36 @@ fn bytes() -> impl Strategy<Value = Bytes> {
     proptest::collection::vec(any::<u8>(), 0..200).prop_map(Bytes::from)
 }
 
+fn positions() -> impl Strategy<Value = Positions> {
+    proptest::collection::vec(0..Positions::LIMIT, 0..20).prop_map(Positions::from_iter)
+}
+
+fn deduplication() -> impl Strategy<Value = Deduplication> {
+    (any::<(u128, bool)>(), positions(), proptest::option::of(offset())).prop_map(
+        |((key, is_resend), positions, since)| {
+            let part = RequestPart { key: RequestKey(key), positions };
+            Deduplication { part, since, is_resend }
+        },
+    )
+}
+
+fn receipt() -> impl Strategy<Value = Receipt> {
+    (positions(), offset(), any::<u64>().prop_map(UnixMillis))
+        .prop_map(|(positions, first, timestamp)| Receipt { positions, first, timestamp })
+}
+
 fn call() -> impl Strategy<Value = Call> {
     let text = "[a-z]{0,128}";
     prop_oneof![
         any::<(u16, u16)>().prop_map(|(oldest, newest)| Call::Hello { oldest, newest }),
-        (shard(), any::<u32>(), bytes()).prop_map(|(shard, record_count, records)| Call::Append {
-            shard,
-            record_count,
-            records
-        }),
+        (shard(), any::<u32>(), bytes(), proptest::option::of(deduplication())).prop_map(
+            |(shard, record_count, records, deduplication)| Call::Append {
+                shard,
+                record_count,
+                records,
+                deduplication
+            }
+        ),
         (shard(), offset(), any::<(u32, u32, bool)>()).prop_map(
             |(shard, from, (bytes_max, records_max, is_charged))| {
                 Call::Read(Read { shard, from, bytes_max, records_max, is_charged })
@@ -103,6 +127,8 @@ fn refusal() -> impl Strategy<Value = Refusal> {
         Just(Refusal::TooManyConsumers),
         Just(Refusal::NotHeld),
         Just(Refusal::NotLeader),
+        proptest::collection::vec(receipt(), 0..3).prop_map(Refusal::Duplicate),
+        offset().prop_map(Refusal::ReceiptsForgotten),
     ]
 }
 
@@ -264,7 +290,12 @@ fn offsets_that_could_overflow_are_refused() {
 #[test]
 fn the_encoding_of_version_1_does_not_change() {
     let shard = ShardRef { stream: 0x0102_0304_0506_0708, shard: ShardId(9) };
-    let call = Call::Append { shard, record_count: 1, records: Bytes::from_static(b"xyz") };
+    let call = Call::Append {
+        shard,
+        record_count: 1,
+        records: Bytes::from_static(b"xyz"),
+        deduplication: None,
+    };
     let hex: String = whole(&call, 5).iter().map(|byte| format!("{byte:02x}")).collect();
     let head = concat!("20000000", "0500000000000000", "02");
     assert_eq!(hex, format!("{head}0807060504030201090000000100000003000000{}", "78797a"));

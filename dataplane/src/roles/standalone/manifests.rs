@@ -346,6 +346,7 @@ fn configure(
         table: None,
         mode,
         shard_limits,
+        deduplicates_retries: wanted.deduplicates_retries,
         // Fields that the manifest does not set stay as the API set them, from here on.
         distribution: match wanted.distribution {
             Some(DistributionStrategy::Auto) => Distribution::Auto,

@@ -259,8 +259,10 @@ impl Connection {
         let mut delay = due.elapsed();
         loop {
             let body = self.body(&numbers);
-            let started = Instant::now();
-            let result = self.client.send_hashed(self.operation.name(), &[], body).await;
+            // As the SDKs do, so that Leat keeps a receipt.
+            let mut invocation = kinesis_client::Invocation::random();
+            let (started, headers) = (Instant::now(), invocation.next_attempt());
+            let result = self.client.send_hashed(self.operation.name(), &headers, body).await;
             let micros = u64::try_from((delay + started.elapsed()).as_micros())?;
             delay = Duration::ZERO;
             totals.latencies.record(micros.max(1))?;

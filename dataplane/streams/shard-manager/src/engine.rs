@@ -8,8 +8,10 @@ use model::{Clock, FormatLevel};
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 use shard::{Engine, EngineOptions, Packing, Replication};
-use shard_log::PackMode;
+use shard_log::{PackMode, ReceiptBudget};
 use storage::Backend;
+
+use crate::receipt_metrics::ReceiptMetrics;
 
 /// A log with a size limit can trim its segments within seconds, as those of lease tables do.
 const PACK_DELAY: Duration = Duration::from_secs(2 * 60);
@@ -28,6 +30,7 @@ pub struct EngineSettings {
     pub replication: Option<Arc<Replication>>,
     /// Memory for the pack that is being built.
     pub pack_mib: usize,
+    pub receipts_mib: usize,
     pub format_level: FormatLevel,
 }
 
@@ -44,7 +47,10 @@ pub fn start_engine(
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let level = ConstGauge::new(settings.format_level as i64);
     registry.register("leat_format_level", "The format level of the data directory", level);
-    let (log, pack_mode) = log_options(settings.format_level, settings.pack_mib);
+    let (mut log, pack_mode) = log_options(settings.format_level, settings.pack_mib);
+    log.receipts.budget = Arc::new(ReceiptBudget::new(settings.receipts_mib << 20));
+    let (budget, shared_clock) = (Arc::clone(&log.receipts.budget), Arc::clone(clock));
+    registry.register_collector(Box::new(ReceiptMetrics { budget, clock: shared_clock }));
     let options = EngineOptions {
         backend,
         threads: settings.log_threads.unwrap_or(processors.div_ceil(2).max(2)),
@@ -63,6 +69,7 @@ pub fn start_engine(
 #[must_use]
 pub fn log_options(level: FormatLevel, pack_mib: usize) -> (shard_log::Options, PackMode) {
     let mut options = shard_log::Options::standard();
+    options.receipts.are_stored = FormatLevel::Receipts <= level;
     if level < FormatLevel::Packs {
         return (options, PackMode::Estimate);
     }

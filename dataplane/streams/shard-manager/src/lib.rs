@@ -10,6 +10,7 @@ mod keyring;
 mod manager;
 mod node;
 mod on_demand;
+mod receipt_metrics;
 mod reconciler;
 mod restore;
 mod retention_clock;

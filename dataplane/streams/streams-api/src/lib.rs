@@ -7,8 +7,10 @@
 //! This crate does not handle sockets, signatures or the storage of records.
 
 mod account;
+mod ancestors;
 mod consumers;
 mod data_keys;
+mod distribution;
 mod encryption_ops;
 mod errors;
 mod event_memory;
@@ -35,6 +37,7 @@ mod target;
 mod token;
 
 pub use data_keys::set_master_key;
+pub use distribution::repeatable_hash_keys;
 pub use inspection::{INSPECTION, InspectionService, visit_replies};
 pub use load_counters::LoadCounters;
 pub use metrics::Metrics;

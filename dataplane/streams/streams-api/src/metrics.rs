@@ -46,6 +46,7 @@ type ByStream = Family<StreamLabels, Counter>;
 pub struct Metrics {
     seconds: Family<OperationLabels, Histogram>,
     errors: Family<ErrorLabels, Counter>,
+    unchecked_writes: Counter,
     incoming_bytes: ByStream,
     incoming_records: ByStream,
     put_record_success: ByStream,
@@ -95,6 +96,12 @@ impl Metrics {
             "Operations that returned an error, by AWS error code",
             errors.clone(),
         );
+        let unchecked_writes = Counter::default();
+        registry.register(
+            "leat_api_unchecked_writes",
+            "Requests that counted as new, because a recently closed shard did not answer",
+            unchecked_writes.clone(),
+        );
         let registry = registry.sub_registry_with_prefix("aws_kinesis");
         let events_behind = Family::default();
         registry.register(
@@ -111,6 +118,7 @@ impl Metrics {
         Metrics {
             seconds,
             errors,
+            unchecked_writes,
             events_behind,
             by_shard,
             incoming_bytes: add("IncomingBytes", "Bytes of data and partition keys written"),
@@ -156,6 +164,10 @@ impl Metrics {
             events_bytes: add("SubscribeToShardEvent_Bytes", "Bytes of data sent to subscribers"),
             events_records: add("SubscribeToShardEvent_Records", "Records sent to subscribers"),
         }
+    }
+
+    pub(crate) fn count_unchecked_write(&self) {
+        self.unchecked_writes.inc();
     }
 
     pub(crate) fn observe_call(

@@ -3,17 +3,23 @@
 //! If the shard of a record is already closed, the record waits up to ten seconds for the child shards to open, and is
 //! written to the one that owns its hash key. Clients therefore do not notice a reshard, and records with the same
 //! partition key stay in order.
+//!
+//! A shard refuses an append if another attempt of the request has stored any of its records. These records get the results
+//! of that attempt, and the others are appended again.
 
 use std::collections::BTreeMap;
+use std::mem;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use aws_protocol::{ApiError, Blob, ErrorCode};
-use aws_service::{internal, invalid_argument};
-use catalog::{DataKey, Distribution, Mode, RecordLimits, ShardMetric, Stream};
+use aws_protocol::{ApiError, Blob};
+use aws_service::internal;
+use catalog::{DataKey, Mode, RecordLimits, ShardMetric, Stream};
 use futures_util::future::join_all;
-use model::{HashKey, SequenceNumber, ShardId, StreamName, limits};
+use model::{
+    Attempt, HashKey, Positions, Receipt, RequestPart, SequenceNumber, ShardId, StreamName, limits,
+};
+use planted::{Bug, is_planted};
 use shard::{AppendError, Appended, ShardKey, Unavailable};
 use shard_log::RecordBuffer;
 use tokio::time::Instant;
@@ -27,9 +33,6 @@ const RESHARD_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The interval between attempts to write to a shard that is starting.
 const START_PAUSE: Duration = Duration::from_millis(20);
 
-/// 2^128 divided by the golden ratio. Any number of its multiples is distributed evenly over the hash ring.
-const GOLDEN_RATIO: u128 = 0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835;
-
 /// A record to write.
 pub struct NewRecord<'a> {
     /// Determines the shard.
@@ -37,14 +40,6 @@ pub struct NewRecord<'a> {
     /// Stored with the record. It can be empty.
     pub partition_key: &'a str,
     pub data: &'a Blob<'a>,
-}
-
-/// The members of a request that determine the hash key of a record.
-#[derive(Clone, Copy)]
-pub(crate) struct HashKeySource<'a> {
-    /// The hash of the partition key.
-    pub(crate) partition_key: Option<HashKey>,
-    pub(crate) explicit_hash_key: Option<&'a str>,
 }
 
 /// The position of a stored record.
@@ -61,45 +56,75 @@ impl NewRecord<'_> {
     }
 }
 
-impl StreamsService {
-    /// The hash key of a record. If the partition key is missing and the stream requires one, it calls `missing` and
-    /// returns an arbitrary hash key.
-    pub(crate) fn hash_key(
-        &self,
+/// The records of a request, which other values refer to by their indices.
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    stream: &'a Stream,
+    records: &'a [NewRecord<'a>],
+    attempt: Option<Attempt>,
+}
+
+impl Request<'_> {
+    fn encode(&self, indices: &[usize]) -> RecordBuffer {
+        let records = indices.iter().map(|at| &self.records[*at]);
+        let bytes = records.clone().map(|record| {
+            RecordBuffer::encoded_bytes(record.partition_key, record.data.byte_count())
+        });
+        let mut buffer = RecordBuffer::with_capacity(bytes.sum());
+        for NewRecord { partition_key, data, .. } in records {
+            buffer.push_with(partition_key, data.byte_count(), |payload| data.append_to(payload));
+        }
+        buffer
+    }
+
+    fn part(&self, indices: &[usize]) -> Option<RequestPart> {
+        let attempt =
+            self.attempt.filter(|it| it.is_retry || !is_planted(Bug::TrustFirstAttempt))?;
+        Some(RequestPart { key: attempt.key, positions: indices.iter().copied().collect() })
+    }
+}
+
+/// The result of each record of a request, once it has one.
+struct PutResults(Vec<Option<Result<StoredRecord, ApiError>>>);
+
+impl PutResults {
+    fn new(count: usize) -> PutResults {
+        PutResults(vec![None; count])
+    }
+
+    fn is_open(&self, at: usize) -> bool {
+        self.0[at].is_none()
+    }
+
+    fn store(
+        &mut self,
         stream: &Stream,
-        source: HashKeySource<'_>,
-        missing: impl FnOnce(),
-    ) -> Result<HashKey, ApiError> {
-        match (stream.settings.distribution, source.explicit_hash_key, source.partition_key) {
-            (Distribution::Auto, ..) => Ok(self.next_hash_key(stream)),
-            (Distribution::UserPartitionKey, _, None) => {
-                missing();
-                Ok(HashKey::MIN)
+        shard: ShardId,
+        indices: impl Iterator<Item = usize>,
+        appended: Appended,
+    ) {
+        let created = stream.shards.get(shard).map_or(stream.created, |it| it.created);
+        for (at, number) in indices.zip(0..) {
+            let offset = appended.first.advance(number);
+            let sequence_number =
+                SequenceNumber::of_record(shard, created, offset, appended.timestamp);
+            if let Some(result) = self.0.get_mut(at) {
+                *result = Some(Ok(StoredRecord { shard, sequence_number }));
             }
-            (Distribution::UserPartitionKey, None, Some(hash_key)) => Ok(hash_key),
-            (Distribution::UserPartitionKey, Some(text), Some(_)) => text.parse().map_err(|_| {
-                invalid_argument(format!(
-                    "Invalid ExplicitHashKey. ExplicitHashKey must be in the range: [0, 2^128-1]. Specified value was {text}"
-                ))
-            }),
         }
     }
 
-    /// The hash key for a record of a stream with automatic distribution. The shards take turns, so that all receive
-    /// the same number of records. Within a shard, the hash keys are distributed evenly, so that a split by load
-    /// divides the shard in the middle.
-    fn next_hash_key(&self, stream: &Stream) -> HashKey {
-        let turn = self.turns.fetch_add(1, Ordering::Relaxed);
-        let mut owners = stream.shards.owners();
-        let at = turn % owners.len().max(1);
-        let Some(range) = owners.nth(at).map(|shard| shard.range) else {
-            return HashKey::MIN;
-        };
-        let width = range.ending().0 - range.starting().0;
-        let step = (turn as u128).wrapping_mul(GOLDEN_RATIO);
-        HashKey(range.starting().0 + width.checked_add(1).map_or(step, |width| step % width))
+    fn accept(&mut self, stream: &Stream, shard: ShardId, receipt: &Receipt) {
+        let Receipt { positions, first, timestamp } = *receipt;
+        self.store(stream, shard, positions.iter(), Appended { first, timestamp });
     }
 
+    fn fail(&mut self, indices: &[usize], error: &ApiError) {
+        indices.iter().for_each(|at| self.0[*at] = Some(Err(error.clone())));
+    }
+}
+
+impl StreamsService {
     /// Writes records, and returns the results in the same order. The records of one shard are appended in their
     /// order, and in one operation unless the shard throttles them. Callers must check permissions before: a failed check in here could interrupt the
     /// request after a part of the records, and its retry would write these again.
@@ -114,60 +139,79 @@ impl StreamsService {
         name: &StreamName,
         records: &[NewRecord<'_>],
     ) -> Result<Vec<Result<StoredRecord, ApiError>>, ApiError> {
+        self.put_once(name, records, None).await
+    }
+
+    /// The same as [`put`](Self::put), but records that another attempt has stored get its results. All attempts must have
+    /// the same hash keys.
+    ///
+    /// # Errors
+    /// As `put`.
+    pub async fn put_once(
+        &self,
+        name: &StreamName,
+        records: &[NewRecord<'_>],
+        attempt: Option<Attempt>,
+    ) -> Result<Vec<Result<StoredRecord, ApiError>>, ApiError> {
         let deadline = Instant::now() + RESHARD_WAIT_MAX;
-        // Each is replaced before the function returns.
-        let unwritten = |_| Err(ApiError::new(ErrorCode::InternalFailure, String::new()));
-        let mut results: Vec<_> = records.iter().map(unwritten).collect();
+        let attempt = attempt.filter(|_| records.len() <= Positions::LIMIT);
+        let mut results = PutResults::new(records.len());
         let mut waiting: Vec<usize> = (0..records.len()).collect();
         loop {
             let stream = self.serving_stream(name)?;
-            let by_shard = route(&stream, records, &waiting).ok_or_else(|| {
+            let mut by_shard = route(&stream, records, &waiting).ok_or_else(|| {
                 internal(&"the shards of an active stream do not cover the hash ring")
             })?;
+            if let Some(attempt) = attempt {
+                let shards = by_shard.keys().copied();
+                let receipts = self.ask_ancestors(&stream, shards, attempt, &waiting).await;
+                receipts.iter().for_each(|(shard, it)| results.accept(&stream, *shard, it));
+                by_shard.retain(|_, indices| {
+                    indices.retain(|at| receipts.is_empty() || results.is_open(*at));
+                    !indices.is_empty()
+                });
+            }
             // The catalog can list a shard shortly before it runs.
             let handle = |shard: &ShardId| {
                 self.options.shards.get(ShardKey { stream: stream.uid, shard: *shard })
             };
             let is_starting = by_shard.keys().any(|shard| handle(shard).is_none());
+            let request = Request { stream: &stream, records, attempt };
             // The records of all shards are encoded before any are sent, so that each log thread wakes up only once.
             let appends = by_shard.iter().map(|(shard, indices)| {
-                let admitted = &indices[..first_attempt(&stream, records, indices)];
-                let buffer = encode(admitted.iter().map(|at| &records[*at]));
-                self.append_admitted(&stream, *shard, buffer, records, indices)
+                let buffer = request.encode(&indices[..first_part(&stream, records, indices)]);
+                self.append_admitted(request, *shard, buffer, indices)
             });
-            waiting.clear();
-            for (shard, parts) in by_shard.keys().zip(join_all(appends).await) {
-                let shard = *shard;
+            let mut without_shard = None;
+            for (&shard, parts) in by_shard.keys().zip(join_all(appends).await) {
                 for (indices, appended) in parts {
                     match appended {
-                        Ok(Appended { first, timestamp }) => {
-                            let created =
-                                stream.shards.get(shard).map_or(stream.created, |it| it.created);
-                            for (at, number) in indices.iter().zip(0..) {
-                                let offset = first.advance(number);
-                                let sequence_number =
-                                    SequenceNumber::of_record(shard, created, offset, timestamp);
-                                results[*at] = Ok(StoredRecord { shard, sequence_number });
-                            }
+                        Ok(appended) => {
+                            results.store(&stream, shard, indices.iter().copied(), appended)
                         }
-                        Err(AppendError::Closed) => waiting.extend(indices),
+                        Err(AppendError::Duplicate(receipts)) => {
+                            receipts.iter().for_each(|it| results.accept(&stream, shard, it));
+                        }
+                        Err(AppendError::Closed) => without_shard = Some(&records[indices[0]]),
                         Err(error) => {
-                            let error = self.append_error(shard, name, &error);
-                            indices.iter().for_each(|at| results[*at] = Err(error.clone()));
+                            results.fail(indices, &self.append_error(shard, name, &error))
                         }
                     }
                 }
             }
-            if waiting.is_empty() {
-                return Ok(results);
+            waiting.retain(|at| results.is_open(*at));
+            if let Some(record) = without_shard {
+                let until = if is_starting { Instant::now() + START_PAUSE } else { deadline };
+                let has_moved = self.wait_for_reshard(name, &stream, record, until).await;
+                if !has_moved && deadline <= Instant::now() {
+                    results.fail(
+                        &mem::take(&mut waiting),
+                        &errors::reshard_takes_long(name, self.identity()),
+                    );
+                }
             }
-            waiting.sort_unstable();
-            let until = if is_starting { Instant::now() + START_PAUSE } else { deadline };
-            let has_moved = self.wait_for_reshard(name, &stream, &records[waiting[0]], until).await;
-            if !has_moved && deadline <= Instant::now() {
-                let error = errors::reshard_takes_long(name, self.identity());
-                waiting.iter().for_each(|at| results[*at] = Err(error.clone()));
-                return Ok(results);
+            if waiting.is_empty() {
+                return Ok(results.0.into_iter().map(|it| it.expect("no record waits")).collect());
             }
         }
     }
@@ -178,20 +222,18 @@ impl StreamsService {
     }
 
     /// Appends as many of the first records at `indices` as the shard's limits admit, and returns the result of each range.
-    /// `first` has the records of the first attempt. A shard admits an append whole, so further attempts have half the size.
+    /// `first` has the records of the first append. A shard admits an append whole, so further ones have half the size.
     async fn append_admitted<'a>(
         &self,
-        stream: &Stream,
+        request: Request<'_>,
         shard: ShardId,
         first: RecordBuffer,
-        records: &[NewRecord<'_>],
         mut indices: &'a [usize],
     ) -> Vec<(&'a [usize], Result<Appended, AppendError>)> {
         let (mut results, mut buffer, mut pause) = (Vec::new(), first, Duration::ZERO);
-        let of = |indices: &'a [usize]| indices.iter().map(|at| &records[*at]);
         loop {
             let (tried, rest) = indices.split_at(buffer.record_count() as usize);
-            match self.append(stream, shard, buffer, of(tried)).await {
+            match self.append(request, shard, buffer, tried).await {
                 Ok(appended) => {
                     results.push((tried, Ok(appended)));
                     indices = rest;
@@ -208,7 +250,7 @@ impl StreamsService {
             if tried.len() == 1 {
                 let metric = ShardMetric::WriteProvisionedThroughputExceeded;
                 self.options.metrics.count_shard_metric(
-                    stream,
+                    request.stream,
                     shard,
                     metric,
                     indices.len() as u64,
@@ -216,17 +258,18 @@ impl StreamsService {
                 results.push((indices, Err(AppendError::Throttled(pause))));
                 return results;
             }
-            buffer = encode(of(&indices[..tried.len().div_ceil(2).min(indices.len())]));
+            buffer = request.encode(&indices[..tried.len().div_ceil(2).min(indices.len())]);
         }
     }
 
-    async fn append<'a>(
+    async fn append(
         &self,
-        stream: &Stream,
+        request: Request<'_>,
         shard: ShardId,
         buffer: RecordBuffer,
-        records: impl Iterator<Item = &'a NewRecord<'a>> + Clone,
+        indices: &[usize],
     ) -> Result<Appended, AppendError> {
+        let (stream, records) = (request.stream, indices.iter().map(|at| &request.records[*at]));
         let key = ShardKey { stream: stream.uid, shard };
         let handle = self.options.shards.get(key).ok_or(AppendError::Closed)?;
         if stream.settings.mode == Mode::OnDemand {
@@ -236,7 +279,7 @@ impl StreamsService {
         let size: usize = records.map(NewRecord::bytes).sum();
         let count = buffer.record_count();
         let metrics = &self.options.metrics;
-        let appended = handle.append(buffer).await?;
+        let appended = handle.append_once(buffer, request.part(indices)).await?;
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingBytes, size as u64);
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingRecords, u64::from(count));
         Ok(appended)
@@ -271,15 +314,17 @@ impl StreamsService {
                 errors::no_data_key_yet(name, self.identity())
             }
             AppendError::NoKey(_) => errors::key_error(error),
-            AppendError::Closed | AppendError::TooManyConsumers | AppendError::NotHeld => {
-                internal(error)
-            }
+            AppendError::Closed
+            | AppendError::TooManyConsumers
+            | AppendError::NotHeld
+            | AppendError::Duplicate(_)
+            | AppendError::ReceiptsForgotten(_) => internal(error),
         }
     }
 }
 
 /// The number of records that a shard can admit at once. With the limits of AWS, those are the bytes of one second.
-fn first_attempt(stream: &Stream, records: &[NewRecord<'_>], indices: &[usize]) -> usize {
+fn first_part(stream: &Stream, records: &[NewRecord<'_>], indices: &[usize]) -> usize {
     if stream.settings.limits == RecordLimits::Unlimited {
         return indices.len();
     }
@@ -289,17 +334,6 @@ fn first_attempt(stream: &Stream, records: &[NewRecord<'_>], indices: &[usize]) 
         bytes <= limits::SHARD_WRITE_BYTES_PER_SECOND
     });
     fitting.count().max(1)
-}
-
-fn encode<'a>(records: impl Iterator<Item = &'a NewRecord<'a>> + Clone) -> RecordBuffer {
-    let bytes = records
-        .clone()
-        .map(|record| RecordBuffer::encoded_bytes(record.partition_key, record.data.byte_count()));
-    let mut buffer = RecordBuffer::with_capacity(bytes.sum());
-    for NewRecord { partition_key, data, .. } in records {
-        buffer.push_with(partition_key, data.byte_count(), |payload| data.append_to(payload));
-    }
-    buffer
 }
 
 /// Groups the records, by their indices, by shard.

@@ -12,6 +12,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <aws.version>2.52.0</aws.version>
+    <main>Main</main>
   </properties>
 
   <dependencies>
@@ -87,7 +88,7 @@
           <arguments>
             <argument>-cp</argument>
             <classpath/>
-            <argument>Main</argument>
+            <argument>${main}</argument>
           </arguments>
         </configuration>
       </plugin>

@@ -17,6 +17,9 @@ use crate::run::{self, below, millis, per_mille, pick, seconds, trace, up_to};
 use crate::setup::Setup;
 
 const FAULTS: usize = 12;
+const FAULT_KINDS: usize = 15;
+/// The kinds of faults that come before failing disks and wrong clocks, which can make a log forget receipts.
+pub(super) const KINDS_KEEPING_RECEIPTS: usize = 12;
 const FAULT_DURATION_MAX: Duration = seconds(3);
 pub(super) const YEAR: Duration = seconds(365 * 24 * 3600);
 
@@ -137,6 +140,8 @@ pub(super) fn random_setup(setup: Setup) -> Setup {
         has_consumers: true,
         uses_links: per_mille(300),
         pacing,
+        receipt_bytes_max: pick(&[500, 64 << 20, 64 << 20]),
+        stores_receipts: per_mille(750),
         ..setup
     }
 }
@@ -160,20 +165,25 @@ async fn run_faults(setup: Setup) -> Rc<Cluster> {
 }
 
 pub(super) async fn inject_all(cluster: Rc<Cluster>) {
+    inject_only(cluster, FAULT_KINDS).await;
+}
+
+/// Injects faults of the first `kinds` kinds.
+pub(super) async fn inject_only(cluster: Rc<Cluster>, kinds: usize) {
     let mut faults = Vec::new();
     for _ in 0..FAULTS {
         sleep(up_to(millis(1_500))).await;
-        faults.push(spawn_local(inject(cluster.clone())));
+        faults.push(spawn_local(inject(cluster.clone(), kinds)));
     }
     join_all(faults).await;
     cluster.heal();
 }
 
 /// Injects one fault, and removes it after a while.
-async fn inject(cluster: Rc<Cluster>) {
+async fn inject(cluster: Rc<Cluster>, kinds: usize) {
     let (network, pod) = (&cluster.network, victim(&cluster));
     let (disk, duration) = (pod.disk(), up_to(FAULT_DURATION_MAX));
-    match below(15) {
+    match below(kinds) {
         0 => pod.kill(),
         1 => pod.cut_power(),
         2 => pod.cut_power_within(20).await,
@@ -188,7 +198,8 @@ async fn inject(cluster: Rc<Cluster>) {
             trace(("stall", pod.host, duration));
             disk.stall(duration);
         }
-        11 => {
+        11 => cluster.api_server.freeze(below(HOSTS), cluster.api_server.latest()),
+        12 => {
             trace(("disk errors", pod.host));
             disk.set_faults(Faults {
                 sync_errors_per_mille: 30,
@@ -198,14 +209,14 @@ async fn inject(cluster: Rc<Cluster>) {
                 ..healthy_disk()
             });
         }
-        12 => {
+        13 => {
             trace(("full disk", pod.host));
             disk.set_faults(Faults { writes_need_space: per_mille(500), ..healthy_disk() });
             disk.set_space(disk.used_bytes());
         }
         // The same pod each time, and only in groups that stay as they are, because a majority must have the right time.
-        13 if cluster.setup.replicas == cluster.pods.len() => cluster.pods[0].set_clock_ahead(YEAR),
-        _ => cluster.api_server.freeze(below(HOSTS), cluster.api_server.latest()),
+        _ if cluster.setup.replicas == cluster.pods.len() => cluster.pods[0].set_clock_ahead(YEAR),
+        _ => cluster.api_server.freeze(pod.host, cluster.api_server.latest()),
     }
     sleep(duration).await;
     network.restore_links(pod.host);

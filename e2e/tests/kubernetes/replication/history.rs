@@ -69,7 +69,7 @@ pub(super) struct Clients {
 
 impl Clients {
     pub(super) async fn start(fixture: &Fixture) -> Clients {
-        // A retry of the SDK could store a value twice.
+        // A retry of the SDK would hide an error.
         let config = config(&fixture.key, &installed().endpoint)
             .retry_config(RetryConfig::disabled())
             .timeout_config(TimeoutConfig::builder().operation_timeout(INTERRUPTION_MAX).build());
@@ -236,6 +236,10 @@ impl Shared {
 }
 
 impl History {
+    pub(super) fn failed_writes(&self) -> u64 {
+        self.refused + self.unknown.len() as u64
+    }
+
     /// Returns the output of the checker if it rejects the history.
     pub(super) fn check(mut self) -> Result<(), String> {
         let (all, unknown) = (self.operations.values().flatten(), self.unknown.len());

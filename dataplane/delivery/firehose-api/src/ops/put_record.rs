@@ -6,6 +6,7 @@ use aws_protocol::ApiError;
 use aws_protocol::shapes::Checks;
 use aws_service::{Body, Permission, internal, invalid_argument};
 use firehose_records::{PutRecord, Record};
+use model::Attempt;
 use resource_catalog::{DeliveryPhase, DeliveryStream};
 use serde::Serialize;
 
@@ -26,11 +27,13 @@ pub(crate) struct Output {
     encrypted: bool,
 }
 
+pub(super) type WithAttempt<T> = (T, Option<Attempt>);
+
 pub(crate) const PERMISSION: Permission = Permission::new("create").on("records");
 
 pub(crate) fn check<'a>(
     call: &Call<'a>,
-) -> Result<(DeliveryStreamTarget, Option<Record<'a>>), ApiError> {
+) -> Result<(DeliveryStreamTarget, WithAttempt<Option<Record<'a>>>), ApiError> {
     let request = PutRecord::decode(call.encoding(), call.body().bytes())?;
     let mut checks = Checks::of_configuration();
     check_name(&mut checks, request.delivery_stream_name.as_ref());
@@ -40,16 +43,16 @@ pub(crate) fn check<'a>(
     }
     checks.finish()?;
     let name = parse_name(request.delivery_stream_name.as_ref())?;
-    Ok((stream_target(call, name), record))
+    Ok((stream_target(call, name), (record, call.attempt())))
 }
 
 pub(crate) async fn run(
     service: &FirehoseService,
     stream: Arc<DeliveryStream>,
-    record: Option<Record<'_>>,
+    (record, attempt): WithAttempt<Option<Record<'_>>>,
 ) -> Result<Body<Output>, ApiError> {
     check_takes_records(service, &stream)?;
-    let mut puts = put(service, &stream, record.as_slice()).await?;
+    let mut puts = put(service, &stream, record.as_slice(), attempt).await?;
     match puts.swap_remove(0) {
         Ok(RecordId(record_id)) => {
             Ok(Body(Output { record_id, encrypted: stream.spec.encryption.is_some() }))
@@ -82,8 +85,9 @@ pub(super) async fn put(
     service: &FirehoseService,
     stream: &DeliveryStream,
     records: &[Record<'_>],
+    attempt: Option<Attempt>,
 ) -> Result<Vec<Result<RecordId, PutError>>, ApiError> {
-    let puts = service.options.intake.put(stream, Record::decode_data(records)).await;
+    let puts = service.options.intake.put(stream, Record::decode_data(records), attempt).await;
     match puts.len() == records.len() {
         true => Ok(puts),
         false => Err(internal(&"the number of results differs from the number of records")),

@@ -8,7 +8,7 @@ use aws_service::{Permission, invalid_argument};
 use firehose_records::{BatchOutput, PutRecordBatch, Record, RecordOutput};
 use resource_catalog::DeliveryStream;
 
-use super::put_record::{check_record, check_takes_records, put};
+use super::put_record::{WithAttempt, check_record, check_takes_records, put};
 use super::{check_name, parse_name};
 use crate::errors;
 use crate::intake::{PutError, RecordId};
@@ -22,7 +22,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("create").on("records"
 
 pub(crate) fn check<'a>(
     call: &Call<'a>,
-) -> Result<(DeliveryStreamTarget, Vec<Record<'a>>), ApiError> {
+) -> Result<(DeliveryStreamTarget, WithAttempt<Vec<Record<'a>>>), ApiError> {
     let request = PutRecordBatch::decode(call.encoding(), call.body().bytes())?;
     let mut checks = Checks::of_configuration();
     check_name(&mut checks, request.delivery_stream_name.as_ref());
@@ -41,16 +41,16 @@ pub(crate) fn check<'a>(
         )));
     }
     let name = parse_name(request.delivery_stream_name.as_ref())?;
-    Ok((stream_target(call, name), records))
+    Ok((stream_target(call, name), (records, call.attempt())))
 }
 
 pub(crate) async fn run(
     service: &FirehoseService,
     stream: Arc<DeliveryStream>,
-    records: Vec<Record<'_>>,
+    (records, attempt): WithAttempt<Vec<Record<'_>>>,
 ) -> Result<BatchOutput, ApiError> {
     check_takes_records(service, &stream)?;
-    let puts = put(service, &stream, &records).await?;
+    let puts = put(service, &stream, &records, attempt).await?;
     // All records need the same key, so without it none is stored. The whole request fails, because entries have no
     // error code for a missing key.
     let of_key = puts.iter().filter_map(|put| put.as_ref().err());

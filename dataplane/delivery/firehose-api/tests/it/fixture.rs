@@ -111,7 +111,12 @@ pub(crate) struct MemoryIntake {
 }
 
 impl Intake for MemoryIntake {
-    fn put<'a>(&'a self, stream: &'a DeliveryStream, records: Vec<Bytes>) -> PutResults<'a> {
+    fn put<'a>(
+        &'a self,
+        stream: &'a DeliveryStream,
+        records: Vec<Bytes>,
+        _: Option<model::Attempt>,
+    ) -> PutResults<'a> {
         Box::pin(async move {
             let mut stored = self.records.lock().unwrap();
             let mut results = self.results.lock().unwrap();
@@ -209,7 +214,8 @@ impl Fixture {
     pub(crate) async fn call(&self, operation: &str, body: Value) -> Result<Value, String> {
         let (body, caller) = (body.to_string(), &self.caller);
         let body = &body.into();
-        let request = Request { operation, encoding: Encoding::Json, caller, body };
+        let request =
+            Request { operation, encoding: Encoding::Json, caller, body, invocation: None };
         match aws_service::call(&self.service, request).await {
             Ok(Reply::Body(reply)) => Ok(serde_json::from_slice(&reply).unwrap()),
             Ok(Reply::Events(_) | Reply::Media(_)) => panic!("{operation} returns no events"),

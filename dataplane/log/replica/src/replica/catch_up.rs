@@ -132,7 +132,11 @@ impl<S: Storage> Replica<S> {
             let credit = &mut self.fetches.credit_bytes;
             *credit = credit.saturating_sub_unsigned(payload_bytes(&batches));
         }
-        let entry = |batch: &Batch| entry::from_batch(batch.header(), batch.payload().clone());
+        let reader = self.store().reader.clone();
+        let entry = |batch: &Batch| {
+            let entry = entry::from_batch(batch.header(), batch.payload().clone());
+            entry::with_receipts(entry, reader.receipts_of(batch.header()).as_deref())
+        };
         self.node.mut_store().fetched = batches.iter().map(entry).collect();
         for member in self.receivers_of(index) {
             self.node.raft.send_append(member);

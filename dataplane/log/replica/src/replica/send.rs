@@ -50,6 +50,9 @@ impl<S: Storage> Replica<S> {
             extras.add_to(&mut message);
         }
         if let Some(pod) = self.changes.pod_of(message.to) {
+            if !message.entries.is_empty() && (self.refuses_receipts)(pod) {
+                message.entries.iter_mut().for_each(entry::remove_receipts);
+            }
             self.send_to(Arc::clone(pod), &message);
         }
     }

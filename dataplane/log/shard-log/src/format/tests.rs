@@ -13,6 +13,7 @@ fn header() -> BatchHeader {
         length: 0,
         record_count: 2,
         kind: BatchKind::Records,
+        receipt_bytes: 0,
         previous_checksum: 0x0102_0304,
         log_id: LogId(0x1122_3344_5566_7788),
         segment: 9,

@@ -20,6 +20,7 @@ impl FirstHead {
             length: 0,
             record_count: 0,
             kind: BatchKind::Head,
+            receipt_bytes: 0,
             previous_checksum: 0,
             log_id,
             segment,

@@ -9,6 +9,7 @@ mod lost_files;
 mod model_test;
 mod packs;
 mod read_ahead;
+mod receipts;
 mod released;
 mod replica;
 mod run;

@@ -33,7 +33,7 @@ async fn filled(sim: &Sim, count: u64, data: fn(u64) -> Vec<u8>) -> Opened<SimSt
         segment_bytes_min: SEGMENT_BYTES,
         segment_bytes_max: SEGMENT_BYTES,
         tail_bytes_max: 0,
-        idle_before_seal: None,
+        ..Options::standard()
     };
     let mode = OpenMode::Create(LOG_ID);
     let mut log = shard_log::open(sim.storage(), &directory(), mode, options).await.unwrap();

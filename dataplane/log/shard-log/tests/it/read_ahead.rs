@@ -31,7 +31,7 @@ impl Consumer {
             segment_bytes_min: 8 << 20,
             segment_bytes_max: 8 << 20,
             tail_bytes_max: 0,
-            idle_before_seal: None,
+            ..Options::standard()
         };
         let log =
             shard_log::open(sim.storage(), &directory(), OpenMode::Create(LOG_ID), options).await;

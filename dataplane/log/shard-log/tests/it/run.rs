@@ -21,7 +21,7 @@ pub(crate) fn options() -> Options {
         segment_bytes_min: 16 << 10,
         segment_bytes_max: 64 << 10,
         tail_bytes_max: 24 << 10,
-        idle_before_seal: None,
+        ..Options::standard()
     }
 }
 

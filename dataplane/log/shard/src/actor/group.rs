@@ -92,12 +92,15 @@ impl<S: Storage> Actor<S> {
             false => StateMachine::from_image(&opened.recovered.image),
         };
         let machine = machine.map_err(ReopenError::StateMachine)?;
-        let links = Arc::clone(&replication);
+        let (links, versions) = (Arc::clone(&replication), Arc::clone(&replication));
         let options = ReplicaOptions {
             format: MEMBERS_FORMAT,
             clock: Arc::clone(&self.state.clock),
             pod: Arc::clone(&replication.shared),
             is_congested: Box::new(move |pod| links.transport.is_congested(pod)),
+            refuses_receipts: Box::new(move |pod| {
+                versions.transport.version(pod).is_some_and(|it| it < wire::RECEIPTS_VERSION)
+            }),
         };
         let (reader, log) = (opened.reader.clone(), opened.writer.log_id());
         let replica = Replica::start(opened, options).map_err(|error| match error {

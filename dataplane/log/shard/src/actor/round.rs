@@ -1,16 +1,20 @@
 //! One round of the group commit: admits the messages, merges them into entries, commits the entries and
 //! replies.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::mem;
 
 use encryption::Sealer;
-use model::{Offset, UnixMillis};
+use model::{Offset, RequestPart, UnixMillis};
 use planted::{Bug, is_planted};
-use shard_log::{AppendedEntry, Entry, EntryKind, LogId, Payload, RecordBuffer, Writer};
+use shard_log::{
+    AppendedEntry, Entry, EntryKind, EntryReceipts, FoundReceipts, LogId, Payload, RecordBuffer,
+    Writer,
+};
 use storage::Storage;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
+use wire::Deduplication;
 
 use super::Actor;
 use crate::commit::{TERM, commit};
@@ -36,6 +40,8 @@ pub(super) enum PendingEntry {
     Records {
         buffers: Vec<RecordBuffer>,
         replies: Vec<(u32, AppendReply)>,
+        receipts: EntryReceipts,
+        record_count: u32,
         bytes: usize,
     },
     Command {
@@ -103,27 +109,28 @@ impl<S: Storage> Actor<S> {
     pub(super) fn admit(&mut self, queue: &mut VecDeque<Write>) -> Vec<PendingEntry> {
         let unavailable = self.unavailable();
         let now = self.state.clock.now();
-        let closed = self.machine.closed_at().is_some() && !is_planted(Bug::AppendAfterClose);
-        let mut entries = Vec::new();
+        let (mut entries, mut keys) = (Vec::new(), BTreeSet::new());
         let mut bytes = 0;
         while bytes < ROUND_BYTES_MAX {
-            let write = queue.pop_front_if(|write| {
-                matches!(write, Write::Append { .. } | Write::Command { .. })
+            let write = queue.pop_front_if(|write| match write {
+                // The log has the receipts of this round only in the next one.
+                Write::Append { deduplication: Some(it), .. } => !keys.contains(&it.part.key),
+                write => matches!(write, Write::Append { .. } | Write::Command { .. }),
             });
             match write {
-                Some(Write::Append { records, reply }) => {
-                    let admitted = match &unavailable {
-                        Some(unavailable) => Err(AppendError::Unavailable(unavailable.clone())),
-                        None if closed => Err(AppendError::Closed),
-                        None if self.lacks_space.is_some() => Err(Unavailable::DiskFull.into()),
-                        None if let Err(number) = self.sealer => Err(AppendError::NoKey(number)),
-                        None => self.throttle(&records, now),
-                    };
-                    match admitted {
+                Some(Write::Append { records, deduplication, reply }) => {
+                    match self.admit_append(
+                        &records,
+                        deduplication.as_ref(),
+                        unavailable.as_ref(),
+                        now,
+                    ) {
                         Err(error) => drop(reply.send(Err(error))),
                         Ok(()) => {
+                            let part = deduplication.as_ref().map(|it| &it.part);
+                            keys.extend(part.map(|part| part.key));
                             bytes += records.payload().len();
-                            merge(&mut entries, records, reply);
+                            merge(&mut entries, records, part, reply);
                         }
                     }
                 }
@@ -145,6 +152,50 @@ impl<S: Storage> Actor<S> {
             }
         }
         entries
+    }
+
+    fn admit_append(
+        &self,
+        records: &RecordBuffer,
+        deduplication: Option<&Deduplication>,
+        unavailable: Option<&Unavailable>,
+        now: UnixMillis,
+    ) -> Result<(), AppendError> {
+        if let Some(why) = unavailable.filter(|why| **why != Unavailable::DiskFull) {
+            return Err(why.clone().into());
+        }
+        if let Some(deduplication) = deduplication {
+            self.check_receipts(deduplication, now)?;
+        }
+        if self.machine.closed_at().is_some() && !is_planted(Bug::AppendAfterClose) {
+            Err(AppendError::Closed)
+        } else if records.record_count() == 0 {
+            // The caller knows that the shard is closed, so this replica is behind.
+            Err(Unavailable::NotLeader.into())
+        } else if unavailable.is_some() || self.lacks_space.is_some() {
+            Err(Unavailable::DiskFull.into())
+        } else if let Err(number) = self.sealer {
+            Err(AppendError::NoKey(number))
+        } else {
+            self.throttle(records, now)
+        }
+    }
+
+    /// All entries of the log are committed between two rounds, so its receipts are true.
+    fn check_receipts(&self, wanted: &Deduplication, now: UnixMillis) -> Result<(), AppendError> {
+        let reader = self.state.reader.borrow();
+        let reader = reader.as_ref().ok_or(Unavailable::NotLeader)?;
+        let FoundReceipts { receipts, complete_from } = reader.receipts(&wanted.part, now);
+        if !receipts.is_empty() {
+            let counts = receipts.iter().map(|it| it.positions.overlap(&wanted.part.positions));
+            self.state.metrics.duplicate_records.inc_by(counts.map(u64::from).sum());
+            return Err(AppendError::Duplicate(receipts));
+        }
+        let is_forgotten = wanted.since.is_some_and(|since| since < complete_from);
+        match is_forgotten && !is_planted(Bug::ResendPastWindow) {
+            true => Err(AppendError::ReceiptsForgotten(reader.durable_end())),
+            false => Ok(()),
+        }
     }
 
     fn admit_command(&self, command: &Command, lease: Option<&Lease>) -> Result<(), AppendError> {
@@ -238,8 +289,8 @@ impl PendingEntry {
             _ => timestamp,
         };
         let (kind, payload) = match self {
-            PendingEntry::Records { buffers, .. } => {
-                encode_records(mem::take(buffers), sealer, log)
+            PendingEntry::Records { buffers, receipts, .. } => {
+                encode_records(mem::take(buffers), receipts.as_bytes(), sealer, log)
             }
             PendingEntry::Command { command, .. } | PendingEntry::Claim { command, .. } => {
                 (EntryKind::Command, Payload::concat(&[&command.encode()]))
@@ -283,9 +334,10 @@ impl PendingEntry {
     }
 }
 
-/// Joins records to one payload, and encrypts it if there is a sealer.
+/// Joins records and their receipts to one payload, and encrypts the records if there is a sealer.
 fn encode_records(
     mut buffers: Vec<RecordBuffer>,
+    receipts: &[u8],
     sealer: Option<&mut Sealer>,
     log: LogId,
 ) -> (EntryKind, Payload) {
@@ -294,31 +346,48 @@ fn encode_records(
     match sealer {
         Some(sealer) => {
             let sealed = sealer.seal(&seal_context(log, count), &parts);
-            (EntryKind::SealedRecords(count), Payload::concat(&[&sealed]))
+            (EntryKind::SealedRecords(count), Payload::with_receipts(&[&sealed], receipts))
         }
-        None if buffers.len() == 1 => (EntryKind::Records(count), buffers.remove(0).into()),
-        None => (EntryKind::Records(count), Payload::concat(&parts)),
+        None if buffers.len() == 1 => {
+            (EntryKind::Records(count), buffers.remove(0).into_payload(receipts))
+        }
+        None => (EntryKind::Records(count), Payload::with_receipts(&parts, receipts)),
     }
 }
 
 /// Adds an append to the last entry if this entry contains records and has room. Otherwise creates a new entry. Aligned
 /// records stay alone, because they are written without a copy.
-fn merge(entries: &mut Vec<PendingEntry>, records: RecordBuffer, reply: AppendReply) {
+fn merge(
+    entries: &mut Vec<PendingEntry>,
+    records: RecordBuffer,
+    part: Option<&RequestPart>,
+    reply: AppendReply,
+) {
     let added = records.payload().len();
-    let reply = (records.record_count(), reply);
-    if let Some(PendingEntry::Records { buffers, replies, bytes }) = entries.last_mut()
-        && *bytes + added <= ENTRY_BYTES_TARGET
-        && !records.is_aligned()
-        && !buffers[0].is_aligned()
-    {
-        *bytes += added;
-        buffers.push(records);
-        replies.push(reply);
-        return;
+    let has_room = matches!(
+        entries.last(),
+        Some(PendingEntry::Records { buffers, receipts, bytes, .. })
+            if bytes + added <= ENTRY_BYTES_TARGET && receipts.has_room() && !buffers[0].is_aligned()
+    );
+    if !has_room || records.is_aligned() {
+        let (buffers, replies, receipts) = Default::default();
+        entries.push(PendingEntry::Records {
+            buffers,
+            replies,
+            receipts,
+            record_count: 0,
+            bytes: 0,
+        });
     }
-    entries.push(PendingEntry::Records {
-        buffers: vec![records],
-        replies: vec![reply],
-        bytes: added,
-    });
+    let Some(PendingEntry::Records { buffers, replies, receipts, record_count, bytes }) =
+        entries.last_mut()
+    else {
+        unreachable!("the last entry has records")
+    };
+    if let Some(part) = part {
+        receipts.push(part, *record_count);
+    }
+    (*record_count, *bytes) = (*record_count + records.record_count(), *bytes + added);
+    replies.push((records.record_count(), reply));
+    buffers.push(records);
 }

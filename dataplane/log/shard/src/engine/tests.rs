@@ -12,8 +12,9 @@ use storage::sim::{Faults, Sim};
 
 use super::*;
 use crate::error::{AppendError, ReadError};
-use crate::handle::{ReadReply, ReadRequest, Retention, Throughput};
+use crate::handle::{ReadReply, ReadRequest};
 use crate::leases::Lease;
+use crate::options::{Retention, Throughput};
 
 mod snapshots;
 
@@ -96,7 +97,7 @@ fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
             segment_bytes_min: 64 << 10,
             segment_bytes_max: 64 << 10,
             tail_bytes_max: 0,
-            idle_before_seal: None,
+            ..shard_log::Options::standard()
         },
         replication: None,
         packing: Some(Packing::on_log_thread(PACK_DELAY, Duration::ZERO)),

@@ -29,6 +29,8 @@ pub(super) fn refusal_of_append(error: AppendError) -> Refusal {
         AppendError::NoKey(number) => Refusal::NoKey(number),
         AppendError::TooManyConsumers => Refusal::TooManyConsumers,
         AppendError::NotHeld => Refusal::NotHeld,
+        AppendError::Duplicate(receipts) => Refusal::Duplicate(receipts),
+        AppendError::ReceiptsForgotten(end) => Refusal::ReceiptsForgotten(end),
     }
 }
 
@@ -66,6 +68,8 @@ pub(super) fn append_error(result: Result<Reply, PeerError>) -> AppendError {
         Refusal::NoKey(number) => AppendError::NoKey(number),
         Refusal::TooManyConsumers => AppendError::TooManyConsumers,
         Refusal::NotHeld => AppendError::NotHeld,
+        Refusal::Duplicate(receipts) => AppendError::Duplicate(receipts),
+        Refusal::ReceiptsForgotten(end) => AppendError::ReceiptsForgotten(end),
         Refusal::Failed(why) => match why.strip_prefix(NOT_STORED) {
             Some(why) => Unavailable::Failed(why.into()).into(),
             None => AppendError::Unknown(why.into()),
@@ -118,6 +122,9 @@ pub(super) fn unavailable(refusal: Refusal) -> Unavailable {
         }
         Refusal::NotHeld => {
             Unavailable::Failed("another process holds the lease of this consumer".into())
+        }
+        Refusal::Duplicate(_) | Refusal::ReceiptsForgotten(_) => {
+            Unavailable::Failed(unexpected(&Reply::Refused(refusal)).into())
         }
     }
 }

@@ -1,9 +1,14 @@
 //! A handle for a shard on another node.
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, RandomState};
+use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
+use model::{Offset, RequestPart};
 use peer::{CALL_TIMEOUT, Peer, PeerError};
+use shard_log::RecordBuffer;
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 use tokio::task::AbortHandle;
 use tokio::time::{Duration, Instant};
@@ -11,6 +16,7 @@ use wire::{Call, Refusal, Reply, ShardRef};
 
 use super::convert;
 use super::replicas::{Pod, Replicas};
+use super::resends::Resends;
 use crate::error::{AppendError, ReadError};
 use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
 use crate::leases::{Claim, Lease};
@@ -33,24 +39,30 @@ const FOLLOW_PAUSE: Duration = Duration::from_millis(200);
 /// A handle for a shard of `peer`. It behaves like the handle of a local shard, with three differences:
 ///
 /// - New settings are ignored, because the node reads them from the catalog.
-/// - A request fails after [`CALL_TIMEOUT`]. If an append was sent and got no reply, its outcome is unknown.
+/// - A request fails after [`CALL_TIMEOUT`]. Until then, an append that got no reply is sent again.
 /// - The progress is the one that was received last. It is requested when it is read for the first time.
 ///
 /// # Panics
 /// When called outside of a tokio runtime.
 #[must_use]
 pub fn remote(peer: Peer, shard: ShardRef) -> ShardHandle {
-    routed(watch::channel(Target::Pod((String::new(), peer))).1, shard)
+    let target = watch::channel(Target::Pod((String::new(), peer))).1;
+    routed(target, shard, || RandomState::new().hash_one(()))
 }
 
 /// Like [`remote`], for a shard that can move. Requests to replicas wait for a leader.
-pub(super) fn routed(target: watch::Receiver<Target>, shard: ShardRef) -> ShardHandle {
+pub(super) fn routed(
+    target: watch::Receiver<Target>,
+    shard: ShardRef,
+    random: fn() -> u64,
+) -> ShardHandle {
     let (writes, write_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (reads, read_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (sender, progress) = watch::channel(Progress::default());
     let requested = Arc::new(Notify::new());
     let call_slots = Arc::new(Semaphore::new(CALLS_MAX));
-    let proxy = Proxy { target, replicas: Replicas::default(), shard, call_slots };
+    let (replicas, known_end) = Default::default();
+    let proxy = Proxy { target, replicas, shard, call_slots, known_end, random };
     tokio::spawn(proxy.clone().follow_pods(sender, Arc::clone(&requested)));
     tokio::spawn(proxy.run(write_mailbox, read_mailbox));
     ShardHandle { writes, reads, progress, progress_requested: Some(requested) }
@@ -62,6 +74,9 @@ struct Proxy {
     replicas: Replicas,
     shard: ShardRef,
     call_slots: Arc<Semaphore>,
+    /// The end of the shard in the last answer to an append.
+    known_end: Arc<AtomicU64>,
+    random: fn() -> u64,
 }
 
 #[derive(Clone)]
@@ -149,11 +164,14 @@ impl Proxy {
         }
     }
 
+    async fn call(&self, call: Call) -> Result<Reply, PeerError> {
+        self.call_until(call, Instant::now() + CALL_TIMEOUT).await
+    }
+
     /// Sends a call, and repeats it while the node has not opened the shard yet, or has begun to replicate it. Reads do not
     /// wait for a node that starts, for the reason given at [`Peer::call`].
-    async fn call(&self, call: Call) -> Result<Reply, PeerError> {
+    async fn call_until(&self, call: Call, deadline: Instant) -> Result<Reply, PeerError> {
         let is_read = matches!(call, Call::Read(_) | Call::Prefetch { .. });
-        let deadline = Instant::now() + CALL_TIMEOUT;
         let last_attempt = deadline - REPLY_TIME_MIN;
         let slot = tokio::time::timeout_at(last_attempt, self.call_slots.acquire()).await;
         let last_attempt =
@@ -181,15 +199,8 @@ impl Proxy {
 
     async fn write(&self, write: Write) {
         match write {
-            Write::Append { records, reply } => {
-                let record_count = records.record_count();
-                let records = records.into_bytes();
-                let call = Call::Append { shard: self.shard, record_count, records };
-                let appended = match self.call(call).await {
-                    Ok(Reply::Appended { first, timestamp }) => Ok(Appended { first, timestamp }),
-                    other => Err(convert::append_error(other)),
-                };
-                let _ = reply.send(appended);
+            Write::Append { records, deduplication, reply } => {
+                let _ = reply.send(self.append(records, deduplication.map(|it| it.part)).await);
             }
             Write::Command { command, lease, reply } => {
                 let _ = reply.send(self.command(command, lease).await);
@@ -230,6 +241,38 @@ impl Proxy {
         }
     }
 
+    async fn append(
+        &self,
+        records: RecordBuffer,
+        part: Option<RequestPart>,
+    ) -> Result<Appended, AppendError> {
+        let (shard, record_count) = (self.shard, records.record_count());
+        let (records, deadline) = (records.into_bytes(), Instant::now() + CALL_TIMEOUT);
+        let known_end = Offset(self.known_end.load(Ordering::Relaxed));
+        let mut resends = Resends::new(part, record_count, known_end, self.random);
+        loop {
+            let (records, deduplication) = (records.clone(), Some(resends.next_send()));
+            let call = Call::Append { shard, record_count, records, deduplication };
+            let answer = match self.call_until(call, deadline).await {
+                Ok(Reply::Appended { first, timestamp }) => {
+                    self.known_end.store(first.advance(record_count.into()).0, Ordering::Relaxed);
+                    Ok(Appended { first, timestamp })
+                }
+                other => Err(convert::append_error(other)),
+            };
+            match resends.on_answer(answer) {
+                ControlFlow::Break(result) => return result,
+                ControlFlow::Continue(pause)
+                    if deadline - REPLY_TIME_MIN <= Instant::now() + pause =>
+                {
+                    return Err(resends.give_up());
+                }
+                ControlFlow::Continue(Duration::ZERO) => {}
+                ControlFlow::Continue(pause) => tokio::time::sleep(pause).await,
+            }
+        }
+    }
+
     async fn command(
         &self,
         command: Command,
@@ -240,7 +283,7 @@ impl Proxy {
             Command::Close { at } => Call::Close { shard, at: model::UnixMillis(at) },
             Command::Checkpoint { consumer: name, next } => {
                 let Lease { consumer, holder } = lease.ok_or(AppendError::NotHeld)?;
-                let next = model::Offset(next);
+                let next = Offset(next);
                 Call::SetCheckpoint { shard, consumer, holder, name, next }
             }
             Command::Forget { consumer } => Call::ForgetConsumer { shard, consumer },
@@ -260,7 +303,7 @@ impl Proxy {
                 Ok(Committed { end, machine: StateMachine::closed(Some(at)) })
             }
             Ok(Reply::Done) => {
-                Ok(Committed { end: model::Offset::default(), machine: StateMachine::default() })
+                Ok(Committed { end: Offset::default(), machine: StateMachine::default() })
             }
             other => Err(convert::append_error(other)),
         }
@@ -315,7 +358,7 @@ impl Proxy {
         }
     }
 
-    async fn offset(&self, call: Call) -> Result<model::Offset, ReadError> {
+    async fn offset(&self, call: Call) -> Result<Offset, ReadError> {
         match self.call(call).await {
             Ok(Reply::Offset(offset)) => Ok(offset),
             other => Err(convert::read_error(other)),

@@ -1,7 +1,7 @@
 //! Sends calls to the leader of a replicated shard.
 //!
 //! Each replica reports the leader with its progress, and the report with the highest term counts. A call is repeated,
-//! until its deadline, while it has certainly had no effect. A write that may have been stored is never sent again.
+//! until its deadline, while it has certainly had no effect. `resends.rs` decides on an append that may have been stored.
 
 use std::collections::BTreeMap;
 use std::mem;
@@ -174,18 +174,17 @@ fn is_restored(reports: &BTreeMap<String, Progress>, pod_count: usize, known: &P
 
 /// True when the call has failed without an effect, and another attempt can succeed.
 fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
-    let has_no_effect = is_planted(Bug::ResendUnknown)
-        || matches!(
-            call,
-            Call::Read(_)
-                | Call::OffsetAt { .. }
-                | Call::StartOffset(_)
-                | Call::GetSizes(_)
-                | Call::GetTierStatus(_)
-                | Call::Prefetch { .. }
-                | Call::Checkpoint { .. }
-                | Call::SourcePosition(_)
-        );
+    let has_no_effect = matches!(
+        call,
+        Call::Read(_)
+            | Call::OffsetAt { .. }
+            | Call::StartOffset(_)
+            | Call::GetSizes(_)
+            | Call::GetTierStatus(_)
+            | Call::Prefetch { .. }
+            | Call::Checkpoint { .. }
+            | Call::SourcePosition(_)
+    );
     match answer {
         Ok(Reply::Refused(Refusal::NotLeader | Refusal::NotHere | Refusal::DiskFull))
         | Err(PeerError::Unreachable(_)) => true,

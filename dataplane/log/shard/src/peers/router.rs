@@ -39,16 +39,18 @@ pub struct Router<C> {
     /// The connection to the first pod of each shard.
     pub routes: ByShard<Peer>,
     connect: C,
+    random: fn() -> u64,
     peers: BTreeMap<PodAddress, Peer>,
     routed: BTreeMap<ShardKey, (ShardPods, watch::Sender<Target>)>,
 }
 
 impl<C: Fn(&PodAddress) -> Peer> Router<C> {
-    pub fn new(connect: C) -> Router<C> {
+    pub fn new(connect: C, random: fn() -> u64) -> Router<C> {
         Router {
             shards: Shards::default(),
             routes: ByShard::default(),
             connect,
+            random,
             peers: BTreeMap::new(),
             routed: BTreeMap::new(),
         }
@@ -86,7 +88,7 @@ impl<C: Fn(&PodAddress) -> Peer> Router<C> {
         }
         let (targets, target) = watch::channel(target);
         let shard = ShardRef { stream: key.stream.0, shard: key.shard };
-        self.shards.insert(key, routed(target, shard));
+        self.shards.insert(key, routed(target, shard, self.random));
         self.routed.insert(key, (shard_pods, targets));
     }
 }

@@ -12,7 +12,7 @@ use shard_log::RecordBuffer;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
-use wire::{Call, FRAME_BYTES_MAX, LogInfo, Refusal, Reply, ShardRef};
+use wire::{Call, Deduplication, FRAME_BYTES_MAX, LogInfo, Refusal, Reply, ShardRef};
 
 use super::convert;
 use crate::error::Unavailable;
@@ -238,9 +238,9 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
             Err(refusal) => refused(refusal),
             Ok(handle) => read_records(options, &handle, &read).await,
         },
-        Call::Append { shard, record_count, records } => match with(shard) {
+        Call::Append { shard, record_count, records, deduplication } => match with(shard) {
             Err(refusal) => refused(refusal),
-            Ok(handle) => (append(&handle, record_count, records).await, None),
+            Ok(handle) => (append(&handle, record_count, records, deduplication).await, None),
         },
         Call::OffsetAt { shard, timestamp } => match with(shard) {
             Err(refusal) => refused(refusal),
@@ -338,13 +338,22 @@ fn log_info(handle: &ShardHandle) -> Result<LogInfo, Refusal> {
     Ok(LogInfo { id: log.ok_or_else(refusal)?.0, members: machine.members().cloned(), replica })
 }
 
-async fn append(handle: &ShardHandle, record_count: u32, encoded: Bytes) -> Reply {
-    let Some(records) = RecordBuffer::from_encoded(&encoded, record_count) else {
+async fn append(
+    handle: &ShardHandle,
+    record_count: u32,
+    encoded: Bytes,
+    deduplication: Option<Deduplication>,
+) -> Reply {
+    let records = match (record_count, &deduplication) {
+        (0, Some(_)) => Some(RecordBuffer::default()),
+        _ => RecordBuffer::from_encoded(&encoded, record_count),
+    };
+    let Some(records) = records else {
         return Reply::Refused(Refusal::Failed("the records do not parse".into()));
     };
     // The next frame can then use this memory while it is still in the cache.
     drop(encoded);
-    match handle.append(records).await {
+    match handle.send_append(records, deduplication).await {
         Ok(appended) => Reply::Appended { first: appended.first, timestamp: appended.timestamp },
         Err(error) => Reply::Refused(convert::refusal_of_append(error)),
     }

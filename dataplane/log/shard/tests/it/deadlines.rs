@@ -144,7 +144,8 @@ async fn a_call_that_an_older_node_does_not_know_is_refused_without_being_sent()
 
 #[tokio::test(start_paused = true)]
 async fn a_call_waits_for_a_replaced_node_unless_the_node_is_silent() {
-    let append = |shard| Call::Append { shard, record_count: 1, records: "x".into() };
+    let append =
+        |shard| Call::Append { shard, record_count: 1, records: "x".into(), deduplication: None };
     // The times of the node's last reply, of its replacement, and of the call's end.
     for (replied, replaced, ended) in [(0, 100, 600), (600, 800, 1_300), (0, 800, 850)] {
         let (peer, started) = (Peer::new(FaultyNode::default()), Instant::now());

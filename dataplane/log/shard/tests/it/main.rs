@@ -326,7 +326,12 @@ async fn refusals_contain_the_reason() {
     assert_eq!(peer.call(Call::GetNodeInfo).await, Ok(Reply::Node { is_io_uring_refused: true }));
     assert_eq!(peer.call(Call::Open(OTHER)).await, Ok(Reply::Refused(Refusal::DiskFull)));
     assert_eq!(peer.call(Call::StartOffset(OTHER)).await, Ok(Reply::Refused(Refusal::NotHere)));
-    let junk = Call::Append { shard: SHARD, record_count: 2, records: vec![1; 9].into() };
+    let junk = Call::Append {
+        shard: SHARD,
+        record_count: 2,
+        records: vec![1; 9].into(),
+        deduplication: None,
+    };
     let refused = Refusal::Failed("the records do not parse".into());
     assert_eq!(peer.call(junk).await, Ok(Reply::Refused(refused)));
     assert_eq!(node.local.progress().commit_end, Offset(0));

@@ -90,6 +90,7 @@ fn batch(number: u64, bytes: usize) -> Batch {
         length: 0,
         record_count: 2,
         kind: BatchKind::Records,
+        receipt_bytes: 0,
         previous_checksum: 7,
         log_id: LogId(1),
         segment: number / 3,

@@ -45,7 +45,13 @@ async fn send(
     };
     let DispatchedCall { service, operation, encoding } = call;
     let caller = caller(user);
-    let request = Request { operation, encoding, caller: &caller, body: &body.to_owned().into() };
+    let request = Request {
+        operation,
+        encoding,
+        caller: &caller,
+        body: &body.to_owned().into(),
+        invocation: None,
+    };
     let (status, body) = match aws_service::call(things, request).await {
         Ok(Reply::Body(body)) => (200, body),
         Ok(Reply::Events(_) | Reply::Media(_)) => panic!("no operation returns events"),

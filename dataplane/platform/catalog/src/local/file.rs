@@ -66,6 +66,8 @@ struct StreamFile {
     shard_limits: Option<ShardLimitsFile>,
     #[serde(default)]
     auto_distribution: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    stores_retries: bool,
     #[serde(default)]
     warm_mib_per_second: Option<u32>,
     /// By their CloudWatch names.
@@ -215,6 +217,7 @@ fn encode(stream: &Stream) -> Vec<u8> {
         on_demand: stream.settings.mode == Mode::OnDemand,
         shard_limits: has_limits.then_some(ShardLimitsFile { min, max }),
         auto_distribution: stream.settings.distribution == Distribution::Auto,
+        stores_retries: !stream.settings.deduplicates_retries,
         warm_mib_per_second: stream.settings.warm_mib_per_second,
         shard_metrics: stream.settings.shard_metrics.iter().map(|m| m.name().to_owned()).collect(),
         encryption: stream.settings.encryption,
@@ -275,6 +278,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
                 true => Distribution::Auto,
                 false => Distribution::UserPartitionKey,
             },
+            deduplicates_retries: !file.stores_retries,
             warm_mib_per_second: file.warm_mib_per_second,
             shard_metrics: decode_shard_metrics(&file.shard_metrics)?,
             encryption: file.encryption,

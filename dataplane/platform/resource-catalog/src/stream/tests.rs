@@ -15,6 +15,7 @@ fn stream() -> CatalogStream {
         shard_metrics: ShardMetric::NAMES.iter().map(|(_, metric)| *metric).collect(),
         encryption: Some(2),
         distribution: Distribution::Auto,
+        deduplicates_retries: false,
         limits: RecordLimits::Aws,
         warm_mib_per_second: Some(5),
         ..Settings::default()

@@ -3,7 +3,7 @@ use resources::definitions;
 use super::*;
 
 /// For each field of a Stream that has an effect here, a value other than the default.
-const FIELDS: [(&str, &str); 17] = [
+const FIELDS: [(&str, &str); 18] = [
     ("streamName", "streamName: Orders"),
     ("mode", "mode: OnDemand"),
     ("minShards", "{mode: OnDemand, minShards: 2}"),
@@ -15,6 +15,7 @@ const FIELDS: [(&str, &str); 17] = [
     ("limits", "limits: AWS"),
     ("warmThroughputMiBps", "{mode: OnDemand, warmThroughputMiBps: 6}"),
     ("recordDistributionStrategy", "recordDistributionStrategy: Auto"),
+    ("deduplicateRetries", "deduplicateRetries: false"),
     ("encryption", "encryption: {keyId: alias/aws/kinesis}"),
     ("shardLevelMetrics", "shardLevelMetrics: [IncomingBytes]"),
     ("tags", "tags: {team: data}"),

@@ -8,11 +8,12 @@ use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Blob, EMPTY_BLOB, ErrorCode};
 use aws_service::{Body, Permission, internal, invalid_argument};
 use catalog::Stream;
-use model::{HashKey, SequenceNumber, limits};
+use model::{Attempt, HashKey, SequenceNumber, limits};
 use serde::{Deserialize, Serialize};
 
+use crate::distribution::{HashKeySource, repeatable_hash_keys};
 use crate::errors::check_dry_run;
-use crate::routing::{HashKeySource, NewRecord};
+use crate::routing::NewRecord;
 use crate::service::StreamsService;
 use crate::shapes::record_encryption;
 use crate::stream_ref::StreamRef;
@@ -37,6 +38,8 @@ pub(crate) struct Request<'a> {
     explicit_hash_key: Option<String>,
     sequence_number_for_ordering: Option<String>,
     dry_run: Option<bool>,
+    #[serde(skip)]
+    attempt: Option<Attempt>,
 }
 
 #[derive(Serialize)]
@@ -66,7 +69,10 @@ pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, Request<'a>), 
     let is_number = ordering.is_some_and(is_sequence_number);
     checks.pattern("sequenceNumberForOrdering", ordering, SEQUENCE_NUMBER_PATTERN, is_number);
     checks.finish()?;
-    Ok((StreamTarget::new(call, named.resolve_for(call)?), request))
+    Ok((
+        StreamTarget::new(call, named.resolve_for(call)?),
+        Request { attempt: call.attempt(), ..request },
+    ))
 }
 
 pub(crate) async fn run(
@@ -79,7 +85,13 @@ pub(crate) async fn run(
     let mut checks = Violations::new();
     let partition_key = request.partition_key.as_deref();
     let explicit_hash_key = request.explicit_hash_key.as_deref();
-    let source = HashKeySource { partition_key: partition_key.map(HashKey::of), explicit_hash_key };
+    let attempt = request.attempt.filter(|_| stream.settings.deduplicates_retries);
+    let repeatable = attempt.and_then(|attempt| repeatable_hash_keys(attempt, 1).next());
+    let source = HashKeySource {
+        partition_key: partition_key.map(HashKey::of),
+        explicit_hash_key,
+        repeatable,
+    };
     let hash_key = service.hash_key(&stream, source, || {
         checks.required("partitionKey", partition_key);
     });
@@ -95,7 +107,7 @@ pub(crate) async fn run(
     }
     check_dry_run("PutRecord", request.dry_run)?;
     let bytes = record.bytes();
-    let put = service.put(name, &[record]).await?.pop();
+    let put = service.put_once(name, &[record], attempt).await?.pop();
     let put = put.unwrap_or_else(|| Err(internal(&"the record has no result")));
     match &put {
         Ok(_) => service.options.metrics.count_put_record(name, bytes),

@@ -8,12 +8,13 @@ use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Blob, EMPTY_BLOB, Encoding, ErrorCode, Text, displayed};
 use aws_service::{Body, IntoReply, Permission, Reply, invalid_argument};
 use catalog::Stream;
-use model::{HashKey, SequenceNumber, SequenceNumberFormatter, ShardId, limits};
+use model::{Attempt, HashKey, SequenceNumber, SequenceNumberFormatter, ShardId, limits};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::put_record::{DATA_BYTES_MAX, check_hash_key, check_size};
+use crate::distribution::{HashKeySource, repeatable_hash_keys};
 use crate::errors::{check_dry_run, no_data_key_yet};
-use crate::routing::{HashKeySource, NewRecord, StoredRecord};
+use crate::routing::{NewRecord, StoredRecord};
 use crate::service::StreamsService;
 use crate::shapes::record_encryption;
 use crate::stream_ref::StreamRef;
@@ -28,6 +29,8 @@ pub(crate) struct Request<'a> {
     #[serde(borrow)]
     records: Option<Vec<Entry<'a>>>,
     dry_run: Option<bool>,
+    #[serde(skip)]
+    attempt: Option<Attempt>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -82,7 +85,10 @@ pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, Request<'a>), 
         }
     }
     checks.finish()?;
-    Ok((StreamTarget::new(call, named.resolve_for(call)?), request))
+    Ok((
+        StreamTarget::new(call, named.resolve_for(call)?),
+        Request { attempt: call.attempt(), ..request },
+    ))
 }
 
 pub(crate) async fn run(
@@ -96,9 +102,16 @@ pub(crate) async fn run(
     let partition_keys =
         entries.iter().map(|entry| entry.partition_key.as_deref().unwrap_or_default());
     let hash_keys = HashKey::of_all(&partition_keys.collect::<Vec<_>>());
+    let attempt = request.attempt.filter(|_| stream.settings.deduplicates_retries);
+    let mut repeatable = attempt.into_iter().flat_map(|it| repeatable_hash_keys(it, entries.len()));
     let mut records = Vec::with_capacity(entries.len());
     for (number, (entry, hash_key)) in (1..).zip(entries.iter().zip(hash_keys)) {
-        match entry.to_new_record(service, &stream, hash_key, &mut checks, number) {
+        let source = HashKeySource {
+            partition_key: entry.partition_key.as_ref().map(|_| hash_key),
+            explicit_hash_key: entry.explicit_hash_key.as_deref(),
+            repeatable: repeatable.next(),
+        };
+        match entry.to_new_record(service, &stream, source, &mut checks, number) {
             Ok(record) => records.push(record),
             Err(error) => return checks.finish().and(Err(error)),
         }
@@ -115,7 +128,7 @@ pub(crate) async fn run(
     }
     check_dry_run("PutRecords", request.dry_run)?;
 
-    let puts = service.put(&stream.name, &records).await?;
+    let puts = service.put_once(&stream.name, &records, attempt).await?;
     let outcomes =
         records.iter().map(NewRecord::bytes).zip(puts.iter().map(|put| put.as_ref().err()));
     service.options.metrics.count_put_records(&stream.name, outcomes);
@@ -204,14 +217,11 @@ impl Entry<'_> {
         &self,
         service: &StreamsService,
         stream: &Stream,
-        hash_key: HashKey,
+        source: HashKeySource<'_>,
         checks: &mut Violations,
         number: usize,
     ) -> Result<NewRecord<'_>, ApiError> {
         let partition_key = self.partition_key.as_deref();
-        let explicit_hash_key = self.explicit_hash_key.as_deref();
-        let source =
-            HashKeySource { partition_key: partition_key.map(|_| hash_key), explicit_hash_key };
         let hash_key = service.hash_key(stream, source, || {
             checks.required(&format!("records.{number}.member.partitionKey"), partition_key);
         });

@@ -132,7 +132,13 @@ impl Fixture {
 
     async fn send(&self, operation: &str, body: &str) -> Result<Reply, ApiError> {
         let (caller, body) = (caller(), &body.to_owned().into());
-        let request = Request { operation, encoding: Encoding::Json, caller: &caller, body };
+        let request = Request {
+            operation,
+            encoding: Encoding::Json,
+            caller: &caller,
+            body,
+            invocation: None,
+        };
         aws_service::call(&self.service, request).await
     }
 

@@ -1,0 +1,141 @@
+//! The receipts of one log in memory.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
+
+use model::{Offset, RECEIPT_WINDOW, Receipt, RequestKey, RequestPart, UnixMillis};
+use planted::{Bug, is_planted};
+
+use super::{FoundReceipts, decode};
+use crate::format::BatchHeader;
+
+/// The memory of an entry besides its receipts: its place in a queue that may be half empty, and the allocator's rounding.
+const ENTRY_BYTES: usize = 2 * size_of::<TableEntry>() + 16;
+/// The memory of a receipt in the index, whose nodes are about two thirds full.
+const INDEX_BYTES: usize = 28;
+
+/// An entry of the log, without its records.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct TableEntry {
+    pub(crate) offsets: Range<Offset>,
+    pub(crate) timestamp: UnixMillis,
+    pub(crate) receipts: Box<[u8]>,
+}
+
+impl TableEntry {
+    /// `None` for a batch without records.
+    pub(crate) fn of(header: &BatchHeader, receipts: Box<[u8]>) -> Option<TableEntry> {
+        let (offsets, timestamp) = (header.base_offset..header.end_offset(), header.timestamp);
+        header.kind.has_records().then_some(TableEntry { offsets, timestamp, receipts })
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Table {
+    /// The entries that have receipts, the oldest first.
+    entries: VecDeque<TableEntry>,
+    /// Half of the key of each receipt, with the first offset of its entry.
+    index: BTreeSet<(u64, Offset)>,
+    complete_from: Offset,
+    /// The offset after the last record of the log.
+    end: Offset,
+    bytes: usize,
+}
+
+impl Table {
+    /// Adds the next entry with records. Entries in between count as forgotten.
+    pub(crate) fn push(&mut self, entry: TableEntry) {
+        self.expire(entry.timestamp);
+        if entry.receipts.is_empty() {
+            return self.skip_to(entry.offsets.end);
+        }
+        self.skip_to(entry.offsets.start);
+        self.end = entry.offsets.end;
+        self.bytes += ENTRY_BYTES + entry.receipts.len();
+        for (part, _) in decode(&entry.receipts) {
+            self.index.insert((half(part.key), entry.offsets.start));
+            self.bytes += INDEX_BYTES;
+        }
+        self.entries.push_back(entry);
+    }
+
+    /// Notes that the log continues at `offset`, and that the receipts of the records in between are unknown.
+    pub(crate) fn skip_to(&mut self, offset: Offset) {
+        if self.end < offset {
+            (self.complete_from, self.end) = (offset, offset);
+        }
+    }
+
+    /// Removes the receipts of the records from `end` on, which the log no longer has.
+    pub(crate) fn truncate(&mut self, end: Offset) {
+        if is_planted(Bug::KeepTruncatedReceipts) {
+            return;
+        }
+        while let Some(entry) = self.entries.pop_back_if(|entry| end <= entry.offsets.start) {
+            self.unindex(&entry);
+        }
+        (self.complete_from, self.end) = (self.complete_from.min(end), self.end.min(end));
+    }
+
+    pub(crate) fn find(&self, wanted: &RequestPart) -> FoundReceipts {
+        let key = half(wanted.key);
+        let mut receipts = Vec::new();
+        for (_, offset) in self.index.range((key, Offset::FIRST)..=(key, Offset(u64::MAX))) {
+            let Some(entry) = self.starting_at(*offset).next() else { continue };
+            for (RequestPart { key, positions }, records_before) in decode(&entry.receipts) {
+                if key == wanted.key && 0 < positions.overlap(&wanted.positions) {
+                    let first = entry.offsets.start.advance(records_before.into());
+                    receipts.push(Receipt { positions, first, timestamp: entry.timestamp });
+                }
+            }
+        }
+        FoundReceipts { receipts, complete_from: self.complete_from }
+    }
+
+    pub(crate) fn starting_at(&self, offset: Offset) -> impl Iterator<Item = &TableEntry> {
+        self.entries.range(self.entries.partition_point(|entry| entry.offsets.start < offset)..)
+    }
+
+    /// The offset before which the table has no receipts.
+    pub(crate) fn start(&self) -> Offset {
+        self.entries.front().map_or(self.end, |entry| entry.offsets.start)
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub(crate) fn expire(&mut self, now: UnixMillis) {
+        let horizon = now.saturating_sub(RECEIPT_WINDOW);
+        while self.entries.front().is_some_and(|entry| entry.timestamp < horizon) {
+            self.forget_oldest();
+        }
+    }
+
+    /// Returns the time of the newest entry that had to be forgotten.
+    pub(crate) fn shrink_to(&mut self, bytes_max: usize) -> Option<UnixMillis> {
+        std::iter::from_fn(|| (bytes_max < self.bytes).then(|| self.forget_oldest())?).last()
+    }
+
+    fn forget_oldest(&mut self) -> Option<UnixMillis> {
+        let entry = self.entries.pop_front()?;
+        self.unindex(&entry);
+        self.complete_from = self.complete_from.max(entry.offsets.end);
+        if self.entries.len() < self.entries.capacity() / 3 {
+            self.entries.shrink_to(self.entries.len() * 3 / 2);
+        }
+        Some(entry.timestamp)
+    }
+
+    fn unindex(&mut self, entry: &TableEntry) {
+        self.bytes -= ENTRY_BYTES + entry.receipts.len();
+        for (part, _) in decode(&entry.receipts) {
+            self.index.remove(&(half(part.key), entry.offsets.start));
+            self.bytes -= INDEX_BYTES;
+        }
+    }
+}
+
+fn half(key: RequestKey) -> u64 {
+    key.0 as u64
+}
