@@ -64,12 +64,16 @@ struct StateFile {
     /// The name and the creation time of the stream that has the copies.
     target: (String, Value),
     source: State,
+    /// See [`mirror::Options::id`]. The files of earlier versions have none.
+    #[serde(default = "rand::random")]
+    id: u64,
 }
 
 struct TargetStream {
     writer: StreamWriter,
     /// As in [`StateFile`].
     identity: (String, Value),
+    id: u64,
     file: PathBuf,
 }
 
@@ -89,10 +93,13 @@ pub(crate) async fn run(args: &MirrorArgs) -> anyhow::Result<()> {
     let progress = Progress::default();
     let copying = async {
         let mut target = open_target(args, &source, name, file.clone()).await?;
+        let stored = read_state(args, &target)?;
+        target.id = stored.as_ref().map_or(target.id, |it| it.id);
         let options = mirror::Options {
             stream: args.source.as_str(),
             start: args.from,
-            state: read_state(args, &target)?,
+            state: stored.map(|it| it.source),
+            id: target.id,
             memory_bytes: budgets::available_bytes() / 2,
             follows: !args.no_follow,
             retries_forever: true,
@@ -150,10 +157,15 @@ async fn open_target(
         "the source is also the target, which would repeat records forever; set --endpoint, or name another stream"
     );
     let identity = (name.to_owned(), written["StreamCreationTimestamp"].clone());
-    Ok(TargetStream { writer: StreamWriter::new(client, name, Duration::MAX), identity, file })
+    Ok(TargetStream {
+        writer: StreamWriter::new(client, name, Duration::MAX),
+        identity,
+        id: rand::random(),
+        file,
+    })
 }
 
-fn read_state(args: &MirrorArgs, target: &TargetStream) -> anyhow::Result<Option<State>> {
+fn read_state(args: &MirrorArgs, target: &TargetStream) -> anyhow::Result<Option<StateFile>> {
     let file = target.file.display();
     let bytes = match std::fs::read(&target.file) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -166,23 +178,21 @@ fn read_state(args: &MirrorArgs, target: &TargetStream) -> anyhow::Result<Option
         "{file} belongs to a mirror between other streams; set another --state, or delete the file to begin again"
     );
     note(&format!("continuing at the positions in {file}"));
-    Ok(Some(stored.source))
+    Ok(Some(stored))
 }
 
 impl Target for TargetStream {
     async fn put(&mut self, records: &[StreamRecord]) -> anyhow::Result<()> {
-        for StreamRecord { partition_key, data } in records {
-            self.writer.push(NewRecord {
-                key: partition_key.clone(),
-                data: data.to_vec(),
-                number: 0,
-            });
+        for StreamRecord { partition_key, data, number } in records {
+            let record = NewRecord { key: partition_key.clone(), data: data.to_vec(), number: 0 };
+            self.writer.push_numbered(record, *number);
         }
         self.writer.flush().await.with_context(|| format!("write to stream {}", self.identity.0))
     }
 
     async fn save(&mut self, state: &State) -> anyhow::Result<()> {
-        let content = StateFile { target: self.identity.clone(), source: state.clone() };
+        let content =
+            StateFile { target: self.identity.clone(), source: state.clone(), id: self.id };
         let (bytes, file) = (serde_json::to_vec(&content)?, std::path::absolute(&self.file)?);
         block_in_place(|| crashsafe::write_file(&file, &bytes))
             .with_context(|| format!("write {}", file.display()))

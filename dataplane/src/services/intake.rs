@@ -9,7 +9,7 @@ use firehose_api::{Intake, PutError, PutResults, RecordId};
 use model::{Attempt, HashKey, StreamUid};
 use resource_catalog::DeliveryStream;
 use resource_rules::bindings::Bindings;
-use streams_api::{NewRecord, StreamsService, repeatable_hash_keys};
+use streams_api::{NewRecord, StreamsService};
 
 /// Writes records to the stream with the name of the delivery stream.
 pub(crate) struct SourceIntake {
@@ -55,10 +55,11 @@ impl Intake for SourceIntake {
             let blobs: Vec<Blob<'_>> =
                 records.iter().map(|record| Blob::from(&record[..])).collect();
             // All records of a request go to one random shard, in one write.
-            let repeatable = attempt.and_then(|attempt| repeatable_hash_keys(attempt, 1).next());
-            let hash_key = repeatable.unwrap_or_else(|| HashKey(rand::random()));
-            let outgoing: Vec<NewRecord<'_>> =
-                blobs.iter().map(|data| NewRecord { hash_key, partition_key: "", data }).collect();
+            let hash_key = HashKey(attempt.map_or_else(rand::random, |attempt| attempt.key.0));
+            let outgoing: Vec<NewRecord<'_>> = blobs
+                .iter()
+                .map(|data| NewRecord { hash_key, partition_key: "", data, number: None })
+                .collect();
             match self.streams.put_once(&stream.name, &outgoing, attempt).await {
                 Ok(puts) => {
                     let id =

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_protocol::{ApiError, Blob, ErrorCode};
 use catalog::Catalog;
 use connectors::{StreamError, StreamPuts, StreamRecord, Streams};
-use model::{HashKey, StreamName};
+use model::{HashKey, RecordNumber, StreamName};
 use streams_api::{NewRecord, StreamsService};
 
 /// The streams of the users of one account, as destinations.
@@ -30,15 +30,23 @@ impl Streams for OwnStreams {
             };
             let (mut blobs, mut partition_keys) =
                 (Vec::with_capacity(records.len()), Vec::with_capacity(records.len()));
+            let mut numbers = Vec::with_capacity(records.len());
             for record in records.iter().filter(|record| fits(record)) {
+                // A mark must not cover a record that was too large, once the limit is higher.
+                numbers.push(
+                    record
+                        .number
+                        .map(|it| RecordNumber { producer: it.producer.varied(kib_max), ..it }),
+                );
                 blobs.push(Blob::from(&record.data[..]));
                 partition_keys.push(&*record.partition_key);
             }
             let outgoing: Vec<NewRecord<'_>> = partition_keys
                 .iter()
                 .zip(HashKey::of_all(&partition_keys))
-                .zip(&blobs)
-                .map(|((partition_key, hash_key), data)| NewRecord {
+                .zip(blobs.iter().zip(&numbers))
+                .map(|((partition_key, hash_key), (data, number))| NewRecord {
+                    number: number.as_ref(),
                     hash_key,
                     partition_key,
                     data,

@@ -11,7 +11,6 @@ With - as DELIVERY_STREAM, the script only reads. With `nothing` as READER, it o
                                dir+PATH for a directory,
                                or az+http://HOST:PORT/ACCOUNT/NAME for Azure Blob Storage
     stream STREAM [KEY_COLUMN] the records of a Stream, whose partition keys must be the values of the column
-    stream-repeating STREAM    the same, but repeated records are allowed
     search ENDPOINT INDEX
     collector FILE             the output of the OpenTelemetry Collector
     logs FILE                  the same, but the flights are put as CloudWatch Logs sends messages, many in one record
@@ -480,17 +479,6 @@ class Stream(Reader):
         return f"{len(self.iterators)} shards"
 
 
-class RepeatingStream(Stream):
-    """The records of a Stream without repetitions. The summary has the number of repetitions."""
-
-    def rows(self):
-        different = {json.dumps(row, sort_keys=True): row for row in super().rows()}
-        return iter(different.values())
-
-    def summary(self):
-        return f"{super().summary()}, {len(self.read) - len(list(self.rows())):,} repeated records"
-
-
 class Snowpipe(Reader):
     """The rows of a table in the emulator of Snowpipe Streaming."""
 
@@ -594,7 +582,7 @@ class Iceberg(Reader):
 READERS = {"json": JsonObjects, "parquet": ParquetObjects, "orc": OrcObjects, "search": Search,
            "collector": Collector, "logs": Collector, "postgres": Postgres, "snowpipe": Snowpipe,
            "snowflake": Snowflake, "iceberg": Iceberg,
-           "stream": Stream, "stream-repeating": RepeatingStream,
+           "stream": Stream,
            "refused": RefusedRecords, "listed": ListedObjects}
 
 

@@ -162,12 +162,11 @@ def main() -> None:
         progress.pause()
     assert sorted(copies) == sorted(KEYS)
     for key, numbers in copies.items():
-        assert list(dict.fromkeys(numbers)) == list(range(count)), f"{key}: {numbers}"
+        assert numbers == list(range(count)), f"{key}: {numbers}"
     for shard, times in Throttler.reads.items():
         assert all(later - time > 1 for time, later in zip(times, times[5:], strict=False)), f"{shard}: {times}"
     assert len(sys.argv) == 2 or Throttler.throttled
-    repeated = sum(map(len, copies.values())) - found
-    print(f"{found} records in order, {repeated} repeated, {Throttler.throttled} calls throttled")
+    print(f"{found} records in order, {Throttler.throttled} calls throttled")
 
 
 main()

@@ -251,17 +251,17 @@ def modes():
     disabled = kinesis.update_account_settings(MinimumThroughputBillingCommitment={"Status": "DISABLED"})
     assert disabled["MinimumThroughputBillingCommitment"]["Status"] == "ENABLED_UNTIL_EARLIEST_ALLOWED_END", disabled
 
-    # The records of a request are spread evenly over the shards, with and without partition keys.
+    # Records are distributed to all shards in turn, with and without partition keys.
     strategy = dict(StreamARN=arn, RecordDistributionStrategy="AUTO")
     active = lambda: summary("follows")["StreamStatus"] == "ACTIVE"
     while not active():
         time.sleep(0.1)
     kinesis.update_stream_record_distribution_strategy(**strategy)
     assert summary("follows")["RecordDistributionStrategy"] == "AUTO"
-    for record in [{"Data": b"x"}, {"Data": b"x", "PartitionKey": "same"}]:
-        reply = kinesis.put_records(StreamName="follows", Records=[record] * 12)
-        shards = [result["ShardId"] for result in reply["Records"]]
-        assert len(set(shards)) == 12, shards
+    reply = kinesis.put_records(StreamName="follows", Records=[{"Data": b"x"}] * 12 + [
+        {"Data": b"x", "PartitionKey": "same"}] * 12)
+    shards = [record["ShardId"] for record in reply["Records"]]
+    assert len(set(shards[:12])) == 12 and len(set(shards[12:])) == 12, shards
     put("follows", b"one")
     limits = kinesis.describe_limits()
     assert limits["OnDemandStreamCount"] == 1 and limits["OpenShardCount"] >= 12, limits

@@ -1,4 +1,4 @@
-"""Writes to a stream and a delivery stream with boto3's own retries, and prints each record with its sequence number."""
+"""Writes to a stream and a delivery stream with boto3's own retries, and prints each record with its number."""
 
 import os
 

@@ -8,7 +8,8 @@ use std::time::Duration;
 use aws_protocol::Blob;
 use consumer::{ConsumerNames, ReaderError, ReaderOptions, ShardReader, Start};
 use model::{
-    Attempt, HashKey, Offset, SequenceNumber, ShardId, ShardPosition, ShardState, UnixMillis,
+    Attempt, HashKey, Offset, RecordNumber, SequenceNumber, ShardId, ShardPosition, ShardState,
+    UnixMillis,
 };
 use shard::{AppendError, Claim, Lease, ReadError, ReadRequest, ShardHandle, Unavailable};
 use shard_log::RecordBuffer;
@@ -24,6 +25,14 @@ use crate::run::{self, below, ensure, millis, per_mille, pick, seconds, up_to};
 const RETRY_PAUSE: Duration = millis(100);
 /// Longer than any scenario waits for a subscriber, so that only its progress wakes it.
 const SUBSCRIBER_WAIT: Duration = seconds(600);
+
+/// What tells the cluster that it has got the records of a request before.
+#[derive(Clone, Copy)]
+pub(crate) enum Deduplicate<'a> {
+    Never,
+    ByAttempt(Attempt),
+    ByNumbers(&'a [RecordNumber]),
+}
 
 /// Clones share their state.
 #[derive(Clone, Default)]
@@ -90,7 +99,7 @@ impl Clients {
     ) -> Vec<Option<SequenceNumber>> {
         let bytes = || if per_mille(50) { 6_000 } else { 8 + below(100) };
         let records: Vec<_> = keys.iter().map(|_| self.history().begin_record(bytes())).collect();
-        self.send(gateway, keys, &records, None).await
+        self.send(gateway, keys, &records, Deduplicate::Never).await
     }
 
     /// Sends a request, or one of its attempts. Each record has its id in the history.
@@ -99,10 +108,16 @@ impl Clients {
         gateway: &Gateway,
         keys: &[HashKey],
         records: &[(usize, Vec<u8>)],
-        attempt: Option<Attempt>,
+        deduplicate: Deduplicate<'_>,
     ) -> Vec<Option<SequenceNumber>> {
         let blobs: Vec<Blob<'_>> = records.iter().map(|(_, data)| data.as_slice().into()).collect();
-        let new = keys.iter().zip(&blobs).map(|(key, data)| NewRecord {
+        let (attempt, numbers) = match deduplicate {
+            Deduplicate::Never => (None, &[][..]),
+            Deduplicate::ByAttempt(attempt) => (Some(attempt), &[][..]),
+            Deduplicate::ByNumbers(numbers) => (None, numbers),
+        };
+        let new = keys.iter().zip(&blobs).enumerate().map(|(at, (key, data))| NewRecord {
+            number: numbers.get(at),
             hash_key: *key,
             partition_key: "key",
             data,
@@ -116,7 +131,9 @@ impl Clients {
         )| match result {
             Ok(StoredRecord { shard, sequence_number }) => {
                 let ShardPosition::Record(offset) = sequence_number.position() else {
-                    unreachable!("the number of a record")
+                    ensure!(!numbers.is_empty(), "record {id} has got no number");
+                    self.history().skip(*id);
+                    return Some(sequence_number);
                 };
                 // The number has the second in which the shard was created instead, if that is later.
                 let created = gateway.catalog.get().stream.shards.get(shard).map(|it| it.created);
@@ -126,7 +143,7 @@ impl Clients {
             }
             Err(error) => {
                 let outcome = match &error.message {
-                    _ if attempt.is_some() => WriteOutcome::Unknown,
+                    _ if !matches!(deduplicate, Deduplicate::Never) => WriteOutcome::Unknown,
                     text if text.contains("may have been stored") => WriteOutcome::Unknown,
                     text if text.contains("disk is full") => {
                         self.outcome(&Unavailable::DiskFull.into())

@@ -2,7 +2,7 @@
 //!
 //! - A record has one number, and a number has one record. So no write is stored twice, and no reader sees a record that
 //!   is later replaced.
-//! - A refused write never appears, and nothing follows the close of a shard.
+//! - A refused write never appears, and nothing follows the close of a shard. A write that is skipped as a duplicate is stored.
 //! - A read skips no record, and no answer is older than one that a client had before it asked.
 //! - Two processes never hold a lease at the same time.
 
@@ -34,6 +34,8 @@ pub(crate) struct History {
     encrypted_from: Option<usize>,
     /// By the id in their data.
     records: Vec<WrittenRecord>,
+    /// The ids of the records that were acknowledged as stored before.
+    skipped: Vec<usize>,
     /// By their value.
     checkpoints: Vec<WrittenCheckpoint>,
     shards: BTreeMap<ShardId, ShardHistory>,
@@ -103,6 +105,20 @@ impl History {
         trace(("acknowledged", id, shard.0, offset.0));
         self.records[id].outcome = WriteOutcome::Acknowledged;
         self.place(id, shard, offset, time);
+    }
+
+    pub(crate) fn skip(&mut self, id: usize) {
+        trace(("skipped", id));
+        self.skipped.push(id);
+    }
+
+    /// For the time when all shards have been read.
+    pub(crate) fn check_skipped(&self) {
+        let lost = self.skipped.iter().find(|id| !self.is_stored(**id));
+        ensure!(
+            lost.is_none() || self.may_expire,
+            "record {lost:?} was skipped, but is not stored"
+        );
     }
 
     pub(crate) fn fail(&mut self, id: usize, outcome: WriteOutcome, reason: &str) {

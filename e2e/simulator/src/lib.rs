@@ -18,6 +18,7 @@ mod cluster;
 mod gateway;
 mod history;
 mod network;
+mod numbered_writer;
 mod operator;
 mod pod;
 mod process;

@@ -103,6 +103,7 @@ scenarios! {
     retries::retried_after_truncation finds KeepTruncatedReceipts;
     retries::retried_after_catch_up;
     retries::late_first_attempt finds TrustFirstAttempt, SkipAncestors;
+    retries::replayed_during_reshards finds PassFailedRecord, IgnoreAncestorRange;
     retries::reused_ids finds KeyWithoutBody;
     retries::forgotten_receipts finds ResendPastWindow;
     settings::late_requests finds AppendAfterClose;

@@ -10,7 +10,7 @@ use model::{Attempt, HashKey};
 use tokio::task::spawn_local;
 use tokio::time::{sleep, timeout};
 
-use crate::clients::Clients;
+use crate::clients::{Clients, Deduplicate};
 use crate::gateway::Gateway;
 use crate::run::{self, below, millis, per_mille, pick, seconds, up_to};
 
@@ -42,7 +42,7 @@ impl SdkCall {
 
     /// Returns the number of acknowledged records.
     pub(crate) async fn attempt(self, gateway: Gateway, is_retry: bool) -> usize {
-        let attempt = Some(self.identify(is_retry));
+        let attempt = Deduplicate::ByAttempt(self.identify(is_retry));
         let numbers = self.clients.send(&gateway, &self.keys, &self.records, attempt).await;
         numbers.into_iter().flatten().count()
     }

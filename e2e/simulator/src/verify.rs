@@ -25,6 +25,7 @@ impl Cluster {
         let shards = stream.shards.shards();
         within(RECOVERY_MAX, "all records", join_all(shards.iter().map(|it| self.read_all(it))))
             .await;
+        self.clients.history().check_skipped();
         let end = |shard: &Shard| self.clients.history().known_end(shard.id);
         let is_subscribed = || shards.iter().all(|it| end(it) <= self.clients.subscribed(it.id));
         until(RECOVERY_MAX, "the subscribers", is_subscribed).await;

@@ -78,7 +78,7 @@ impl Drop for Killed {
 }
 
 #[test]
-fn the_command_loses_no_record_and_keeps_the_order_of_each_key() {
+fn the_command_copies_each_record_once_and_keeps_the_order_of_each_key() {
     let site = Site::new();
     let _leat = Leat::start(&site.start("")).unwrap();
     let mut command =
@@ -92,7 +92,7 @@ fn the_command_loses_no_record_and_keeps_the_order_of_each_key() {
 }
 
 #[test]
-fn a_delivery_stream_loses_no_record_and_keeps_the_order_of_each_key() {
+fn a_delivery_stream_copies_each_record_once_and_keeps_the_order_of_each_key() {
     let site = Site::new();
     let start = |shards: u32| {
         site.start(&format!(

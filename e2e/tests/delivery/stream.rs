@@ -22,7 +22,7 @@ fn flights_arrive_in_another_stream_by_the_partition_key_of_a_query() {
 }
 
 #[test]
-fn kills_lose_no_flights_to_another_stream() {
+fn kills_neither_lose_nor_repeat_flights_to_another_stream() {
     let site = Site::new();
     let spec = format!(
         "buffering: {{sizeMiB: 1, intervalSeconds: 1}}
@@ -31,5 +31,5 @@ fn kills_lose_no_flights_to_another_stream() {
 ---
 {TARGET}"
     );
-    kills::deliver(&site, &spec, &["stream-repeating", "target"]);
+    kills::deliver(&site, &spec, &["stream", "target"]);
 }

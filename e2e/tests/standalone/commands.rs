@@ -22,7 +22,7 @@ pub(crate) fn command(endpoint: &str, args: &str) -> Command {
 }
 
 /// Returns the standard output of a process that succeeds, and the standard error of one that fails.
-fn finish(mut child: Child, input: &str) -> Result<String, String> {
+pub(crate) fn finish(mut child: Child, input: &str) -> Result<String, String> {
     // A process that has failed reads nothing.
     let _ = child.stdin.take().map(|mut stdin| stdin.write_all(input.as_bytes()));
     let output = child.wait_with_output().unwrap();

@@ -243,7 +243,8 @@ async fn the_remedies_in_the_messages_let_leat_continue() {
     let data = directory.path().join("data");
     let leat = start(&data, RESOURCES).unwrap();
     let client = rust_sdk(&leat.endpoint());
-    put(&client, "plain", 150, 4_000).await;
+    // Each record takes one block, so that there are three segments.
+    put(&client, "plain", 150, 3_900).await;
     put(&client, "sealed", 3, 5).await;
     wait_for_counts(&client, 3).await;
     let is_reported = || Ok(data.join("application-progress.json").exists().then_some(()));

@@ -15,6 +15,7 @@ mod crash;
 mod directory;
 mod docs;
 mod egress;
+mod exactly_once;
 mod faces;
 mod flink_sql;
 mod lost_files;

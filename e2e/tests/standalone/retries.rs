@@ -147,23 +147,35 @@ fn leat_put_stores_each_line_once_although_replies_are_lost() {
 #[derive(Clone, Copy)]
 struct Request {
     id: u128,
+    attempt: u32,
     user: &'static str,
     /// In Base64.
     data: &'static str,
+    /// The producer's number of the first record.
+    first_number: Option<u8>,
 }
 
-const FIRST: Request = Request { id: 1, user: "ann", data: "YQ==" };
+const FIRST: Request = Request { id: 1, attempt: 1, user: "ann", data: "YQ==", first_number: None };
 
 impl Request {
     /// Returns the results of the records.
     fn send(self, leat: &Leat) -> Value {
         let records =
             (0..20).map(|key| json!({"PartitionKey": key.to_string(), "Data": self.data}));
-        let body = json!({"StreamName": STREAM, "Records": Vec::from_iter(records)}).to_string();
+        let mut body = json!({"StreamName": STREAM, "Records": Vec::from_iter(records)});
+        if let Some(first) = self.first_number {
+            let numbers = (first..first + 20).flat_map(|serial| [&[7; 47][..], &[serial]].concat());
+            body["LeatNumbers"] =
+                base64_simd::STANDARD.encode_to_string(Vec::from_iter(numbers)).into();
+        }
+        let body = body.to_string();
         let key = AccessKey { id: self.user.into(), secret: "s".into() };
         let head = signed_head(leat.address(), &key, "PutRecords", body.as_bytes());
-        let head =
-            head.replacen("\r\n", &format!("\r\namz-sdk-invocation-id: {:032}\r\n", self.id), 1);
+        let Request { id, attempt, .. } = self;
+        let headers = format!(
+            "\r\namz-sdk-invocation-id: {id:032}\r\namz-sdk-request: attempt={attempt}\r\n"
+        );
+        let head = head.replacen("\r\n", &headers, 1);
         let (status, reply) = exchange(leat.address(), head.as_bytes(), body.as_bytes()).unwrap();
         let reply: Value = serde_json::from_str(&reply).unwrap();
         assert_eq!((status, &reply["FailedRecordCount"]), (200, &json!(0)), "{reply}");
@@ -190,11 +202,32 @@ fn another_id_body_or_caller_is_another_request() {
 }
 
 #[test]
+fn a_number_of_a_producer_counts_once_for_each_caller() {
+    let directory = tempfile::tempdir().unwrap();
+    let spec = "{mode: OnDemand, recordDistributionStrategy: Auto}";
+    let leat = Leat::start(&start_in(directory.path(), spec)).unwrap();
+    for (id, user, first) in [(1, "ann", 0), (2, "ann", 15), (3, "bob", 0)] {
+        Request { id, user, first_number: Some(first), ..FIRST }.send(&leat);
+    }
+    assert_eq!(block_on(stored(&leat)).len(), 20 + 15 + 20);
+    assert_eq!(metric(&leat, "leat_api_replayed_records_total"), 5.0);
+}
+
+#[test]
 fn a_stream_can_store_retries_again() {
     let directory = tempfile::tempdir().unwrap();
     let leat = Leat::start(&start_in(directory.path(), "{deduplicateRetries: false}")).unwrap();
     assert_ne!(FIRST.send(&leat), FIRST.send(&leat));
     assert_eq!(block_on(stored(&leat)).len(), 2 * 20);
+}
+
+fn wait_for_shards(leat: &Leat, count: i32) {
+    let client = rust_sdk(&leat.endpoint());
+    let has_shards = || {
+        let summary = block_on(client.describe_stream_summary().stream_name(STREAM).send())?;
+        Ok(summary.stream_description_summary.filter(|it| it.open_shard_count == count))
+    };
+    wait("the reshard", Duration::from_secs(60), has_shards).unwrap();
 }
 
 #[test]
@@ -209,15 +242,24 @@ fn a_retry_is_recognized_after_packing_a_kill_and_reshards() {
     for shards in [2, 1] {
         leat.kill();
         leat = Leat::start(&start_in(directory.path(), &spec(shards))).unwrap();
-        let client = rust_sdk(&leat.endpoint());
-        let has_shards = || {
-            let summary = block_on(client.describe_stream_summary().stream_name(STREAM).send())?;
-            Ok(summary.stream_description_summary.filter(|it| it.open_shard_count == shards))
-        };
-        wait("the reshard", Duration::from_secs(60), has_shards).unwrap();
+        wait_for_shards(&leat, shards);
         assert!(requests.clone().map(|it| it.send(&leat)).eq(first.iter().cloned()));
     }
     assert_eq!(block_on(stored(&leat)).len(), 100 * 20);
+}
+
+#[test]
+fn with_automatic_distribution_a_retry_is_recognized_after_a_split_of_another_shard() {
+    let directory = tempfile::tempdir().unwrap();
+    let spec = |shards| {
+        format!("{{mode: OnDemand, minShards: {shards}, recordDistributionStrategy: Auto}}")
+    };
+    let leat = Leat::start(&start_in(directory.path(), &spec(4))).unwrap();
+    let first = FIRST.send(&leat);
+    run(&leat, "apply -f -", &resource("Stream", STREAM, &spec(5))).unwrap();
+    wait_for_shards(&leat, 5);
+    assert_eq!(Request { attempt: 2, ..FIRST }.send(&leat), first);
+    assert_eq!(block_on(stored(&leat)).len(), 20);
 }
 
 #[test]

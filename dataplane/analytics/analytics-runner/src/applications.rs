@@ -122,14 +122,6 @@ impl Applications {
             // A new share restarts all applications, so it changes only when their number doubles.
             StateMemory::Shared(bytes) => bytes / catalog.len().next_power_of_two(),
         };
-        let settings = |application: &Application| {
-            Settings::new(
-                application.name.to_string(),
-                &application.spec,
-                application.application_version,
-                memory_bytes,
-            )
-        };
         let snapshots = |it: &Application| SnapshotSettings::new(&it.spec, it.application_version);
         for application in catalog {
             // An application that stops still takes the snapshot that was asked for.
@@ -139,8 +131,9 @@ impl Applications {
             self.delete_snapshots(application);
         }
         let wanted = catalog.iter().filter(|it| it.should_run() && it.spec.runtime == Runtime::Sql);
-        let mut wanted: HashMap<StreamUid, Settings> =
-            wanted.map(|application| (application.uid, settings(application))).collect();
+        let mut wanted: HashMap<StreamUid, Settings> = wanted
+            .map(|application| (application.uid, Settings::new(application, memory_bytes)))
+            .collect();
         let is_ended = |uid: &StreamUid, running: &Settings| wanted.get(uid) != Some(running);
         let ended: Vec<StreamUid> = self
             .running

@@ -57,6 +57,12 @@ pub(crate) struct SavedProgress {
     pub(crate) accepted: Vec<u64>,
     /// A hash of the settings with which `accepted` was counted.
     pub(crate) settings: u64,
+    /// A random part of the producer ids of results. `None` if a replay may have other results under the same numbers.
+    #[serde(default)]
+    pub(crate) producer: Option<u64>,
+    /// A replay from an earlier time may have other results, because records had expired or a clock was set back.
+    #[serde(default, rename = "repeatable_from_ms", with = "millis")]
+    pub(crate) repeatable_from: UnixMillis,
 }
 
 /// The progress as it is known outside of the application's files, as in the status of its resource.
@@ -121,6 +127,8 @@ impl SavedProgress {
             results: Vec::new(),
             accepted: Vec::new(),
             settings: 0,
+            producer: None,
+            repeatable_from: UnixMillis(0),
         }
     }
 

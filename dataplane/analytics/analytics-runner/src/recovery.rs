@@ -61,6 +61,7 @@ impl StartingPoint {
         if progress.settings != hash {
             // Other code has other results, which cannot be compared with those that were delivered.
             (progress.settings, progress.accepted) = (hash, vec![0; app.outputs.len()]);
+            progress.producer = None;
         }
         progress.results.resize(progress.results.len().max(app.outputs.len()), 0);
         for (output, accepted) in app.outputs.iter().zip(&mut progress.accepted) {
@@ -118,8 +119,14 @@ pub(crate) fn starting_point(
         return Err(refuse(why.to_owned()));
     }
     let reset_time = settings.reset_time.clone();
-    let progress =
-        SavedProgress { epoch, reset_time, restores, ..snapshot.manifest.progress.clone() };
+    // The user wants the results since the snapshot again.
+    let progress = SavedProgress {
+        epoch,
+        reset_time,
+        restores,
+        producer: None,
+        ..snapshot.manifest.progress.clone()
+    };
     let manifest = Manifest { name: None, progress: progress.clone(), ..snapshot.manifest.clone() };
     let copied = snapshot
         .read_engine()
@@ -147,6 +154,8 @@ pub(crate) struct RecoveredEngine {
     pub(crate) reached: UnixMillis,
     /// The time and the positions of the checkpoint, if there was one.
     pub(crate) checkpoint: Option<(UnixMillis, BTreeMap<String, Position>)>,
+    /// True if the state becomes that of the last run, to the last digit.
+    pub(crate) is_exact: bool,
 }
 
 /// Creates the engine for a progress that is durable.
@@ -166,8 +175,8 @@ pub(crate) fn recover_engine(
         Ok::<_, RunError>((engine.map_err(RunError::App)?, working))
     };
     let application = &settings.name;
-    let replay = app.application.replay_start(to_signed(progress.delivered));
-    let replay = UnixMillis(replay.map_or(0, |start| u64::try_from(start).unwrap_or(0)))
+    let start = app.application.replay_start(to_signed(progress.delivered));
+    let replay = UnixMillis(start.map_or(0, |start| u64::try_from(start.time).unwrap_or(0)))
         .min(progress.delivered);
     let newest = files
         .checkpoints
@@ -191,7 +200,13 @@ pub(crate) fn recover_engine(
                 let Manifest { created, reached, positions, .. } = checkpoint.manifest;
                 tracing::info!(application, "an SQL application continues from its checkpoint");
                 let (working, checkpoint) = (working.directory.clone(), Some((created, positions)));
-                return Ok(RecoveredEngine { engine, working, reached, checkpoint });
+                return Ok(RecoveredEngine {
+                    engine,
+                    working,
+                    reached,
+                    checkpoint,
+                    is_exact: true,
+                });
             }
             Err(error) if is_damage(&error) => {
                 tracing::error!(
@@ -208,6 +223,7 @@ pub(crate) fn recover_engine(
         working: working.directory.clone(),
         reached: replay,
         checkpoint: None,
+        is_exact: replay == UnixMillis(0) || start.is_none_or(|start| start.is_exact),
     })
 }
 

@@ -5,7 +5,7 @@ use analytics::{
 };
 use bytes::Bytes;
 use connectors::{StreamRecord, result_id};
-use model::UnixMillis;
+use model::{ProducerId, RecordNumber, Serial, UnixMillis};
 use rayon::prelude::*;
 
 use crate::app::AppOutput;
@@ -18,6 +18,31 @@ const PART_BYTES: usize = 1 << 20;
 const KEY_LENGTH_MAX: usize = 256;
 /// The key of a job of Flink with one task.
 const FIXED_KEY: &str = "0";
+
+/// Identifies a result of an output.
+#[derive(Clone, Copy)]
+pub(crate) struct ResultNumber {
+    /// The number of earlier results.
+    pub(crate) count: u64,
+    /// Gives the results of other applications and outputs other ids.
+    pub(crate) salt: u64,
+    /// `None` if a replay could have another result with this number.
+    pub(crate) producer: Option<ProducerId>,
+}
+
+impl ResultNumber {
+    fn after(self, rows: u64) -> ResultNumber {
+        ResultNumber { count: self.count + rows, ..self }
+    }
+
+    fn id(self, data: &[u8]) -> String {
+        result_id(self.salt.wrapping_add(self.count), data)
+    }
+
+    fn of_record(self) -> Option<RecordNumber> {
+        Some(RecordNumber { producer: self.producer?, serial: Serial::of([0, 0, 0, self.count]) })
+    }
+}
 
 pub(crate) struct Results {
     pub(crate) output: Progress,
@@ -91,12 +116,12 @@ impl Results {
         }
     }
 
-    /// The records for some rows of an output, from `row` on. The number in the id of the step's first row is `first_id`.
+    /// The records for some rows of an output, from `row` on. `first` is for the step's first row.
     pub(crate) fn records_from(
         &mut self,
         output: &AppOutput,
         mut row: u64,
-        first_id: u64,
+        first: ResultNumber,
     ) -> Result<Vec<StreamRecord>, StateError> {
         let (mut batches, mut bytes) = (Vec::new(), 0);
         while bytes < PART_BYTES && row < self.count(output) {
@@ -107,12 +132,12 @@ impl Results {
                 name => self.output.rows_from(name, row)?,
             };
             let Some(rows) = rows else { break };
-            let id = first_id.wrapping_add(row);
+            let number = first.after(row);
             (row, bytes) = (row + rows.len() as u64, bytes + rows.bytes());
-            batches.push((rows, id));
+            batches.push((rows, number));
         }
         let records: Vec<Vec<StreamRecord>> =
-            batches.par_iter().map(|(rows, id)| records(output, rows, *id)).collect();
+            batches.par_iter().map(|(rows, first)| records(output, rows, *first)).collect();
         let append = |mut all: Vec<_>, more| {
             all.extend(more);
             all
@@ -125,7 +150,7 @@ impl Results {
 fn records(
     AppOutput { relation, format, key, writer, .. }: &AppOutput,
     rows: &Rows,
-    first_id: u64,
+    first: ResultNumber,
 ) -> Vec<StreamRecord> {
     let (all, ends) = match writer {
         Some(writer) => writer.records(relation, rows, *format),
@@ -151,10 +176,11 @@ fn records(
     let record = |(row, end): (usize, usize)| {
         let data = all.slice(std::mem::replace(&mut start, end)..end);
         let key = key(row).filter(|key| !key.is_empty());
+        let number = first.after(row as u64);
         StreamRecord {
-            partition_key: key
-                .unwrap_or_else(|| result_id(first_id.wrapping_add(row as u64), &data)),
+            partition_key: key.unwrap_or_else(|| number.id(&data)),
             data,
+            number: number.of_record(),
         }
     };
     ends.into_iter().enumerate().map(record).collect()

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use analytics::{ERROR_STREAM, Engine};
 use futures_util::future::try_join_all;
-use model::UnixMillis;
+use model::{ProducerId, UnixMillis};
 use tokio::sync::watch;
 use tokio::task::block_in_place;
 use tokio::time::Instant;
@@ -25,7 +25,7 @@ use crate::output::Target;
 use crate::previous::{ExpectedOutputs, REPLACEMENT_WAIT};
 use crate::progress::{Position, ReportedProgress, SavedProgress, to_signed};
 use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
-use crate::results::Results;
+use crate::results::{ResultNumber, Results};
 use crate::settings::{Settings, SnapshotSettings};
 use crate::source::{InputReader, Resume};
 use crate::status::StatusReport;
@@ -35,7 +35,7 @@ use crate::thread::DedicatedThread;
 
 /// The pause between two updates of the metric for the lag while no step ends.
 const REPORT_BEHIND_PAUSE: Duration = Duration::from_millis(500);
-/// After a crash, the results of this time and of one more request are delivered again.
+/// After a crash, the results of this time and of one more request are sent again.
 const SAVE_PAUSE: Duration = Duration::from_millis(200);
 /// The pause between two saves while there are no results. A restart reads the records of this time again.
 const IDLE_SAVE_PAUSE: Duration = Duration::from_secs(30);
@@ -123,11 +123,14 @@ impl<'a> Runner<'a> {
         let app = block_in_place(|| App::new(sql, started))?;
         let tables = Tables::read(context, settings, &app).await?;
         status.set_unused_outputs(Some(joined(&app.unused_outputs)).filter(|it| !it.is_empty()));
-        let progress = point.into_progress(settings, &app, tables.hash);
+        let mut progress = point.into_progress(settings, &app, tables.hash);
         // The start of a new application is stored at once, so that it also begins there after a crash.
         block_in_place(|| files.save_progress(&progress))?;
-        let RecoveredEngine { engine, working, reached, checkpoint } =
+        let RecoveredEngine { engine, working, reached, checkpoint, is_exact } =
             block_in_place(|| recover_engine(files, settings, (&app, &tables.rows), &progress))?;
+        if !is_exact || reached < progress.repeatable_from {
+            progress.producer = None;
+        }
         checkpoint.iter().for_each(|(created, _)| status.set_checkpoint(*created));
         let positions = checkpoint.map(|(_, positions)| positions);
         let readers = app.inputs.iter().map(|input| {
@@ -179,6 +182,7 @@ impl<'a> Runner<'a> {
             delivered: progress.delivered,
             reads_again: is_restart,
             last_step: Instant::now(),
+            is_repeatable: true,
         };
         Ok(Runner {
             context,
@@ -334,10 +338,16 @@ impl<'a> Runner<'a> {
     /// Processes the rows of a step, and delivers the results.
     async fn process(
         &mut self,
-        InputStep { bound, rows, records, positions }: InputStep,
+        InputStep { bound, rows, records, positions, is_repeatable }: InputStep,
     ) -> Result<(), RunError> {
         // Results until then were delivered before a restart.
         let is_new = self.progress.delivered <= self.reached;
+        if !is_repeatable {
+            (self.progress.producer, self.progress.repeatable_from) = (None, bound);
+        } else if is_new && self.progress.producer.is_none() {
+            self.progress.producer = Some(rand::random());
+            self.save().await?;
+        }
         let rows = try_join_all(rows)
             .await
             .map_err(|_| RunError::App("converting records ended with a panic".to_owned()))?;
@@ -352,7 +362,7 @@ impl<'a> Runner<'a> {
             metrics.records.inc_by(records as u64);
             self.report(&results);
             self.last_results = self.app.outputs.iter().map(|it| results.count(it)).sum();
-            self.deliver(results).await?;
+            self.deliver(results, &positions).await?;
             (self.progress.delivered, self.progress.positions) = (bound, positions.clone());
             self.status.set_delivered(bound, engine.watermark().unwrap_or(to_signed(bound)));
         }
@@ -363,21 +373,41 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    async fn deliver(&mut self, mut results: Results) -> Result<(), RunError> {
+    /// The id under which a replay from these inputs has the same results for an output.
+    fn producer(&self, output: usize, inputs: &BTreeMap<String, Position>) -> Option<ProducerId> {
+        let mut transforms =
+            self.settings.sql.inputs.iter().filter_map(|it| it.processing.as_ref());
+        let has_function = transforms.any(|transform| transform.jq.is_none());
+        if has_function || self.app.outputs[output].relation.name == ERROR_STREAM {
+            return None;
+        }
+        let own = [self.progress.producer?, self.settings.created.0, output as u64];
+        let numbers = own.into_iter().chain(inputs.values().map(|input| input.stream));
+        Some(ProducerId::of(&[&Vec::from_iter(numbers.flat_map(u64::to_le_bytes))]))
+    }
+
+    async fn deliver(
+        &mut self,
+        mut results: Results,
+        inputs: &BTreeMap<String, Position>,
+    ) -> Result<(), RunError> {
         let (app, targets, status) =
             (Arc::clone(&self.app), Arc::clone(&self.targets), self.status);
         for (at, (output, target)) in app.outputs.iter().zip(targets.iter()).enumerate() {
-            // Results of other applications and outputs have other ids.
             let salt = XxHash64::oneshot(
                 self.progress.started.0,
                 format!("{}/{at}", self.settings.name).as_bytes(),
             );
-            let first_id = salt.wrapping_add(self.progress.results[at]);
+            let first = ResultNumber {
+                count: self.progress.results[at],
+                salt,
+                producer: self.producer(at, inputs),
+            };
             // The first ones can have been accepted before a restart.
             while self.progress.accepted[at] < results.count(output) {
                 let (app, row) = (Arc::clone(&app), self.progress.accepted[at]);
                 let convert = move || {
-                    let records = results.records_from(&app.outputs[at], row, first_id);
+                    let records = results.records_from(&app.outputs[at], row, first);
                     records.map(|records| (results, records))
                 };
                 let records;

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use analytics::Type;
+use model::UnixMillis;
+use resource_catalog::Application;
 use resources::analytics_app::{AnalyticsAppSpec, Checkpointing, SqlApp};
 use twox_hash::XxHash64;
 
@@ -12,6 +14,8 @@ use crate::progress::RestoreRequest;
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Settings {
     pub(crate) name: String,
+    /// A resource that is restored from a backup has a new time.
+    pub(crate) created: UnixMillis,
     pub(crate) sql: SqlApp,
     /// When this text changes, the application begins anew.
     pub(crate) reset_time: Option<String>,
@@ -38,16 +42,13 @@ pub(crate) struct SnapshotSettings {
 
 impl Settings {
     #[must_use]
-    pub(crate) fn new(
-        name: String,
-        spec: &AnalyticsAppSpec,
-        version: u64,
-        memory_bytes_max: usize,
-    ) -> Settings {
+    pub(crate) fn new(application: &Application, memory_bytes_max: usize) -> Settings {
+        let Application { name, created, spec, application_version: version, .. } = application;
         let mut tables = spec.sql.iter().flat_map(|sql| &sql.reference_data_sources).flatten();
         let restore = spec.snapshots.as_ref().and_then(|snapshots| snapshots.restore.as_ref());
         Settings {
-            name,
+            name: name.to_string(),
+            created: *created,
             sql: spec.sql.clone().unwrap_or_default(),
             reset_time: spec.reset_time.clone(),
             restore: restore.and_then(|it| {
@@ -59,7 +60,7 @@ impl Settings {
             allows_other_code: restore.is_some_and(|it| it.allow_non_restored_state == Some(true)),
             memory_bytes_max,
             checkpointing: spec.checkpointing.clone().unwrap_or_default(),
-            tables_version: tables.next().map(|_| version),
+            tables_version: tables.next().map(|_| *version),
         }
     }
 

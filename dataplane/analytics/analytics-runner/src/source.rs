@@ -20,6 +20,8 @@ const READ_BYTES_MAX: usize = 1 << 20;
 const COMPRESSED_BYTES_MAX: usize = 256 << 10;
 /// Results are delivered after each read, and should not wait for long.
 const READ_RECORDS_MAX: usize = 8_192;
+/// Time waits for a shard whose clock is at most this much behind, so that its records keep their order among all others.
+const CLOCK_LAG_MAX: Duration = Duration::from_secs(1);
 
 pub(crate) struct InputReader {
     catalog: Arc<dyn Catalog>,
@@ -60,6 +62,8 @@ struct InputShard {
     bound: UnixMillis,
     /// The shard is closed, and was read to its end.
     is_finished: bool,
+    /// Its next records may have a time before `bound`.
+    is_clock_behind: bool,
     /// The number of records that expired before they were read.
     expired: u64,
 }
@@ -185,6 +189,7 @@ impl InputReader {
                     waiting_bytes: 0,
                     bound: UnixMillis(0),
                     is_finished: false,
+                    is_clock_behind: false,
                     expired: 0,
                 };
                 self.shards.insert(shard.id, reader);
@@ -240,6 +245,11 @@ impl InputReader {
         self.shards.values().filter_map(|shard| shard.waiting.front().map(|(time, _)| *time)).min()
     }
 
+    /// True if a shard's next records may have a time before the last bound. A replay would put them in another order.
+    pub(crate) fn has_clock_behind(&self) -> bool {
+        self.shards.values().any(|shard| shard.is_clock_behind && !shard.is_finished)
+    }
+
     /// Returns the number of records that expired before they were read, and resets it.
     pub(crate) fn take_expired(&mut self) -> u64 {
         let shards = self.shards.values_mut().map(|shard| std::mem::take(&mut shard.expired));
@@ -272,8 +282,10 @@ impl InputShard {
             && (std::mem::take(&mut is_low)
                 || self.waiting.front().is_none_or(|it| self.bound <= it.0))
         {
-            // The shard answers after all writes that it received before. Later ones have a time from `now` on.
-            self.handle.checkpoint("").await?;
+            let time = self.handle.time_after_writes().await?;
+            let time = time.filter(|time| now.since(*time) <= CLOCK_LAG_MAX);
+            self.is_clock_behind = time.is_none();
+            let now = time.map_or(now, |time| time.min(now));
             let progress = self.handle.progress();
             let request = ReadRequest {
                 from: self.next,

@@ -36,6 +36,8 @@ pub(crate) struct InputStep {
     pub(crate) records: usize,
     /// The next records, by the name prefix of the input.
     pub(crate) positions: BTreeMap<String, Position>,
+    /// False if another run could get other rows, or these in another order.
+    pub(crate) is_repeatable: bool,
 }
 
 pub(crate) enum InputEvent {
@@ -60,6 +62,8 @@ pub(crate) struct StepReader {
     /// True after a restart, until it is known whether the records to read again still exist.
     pub(crate) reads_again: bool,
     pub(crate) last_step: Instant,
+    /// For the next step.
+    pub(crate) is_repeatable: bool,
 }
 
 /// The task of a [`StepReader`], which ends when this is dropped.
@@ -86,6 +90,7 @@ impl InputEvents {
             Ok(InputEvent::Step(later)) => {
                 step.rows.extend(later.rows);
                 step.records += later.records;
+                step.is_repeatable &= later.is_repeatable;
                 (step.bound, step.positions) = (later.bound, later.positions);
             }
             other => self.pending = other.ok(),
@@ -144,6 +149,7 @@ impl StepReader {
         let reads = self.readers.iter_mut().map(|reader| reader.read(now));
         let bounds = try_join_all(reads).await?;
         if std::mem::take(&mut self.reads_again) && self.readers.iter().any(|it| it.is_incomplete) {
+            self.is_repeatable = false;
             tracing::warn!(
                 application = self.application,
                 "records on which an SQL application depends have expired: its next results can differ"
@@ -165,6 +171,9 @@ impl StepReader {
         // After a clock was set back, records can be older than the last step. They would keep their shard from reading more.
         let has_old_records =
             self.readers.iter().filter_map(InputReader::earliest).any(|time| time < self.reached);
+        self.is_repeatable &= expired == 0
+            && !has_old_records
+            && !self.readers.iter().any(InputReader::has_clock_behind);
         Ok(if has_old_records { bound.max(UnixMillis(self.reached.0 + 1)) } else { bound })
     }
 
@@ -195,7 +204,14 @@ impl StepReader {
         let positions = positions
             .filter_map(|(input, reader)| Some((input.name_prefix.clone(), reader.position()?)));
         (self.reached, self.last_step) = (bound, Instant::now());
-        Ok(InputStep { bound, rows: vec![rows], records, positions: positions.collect() })
+        let is_repeatable = std::mem::replace(&mut self.is_repeatable, true);
+        Ok(InputStep {
+            bound,
+            rows: vec![rows],
+            records,
+            positions: positions.collect(),
+            is_repeatable,
+        })
     }
 }
 
@@ -210,6 +226,7 @@ mod tests {
             bound: UnixMillis(bound),
             rows: vec![oneshot::channel().1],
             records: 3,
+            is_repeatable: true,
             positions,
         }
     }

@@ -51,7 +51,7 @@ pub use operator::window::END_OF_INPUT;
 pub use output::{ERROR_STREAM, OutputFormat, RefusedRow, TableWriter, error_rows, error_stream};
 pub use plan::{
     Application, FlinkApplication, PLANNER_STACK_BYTES, ParseTypeError, PartitionKey, RESULT,
-    SinkConnector, TableSink, TableSource, plan, plan_flink,
+    ReplayStart, SinkConnector, TableSink, TableSource, plan, plan_flink,
 };
 pub use query::{
     Discovery, Member, PlannedQuery, QueryMode, QueryStream, UniqueNames, streams_of_query,

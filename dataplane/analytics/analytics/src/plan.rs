@@ -46,6 +46,7 @@ pub use flink::{
 pub(crate) use operators::Plan;
 pub use query::RESULT;
 pub(crate) use query::{NamedMembers, QueryPlan, plan_query};
+pub use replay::ReplayStart;
 use scope::{Scope, ScopeSource};
 
 /// An application that can run.

@@ -222,6 +222,7 @@ fn mirror(
     Ok(Mirror {
         client: mirror_client(settings, &context.environment())?,
         stream: settings.stream.clone(),
+        id: stream.uid.0,
         start: match settings.start {
             StartingPoint::Latest => kinesis_client::Start::Now,
             StartingPoint::Oldest => kinesis_client::Start::Oldest,

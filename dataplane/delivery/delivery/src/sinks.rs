@@ -69,7 +69,7 @@ pub(crate) fn open(
         }
         DestinationSettings::Iceberg(it) => Arc::new(IcebergSink::new(it, identity, environment)?),
         DestinationSettings::Stream(it) => {
-            Arc::new(StreamSink::new(it.name.clone(), Arc::clone(streams)))
+            Arc::new(StreamSink::new(it, identity, Arc::clone(streams)))
         }
         DestinationSettings::Function(_) => unreachable!("the engine calls functions itself"),
         DestinationSettings::Kafka => {

@@ -16,7 +16,7 @@ use resource_rules::delivery::Bucket;
 use resources::delivery_stream::{ObjectCompression, Objects};
 
 use crate::context::Context;
-use crate::destination::{Batch, BatchId, BatchOutcome};
+use crate::destination::{Batch, BatchId, BatchOutcome, StreamIdentity};
 use crate::engine::memory::Memory;
 use crate::engine::metrics::Metrics;
 use crate::engine::objects::ObjectOutput;
@@ -98,6 +98,18 @@ pub(crate) fn object_output(bucket: &TestBucket, objects: &Objects<'_>) -> Objec
         store: Arc::new(bucket.clone()),
         naming: Arc::new(naming),
         compression: ObjectCompression::Uncompressed,
+    }
+}
+
+pub(crate) fn identity(source: Option<&str>) -> StreamIdentity {
+    StreamIdentity {
+        arn: String::new(),
+        name: "flights".into(),
+        uid: 3,
+        source: source.map(str::to_owned),
+        iceberg_snapshots: 0,
+        snowflake_channels: 7,
+        is_repeatable: true,
     }
 }
 

@@ -104,6 +104,10 @@ pub enum Bug {
     TrustFirstAttempt,
     /// A gateway does not ask the closed ancestors of a shard for receipts.
     SkipAncestors,
+    /// After a numbered record has failed, a gateway goes on with the others of its request.
+    PassFailedRecord,
+    /// A gateway applies the high-water mark of an ancestor to records outside its range of hash keys.
+    IgnoreAncestorRange,
     /// Requests with the same id and different bodies have the same key.
     KeyWithoutBody,
     /// A shard takes a resend although it may have forgotten the receipt of the first send.

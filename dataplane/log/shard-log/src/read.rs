@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use model::{Offset, RequestPart, UnixMillis};
+use model::{NumberRange, Offset, RecordNumber, RequestPart, UnixMillis};
 use planted::{Bug, is_planted};
 use storage::Storage;
 
@@ -123,6 +123,15 @@ impl<S: Storage> Reader<S> {
             table.expire(now);
             table.find(part)
         })
+    }
+
+    /// The high-water marks that cover any number of the ranges, among the written entries.
+    #[must_use]
+    pub fn high_water_marks(&self, ranges: &[NumberRange]) -> Vec<RecordNumber> {
+        if ranges.is_empty() {
+            return Vec::new();
+        }
+        self.shared.receipts.with(|table| table.find_marks(ranges))
     }
 
     /// The encoded receipts of an entry, unless they are forgotten. The entry on disk may lack them, as in a pack.

@@ -2,6 +2,7 @@
 //!
 //! An entry has the receipts of its appends after its records, outside their encryption, so both become durable and are
 //! replicated together. Each receipt is the number of the entry's records that precede the append (4), and a [`RequestPart`].
+//! A high-water mark of a producer is among them as `u32::MAX` and a [`RecordNumber`].
 //!
 //! A log may *forget* receipts, but it knows the offset from which on it has all. It forgets them by their age, for lack of
 //! memory, and when an entry comes without them, as from an earlier version.
@@ -9,10 +10,11 @@
 use std::sync::Arc;
 
 use bytes::{Buf, BufMut};
-use model::{Offset, Receipt, RequestPart};
+use model::{NumberRange, Offset, Receipt, RecordNumber, RequestPart};
 
 mod budget;
 mod files;
+mod marks;
 mod table;
 
 pub use budget::ReceiptBudget;
@@ -41,11 +43,16 @@ pub struct FoundReceipts {
 pub struct EntryReceipts(Vec<u8>);
 
 impl EntryReceipts {
-    pub(crate) const RECEIPT_BYTES_MAX: usize = size_of::<u32>() + RequestPart::ENCODED_BYTES_MAX;
+    /// The most that an append with the numbers of so many producers adds.
+    pub(crate) const fn bytes_max(producers: usize) -> usize {
+        RequestPart::ENCODED_BYTES_MAX
+            + producers * RecordNumber::ENCODED_BYTES
+            + (1 + producers) * size_of::<u32>()
+    }
 
     #[must_use]
-    pub fn has_room(&self) -> bool {
-        self.0.len() + Self::RECEIPT_BYTES_MAX <= usize::from(u16::MAX)
+    pub fn has_room(&self, producers: usize) -> bool {
+        self.0.len() + Self::bytes_max(producers) <= usize::from(u16::MAX)
     }
 
     /// Adds the receipt of an append that follows `records_before` records of the entry.
@@ -54,16 +61,30 @@ impl EntryReceipts {
         part.encode(&mut self.0);
     }
 
+    /// Raises the high-water mark of a producer.
+    pub fn push_mark(&mut self, range: &NumberRange) {
+        self.0.put_u32_le(MARK_TAG);
+        range.mark().encode(&mut self.0);
+    }
+
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 }
 
-/// Returns the arguments of each [`EntryReceipts::push`].
-fn decode(mut bytes: &[u8]) -> impl Iterator<Item = (RequestPart, u32)> {
-    std::iter::from_fn(move || {
-        let records_before = bytes.try_get_u32_le().ok()?;
-        Some((RequestPart::decode(&mut bytes)?, records_before))
+const MARK_TAG: u32 = u32::MAX;
+const _: () = assert!(EntryReceipts::bytes_max(model::PRODUCERS_MAX) <= u16::MAX as usize);
+
+enum Item {
+    /// The arguments of [`EntryReceipts::push`].
+    Part(RequestPart, u32),
+    Mark(RecordNumber),
+}
+
+fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Item> {
+    std::iter::from_fn(move || match bytes.try_get_u32_le().ok()? {
+        MARK_TAG => RecordNumber::decode(&mut bytes).map(Item::Mark),
+        records_before => Some(Item::Part(RequestPart::decode(&mut bytes)?, records_before)),
     })
 }

@@ -35,7 +35,7 @@ impl RecordBuffer {
         if payload_bytes < OWN_BATCH_BYTES_MIN {
             return RecordBuffer { bytes: Vec::with_capacity(payload_bytes), ..Default::default() };
         }
-        let length = HEADER_BYTES + payload_bytes + EntryReceipts::RECEIPT_BYTES_MAX;
+        let length = HEADER_BYTES + payload_bytes + EntryReceipts::bytes_max(1);
         let mut bytes = Vec::<u8>::with_capacity(BLOCK_BYTES + padded(length));
         let address = bytes.as_ptr().addr();
         let start = padded(address) - address + HEADER_BYTES;
@@ -147,7 +147,7 @@ mod tests {
             let records = records(RecordBuffer::encoded_bytes("key", data_bytes), data_bytes);
             assert!(records.is_aligned());
             let address = records.payload().as_ptr();
-            let payload = records.into_payload(&[7; EntryReceipts::RECEIPT_BYTES_MAX]);
+            let payload = records.into_payload(&[7; EntryReceipts::bytes_max(1)]);
             assert_eq!(payload.buffer[HEADER_BYTES..].as_ptr(), address);
         }
     }

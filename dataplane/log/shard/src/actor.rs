@@ -203,6 +203,10 @@ impl<S: Storage> Actor<S> {
                     Write::Checkpoint { name, reply } => {
                         let _ = reply.send(self.open_machine().map(|it| it.checkpoint(&name)));
                     }
+                    Write::Time(reply) => {
+                        let _ =
+                            reply.send(self.open_machine().map(|_| Some(self.state.clock.now())));
+                    }
                     Write::SourcePosition(reply) => {
                         let _ =
                             reply.send(self.open_machine().map(|it| it.source_position().into()));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::{Offset, Receipt};
+use model::{Offset, Receipt, RecordNumber};
 pub use shard_log::OpenError;
 
 /// The reason why a shard refuses writes. The shard accepts writes again when the cause is gone.
@@ -58,6 +58,9 @@ pub enum AppendError {
     /// Another attempt of the request has stored some of the records, with these receipts. The caller appends the others again.
     #[error("another attempt of the request has stored records")]
     Duplicate(Vec<Receipt>),
+    /// These high-water marks cover some of the records. The caller appends the others again.
+    #[error("the producer has stored records before")]
+    Replayed(Vec<RecordNumber>),
     /// Only for the proxy of a remote shard, which has asked for receipts from an earlier offset on. This is the shard's end.
     #[error("the shard has forgotten receipts")]
     ReceiptsForgotten(Offset),

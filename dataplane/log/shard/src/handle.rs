@@ -5,7 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use model::{LogSizes, Offset, Receipt, RequestPart, TierStatus, UnixMillis};
+use model::{
+    LogSizes, NumberRange, Offset, ProducerId, Receipt, RecordNumber, RequestPart, Serial,
+    TierStatus, UnixMillis,
+};
 use shard_log::{Batch, LogId, LogSnapshot, Record, RecordBuffer};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
 use wire::{Deduplication, Leader};
@@ -148,10 +151,12 @@ pub struct ShardHandle {
     pub(crate) progress_requested: Option<Arc<Notify>>,
 }
 
+pub(crate) type TimeReply = oneshot::Sender<Result<Option<UnixMillis>, AppendError>>;
+
 /// A message to a shard's actor.
 #[derive(Debug)]
 pub(crate) enum Write {
-    /// Without records, it only asks a closed shard for receipts.
+    /// Without records, it only asks for receipts and high-water marks.
     Append {
         records: RecordBuffer,
         deduplication: Option<Deduplication>,
@@ -172,6 +177,7 @@ pub(crate) enum Write {
         lease: Lease,
     },
     SourcePosition(oneshot::Sender<Result<String, AppendError>>),
+    Time(TimeReply),
     Checkpoint {
         name: String,
         reply: oneshot::Sender<Result<Option<Offset>, AppendError>>,
@@ -203,8 +209,12 @@ pub(crate) struct Committed {
     pub(crate) machine: StateMachine,
 }
 
-fn first_send(part: RequestPart) -> Deduplication {
-    Deduplication { part, since: None, is_resend: false }
+fn first_send(part: Option<RequestPart>, numbers: Vec<NumberRange>) -> Option<Deduplication> {
+    (part.is_some() || !numbers.is_empty()).then(|| Deduplication {
+        part,
+        numbers,
+        ..Deduplication::default()
+    })
 }
 
 impl ShardHandle {
@@ -231,10 +241,11 @@ impl ShardHandle {
     /// # Panics
     /// When there are no records.
     pub async fn append(&self, records: RecordBuffer) -> Result<Appended, AppendError> {
-        self.append_once(records, None).await
+        self.append_once(records, None, Vec::new()).await
     }
 
-    /// The same as [`append`](Self::append), but fails with `Duplicate` if the shard has a receipt for any record of `part`.
+    /// The same as [`append`](Self::append), but fails with `Duplicate` if the shard has a receipt for any record of `part`,
+    /// and with `Replayed` if a high-water mark covers any of the `numbers`.
     ///
     /// # Errors
     /// See [`AppendError`].
@@ -245,21 +256,61 @@ impl ShardHandle {
         &self,
         records: RecordBuffer,
         part: Option<RequestPart>,
+        numbers: Vec<NumberRange>,
     ) -> Result<Appended, AppendError> {
         assert!(0 < records.record_count(), "an append has at least one record");
-        self.send_append(records, part.map(first_send)).await
+        self.send_append(records, first_send(part, numbers)).await
     }
 
-    /// Returns the receipts that a closed shard has for the records of `part`. There will be no further ones.
+    /// Returns the receipts for the records of `part`. If the shard `is_closed`, there will be no further ones.
     ///
     /// # Errors
-    /// The shard does not answer, or is not closed.
-    pub async fn final_receipts(&self, part: RequestPart) -> Result<Vec<Receipt>, AppendError> {
-        match self.send_append(RecordBuffer::default(), Some(first_send(part))).await {
+    /// The shard does not answer, or does not know yet that it is closed.
+    pub async fn receipts(
+        &self,
+        part: RequestPart,
+        is_closed: bool,
+    ) -> Result<Vec<Receipt>, AppendError> {
+        let lookup =
+            Deduplication { part: Some(part), may_be_open: !is_closed, ..Deduplication::default() };
+        match self.send_append(RecordBuffer::default(), Some(lookup)).await {
             Ok(_) | Err(AppendError::Closed) => Ok(Vec::new()),
             Err(AppendError::Duplicate(receipts)) => Ok(receipts),
             Err(error) => Err(error),
         }
+    }
+
+    /// Returns the high-water marks that a closed shard has for at most [`model::PRODUCERS_MAX`] producers.
+    ///
+    /// # Errors
+    /// The shard does not answer, or is not closed.
+    pub async fn final_marks(
+        &self,
+        producers: &[ProducerId],
+    ) -> Result<Vec<RecordNumber>, AppendError> {
+        let serial = Serial::default();
+        let all =
+            |&producer| NumberRange { first: RecordNumber { producer, serial }, last: serial };
+        match self
+            .send_append(
+                RecordBuffer::default(),
+                first_send(None, producers.iter().map(all).collect()),
+            )
+            .await
+        {
+            Ok(_) | Err(AppendError::Closed) => Ok(Vec::new()),
+            Err(AppendError::Replayed(marks)) => Ok(marks),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Waits for the writes that the shard has received, and returns a time of its clock. Later records have no earlier
+    /// time, unless that clock is set back. `None` from a pod with an earlier version.
+    ///
+    /// # Errors
+    /// `Unavailable`, when the shard does not respond.
+    pub async fn time_after_writes(&self) -> Result<Option<UnixMillis>, AppendError> {
+        self.ask_write(Write::Time).await
     }
 
     pub(crate) async fn send_append(

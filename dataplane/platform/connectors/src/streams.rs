@@ -3,6 +3,7 @@
 use std::pin::Pin;
 
 use bytes::Bytes;
+use model::RecordNumber;
 
 /// The limit of a request: what a shard accepts in a second.
 const PUT_BYTES_MAX: usize = 1 << 20;
@@ -13,6 +14,8 @@ pub struct StreamRecord {
     /// Selects the shard. It has 1 to 256 characters.
     pub partition_key: String,
     pub data: Bytes,
+    /// With a number, a record that is put again is stored once. Its producer has to follow rules for that.
+    pub number: Option<RecordNumber>,
 }
 
 /// Why a record was not put into a Stream. The text is a message for people.

@@ -1,6 +1,7 @@
 //! Copies the records of a stream to a [`Target`], and keeps the order of each partition key.
 //!
-//! The state is stored after the records that it covers. So a crash loses no record, but the last ones are copied again.
+//! The state is stored after the records that it covers. So a crash loses no record, but the last ones are sent again. Leat
+//! recognizes these by their numbers, which come from the source.
 
 use std::pin::pin;
 use std::sync::atomic::AtomicU64;
@@ -9,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use connectors::StreamRecord;
-use model::{Clock, SystemClock, UnixMillis, limits};
+use model::{Clock, ProducerId, RecordNumber, Serial, SystemClock, UnixMillis, limits};
 use processing::{UserRecord, user_records};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -93,6 +94,8 @@ pub struct Options<'a> {
     /// Has no effect if the state is about a stream of this name.
     pub start: Start,
     pub state: Option<State>,
+    /// Differs from the id of any other mirror into the target, and stays the same as long as the state.
+    pub id: u64,
     /// For records in transit. The mirror reads at least one shard at a time.
     pub memory_bytes: usize,
     /// False to end at the newest record.
@@ -112,7 +115,7 @@ pub async fn run(
     target: &mut impl Target,
     stop: impl Future<Output = ()>,
 ) -> anyhow::Result<()> {
-    let Options { stream, follows, progress, .. } = options;
+    let Options { stream, id, follows, progress, .. } = options;
     let stored = options.state.as_ref().and_then(|state| state.copied_until);
     progress.copied_until.store(stored.map_or(0, |it| it.0), Relaxed);
     let reading = || format!("read stream {stream} at {}", client.origin());
@@ -120,7 +123,7 @@ pub async fn run(
     target.save(&state).await?;
     let is_expiring = state.copied_until.is_none();
     let saved = (state.shards.clone(), Instant::now());
-    let mut writer = Writer { target, state, saved, retention, is_expiring, progress };
+    let mut writer = Writer { target, id, state, saved, retention, is_expiring, progress };
     writer.report();
     let (mut stop, mut round) = (pin!(stop), Round::after(Vec::new(), &mut reader));
     let result = loop {
@@ -203,6 +206,7 @@ impl Round {
 
 struct Writer<'a, T> {
     target: &'a mut T,
+    id: u64,
     state: State,
     /// The positions that were saved last, and when.
     saved: (Positions, Instant),
@@ -214,7 +218,11 @@ struct Writer<'a, T> {
 
 impl<T: Target> Writer<'_, T> {
     async fn write(&mut self, round: Round) -> anyhow::Result<()> {
-        let mut records = round.records.into_iter().flat_map(copies).peekable();
+        let State { stream, stream_created, start, .. } = &self.state;
+        let numbers =
+            [self.id, stream_created.0, start.unwrap_or_default().0].map(u64::to_le_bytes);
+        let source = ProducerId::of(&[stream.as_bytes(), numbers.as_flattened()]);
+        let mut records = round.records.into_iter().flat_map(|it| copies(it, source)).peekable();
         while records.peek().is_some() {
             let part: Vec<_> = records.by_ref().take(PUT_RECORDS_MAX).collect();
             self.target.put(&part).await?;
@@ -254,16 +262,22 @@ impl<T: Target> Writer<'_, T> {
 
 /// Splits a record of the Kinesis Producer Library. The target has other shards, and the KCL drops the parts whose keys
 /// do not belong to the shard of the whole.
-fn copies(record: Record) -> impl Iterator<Item = StreamRecord> {
-    let Record { partition_key, data, sequence_number, .. } = record;
-    let copy = move |UserRecord { partition_key, data }| {
+fn copies(record: Record, source: ProducerId) -> impl Iterator<Item = StreamRecord> {
+    let Record { shard, partition_key, data, sequence_number, .. } = record;
+    let producer = ProducerId::of(&[&source.0, shard.as_bytes()]);
+    let copy = move |(UserRecord { partition_key, data }, index)| {
+        let serial = Serial::of_sequence_number(&sequence_number, index);
         let key = String::from_utf8_lossy(&partition_key);
         // Streams with automatic distribution have records without a key.
         let key = if key.is_empty() { &*sequence_number } else { &key };
         let partition_key = key.chars().take(limits::PARTITION_KEY_CHARS_MAX).collect();
-        StreamRecord { partition_key, data }
+        StreamRecord {
+            partition_key,
+            data,
+            number: serial.map(|serial| RecordNumber { producer, serial }),
+        }
     };
-    user_records(partition_key.into(), data).into_iter().map(copy)
+    user_records(partition_key.into(), data).into_iter().zip(0..).map(copy)
 }
 
 #[cfg(test)]

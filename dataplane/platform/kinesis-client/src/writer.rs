@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use base64_simd::STANDARD;
 use http::StatusCode;
-use model::limits;
+use model::{RecordNumber, limits};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -43,6 +43,7 @@ impl NewRecord {
 
 struct Queued {
     record: NewRecord,
+    producer_number: Option<RecordNumber>,
     /// True after an attempt with an unknown outcome.
     may_be_stored: bool,
     is_written: bool,
@@ -96,8 +97,18 @@ impl StreamWriter {
 
     /// Adds a record to the queue. The caller limits the queue with [`StreamWriter::has_room`].
     pub fn push(&mut self, record: NewRecord) {
+        self.push_numbered(record, None);
+    }
+
+    /// Leat stores a record with a producer's number once, also if another writer has sent it.
+    pub fn push_numbered(&mut self, record: NewRecord, producer_number: Option<RecordNumber>) {
         self.queued_bytes += record.bytes();
-        self.queue.push(Queued { record, may_be_stored: false, is_written: false });
+        self.queue.push(Queued {
+            record,
+            producer_number,
+            may_be_stored: false,
+            is_written: false,
+        });
     }
 
     #[must_use]
@@ -198,7 +209,15 @@ impl StreamWriter {
             body += r#""},"#;
         }
         body.pop();
-        body + "]}"
+        body.push(']');
+        let numbers: Option<Vec<_>> =
+            batch.iter().map(|at| self.queue[*at].producer_number).collect();
+        if let Some(numbers) = numbers.filter(|_| self.client.is_leat()) {
+            let mut encoded = Vec::new();
+            numbers.iter().for_each(|number| number.encode(&mut encoded));
+            body += &format!(r#","LeatNumbers":"{}""#, STANDARD.encode_to_string(encoded));
+        }
+        body + "}"
     }
 
     /// Removes the written records from the queue. Returns the error of the first other one.
@@ -249,6 +268,7 @@ mod tests {
     fn batch(records: &[(&str, usize)], allows_equal_keys: bool) -> Vec<usize> {
         let queued = |(key, bytes): &(&str, usize)| Queued {
             record: NewRecord { key: (*key).to_owned(), data: vec![0; *bytes], number: 0 },
+            producer_number: None,
             may_be_stored: false,
             is_written: false,
         };

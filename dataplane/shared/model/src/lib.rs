@@ -19,6 +19,7 @@ mod names;
 mod offset;
 mod parallel_md5;
 mod plan;
+mod producer;
 pub mod quota;
 mod receipt;
 mod reshard;
@@ -39,6 +40,7 @@ pub use names::{
 };
 pub use offset::Offset;
 pub use plan::plan;
+pub use producer::{NumberRange, PRODUCERS_MAX, ProducerId, RecordNumber, Serial};
 pub use receipt::{Attempt, Positions, RECEIPT_WINDOW, Receipt, RequestKey, RequestPart};
 pub use reshard::{LogState, LogStates, ReshardStep};
 pub use scale::{Passed, ScaleLimits, ShardLoad, scale};

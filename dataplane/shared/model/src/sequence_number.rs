@@ -112,6 +112,12 @@ impl SequenceNumber {
         self.shard
     }
 
+    /// The [starting](Self::starting) number of the same shard.
+    #[must_use]
+    pub fn start_of_shard(self) -> SequenceNumber {
+        SequenceNumber::starting(self.shard, UnixMillis(self.created_seconds * 1_000))
+    }
+
     /// False if the number belongs to another shard, or to a shard of the same id that was created at another time.
     #[must_use]
     pub fn belongs_to(self, shard: ShardId, shard_created: UnixMillis) -> bool {

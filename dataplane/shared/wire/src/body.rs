@@ -1,7 +1,7 @@
 //! The parts that calls and replies share, and their encoding.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use model::{HashKey, Offset, Positions, Receipt, ShardId, UnixMillis};
+use model::{HashKey, Offset, Positions, Receipt, RecordNumber, ShardId, UnixMillis};
 
 /// Identifies a shard among all streams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -67,6 +67,8 @@ pub enum Refusal {
     Duplicate(Vec<Receipt>),
     /// The shard lacks receipts that the append relies on. It ends at this offset.
     ReceiptsForgotten(Offset),
+    /// These high-water marks cover some records of the append.
+    Replayed(Vec<RecordNumber>),
 }
 
 const REFUSAL_TEXT_BYTES_MAX: usize = 4096;
@@ -120,6 +122,11 @@ pub(crate) fn put_refusal(body: &mut BytesMut, refusal: &Refusal) {
             body.put_u8(11);
             body.put_u64_le(end.0);
         }
+        Refusal::Replayed(marks) => {
+            body.put_u8(12);
+            body.put_u16_le(u16::try_from(marks.len()).expect("an append has few producers"));
+            marks.iter().for_each(|mark| mark.encode(body));
+        }
     }
 }
 
@@ -138,6 +145,9 @@ pub(crate) fn get_refusal(body: &mut Bytes) -> Option<Refusal> {
             (0..get_u16(body)?).map(|_| get_receipt(body)).collect::<Option<_>>()?,
         ),
         11 => Refusal::ReceiptsForgotten(get_offset(body)?),
+        12 => Refusal::Replayed(
+            (0..get_u16(body)?).map(|_| RecordNumber::decode(body)).collect::<Option<_>>()?,
+        ),
         _ => return None,
     })
 }

@@ -4,7 +4,7 @@ use std::{iter, slice};
 
 use bytes::{Buf, BufMut, Bytes};
 use bytes_utils::SegmentedBuf;
-use model::{Offset, Passed, RequestPart, UnixMillis};
+use model::{NumberRange, Offset, PRODUCERS_MAX, Passed, RecordNumber, RequestPart, UnixMillis};
 
 use crate::body::{
     POD_BYTES_MAX, Refusal, ShardRef, get_bytes, get_hash_key, get_offset, get_shard, get_text,
@@ -25,7 +25,7 @@ pub enum Call {
         oldest: u16,
         newest: u16,
     },
-    /// Append records atomically. Without records, only ask a closed shard for receipts.
+    /// Append records atomically. Without records, only ask for receipts and high-water marks.
     Append {
         shard: ShardRef,
         record_count: u32,
@@ -61,6 +61,8 @@ pub enum Call {
         shard: ShardRef,
         name: String,
     },
+    /// Get the time of the shard's clock, after the writes that it has received. Later records have no earlier time.
+    GetTime(ShardRef),
     /// Store a checkpoint. Only the holder of the consumer's lease may.
     SetCheckpoint {
         shard: ShardRef,
@@ -132,14 +134,18 @@ pub enum Call {
 
 pub const SAMPLES_MAX: usize = 512;
 
-/// Asks a shard to refuse an append if it has a receipt for any of its records, and otherwise to keep one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Asks a shard to refuse an append if a receipt or a high-water mark covers any of its records, and otherwise to keep these.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Deduplication {
-    pub part: RequestPart,
+    pub part: Option<RequestPart>,
+    /// At most [`PRODUCERS_MAX`].
+    pub numbers: Vec<NumberRange>,
     /// An offset that the shard had reached before the first send. The shard refuses if it has forgotten later receipts.
     pub since: Option<Offset>,
     /// True if an earlier send may be stored.
     pub is_resend: bool,
+    /// For a call without records: true if a shard that is open may answer.
+    pub may_be_open: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -181,6 +187,7 @@ mod kind {
     pub(super) const PLAN_RESTORE: u8 = 25;
     pub(super) const LIST_FORMER_STREAMS: u8 = 26;
     pub(super) const APPEND_ONCE: u8 = 27;
+    pub(super) const GET_TIME: u8 = 28;
 }
 
 const BODY_BYTES: usize = 64 + RequestPart::ENCODED_BYTES_MAX;
@@ -191,7 +198,7 @@ impl Call {
     #[must_use]
     pub fn version(&self) -> u16 {
         match self {
-            Call::Append { deduplication: Some(_), .. } => RECEIPTS_VERSION,
+            Call::Append { deduplication: Some(_), .. } | Call::GetTime(_) => RECEIPTS_VERSION,
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
@@ -213,6 +220,10 @@ impl Call {
                 return Err(Refusal::ReceiptsForgotten(Offset::FIRST));
             }
             Call::Append { deduplication, .. } => *deduplication = None,
+            // It is answered after the earlier writes too.
+            Call::GetTime(shard) => {
+                return Ok(Call::Checkpoint { shard: *shard, name: String::new() });
+            }
             _ => return Err(Refusal::Failed(format!("{node} runs an older version of Leat"))),
         }
         Ok(self)
@@ -236,12 +247,9 @@ impl Call {
                 body
             }
             Call::Append { shard, record_count, records, deduplication } => {
-                let mut body = of(deduplication.map_or(kind::APPEND, |_| kind::APPEND_ONCE), shard);
-                if let Some(Deduplication { part, since, is_resend }) = deduplication {
-                    part.encode(&mut body);
-                    body.put_u64_le(since.map_or(u64::MAX, |since| since.0));
-                    body.put_u8(u8::from(*is_resend));
-                }
+                let mut body =
+                    of(deduplication.as_ref().map_or(kind::APPEND, |_| kind::APPEND_ONCE), shard);
+                deduplication.iter().for_each(|it| put_deduplication(&mut body, it));
                 body.put_u32_le(*record_count);
                 put_bytes_length(&mut body, records.len());
                 carried = slice::from_ref(records);
@@ -262,6 +270,7 @@ impl Call {
             }
             Call::StartOffset(shard) => of(kind::START_OFFSET, shard),
             Call::Follow(shard) => of(kind::FOLLOW, shard),
+            Call::GetTime(shard) => of(kind::GET_TIME, shard),
             Call::Claim { shard, consumer, holder, vacant_for } => {
                 let mut body = of(kind::CLAIM, shard);
                 put_bytes(&mut body, consumer.as_bytes());
@@ -348,17 +357,38 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::APPEND_ONCE).contains(&kind) {
+    if !(kind::HELLO..=kind::GET_TIME).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
     call.filter(|_| body.is_empty()).ok_or(DecodeError::Malformed(kind))
 }
 
+fn put_deduplication(body: &mut impl BufMut, deduplication: &Deduplication) {
+    let Deduplication { part, numbers, since, is_resend, may_be_open } = deduplication;
+    body.put_u8(u8::from(part.is_some()));
+    part.iter().for_each(|part| part.encode(body));
+    body.put_u16_le(u16::try_from(numbers.len()).expect("an append has few producers"));
+    for NumberRange { first, last } in numbers {
+        first.encode(body);
+        body.put_slice(&last.0);
+    }
+    body.put_u64_le(since.map_or(u64::MAX, |since| since.0));
+    body.put_slice(&[*is_resend, *may_be_open].map(u8::from));
+}
+
 fn get_deduplication(body: &mut Bytes) -> Option<Deduplication> {
-    let part = RequestPart::decode(body)?;
+    let part = if get_u8(body)? == 0 { None } else { Some(RequestPart::decode(body)?) };
+    let count = get_u16(body).filter(|count| usize::from(*count) <= PRODUCERS_MAX)?;
+    let range = |_| {
+        let mut range =
+            NumberRange { first: RecordNumber::decode(body)?, last: Default::default() };
+        body.try_copy_to_slice(&mut range.last.0).ok().map(|()| range)
+    };
+    let numbers = (0..count).map(range).collect::<Option<_>>()?;
     let since = Some(get_u64(body)?).filter(|since| *since != u64::MAX).map(Offset);
-    Some(Deduplication { part, since, is_resend: get_u8(body)? != 0 })
+    let (is_resend, may_be_open) = (get_u8(body)? != 0, get_u8(body)? != 0);
+    Some(Deduplication { part, numbers, since, is_resend, may_be_open })
 }
 
 fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
@@ -390,6 +420,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::OFFSET_AT => Call::OffsetAt { shard, timestamp: UnixMillis(get_u64(body)?) },
         kind::START_OFFSET => Call::StartOffset(shard),
         kind::FOLLOW => Call::Follow(shard),
+        kind::GET_TIME => Call::GetTime(shard),
         kind::SET_CHECKPOINT => {
             let (consumer, holder) = (get_text(body, CONSUMER_BYTES_MAX)?, get_u64(body)?);
             let name = get_text(body, CONSUMER_BYTES_MAX)?;

@@ -34,7 +34,7 @@ pub const TIER_VERSION: u16 = 4;
 pub const SOURCE_POSITION_VERSION: u16 = 5;
 /// The version that added [`Call::PlanRestore`] and [`Call::ListFormerStreams`].
 const RESTORE_VERSION: u16 = 6;
-/// The version that added [`Deduplication`], and receipts in the entries between replicas.
+/// The version that added [`Deduplication`], [`Call::GetTime`], and receipts in the entries between replicas.
 pub const RECEIPTS_VERSION: u16 = 7;
 pub const SOURCE_POSITION_BYTES_MAX: usize = 120 << 10;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.

@@ -49,6 +49,8 @@ pub enum Reply {
     },
     /// To `Checkpoint`; `None` if the checkpoint does not exist.
     Checkpoint(Option<Offset>),
+    /// To `GetTime`.
+    Time(UnixMillis),
     /// To `SourcePosition`; empty if none is stored.
     SourcePosition(String),
     /// To `PlanRestore`: the shards, origins and boundaries, as JSON of a stream's status.
@@ -135,6 +137,7 @@ mod kind {
     pub(super) const SOURCE_POSITION: u8 = 144;
     pub(super) const RESTORE_PLAN: u8 = 145;
     pub(super) const FORMER_STREAMS: u8 = 146;
+    pub(super) const TIME: u8 = 147;
 }
 
 const BODY_BYTES: usize = 64;
@@ -220,6 +223,11 @@ impl Reply {
             Reply::Claimed { is_wanted } => {
                 let mut body = frame(kind::CLAIMED);
                 body.put_u8(u8::from(*is_wanted));
+                body
+            }
+            Reply::Time(time) => {
+                let mut body = frame(kind::TIME);
+                body.put_u64_le(time.0);
                 body
             }
             Reply::Checkpoint(next) => {
@@ -308,7 +316,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::FORMER_STREAMS).contains(&kind) {
+    if !(kind::HELLO..=kind::TIME).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -346,6 +354,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::CLAIMED => Reply::Claimed { is_wanted: get_u8(body)? != 0 },
         kind::CHECKPOINT if body.is_empty() => Reply::Checkpoint(None),
         kind::CHECKPOINT => Reply::Checkpoint(Some(get_offset(body)?)),
+        kind::TIME => Reply::Time(UnixMillis(get_u64(body)?)),
         kind::SOURCE_POSITION => Reply::SourcePosition(get_text(body, SOURCE_POSITION_BYTES_MAX)?),
         kind::RESTORE_PLAN => Reply::RestorePlan(get_bytes(body)?),
         kind::FORMER_STREAMS => Reply::FormerStreams(get_bytes(body)?),

@@ -1,7 +1,7 @@
 use membership::Members;
 use model::{
-    HashKey, Offset, Passed, Positions, Receipt, RequestKey, RequestPart, ShardId, ShardLoad,
-    UnixMillis,
+    HashKey, Offset, Passed, Positions, ProducerId, Receipt, RecordNumber, RequestKey, RequestPart,
+    Serial, ShardId, ShardLoad, UnixMillis,
 };
 use proptest::prelude::*;
 
@@ -24,12 +24,24 @@ fn positions() -> impl Strategy<Value = Positions> {
 }
 
 fn deduplication() -> impl Strategy<Value = Deduplication> {
-    (any::<(u128, bool)>(), positions(), proptest::option::of(offset())).prop_map(
-        |((key, is_resend), positions, since)| {
-            let part = RequestPart { key: RequestKey(key), positions };
-            Deduplication { part, since, is_resend }
-        },
-    )
+    let part = (any::<u128>(), positions())
+        .prop_map(|(key, positions)| RequestPart { key: RequestKey(key), positions });
+    (proptest::option::of(part), numbers(), proptest::option::of(offset()), any::<[bool; 2]>())
+        .prop_map(|(part, numbers, since, [is_resend, may_be_open])| Deduplication {
+            part,
+            numbers: model::NumberRange::of_all(numbers.iter()),
+            since,
+            is_resend,
+            may_be_open,
+        })
+}
+
+fn numbers() -> impl Strategy<Value = Vec<RecordNumber>> {
+    let number = |(producer, serial)| RecordNumber {
+        producer: ProducerId([producer; 16]),
+        serial: Serial(serial),
+    };
+    proptest::collection::vec((0..3u8, any::<[u8; 32]>()).prop_map(number), 0..5)
 }
 
 fn receipt() -> impl Strategy<Value = Receipt> {
@@ -58,6 +70,7 @@ fn call() -> impl Strategy<Value = Call> {
             .prop_map(|(shard, at)| Call::OffsetAt { shard, timestamp: UnixMillis(at) }),
         shard().prop_map(Call::StartOffset),
         shard().prop_map(Call::Follow),
+        shard().prop_map(Call::GetTime),
         (shard(), text, any::<(u64, u64)>()).prop_map(|(shard, consumer, (holder, vacant_for))| {
             Call::Claim { shard, consumer, holder, vacant_for }
         }),
@@ -192,6 +205,8 @@ fn reply() -> impl Strategy<Value = Reply> {
         }),
         any::<bool>().prop_map(|is_wanted| Reply::Claimed { is_wanted }),
         proptest::option::of(offset()).prop_map(Reply::Checkpoint),
+        any::<u64>().prop_map(|time| Reply::Time(UnixMillis(time))),
+        numbers().prop_map(|marks| Reply::Refused(Refusal::Replayed(marks))),
         bytes().prop_map(Reply::RestorePlan),
         bytes().prop_map(Reply::FormerStreams),
         "\\PC{0,100}".prop_map(Reply::SourcePosition),

@@ -1,9 +1,10 @@
 //! After a reshard, an earlier attempt of a request may be stored in an ancestor of the shard that now owns its records.
+//! With automatic distribution it may be in any shard, because the turns have changed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use catalog::Stream;
+use catalog::{Distribution, Stream};
 use futures_util::future::join_all;
 use model::{
     Attempt, RECEIPT_WINDOW, Receipt, RequestPart, ShardId, ShardMap, ShardState, UnixMillis,
@@ -31,7 +32,14 @@ impl StreamsService {
         positions: &[usize],
     ) -> Vec<(ShardId, Receipt)> {
         let horizon = self.now().saturating_sub(RECEIPT_WINDOW + CLOSE_DELAY_MAX);
-        let ancestors = closed_since(&stream.shards, shards, horizon);
+        let mut ancestors = closed_since(&stream.shards, shards, horizon);
+        if attempt.is_retry && stream.settings.distribution == Distribution::Auto {
+            let owners = || stream.shards.owners().map(|shard| shard.id);
+            ancestors = closed_since(&stream.shards, owners(), horizon);
+            if !ancestors.is_empty() {
+                ancestors.extend(owners());
+            }
+        }
         if ancestors.is_empty() || is_planted(Bug::SkipAncestors) {
             return Vec::new();
         }
@@ -39,7 +47,8 @@ impl StreamsService {
         let wait = if attempt.is_retry { RETRY_WAIT_MAX } else { FIRST_WAIT_MAX };
         let ask = async |shard: ShardId| {
             let handle = self.options.shards.get(ShardKey { stream: stream.uid, shard })?;
-            let receipts = tokio::time::timeout(wait, handle.final_receipts(part)).await;
+            let is_closed = stream.shards.get(shard)?.state != ShardState::Open;
+            let receipts = tokio::time::timeout(wait, handle.receipts(part, is_closed)).await;
             Some(receipts.ok()?.ok()?.into_iter().map(move |receipt| (shard, receipt)))
         };
         let answers = join_all(ancestors.into_iter().map(ask)).await;
@@ -51,7 +60,7 @@ impl StreamsService {
 }
 
 /// The ancestors of `shards` that were closed at `horizon` or later.
-fn closed_since(
+pub(crate) fn closed_since(
     map: &ShardMap,
     shards: impl Iterator<Item = ShardId>,
     horizon: UnixMillis,

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use aws_protocol::ApiError;
 use aws_service::invalid_argument;
 use catalog::{Distribution, Stream};
-use model::{Attempt, HashKey};
+use model::{Attempt, HashKey, RecordNumber, RequestKey};
 
 use crate::service::StreamsService;
 
@@ -18,15 +18,24 @@ pub(crate) struct HashKeySource<'a> {
     /// The hash of the partition key.
     pub(crate) partition_key: Option<HashKey>,
     pub(crate) explicit_hash_key: Option<&'a str>,
-    /// For automatic distribution: one of the [`repeatable_hash_keys`].
-    pub(crate) repeatable: Option<HashKey>,
+    pub(crate) turn: Turn<'a>,
 }
 
-/// Hash keys for records whose producer chooses none, spread evenly over the hash ring. They are the same in all attempts of a
-/// request, whatever shards the stream has by then.
-pub fn repeatable_hash_keys(attempt: Attempt, count: usize) -> impl Iterator<Item = HashKey> {
-    let step = u128::MAX / count.max(1) as u128;
-    (0..count as u128).map(move |position| HashKey(attempt.key.0.wrapping_add(step * position)))
+/// What selects the shard of a record with automatic distribution.
+#[derive(Clone, Copy)]
+pub(crate) enum Turn<'a> {
+    /// The number of earlier records in this process.
+    Next,
+    /// The record's position in its request. All attempts reach the same shards, unless a reshard comes between them.
+    InRequest(RequestKey, usize),
+    /// The record has the same hash key in each request, as high-water marks demand.
+    Numbered(&'a RecordNumber),
+}
+
+impl Turn<'_> {
+    pub(crate) fn of(attempt: Option<Attempt>, position: usize) -> Turn<'static> {
+        attempt.map_or(Turn::Next, |attempt| Turn::InRequest(attempt.key, position))
+    }
 }
 
 impl StreamsService {
@@ -39,7 +48,7 @@ impl StreamsService {
         missing: impl FnOnce(),
     ) -> Result<HashKey, ApiError> {
         match (stream.settings.distribution, source.explicit_hash_key, source.partition_key) {
-            (Distribution::Auto, ..) => Ok(source.repeatable.unwrap_or_else(|| self.next_hash_key(stream))),
+            (Distribution::Auto, ..) => Ok(self.automatic_hash_key(stream, source.turn)),
             (Distribution::UserPartitionKey, _, None) => {
                 missing();
                 Ok(HashKey::MIN)
@@ -56,8 +65,14 @@ impl StreamsService {
     /// The hash key for a record of a stream with automatic distribution. The shards take turns, so that all receive
     /// the same number of records. Within a shard, the hash keys are distributed evenly, so that a split by load
     /// divides the shard in the middle.
-    fn next_hash_key(&self, stream: &Stream) -> HashKey {
-        let turn = self.turns.fetch_add(1, Ordering::Relaxed);
+    fn automatic_hash_key(&self, stream: &Stream, turn: Turn<'_>) -> HashKey {
+        let turn = match turn {
+            Turn::Next => self.turns.fetch_add(1, Ordering::Relaxed),
+            Turn::InRequest(key, position) => (key.0 as usize >> 1) + position,
+            Turn::Numbered(it) => {
+                return HashKey(RequestKey::of(&[&it.producer.0, &it.serial.0]).0);
+            }
+        };
         let mut owners = stream.shards.owners();
         let at = turn % owners.len().max(1);
         let Some(range) = owners.nth(at).map(|shard| shard.range) else {

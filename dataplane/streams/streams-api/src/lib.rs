@@ -15,8 +15,10 @@ mod encryption_ops;
 mod errors;
 mod event_memory;
 mod feed;
+mod inherited_marks;
 mod inspection;
 mod load_counters;
+mod mark_cache;
 mod metrics;
 mod mode;
 mod monitoring;
@@ -37,7 +39,6 @@ mod target;
 mod token;
 
 pub use data_keys::set_master_key;
-pub use distribution::repeatable_hash_keys;
 pub use inspection::{INSPECTION, InspectionService, visit_replies};
 pub use load_counters::LoadCounters;
 pub use metrics::Metrics;

@@ -47,6 +47,7 @@ pub struct Metrics {
     seconds: Family<OperationLabels, Histogram>,
     errors: Family<ErrorLabels, Counter>,
     unchecked_writes: Counter,
+    replayed_records: Counter,
     incoming_bytes: ByStream,
     incoming_records: ByStream,
     put_record_success: ByStream,
@@ -102,6 +103,12 @@ impl Metrics {
             "Requests that counted as new, because a recently closed shard did not answer",
             unchecked_writes.clone(),
         );
+        let replayed_records = Counter::default();
+        registry.register(
+            "leat_api_replayed_records",
+            "Records that one of Leat's writers sent again after a crash, and that were skipped",
+            replayed_records.clone(),
+        );
         let registry = registry.sub_registry_with_prefix("aws_kinesis");
         let events_behind = Family::default();
         registry.register(
@@ -119,6 +126,7 @@ impl Metrics {
             seconds,
             errors,
             unchecked_writes,
+            replayed_records,
             events_behind,
             by_shard,
             incoming_bytes: add("IncomingBytes", "Bytes of data and partition keys written"),
@@ -168,6 +176,10 @@ impl Metrics {
 
     pub(crate) fn count_unchecked_write(&self) {
         self.unchecked_writes.inc();
+    }
+
+    pub(crate) fn count_replayed_record(&self) {
+        self.replayed_records.inc();
     }
 
     pub(crate) fn observe_call(

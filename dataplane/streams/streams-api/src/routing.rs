@@ -5,9 +5,10 @@
 //! partition key stay in order.
 //!
 //! A shard refuses an append if another attempt of the request has stored any of its records. These records get the results
-//! of that attempt, and the others are appended again.
+//! of that attempt, and the others are appended again. The same holds for [numbered](model::RecordNumber) records that a
+//! high-water mark covers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,8 @@ use aws_service::internal;
 use catalog::{DataKey, Mode, RecordLimits, ShardMetric, Stream};
 use futures_util::future::join_all;
 use model::{
-    Attempt, HashKey, Positions, Receipt, RequestPart, SequenceNumber, ShardId, StreamName, limits,
+    Attempt, HashKey, HashKeyRange, NumberRange, Positions, Receipt, RecordNumber, RequestPart,
+    SequenceNumber, ShardId, StreamName, limits,
 };
 use planted::{Bug, is_planted};
 use shard::{AppendError, Appended, ShardKey, Unavailable};
@@ -25,6 +27,7 @@ use shard_log::RecordBuffer;
 use tokio::time::Instant;
 
 use crate::errors::{self, STREAM};
+use crate::mark_cache::InheritedMark;
 use crate::service::StreamsService;
 
 /// The longest time that a record waits for a child shard to open.
@@ -40,9 +43,10 @@ pub struct NewRecord<'a> {
     /// Stored with the record. It can be empty.
     pub partition_key: &'a str,
     pub data: &'a Blob<'a>,
+    pub number: Option<&'a RecordNumber>,
 }
 
-/// The position of a stored record.
+/// The position of a stored record. One that a high-water mark covers has the first number of its shard.
 #[derive(Clone, Debug)]
 pub struct StoredRecord {
     pub shard: ShardId,
@@ -75,6 +79,10 @@ impl Request<'_> {
             buffer.push_with(partition_key, data.byte_count(), |payload| data.append_to(payload));
         }
         buffer
+    }
+
+    fn numbers(&self, indices: &[usize]) -> impl Iterator<Item = &RecordNumber> {
+        indices.iter().filter_map(|at| self.records[*at].number)
     }
 
     fn part(&self, indices: &[usize]) -> Option<RequestPart> {
@@ -119,6 +127,10 @@ impl PutResults {
         self.store(stream, shard, positions.iter(), Appended { first, timestamp });
     }
 
+    fn first_error(&self) -> Option<ApiError> {
+        self.0.iter().find_map(|result| result.as_ref()?.as_ref().err()).cloned()
+    }
+
     fn fail(&mut self, indices: &[usize], error: &ApiError) {
         indices.iter().for_each(|at| self.0[*at] = Some(Err(error.clone())));
     }
@@ -143,7 +155,7 @@ impl StreamsService {
     }
 
     /// The same as [`put`](Self::put), but records that another attempt has stored get its results. All attempts must have
-    /// the same hash keys.
+    /// the same hash keys, unless the stream has automatic distribution.
     ///
     /// # Errors
     /// As `put`.
@@ -156,27 +168,31 @@ impl StreamsService {
         let deadline = Instant::now() + RESHARD_WAIT_MAX;
         let attempt = attempt.filter(|_| records.len() <= Positions::LIMIT);
         let mut results = PutResults::new(records.len());
+        let has_numbers = records.iter().any(|record| record.number.is_some());
         let mut waiting: Vec<usize> = (0..records.len()).collect();
         loop {
             let stream = self.serving_stream(name)?;
             let mut by_shard = route(&stream, records, &waiting).ok_or_else(|| {
                 internal(&"the shards of an active stream do not cover the hash ring")
             })?;
+            let request = Request { stream: &stream, records, attempt };
             if let Some(attempt) = attempt {
                 let shards = by_shard.keys().copied();
                 let receipts = self.ask_ancestors(&stream, shards, attempt, &waiting).await;
                 receipts.iter().for_each(|(shard, it)| results.accept(&stream, *shard, it));
-                by_shard.retain(|_, indices| {
-                    indices.retain(|at| receipts.is_empty() || results.is_open(*at));
-                    !indices.is_empty()
-                });
             }
+            if has_numbers {
+                self.skip_inherited(request, &by_shard, &mut results).await;
+            }
+            by_shard.retain(|_, indices| {
+                indices.retain(|at| results.is_open(*at));
+                !indices.is_empty()
+            });
             // The catalog can list a shard shortly before it runs.
             let handle = |shard: &ShardId| {
                 self.options.shards.get(ShardKey { stream: stream.uid, shard: *shard })
             };
             let is_starting = by_shard.keys().any(|shard| handle(shard).is_none());
-            let request = Request { stream: &stream, records, attempt };
             // The records of all shards are encoded before any are sent, so that each log thread wakes up only once.
             let appends = by_shard.iter().map(|(shard, indices)| {
                 let buffer = request.encode(&indices[..first_part(&stream, records, indices)]);
@@ -192,6 +208,12 @@ impl StreamsService {
                         Err(AppendError::Duplicate(receipts)) => {
                             receipts.iter().for_each(|it| results.accept(&stream, shard, it));
                         }
+                        Err(AppendError::Replayed(marks)) => {
+                            let marks = Vec::from_iter(
+                                marks.into_iter().map(|it| (HashKeyRange::RING, it)),
+                            );
+                            self.skip_covered(request, shard, indices, &marks, &mut results);
+                        }
                         Err(AppendError::Closed) => without_shard = Some(&records[indices[0]]),
                         Err(error) => {
                             results.fail(indices, &self.append_error(shard, name, &error))
@@ -200,7 +222,13 @@ impl StreamsService {
                 }
             }
             waiting.retain(|at| results.is_open(*at));
-            if let Some(record) = without_shard {
+            // After a merge, a later record would raise the mark of the shard that has to store the failed one.
+            if has_numbers
+                && !is_planted(Bug::PassFailedRecord)
+                && let Some(error) = results.first_error()
+            {
+                results.fail(&mem::take(&mut waiting), &error);
+            } else if let Some(record) = without_shard {
                 let until = if is_starting { Instant::now() + START_PAUSE } else { deadline };
                 let has_moved = self.wait_for_reshard(name, &stream, record, until).await;
                 if !has_moved && deadline <= Instant::now() {
@@ -212,6 +240,52 @@ impl StreamsService {
             }
             if waiting.is_empty() {
                 return Ok(results.0.into_iter().map(|it| it.expect("no record waits")).collect());
+            }
+        }
+    }
+
+    /// Skips the records that the marks of ancestors cover.
+    async fn skip_inherited(
+        &self,
+        request: Request<'_>,
+        by_shard: &BTreeMap<ShardId, Vec<usize>>,
+        results: &mut PutResults,
+    ) {
+        let has_parent =
+            |shard| request.stream.shards.get(shard).is_some_and(|it| it.parent.is_some());
+        let children = by_shard.iter().filter(|(shard, _)| has_parent(**shard));
+        let lookups = children.map(async |(shard, indices)| {
+            let mut producers = BTreeSet::new();
+            producers.extend(request.numbers(indices).map(|it| it.producer));
+            (*shard, indices, self.inherited_marks(request.stream, *shard, producers).await)
+        });
+        for (shard, indices, marks) in join_all(lookups).await {
+            self.skip_covered(request, shard, indices, &marks, results);
+        }
+    }
+
+    fn skip_covered(
+        &self,
+        request: Request<'_>,
+        shard: ShardId,
+        indices: &[usize],
+        marks: &[InheritedMark],
+        results: &mut PutResults,
+    ) {
+        let created =
+            request.stream.shards.get(shard).map_or(request.stream.created, |it| it.created);
+        for &at in indices {
+            let NewRecord { hash_key, number: Some(number), .. } = request.records[at] else {
+                continue;
+            };
+            let covers = |(range, mark): &InheritedMark| {
+                mark.covers(number)
+                    && (range.contains(hash_key) || is_planted(Bug::IgnoreAncestorRange))
+            };
+            if results.is_open(at) && marks.iter().any(covers) {
+                let sequence_number = SequenceNumber::starting(shard, created);
+                results.0[at] = Some(Ok(StoredRecord { shard, sequence_number }));
+                self.options.metrics.count_replayed_record();
             }
         }
     }
@@ -279,7 +353,13 @@ impl StreamsService {
         let size: usize = records.map(NewRecord::bytes).sum();
         let count = buffer.record_count();
         let metrics = &self.options.metrics;
-        let appended = handle.append_once(buffer, request.part(indices)).await?;
+        let appended = handle
+            .append_once(
+                buffer,
+                request.part(indices),
+                NumberRange::of_all(request.numbers(indices)),
+            )
+            .await?;
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingBytes, size as u64);
         metrics.count_shard_metric(stream, shard, ShardMetric::IncomingRecords, u64::from(count));
         Ok(appended)
@@ -318,6 +398,7 @@ impl StreamsService {
             | AppendError::TooManyConsumers
             | AppendError::NotHeld
             | AppendError::Duplicate(_)
+            | AppendError::Replayed(_)
             | AppendError::ReceiptsForgotten(_) => internal(error),
         }
     }

@@ -14,6 +14,7 @@ use shard::{ShardHandle, ShardKey, Shards, Unavailable};
 use crate::errors::{self, STREAM};
 use crate::feed::Feeds;
 use crate::load_counters::LoadCounters;
+use crate::mark_cache::MarkCache;
 use crate::metrics::Metrics;
 use crate::resource::{account_of_request, stream_resource};
 use crate::search::Search;
@@ -71,6 +72,7 @@ pub struct StreamsService {
     pub(crate) subscriptions: Subscriptions,
     /// Counts records without a partition key, which the shards receive in turn.
     pub(crate) turns: Arc<AtomicUsize>,
+    pub(crate) marks: MarkCache,
     changes: Arc<Changes>,
 }
 
@@ -81,6 +83,7 @@ impl StreamsService {
             feeds: Feeds::new(options.event_bytes_max),
             subscriptions: Subscriptions::new(),
             turns: Arc::default(),
+            marks: MarkCache::default(),
             changes: Arc::new(Changes::new(STREAM)),
             options: Arc::new(options),
             search: None,

@@ -64,6 +64,7 @@ impl Sender<'_> {
             let (now, later) = left.split_at(same.count());
             if let Some(stream) = &first.receivers.stream {
                 let record = |message: &Message| StreamRecord {
+                    number: None,
                     partition_key: self.video_stream.to_owned(),
                     data: Bytes::copy_from_slice(&message.record),
                 };

@@ -10,12 +10,13 @@ use tokio::time::sleep;
 use super::random::{KINDS_KEEPING_RECEIPTS, inject_only, random_setup};
 use crate::cluster::{Cluster, FAILOVER_MAX, RECOVERY_MAX, SHARD, three_or_five};
 use crate::network::GATEWAYS;
+use crate::numbered_writer::run_numbered_writer;
 use crate::pod::Pod;
 use crate::run::{below, ensure, millis, per_mille, pick, seconds, until, up_to, within};
 use crate::sdk::{SdkCall, run_sdk};
 use crate::setup::Setup;
 
-/// Two SDKs write during random faults, reshards, throttling and packing.
+/// Two SDKs and a writer with numbers write during random faults, reshards, throttling and packing.
 pub(super) async fn random_retries() {
     let Setup { receipt_bytes_max, stores_receipts, .. } = Setup::idle(1);
     let pack_delay = pick(&[None, Some(Duration::ZERO)]);
@@ -26,15 +27,45 @@ pub(super) async fn random_retries() {
     if per_mille(500) {
         cluster.api_server.edit(|spec| spec.limits = Some(Limits::Aws));
     }
-    let gateways = cluster.gateways.clone();
-    cluster.clients.history().may_repeat =
-        Some(Box::new(move || gateways.iter().any(|it| it.has_unchecked_writes())));
+    start_numbered_writer(&cluster, millis(100), 4);
     for _ in 0..2 {
         let sdk = run_sdk(cluster.clients.clone(), cluster.gateways.clone(), millis(100));
         cluster.client_tasks.borrow_mut().push(spawn_local(sdk));
     }
     cluster.reshard_and_change_key(seconds(8));
     inject_only(cluster.clone(), KINDS_KEEPING_RECEIPTS).await;
+    cluster.verify().await;
+}
+
+fn start_numbered_writer(cluster: &Cluster, interval: Duration, records_max: usize) {
+    let gateways = cluster.gateways.clone();
+    cluster.clients.history().may_repeat =
+        Some(Box::new(move || gateways.iter().any(|it| it.has_unchecked_writes())));
+    let writer = run_numbered_writer(
+        cluster.clients.clone(),
+        cluster.gateways.clone(),
+        interval,
+        records_max,
+    );
+    cluster.client_tasks.borrow_mut().push(spawn_local(writer));
+}
+
+async fn reshard_to(cluster: &Cluster, shards: u32) {
+    cluster.api_server.reshard(shards);
+    let has_shards = || cluster.api_server.latest().stream.shards.owners().len() == shards as usize;
+    until(RECOVERY_MAX, "the reshard", has_shards).await;
+    cluster.until_settled().await;
+}
+
+/// The shards throttle a writer with numbers while they are split and merged. So each has stored its records up to another number.
+pub(super) async fn replayed_during_reshards() {
+    let cluster = Cluster::start(Setup::idle(pick(&[1, 3]))).await;
+    cluster.api_server.edit(|spec| spec.limits = Some(Limits::Aws));
+    start_numbered_writer(&cluster, millis(2), 300);
+    for shards in [2, 1, 2, 1] {
+        reshard_to(&cluster, shards).await;
+        sleep(up_to(seconds(1))).await;
+    }
     cluster.verify().await;
 }
 
@@ -156,11 +187,7 @@ pub(super) async fn late_first_attempt() {
     cluster.api_server.edit(|spec| spec.limits = Some(Limits::Aws));
     let calls: Vec<_> = (0..6).map(|_| SdkCall::new(&cluster.clients, 500, 8)).collect();
     for (shards, is_retry) in [(1, true), (2, true), (1, false)] {
-        cluster.api_server.reshard(shards);
-        let has_shards =
-            || cluster.api_server.latest().stream.shards.owners().len() == shards as usize;
-        until(RECOVERY_MAX, "the reshard", has_shards).await;
-        cluster.until_settled().await;
+        reshard_to(&cluster, shards).await;
         let attempts = calls.iter().chain(&calls);
         let attempts = attempts.map(|call| call.clone().attempt(pick(&cluster.gateways), is_retry));
         let counts = join_all(attempts).await;

@@ -1,6 +1,6 @@
 //! `leat put` and `leat tail`.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::time::Duration;
@@ -68,10 +68,7 @@ fn put_and_tail_flights(is_killed: bool) {
     tail.kill().unwrap();
     tail.wait().unwrap();
     assert!(by_carrier(followed.unwrap().lines()) == by_carrier(stored.lines()));
-    // A kill can lose a response, and the records of that request are then written again.
-    let mut seen = HashSet::new();
-    let flights = stored.lines().filter(|flight| seen.insert(*flight) || !is_killed);
-    assert!(by_carrier(flights) == by_carrier(lines[1..].iter().copied()));
+    assert!(by_carrier(stored.lines()) == by_carrier(lines[1..].iter().copied()));
 }
 
 #[test]
@@ -80,7 +77,7 @@ fn flights_come_back_whole_and_in_order_across_reshards_and_restarts() {
 }
 
 #[test]
-fn no_flight_is_lost_when_the_server_is_killed() {
+fn no_flight_is_lost_or_repeated_when_the_server_is_killed() {
     put_and_tail_flights(true);
 }
 

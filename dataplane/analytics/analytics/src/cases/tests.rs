@@ -127,7 +127,7 @@ fn results_are_the_same_after_a_restart_without_a_checkpoint() {
         // A few restarts of each case are enough.
         for (_, record) in prepared.records.iter().step_by(1 + prepared.records.len() / 4) {
             let restart = record.time + 1;
-            let start = prepared.application.replay_start(restart);
+            let start = prepared.application.replay_start(restart).map(|it| it.time);
             let results =
                 |from| results_after(&prepared, from, restart, last + 100 * 3_600_000).join("\n");
             assert_eq!(results(start.unwrap_or(i64::MIN)), results(i64::MIN), "{}", case.id);

@@ -5,19 +5,26 @@ use crate::expression::Node;
 use crate::operator::over::Extent;
 use crate::operator::window;
 
+#[derive(Clone, Copy, Debug)]
+pub struct ReplayStart {
+    pub time: i64,
+    /// False if the last digits of floating-point sums can differ, because sliding windows add in another order.
+    pub is_exact: bool,
+}
+
 impl Application {
     /// The time from which the application must read its inputs again after a restart, so that its results are right from
     /// `time` on. `None` if they depend on all earlier rows.
     #[must_use]
-    pub fn replay_start(&self, time: i64) -> Option<i64> {
-        let mut starts = vec![time; self.relations.len()];
+    pub fn replay_start(&self, time: i64) -> Option<ReplayStart> {
+        let (mut starts, mut is_exact) = (vec![time; self.relations.len()], true);
         // A stream comes after those from which its rows come, so that its own start is known first here.
         for target in self.order().into_iter().rev() {
             for pump in self.pumps.iter().filter(|pump| pump.target == target) {
-                pump.plan.replay(starts[target], &mut starts)?;
+                pump.plan.replay(starts[target], &mut starts, &mut is_exact)?;
             }
         }
-        starts.into_iter().min()
+        Some(ReplayStart { time: starts.into_iter().min()?, is_exact })
     }
 }
 
@@ -39,7 +46,7 @@ impl Plan {
 
     /// Moves the starts of the streams that the query reads, so that its rows from `from` on are right. Returns `None` if they
     /// depend on all earlier rows.
-    fn replay(&self, from: i64, starts: &mut [i64]) -> Option<()> {
+    fn replay(&self, from: i64, starts: &mut [i64], is_exact: &mut bool) -> Option<()> {
         // The last window before `from` can end there.
         let last = from.saturating_sub(1);
         let (input, from) = match self {
@@ -48,13 +55,13 @@ impl Plan {
                 return Some(());
             }
             Plan::Union(inputs) => {
-                return inputs.iter().try_for_each(|input| input.replay(from, starts));
+                return inputs.iter().try_for_each(|input| input.replay(from, starts, is_exact));
             }
             Plan::Join { inputs, sides, .. } => {
                 // A row without a match is returned at the end of its window, and its partner can be as much earlier.
                 let lengths = sides.each_ref().map(|side| length(side.window));
                 let from = from.saturating_sub(lengths[0]?).saturating_sub(lengths[1]?);
-                return inputs.iter().try_for_each(|input| input.replay(from, starts));
+                return inputs.iter().try_for_each(|input| input.replay(from, starts, is_exact));
             }
             Plan::Filter { input, .. }
             | Plan::Project { input, time: None, .. }
@@ -65,6 +72,7 @@ impl Plan {
             }
             Plan::Sort { input, time_key, .. } => (input, window::start(time_key, last)?),
             Plan::Over { input, frames, .. } => {
+                *is_exact = false;
                 let lengths = frames.iter().map(|frame| length(frame.extent));
                 let longest = lengths.collect::<Option<Vec<i64>>>()?.into_iter().max();
                 (input, from.saturating_sub(longest.unwrap_or(0)))
@@ -94,7 +102,7 @@ impl Plan {
             | Plan::Hotspots { .. }
             | Plan::Forest { .. } => return None,
         };
-        input.replay(from, starts)
+        input.replay(from, starts, is_exact)
     }
 }
 

@@ -121,6 +121,7 @@ impl Copier<'_> {
             stream: &self.mirror.stream,
             start: self.mirror.start,
             state,
+            id: self.mirror.id,
             memory_bytes: memory.allowance(),
             follows: true,
             retries_forever: false,

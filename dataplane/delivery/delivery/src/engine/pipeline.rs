@@ -55,6 +55,8 @@ pub(crate) struct Mirror {
     pub(crate) client: kinesis_client::Client,
     pub(crate) stream: String,
     pub(crate) start: kinesis_client::Start,
+    /// The uid of the delivery stream.
+    pub(crate) id: u64,
     pub(crate) metrics: MirrorMetrics,
 }
 

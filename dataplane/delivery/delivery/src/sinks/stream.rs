@@ -3,6 +3,8 @@
 //! Records with the same partition key stay in order, unless the Stream is resharded between two attempts:
 //! failed records are put again before any later ones.
 
+mod numbering;
+
 use std::ops::Range;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,9 +13,11 @@ use std::time::Duration;
 use connectors::{StreamError, StreamRecord, Streams, records_per_request};
 use delivery_core::objects::search::record_id;
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
-use model::{DeliveryRecord, limits};
+use model::{DeliveryRecord, Origin, RecordNumber, limits};
+use resource_rules::delivery::StreamSettings;
 
-use crate::destination::{Batch, BatchOutcome, Failure, Sink};
+use crate::destination::{Batch, BatchOutcome, Failure, Sink, StreamIdentity};
+use numbering::Numbering;
 
 /// The pause before records are put again into a shard at its limit, up to `BUSY_TIMES_MAX` times.
 const BUSY_PAUSE: Duration = Duration::from_millis(200);
@@ -22,25 +26,32 @@ const BUSY_TIMES_MAX: u32 = 150;
 pub(crate) struct StreamSink {
     name: String,
     streams: Arc<dyn Streams>,
+    numbering: Numbering,
 }
 
 impl StreamSink {
     #[must_use]
-    pub(crate) fn new(name: String, streams: Arc<dyn Streams>) -> StreamSink {
-        StreamSink { name, streams }
+    pub(crate) fn new(
+        settings: &StreamSettings,
+        identity: &StreamIdentity,
+        streams: Arc<dyn Streams>,
+    ) -> StreamSink {
+        let numbering = Numbering::new(identity, settings.partition_key_query.as_deref());
+        StreamSink { name: settings.name.clone(), streams, numbering }
     }
 
     async fn attempt(&self, batch: &Batch) -> BatchOutcome {
-        let mut attempt = BatchOutcome::default();
+        let (mut attempt, number) = (BatchOutcome::default(), self.numbering.begin(batch));
         for part in parts(&batch.records) {
             let end = part.end;
-            self.put_part(&batch.records, part, &mut attempt).await;
+            self.put_part(&batch.records, part, &number, &mut attempt).await;
             if let Some((_, failure)) = attempt.retry.last() {
                 let failure = failure.clone();
                 attempt.retry(end..batch.records.len(), &failure);
                 break;
             }
         }
+        self.numbering.end(batch, &attempt);
         attempt
     }
 
@@ -48,6 +59,7 @@ impl StreamSink {
         &self,
         all: &[DeliveryRecord],
         part: Range<usize>,
+        number: impl Fn(&Origin) -> Option<RecordNumber>,
         attempt: &mut BatchOutcome,
     ) {
         let mut left: Vec<usize> = Vec::with_capacity(part.len());
@@ -60,7 +72,11 @@ impl StreamSink {
                 continue;
             }
             left.push(at);
-            records.push(StreamRecord { partition_key, data: all[at].data.clone() });
+            records.push(StreamRecord {
+                partition_key,
+                data: all[at].data.clone(),
+                number: number(&all[at].origin),
+            });
         }
         for times in 0.. {
             let mut busy = Vec::new();

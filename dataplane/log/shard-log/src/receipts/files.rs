@@ -1,5 +1,6 @@
 //! Each recently sealed segment has a file with its receipts, because recovery does not scan sealed segments, and packs have
-//! no receipts. If such a file is missing or damaged, its receipts are forgotten. All integers are little-endian:
+//! no receipts. If such a file is missing or damaged, its receipts are forgotten. The file of the newest sealed segment stays
+//! while the log has high-water marks. All integers are little-endian:
 //!
 //! ```text
 //!  bytes  field
@@ -7,6 +8,8 @@
 //!  4      checksum   CRC32C of the content
 //!  4      length     of the content
 //!  48     content:   log id, number of the segment, and the index, term, offset and checksum of its end (8 each)
+//!  2                 the number of high-water marks
+//!  56 each           a mark of this or an earlier segment (48), and the offset of its entry (8)
 //!  rest              for each entry: first offset (8), end offset (8), timestamp (8), length (2), receipts
 //! ```
 
@@ -16,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use bytes::{Buf, BufMut};
-use model::{Offset, UnixMillis};
+use model::{Offset, RecordNumber, UnixMillis};
 use planted::{Bug, is_planted};
 use storage::{AlignedBuffer, BLOCK_BYTES, Extents, FileEntry, LogFile, Storage};
 use tokio::task::JoinHandle;
@@ -34,6 +37,9 @@ const MAGIC: [u8; 4] = *b"LtR1";
 const FILE_BYTES_MAX: u64 = 128 << 20;
 /// The end of a segment that is scanned instead of its file. It has at least the last round of writes.
 const SCANNED_BYTES: u64 = 5 << 20;
+
+/// A high-water mark, and the offset of its entry.
+type StoredMark = (RecordNumber, Offset);
 
 #[derive(Debug, Default)]
 pub(crate) struct ReceiptFiles {
@@ -62,10 +68,16 @@ impl ReceiptFiles {
             };
             match read(&log.storage, &path(&log.directory, *number)).await {
                 Ok(file) => {
-                    for entry in decode(&file, &identity(log.log_id, *number, &end)) {
-                        log.receipts.push(entry);
-                        *known_end = end;
-                    }
+                    let Some((marks, entries)) =
+                        decode(&file, &identity(log.log_id, *number, &end))
+                    else {
+                        continue;
+                    };
+                    log.receipts.with(|table| {
+                        marks.into_iter().for_each(|(mark, at)| table.marks.set(mark, at))
+                    });
+                    entries.for_each(|entry| log.receipts.push(entry));
+                    *known_end = end;
                 }
                 Err(error) => warn(&log.directory, "reading", &error),
             }
@@ -81,20 +93,23 @@ impl ReceiptFiles {
     /// Begins to write the file of the newest sealed segment, and to remove the files that are no longer needed. A failure
     /// does not stop the log.
     pub(crate) fn update<S: Storage>(&mut self, log: &Rc<Shared<S>>, may_write: bool) {
-        let start = log.receipts.with(|table| table.start());
+        let (start, has_marks) =
+            log.receipts.with(|table| (table.start(), 0 < table.marks.bytes()));
+        let newest = newest_sealed(log);
+        let with_marks = newest.filter(|_| has_marks).map(|(number, _, end)| (number, end));
         let is_old = |number: &u64, end: &mut End| {
-            end.offset <= start || log.state.borrow_mut().by_number(*number).is_none()
+            end.offset <= start && with_marks != Some((*number, *end))
+                || log.state.borrow_mut().by_number(*number).is_none()
         };
         let old = Vec::from_iter(self.ends.extract_if(.., is_old).map(|(number, _)| number));
-        let new = newest_sealed(log)
-            .filter(|(number, _, end)| may_write && self.ends.get(number) != Some(end));
+        let new = newest.filter(|(number, _, end)| may_write && self.ends.get(number) != Some(end));
         let new = new.and_then(|(number, start, end)| {
             let content = log.receipts.with(|table| {
                 let entries =
                     table.starting_at(start).take_while(|it| it.offsets.end <= end.offset);
-                let mut entries = entries.peekable();
-                entries.peek()?;
-                Some(encode(&identity(log.log_id, number, &end), entries))
+                let (mut entries, marks) = (entries.peekable(), table.marks.before(end.offset));
+                (entries.peek().is_some() || !marks.is_empty())
+                    .then(|| encode(&identity(log.log_id, number, &end), &marks, entries))
             })?;
             self.ends.insert(number, end);
             Some((number, content))
@@ -131,7 +146,7 @@ fn newest_sealed<S: Storage>(log: &Shared<S>) -> Option<(u64, Offset, End)> {
 
 async fn change_files<S: Storage>(
     log: &Shared<S>,
-    old: Vec<u64>,
+    mut old: Vec<u64>,
     new: Option<(u64, AlignedBuffer)>,
 ) {
     // The segment keeps its own receipts until this lock allows its pack to replace it.
@@ -139,14 +154,16 @@ async fn change_files<S: Storage>(
     if log.is_closed.get() {
         return;
     }
+    // An old file has the marks until the new one is written.
+    if let Some((number, content)) = new {
+        old.retain(|old| *old != number);
+        if let Err(error) = write(&log.storage, &log.directory, number, content).await {
+            warn(&log.directory, "writing", &error);
+        }
+    }
     for number in old {
         // After a failure, the next opening of the log finds the file.
         let _ = log.storage.remove(&path(&log.directory, number)).await;
-    }
-    if let Some((number, content)) = new
-        && let Err(error) = write(&log.storage, &log.directory, number, content).await
-    {
-        warn(&log.directory, "writing", &error);
     }
 }
 
@@ -180,8 +197,17 @@ fn identity(log_id: LogId, segment: u64, end: &End) -> Vec<u8> {
     fields.map(u64::to_le_bytes).concat()
 }
 
-fn encode<'a>(identity: &[u8], entries: impl Iterator<Item = &'a TableEntry>) -> AlignedBuffer {
+fn encode<'a>(
+    identity: &[u8],
+    marks: &[StoredMark],
+    entries: impl Iterator<Item = &'a TableEntry>,
+) -> AlignedBuffer {
     let mut content = identity.to_vec();
+    content.put_u16_le(u16::try_from(marks.len()).expect("a log has few marks"));
+    for (mark, offset) in marks {
+        mark.encode(&mut content);
+        content.put_u64_le(offset.0);
+    }
     for TableEntry { offsets, timestamp, receipts } in entries {
         for field in [offsets.start.0, offsets.end.0, timestamp.0] {
             content.put_u64_le(field);
@@ -194,19 +220,26 @@ fn encode<'a>(identity: &[u8], entries: impl Iterator<Item = &'a TableEntry>) ->
     AlignedBuffer::concat(&[&MAGIC, &checksum.to_le_bytes(), &length.to_le_bytes(), &content])
 }
 
-/// Returns no entries if the file is damaged, or has another identity.
-fn decode<'a>(file: &'a [u8], identity: &[u8]) -> impl Iterator<Item = TableEntry> + use<'a> {
+/// `None` if the file is damaged, or has another identity.
+fn decode<'a>(
+    file: &'a [u8],
+    identity: &[u8],
+) -> Option<(Vec<StoredMark>, impl Iterator<Item = TableEntry> + use<'a>)> {
     let content = file.strip_prefix(&MAGIC).and_then(|mut rest| {
         let (checksum, length) = (rest.try_get_u32_le().ok()?, rest.try_get_u32_le().ok()?);
         rest.get(..length as usize).filter(|content| crc_fast::crc32_iscsi(content) == checksum)
     });
-    let mut rest = content.and_then(|it| it.strip_prefix(identity)).unwrap_or_default();
-    std::iter::from_fn(move || {
+    let mut rest = content?.strip_prefix(identity)?;
+    let count = rest.try_get_u16_le().ok()?;
+    let mark = |_| Some((RecordNumber::decode(&mut rest)?, Offset(rest.try_get_u64_le().ok()?)));
+    let marks = (0..count).map(mark).collect::<Option<_>>()?;
+    let entries = std::iter::from_fn(move || {
         let offsets = Offset(rest.try_get_u64_le().ok()?)..Offset(rest.try_get_u64_le().ok()?);
         let timestamp = UnixMillis(rest.try_get_u64_le().ok()?);
         let length = usize::from(rest.try_get_u16_le().ok()?);
         Some(TableEntry { offsets, timestamp, receipts: rest.split_off(..length)?.into() })
-    })
+    });
+    Some((marks, entries))
 }
 
 async fn read(storage: &impl Storage, path: &Path) -> io::Result<AlignedBuffer> {

@@ -3,10 +3,13 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 
-use model::{Offset, RECEIPT_WINDOW, Receipt, RequestKey, RequestPart, UnixMillis};
+use model::{
+    NumberRange, Offset, RECEIPT_WINDOW, Receipt, RecordNumber, RequestKey, RequestPart, UnixMillis,
+};
 use planted::{Bug, is_planted};
 
-use super::{FoundReceipts, decode};
+use super::marks::Marks;
+use super::{FoundReceipts, Item, decode};
 use crate::format::BatchHeader;
 
 /// The memory of an entry besides its receipts: its place in a queue that may be half empty, and the allocator's rounding.
@@ -39,7 +42,9 @@ pub(crate) struct Table {
     complete_from: Offset,
     /// The offset after the last record of the log.
     end: Offset,
+    /// The memory without the marks.
     bytes: usize,
+    pub(super) marks: Marks,
 }
 
 impl Table {
@@ -52,9 +57,14 @@ impl Table {
         self.skip_to(entry.offsets.start);
         self.end = entry.offsets.end;
         self.bytes += ENTRY_BYTES + entry.receipts.len();
-        for (part, _) in decode(&entry.receipts) {
-            self.index.insert((half(part.key), entry.offsets.start));
-            self.bytes += INDEX_BYTES;
+        for item in decode(&entry.receipts) {
+            match item {
+                Item::Part(part, _) => {
+                    self.index.insert((half(part.key), entry.offsets.start));
+                    self.bytes += INDEX_BYTES;
+                }
+                Item::Mark(mark) => self.marks.set(mark, entry.offsets.start),
+            }
         }
         self.entries.push_back(entry);
     }
@@ -75,6 +85,16 @@ impl Table {
             self.unindex(&entry);
         }
         (self.complete_from, self.end) = (self.complete_from.min(end), self.end.min(end));
+        if self.marks.truncate(end) {
+            // The earlier marks of these producers apply again.
+            for entry in &self.entries {
+                for item in decode(&entry.receipts) {
+                    if let Item::Mark(mark) = item {
+                        self.marks.set(mark, entry.offsets.start);
+                    }
+                }
+            }
+        }
     }
 
     pub(crate) fn find(&self, wanted: &RequestPart) -> FoundReceipts {
@@ -82,14 +102,25 @@ impl Table {
         let mut receipts = Vec::new();
         for (_, offset) in self.index.range((key, Offset::FIRST)..=(key, Offset(u64::MAX))) {
             let Some(entry) = self.starting_at(*offset).next() else { continue };
-            for (RequestPart { key, positions }, records_before) in decode(&entry.receipts) {
-                if key == wanted.key && 0 < positions.overlap(&wanted.positions) {
+            for item in decode(&entry.receipts) {
+                if let Item::Part(RequestPart { key, positions }, records_before) = item
+                    && key == wanted.key
+                    && 0 < positions.overlap(&wanted.positions)
+                {
                     let first = entry.offsets.start.advance(records_before.into());
                     receipts.push(Receipt { positions, first, timestamp: entry.timestamp });
                 }
             }
         }
         FoundReceipts { receipts, complete_from: self.complete_from }
+    }
+
+    /// The high-water marks that cover any number of the ranges.
+    pub(crate) fn find_marks(&self, ranges: &[NumberRange]) -> Vec<RecordNumber> {
+        let mark = |range: &NumberRange| {
+            self.marks.get(range.first.producer).filter(|it| it.covers(&range.first))
+        };
+        ranges.iter().filter_map(mark).collect()
     }
 
     pub(crate) fn starting_at(&self, offset: Offset) -> impl Iterator<Item = &TableEntry> {
@@ -102,7 +133,7 @@ impl Table {
     }
 
     pub(crate) fn bytes(&self) -> usize {
-        self.bytes
+        self.bytes + self.marks.bytes()
     }
 
     pub(crate) fn expire(&mut self, now: UnixMillis) {
@@ -112,9 +143,10 @@ impl Table {
         }
     }
 
-    /// Returns the time of the newest entry that had to be forgotten.
+    /// Returns the time of the newest entry that had to be forgotten. Marks are forgotten last.
     pub(crate) fn shrink_to(&mut self, bytes_max: usize) -> Option<UnixMillis> {
-        std::iter::from_fn(|| (bytes_max < self.bytes).then(|| self.forget_oldest())?).last()
+        self.marks.shrink_to(bytes_max);
+        std::iter::from_fn(|| (bytes_max < self.bytes()).then(|| self.forget_oldest())?).last()
     }
 
     fn forget_oldest(&mut self) -> Option<UnixMillis> {
@@ -129,9 +161,11 @@ impl Table {
 
     fn unindex(&mut self, entry: &TableEntry) {
         self.bytes -= ENTRY_BYTES + entry.receipts.len();
-        for (part, _) in decode(&entry.receipts) {
-            self.index.remove(&(half(part.key), entry.offsets.start));
-            self.bytes -= INDEX_BYTES;
+        for item in decode(&entry.receipts) {
+            if let Item::Part(part, _) = item {
+                self.index.remove(&(half(part.key), entry.offsets.start));
+                self.bytes -= INDEX_BYTES;
+            }
         }
     }
 }

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::{Offset, Positions, RECEIPT_WINDOW, Receipt, RequestKey, RequestPart, UnixMillis};
+use model::{
+    NumberRange, Offset, PRODUCERS_MAX, Positions, ProducerId, RECEIPT_WINDOW, Receipt,
+    RecordNumber, RequestKey, RequestPart, Serial, UnixMillis,
+};
 use shard_log::format::decode_batch;
 use shard_log::{
     Entry, EntryKind, EntryReceipts, OpenMode, Opened, Options, ReadRequest, ReceiptBudget,
@@ -201,5 +204,75 @@ fn a_busy_log_forgets_before_a_quiet_one_and_the_window_shows_it() {
         busy.writer.abandon().await;
         drop((quiet.reader, busy.reader));
         assert_eq!(budget.used_bytes(), 0);
+    });
+}
+
+fn range(producer: usize, serial: u8) -> NumberRange {
+    let (producer, serial) = (ProducerId((producer as u128).to_le_bytes()), Serial([serial; 32]));
+    NumberRange { first: RecordNumber { producer, serial }, last: serial }
+}
+
+async fn append_numbered(log: &mut Log, ranges: impl IntoIterator<Item = NumberRange>) {
+    let (mut records, mut receipts) = (RecordBuffer::default(), EntryReceipts::default());
+    records.push("", b"data");
+    ranges.into_iter().for_each(|range| receipts.push_mark(&range));
+    let payload = records.into_payload(receipts.as_bytes());
+    let entry = Entry { kind: EntryKind::Records(1), term: 1, timestamp: NOW, payload };
+    log.writer.append_durable([entry], &mut Vec::new()).await.unwrap();
+}
+
+fn mark(log: &Log, producer: usize) -> Option<u8> {
+    log.reader.high_water_marks(&[range(producer, 0)]).first().map(|it| it.serial.0[0])
+}
+
+#[test]
+fn high_water_marks_outlast_the_window_packing_and_restarts() {
+    on_log_thread(async {
+        let sim = Sim::new(1);
+        let mut log = open(&sim, stored()).await;
+        append_numbered(&mut log, [range(1, 5), range(2, 7)]).await;
+        append_numbered(&mut log, [range(1, 6)]).await;
+        for day in 1..4 {
+            let now = NOW.saturating_add(Duration::from_hours(24 * day));
+            append(&mut log, 0..ENTRIES, now).await;
+            known(&log, now.saturating_add(2 * RECEIPT_WINDOW));
+            log.writer
+                .trim(Trim { horizon: UnixMillis(0), bytes_max: None, hold: None, local: None })
+                .await
+                .unwrap();
+            log.writer.mark_durable().await.unwrap();
+            pack_all(log.reader.clone()).await.unwrap();
+            log = restart(&sim, log, stored()).await;
+            assert_eq!([1, 2, 3].map(|producer| mark(&log, producer)), [Some(6), Some(7), None]);
+            assert_eq!(receipt_files(&sim).len(), 1);
+        }
+        assert_eq!(log.reader.high_water_marks(&[range(1, 7), range(2, 7)]), [range(2, 7).mark()]);
+    });
+}
+
+#[test]
+fn a_truncation_returns_to_the_earlier_high_water_mark() {
+    on_log_thread(async {
+        let sim = Sim::new(1);
+        let mut log = open(&sim, stored()).await;
+        append_numbered(&mut log, [range(1, 5)]).await;
+        append_numbered(&mut log, [range(1, 6), range(2, 7)]).await;
+        append(&mut log, 0..ENTRIES, NOW).await;
+        log.writer.truncate_suffix(1).await.unwrap();
+        assert_eq!((mark(&log, 1), mark(&log, 2)), (Some(5), None));
+        let log = restart(&sim, log, stored()).await;
+        assert_eq!((mark(&log, 1), mark(&log, 2)), (Some(5), None));
+    });
+}
+
+#[test]
+fn the_producer_that_has_been_silent_longest_is_forgotten() {
+    on_log_thread(async {
+        let mut log = open(&Sim::new(1), stored()).await;
+        for producer in [0, 1, 0] {
+            append_numbered(&mut log, [range(producer, 1)]).await;
+        }
+        append_numbered(&mut log, (2..=PRODUCERS_MAX).map(|producer| range(producer, 1))).await;
+        assert_eq!([0, 1, 2].map(|producer| mark(&log, producer)), [Some(1), None, Some(1)]);
     });
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::mem;
 
 use encryption::Sealer;
-use model::{Offset, RequestPart, UnixMillis};
+use model::{Offset, UnixMillis};
 use planted::{Bug, is_planted};
 use shard_log::{
     AppendedEntry, Entry, EntryKind, EntryReceipts, FoundReceipts, LogId, Payload, RecordBuffer,
@@ -114,7 +114,9 @@ impl<S: Storage> Actor<S> {
         while bytes < ROUND_BYTES_MAX {
             let write = queue.pop_front_if(|write| match write {
                 // The log has the receipts of this round only in the next one.
-                Write::Append { deduplication: Some(it), .. } => !keys.contains(&it.part.key),
+                Write::Append { deduplication: Some(it), .. } => {
+                    !keys_of(it).any(|key| keys.contains(&key))
+                }
                 write => matches!(write, Write::Append { .. } | Write::Command { .. }),
             });
             match write {
@@ -127,10 +129,10 @@ impl<S: Storage> Actor<S> {
                     ) {
                         Err(error) => drop(reply.send(Err(error))),
                         Ok(()) => {
-                            let part = deduplication.as_ref().map(|it| &it.part);
-                            keys.extend(part.map(|part| part.key));
+                            let deduplication = deduplication.unwrap_or_default();
+                            keys.extend(keys_of(&deduplication));
                             bytes += records.payload().len();
-                            merge(&mut entries, records, part, reply);
+                            merge(&mut entries, records, &deduplication, reply);
                         }
                     }
                 }
@@ -170,8 +172,11 @@ impl<S: Storage> Actor<S> {
         if self.machine.closed_at().is_some() && !is_planted(Bug::AppendAfterClose) {
             Err(AppendError::Closed)
         } else if records.record_count() == 0 {
-            // The caller knows that the shard is closed, so this replica is behind.
-            Err(Unavailable::NotLeader.into())
+            match deduplication.is_some_and(|it| it.may_be_open) {
+                true => Err(AppendError::Duplicate(Vec::new())),
+                // The caller knows that the shard is closed, so this replica is behind.
+                false => Err(Unavailable::NotLeader.into()),
+            }
         } else if unavailable.is_some() || self.lacks_space.is_some() {
             Err(Unavailable::DiskFull.into())
         } else if let Err(number) = self.sealer {
@@ -185,13 +190,20 @@ impl<S: Storage> Actor<S> {
     fn check_receipts(&self, wanted: &Deduplication, now: UnixMillis) -> Result<(), AppendError> {
         let reader = self.state.reader.borrow();
         let reader = reader.as_ref().ok_or(Unavailable::NotLeader)?;
-        let FoundReceipts { receipts, complete_from } = reader.receipts(&wanted.part, now);
-        if !receipts.is_empty() {
-            let counts = receipts.iter().map(|it| it.positions.overlap(&wanted.part.positions));
-            self.state.metrics.duplicate_records.inc_by(counts.map(u64::from).sum());
-            return Err(AppendError::Duplicate(receipts));
+        let mut is_forgotten = false;
+        if let Some(part) = &wanted.part {
+            let FoundReceipts { receipts, complete_from } = reader.receipts(part, now);
+            if !receipts.is_empty() {
+                let counts = receipts.iter().map(|it| it.positions.overlap(&part.positions));
+                self.state.metrics.duplicate_records.inc_by(counts.map(u64::from).sum());
+                return Err(AppendError::Duplicate(receipts));
+            }
+            is_forgotten = wanted.since.is_some_and(|since| since < complete_from);
         }
-        let is_forgotten = wanted.since.is_some_and(|since| since < complete_from);
+        let marks = reader.high_water_marks(&wanted.numbers);
+        if !marks.is_empty() {
+            return Err(AppendError::Replayed(marks));
+        }
         match is_forgotten && !is_planted(Bug::ResendPastWindow) {
             true => Err(AppendError::ReceiptsForgotten(reader.durable_end())),
             false => Ok(()),
@@ -334,6 +346,12 @@ impl PendingEntry {
     }
 }
 
+/// The key of the request and the ids of the producers, which are all hashes.
+fn keys_of(Deduplication { part, numbers, .. }: &Deduplication) -> impl Iterator<Item = u128> {
+    let producers = numbers.iter().map(|it| u128::from_le_bytes(it.first.producer.0));
+    part.iter().map(|it| it.key.0).chain(producers)
+}
+
 /// Joins records and their receipts to one payload, and encrypts the records if there is a sealer.
 fn encode_records(
     mut buffers: Vec<RecordBuffer>,
@@ -360,14 +378,14 @@ fn encode_records(
 fn merge(
     entries: &mut Vec<PendingEntry>,
     records: RecordBuffer,
-    part: Option<&RequestPart>,
+    Deduplication { part, numbers, .. }: &Deduplication,
     reply: AppendReply,
 ) {
     let added = records.payload().len();
     let has_room = matches!(
         entries.last(),
         Some(PendingEntry::Records { buffers, receipts, bytes, .. })
-            if bytes + added <= ENTRY_BYTES_TARGET && receipts.has_room() && !buffers[0].is_aligned()
+            if bytes + added <= ENTRY_BYTES_TARGET && receipts.has_room(numbers.len()) && !buffers[0].is_aligned()
     );
     if !has_room || records.is_aligned() {
         let (buffers, replies, receipts) = Default::default();
@@ -387,6 +405,7 @@ fn merge(
     if let Some(part) = part {
         receipts.push(part, *record_count);
     }
+    numbers.iter().for_each(|range| receipts.push_mark(range));
     (*record_count, *bytes) = (*record_count + records.record_count(), *bytes + added);
     replies.push((records.record_count(), reply));
     buffers.push(records);

@@ -30,6 +30,7 @@ pub(super) fn refusal_of_append(error: AppendError) -> Refusal {
         AppendError::TooManyConsumers => Refusal::TooManyConsumers,
         AppendError::NotHeld => Refusal::NotHeld,
         AppendError::Duplicate(receipts) => Refusal::Duplicate(receipts),
+        AppendError::Replayed(marks) => Refusal::Replayed(marks),
         AppendError::ReceiptsForgotten(end) => Refusal::ReceiptsForgotten(end),
     }
 }
@@ -69,6 +70,7 @@ pub(super) fn append_error(result: Result<Reply, PeerError>) -> AppendError {
         Refusal::TooManyConsumers => AppendError::TooManyConsumers,
         Refusal::NotHeld => AppendError::NotHeld,
         Refusal::Duplicate(receipts) => AppendError::Duplicate(receipts),
+        Refusal::Replayed(marks) => AppendError::Replayed(marks),
         Refusal::ReceiptsForgotten(end) => AppendError::ReceiptsForgotten(end),
         Refusal::Failed(why) => match why.strip_prefix(NOT_STORED) {
             Some(why) => Unavailable::Failed(why.into()).into(),
@@ -123,7 +125,7 @@ pub(super) fn unavailable(refusal: Refusal) -> Unavailable {
         Refusal::NotHeld => {
             Unavailable::Failed("another process holds the lease of this consumer".into())
         }
-        Refusal::Duplicate(_) | Refusal::ReceiptsForgotten(_) => {
+        Refusal::Duplicate(_) | Refusal::Replayed(_) | Refusal::ReceiptsForgotten(_) => {
             Unavailable::Failed(unexpected(&Reply::Refused(refusal)).into())
         }
     }

@@ -6,13 +6,13 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use model::{Offset, RequestPart};
+use model::Offset;
 use peer::{CALL_TIMEOUT, Peer, PeerError};
 use shard_log::RecordBuffer;
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 use tokio::task::AbortHandle;
 use tokio::time::{Duration, Instant};
-use wire::{Call, Refusal, Reply, ShardRef};
+use wire::{Call, Deduplication, Refusal, Reply, ShardRef};
 
 use super::convert;
 use super::replicas::{Pod, Replicas};
@@ -200,7 +200,7 @@ impl Proxy {
     async fn write(&self, write: Write) {
         match write {
             Write::Append { records, deduplication, reply } => {
-                let _ = reply.send(self.append(records, deduplication.map(|it| it.part)).await);
+                let _ = reply.send(self.append(records, deduplication.unwrap_or_default()).await);
             }
             Write::Command { command, lease, reply } => {
                 let _ = reply.send(self.command(command, lease).await);
@@ -228,6 +228,13 @@ impl Proxy {
                     other => Err(convert::append_error(other)),
                 });
             }
+            Write::Time(reply) => {
+                let _ = reply.send(match self.call(Call::GetTime(self.shard)).await {
+                    Ok(Reply::Time(time)) => Ok(Some(time)),
+                    Ok(Reply::Checkpoint(_)) => Ok(None),
+                    other => Err(convert::append_error(other)),
+                });
+            }
             Write::SourcePosition(reply) => {
                 let _ = reply.send(match self.call(Call::SourcePosition(self.shard)).await {
                     Ok(Reply::SourcePosition(position)) => Ok(position),
@@ -244,12 +251,12 @@ impl Proxy {
     async fn append(
         &self,
         records: RecordBuffer,
-        part: Option<RequestPart>,
+        wanted: Deduplication,
     ) -> Result<Appended, AppendError> {
         let (shard, record_count) = (self.shard, records.record_count());
         let (records, deadline) = (records.into_bytes(), Instant::now() + CALL_TIMEOUT);
         let known_end = Offset(self.known_end.load(Ordering::Relaxed));
-        let mut resends = Resends::new(part, record_count, known_end, self.random);
+        let mut resends = Resends::new(wanted, record_count, known_end, self.random);
         loop {
             let (records, deduplication) = (records.clone(), Some(resends.next_send()));
             let call = Call::Append { shard, record_count, records, deduplication };

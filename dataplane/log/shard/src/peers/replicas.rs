@@ -183,6 +183,7 @@ fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
             | Call::GetTierStatus(_)
             | Call::Prefetch { .. }
             | Call::Checkpoint { .. }
+            | Call::GetTime(_)
             | Call::SourcePosition(_)
     );
     match answer {

@@ -8,7 +8,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::{Offset, Positions, RequestKey, RequestPart};
+use model::{NumberRange, Offset, Positions, RequestKey, RequestPart};
 use planted::{Bug, is_planted};
 use wire::Deduplication;
 
@@ -21,6 +21,8 @@ type Answer = Result<Appended, AppendError>;
 
 pub(super) struct Resends {
     part: RequestPart,
+    numbers: Vec<NumberRange>,
+    may_be_open: bool,
     /// True if the caller has given no key, and so knows no receipts.
     is_own_key: bool,
     /// True if the call only asks for receipts, and has no effect.
@@ -35,7 +37,7 @@ pub(super) struct Resends {
 impl Resends {
     /// `known_end` is any offset that the shard has reached.
     pub(super) fn new(
-        part: Option<RequestPart>,
+        Deduplication { part, numbers, may_be_open, .. }: Deduplication,
         record_count: u32,
         known_end: Offset,
         random: fn() -> u64,
@@ -48,6 +50,8 @@ impl Resends {
         Resends {
             is_own_key: part.is_none(),
             part: part.unwrap_or_else(own_part),
+            numbers,
+            may_be_open,
             is_lookup,
             since: (!is_lookup).then_some(known_end),
             was_refused: false,
@@ -60,7 +64,13 @@ impl Resends {
         if self.doubt.is_some() && is_planted(Bug::ResendUnknown) {
             part.key.0 ^= 1;
         }
-        Deduplication { part, since: self.since, is_resend: self.doubt.is_some() }
+        Deduplication {
+            part: Some(part),
+            numbers: self.numbers.clone(),
+            since: self.since,
+            may_be_open: self.may_be_open,
+            is_resend: self.doubt.is_some(),
+        }
     }
 
     /// Returns the result of the append, or the pause before the next send.
@@ -78,7 +88,8 @@ impl Resends {
                 }
                 _ => Err(AppendError::Duplicate(receipts)),
             }),
-            AppendError::Closed => Break(Err(error)),
+            // The shard refuses an earlier send for the same reason.
+            AppendError::Closed | AppendError::Replayed(_) => Break(Err(error)),
             AppendError::ReceiptsForgotten(_) if is_in_doubt => Break(Err(self.give_up())),
             // A shard that forgets faster than a call takes must still get the records.
             AppendError::ReceiptsForgotten(end) if self.since.is_some() => {

@@ -300,6 +300,13 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
                 done(set.map_err(convert::refusal_of_append))
             }
         },
+        Call::GetTime(shard) => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => match handle.time_after_writes().await {
+                Ok(time) => (time.map_or(Reply::Checkpoint(None), Reply::Time), None),
+                Err(error) => refused(convert::refusal_of_append(error)),
+            },
+        },
         Call::SourcePosition(shard) => match with(shard) {
             Err(refusal) => refused(refusal),
             Ok(handle) => match handle.source_position().await {

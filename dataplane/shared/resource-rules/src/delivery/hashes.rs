@@ -23,7 +23,7 @@ pub struct SettingsHashes {
     pub copy_names: u128,
     /// Part of the names of Snowpipe Streaming channels, which store how far a shard was loaded.
     /// The hash covers the identity of the delivery stream and all settings that decide which
-    /// records a shard yields.
+    /// records a shard yields. It is also part of the producer id of the stream destination.
     pub snowflake_channels: u128,
     /// Stored in Iceberg snapshots together with the positions of the records that a table has.
     /// Records are skipped as duplicates only if the routing has the same hash. 0 for other

@@ -11,7 +11,7 @@ use catalog::Stream;
 use model::{Attempt, HashKey, SequenceNumber, limits};
 use serde::{Deserialize, Serialize};
 
-use crate::distribution::{HashKeySource, repeatable_hash_keys};
+use crate::distribution::{HashKeySource, Turn};
 use crate::errors::check_dry_run;
 use crate::routing::NewRecord;
 use crate::service::StreamsService;
@@ -86,17 +86,17 @@ pub(crate) async fn run(
     let partition_key = request.partition_key.as_deref();
     let explicit_hash_key = request.explicit_hash_key.as_deref();
     let attempt = request.attempt.filter(|_| stream.settings.deduplicates_retries);
-    let repeatable = attempt.and_then(|attempt| repeatable_hash_keys(attempt, 1).next());
     let source = HashKeySource {
         partition_key: partition_key.map(HashKey::of),
         explicit_hash_key,
-        repeatable,
+        turn: Turn::of(attempt, 0),
     };
     let hash_key = service.hash_key(&stream, source, || {
         checks.required("partitionKey", partition_key);
     });
     checks.finish()?;
     let record = NewRecord {
+        number: None,
         hash_key: hash_key?,
         partition_key: partition_key.unwrap_or_default(),
         data: request.data.as_ref().unwrap_or(&EMPTY_BLOB),

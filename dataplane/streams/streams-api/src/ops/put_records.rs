@@ -1,5 +1,6 @@
 //! PutRecords. It writes up to 500 records, each with its own result.
 
+mod numbers;
 mod plain_json;
 
 use std::sync::Arc;
@@ -8,11 +9,13 @@ use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Blob, EMPTY_BLOB, Encoding, ErrorCode, Text, displayed};
 use aws_service::{Body, IntoReply, Permission, Reply, invalid_argument};
 use catalog::Stream;
-use model::{Attempt, HashKey, SequenceNumber, SequenceNumberFormatter, ShardId, limits};
+use model::{
+    Attempt, HashKey, RecordNumber, SequenceNumber, SequenceNumberFormatter, ShardId, limits,
+};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::put_record::{DATA_BYTES_MAX, check_hash_key, check_size};
-use crate::distribution::{HashKeySource, repeatable_hash_keys};
+use crate::distribution::{HashKeySource, Turn};
 use crate::errors::{check_dry_run, no_data_key_yet};
 use crate::routing::{NewRecord, StoredRecord};
 use crate::service::StreamsService;
@@ -31,6 +34,11 @@ pub(crate) struct Request<'a> {
     dry_run: Option<bool>,
     #[serde(skip)]
     attempt: Option<Attempt>,
+    #[serde(borrow)]
+    leat_numbers: Option<Blob<'a>>,
+    /// Empty, or one for each record.
+    #[serde(skip)]
+    numbers: Vec<RecordNumber>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -85,34 +93,38 @@ pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, Request<'a>), 
         }
     }
     checks.finish()?;
+    let count = records.as_ref().map_or(0, Vec::len);
+    let numbers = request.leat_numbers.as_ref().map(|it| numbers::decode(it, count, call.caller()));
+    let numbers = numbers.transpose()?.unwrap_or_default();
     Ok((
         StreamTarget::new(call, named.resolve_for(call)?),
-        Request { attempt: call.attempt(), ..request },
+        Request { attempt: call.attempt(), numbers, ..request },
     ))
 }
 
 pub(crate) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,
-    request: Request<'_>,
+    mut request: Request<'_>,
 ) -> Result<Output, ApiError> {
     let stream = service.check_serving(stream)?;
     let mut checks = Violations::new();
+    numbers::vary(&mut request.numbers, stream.settings.distribution);
     let entries = request.records.as_deref().unwrap_or_default();
     let partition_keys =
         entries.iter().map(|entry| entry.partition_key.as_deref().unwrap_or_default());
     let hash_keys = HashKey::of_all(&partition_keys.collect::<Vec<_>>());
     let attempt = request.attempt.filter(|_| stream.settings.deduplicates_retries);
-    let mut repeatable = attempt.into_iter().flat_map(|it| repeatable_hash_keys(it, entries.len()));
     let mut records = Vec::with_capacity(entries.len());
     for (number, (entry, hash_key)) in (1..).zip(entries.iter().zip(hash_keys)) {
+        let record_number = request.numbers.get(number - 1);
         let source = HashKeySource {
             partition_key: entry.partition_key.as_ref().map(|_| hash_key),
             explicit_hash_key: entry.explicit_hash_key.as_deref(),
-            repeatable: repeatable.next(),
+            turn: record_number.map_or(Turn::of(attempt, number), Turn::Numbered),
         };
         match entry.to_new_record(service, &stream, source, &mut checks, number) {
-            Ok(record) => records.push(record),
+            Ok(record) => records.push(NewRecord { number: record_number, ..record }),
             Err(error) => return checks.finish().and(Err(error)),
         }
     }
@@ -229,6 +241,7 @@ impl Entry<'_> {
             hash_key: hash_key?,
             partition_key: partition_key.unwrap_or_default(),
             data: self.data.as_ref().unwrap_or(&EMPTY_BLOB),
+            number: None,
         })
     }
 }

@@ -37,8 +37,11 @@ pub(super) async fn run(
         }
         Some(FailureDestination::Stream(stream)) => {
             let documents = [with_event(), mapping.failure_record(discard, None, now)];
-            let records =
-                documents.map(|data| StreamRecord { partition_key: shard.to_string(), data });
+            let records = documents.map(|data| StreamRecord {
+                partition_key: shard.to_string(),
+                data,
+                number: None,
+            });
             Some(
                 retry::until_done(context, status, || {
                     put_first_that_fits(pipeline, stream, &records)

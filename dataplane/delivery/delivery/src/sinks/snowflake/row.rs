@@ -128,5 +128,3 @@ fn not_an_object() -> Failure {
 
 #[cfg(test)]
 mod tests;
-#[cfg(test)]
-pub(super) use tests::identity;

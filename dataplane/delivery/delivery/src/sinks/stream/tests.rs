@@ -5,12 +5,18 @@ use model::Offset;
 use super::testing::TestStreams;
 use super::*;
 use crate::destination::{BatchId, Sink};
-use crate::testing::{batch, outline};
+use crate::testing::{batch, identity, outline};
+
+fn sink(streams: &Arc<TestStreams>, query: Option<&str>, is_repeatable: bool) -> StreamSink {
+    let settings =
+        StreamSettings { name: "target".into(), partition_key_query: query.map(str::to_owned) };
+    let identity = StreamIdentity { is_repeatable, ..identity(None) };
+    StreamSink::new(&settings, &identity, Arc::clone(streams) as Arc<dyn Streams>)
+}
 
 async fn deliver(streams: TestStreams, batch: &Batch) -> (String, String) {
     let streams = Arc::new(streams);
-    let sink = StreamSink::new("target".into(), Arc::clone(&streams) as Arc<dyn Streams>);
-    let attempt = sink.deliver(batch).await;
+    let attempt = sink(&streams, None, true).deliver(batch).await;
     (outline(&attempt), streams.accepted())
 }
 
@@ -102,4 +108,31 @@ fn a_request_stays_within_the_limits_of_a_shard() {
     check(&[], "");
     check(&[0; 2_500], "0..1000 1000..2000 2000..2500");
     check(&[3 << 20, 1, 1 << 19, 1 << 19, 1], "0..1 1..3 3..5");
+}
+
+#[tokio::test]
+async fn a_record_has_the_same_number_only_while_it_must_be_the_same_record() {
+    let streams = Arc::new(TestStreams::scripted(vec![]));
+    for (query, is_repeatable) in [(None, true), (None, true), (Some(".a"), true), (None, false)] {
+        sink(&streams, query, is_repeatable).deliver(&batch(&["a"])).await;
+    }
+    let numbers = streams.numbers.lock().unwrap();
+    let [Some(first), Some(again), Some(other_key), None] = numbers[..] else {
+        panic!("{numbers:?}")
+    };
+    assert!(first == again && first.producer != other_key.producer);
+}
+
+#[tokio::test]
+async fn no_number_passes_a_record_that_was_given_up_until_its_window_has_ended() {
+    let streams =
+        Arc::new(TestStreams::scripted(vec![|_| Err(away()), |_| Ok(()), |_| Err(away())]));
+    let sink = sink(&streams, None, true);
+    // The id of each batch is the offset of its record.
+    for (offset, window) in [(0, 0), (0, 0), (1, 0), (2, 0), (3, 3)] {
+        let (id, since) = (BatchId(offset.into()), Some(record(window, "").origin));
+        sink.deliver(&Batch { id, since, records: vec![record(offset, "a")], ..batch(&[]) }).await;
+    }
+    let are_numbered = Vec::from_iter(streams.numbers.lock().unwrap().iter().map(Option::is_some));
+    assert_eq!(are_numbered, [true, false, true]);
 }

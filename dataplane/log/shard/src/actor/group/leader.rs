@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::mem;
 use std::time::Duration;
 
-use model::Offset;
+use model::{Offset, UnixMillis};
 use planted::{Bug, is_planted};
 use shard_log::AppendedEntry;
 use storage::Storage;
@@ -25,7 +25,7 @@ use super::{Exit, Group};
 use crate::actor::round::{ClaimReply, PendingEntry};
 use crate::actor::{Actor, MESSAGES_MAX};
 use crate::error::{AppendError, Unavailable};
-use crate::handle::Write;
+use crate::handle::{TimeReply, Write};
 use crate::leases::{Claim, Lease, Leases};
 use crate::machine::{CONSUMER_NAME_BYTES_MAX, Command, HOLDERS_MAX};
 
@@ -60,6 +60,7 @@ enum Unconfirmed {
     Read(oneshot::Sender<()>),
     Checkpoint { name: String, reply: oneshot::Sender<Result<Option<Offset>, AppendError>> },
     SourcePosition(oneshot::Sender<Result<String, AppendError>>),
+    Time(UnixMillis, TimeReply),
     Claim { claim: Claim, reply: ClaimReply },
 }
 
@@ -95,6 +96,7 @@ impl OpenRequests {
                 Unconfirmed::Read(reply) => drop(reply),
                 Unconfirmed::Checkpoint { reply, .. } => refuse(reply, Unavailable::NotLeader),
                 Unconfirmed::SourcePosition(reply) => refuse(reply, Unavailable::NotLeader),
+                Unconfirmed::Time(_, reply) => refuse(reply, Unavailable::NotLeader),
                 Unconfirmed::Claim { reply, .. } => refuse(reply, Unavailable::NotLeader),
             }
         }
@@ -168,6 +170,7 @@ impl<S: Storage> Actor<S> {
     fn send_confirmed(&self, answer: Unconfirmed) {
         match answer {
             Unconfirmed::Read(reply) => drop(reply.send(())),
+            Unconfirmed::Time(time, reply) => drop(reply.send(Ok(Some(time)))),
             Unconfirmed::Checkpoint { name, reply } => {
                 let _ = reply.send(Ok(self.machine.checkpoint(&name)));
             }
@@ -265,6 +268,10 @@ impl<S: Storage> Actor<S> {
             (Write::Checkpoint { reply, .. }, Some(refusal)) => refuse(reply, refusal),
             (Write::Checkpoint { name, reply }, None) => {
                 group.requests.unconfirmed.push(Unconfirmed::Checkpoint { name, reply });
+            }
+            (Write::Time(reply), Some(refusal)) => refuse(reply, refusal),
+            (Write::Time(reply), None) => {
+                group.requests.unconfirmed.push(Unconfirmed::Time(self.state.clock.now(), reply));
             }
             (Write::SourcePosition(reply), Some(refusal)) => refuse(reply, refusal),
             (Write::SourcePosition(reply), None) => {

@@ -4,18 +4,7 @@ use expect_test::{Expect, expect};
 use resources::delivery_stream::DataLoadingOption;
 
 use super::*;
-
-pub(crate) fn identity(source: Option<&str>) -> StreamIdentity {
-    StreamIdentity {
-        arn: String::new(),
-        name: "flights".into(),
-        uid: 3,
-        source: source.map(str::to_owned),
-        iceberg_snapshots: 0,
-        snowflake_channels: 7,
-        is_repeatable: true,
-    }
-}
+use crate::testing::identity;
 
 fn check(option: DataLoadingOption, source: Option<&str>, data: impl AsRef<[u8]>, want: Expect) {
     let (column, metadata_column) = ("C".to_owned(), "M".to_owned());

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::sinks::snowflake::key::PLAIN;
-use crate::sinks::snowflake::row::identity;
+use crate::testing::identity;
 use crate::testing::{batch, outline};
 
 /// An account with one table, whose column `A` accepts numbers. `first` can override the response.

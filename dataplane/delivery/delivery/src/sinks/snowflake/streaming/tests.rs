@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::destination::{Batch, BatchId};
 use crate::sinks::snowflake::key::PLAIN;
-use crate::sinks::snowflake::row::identity;
+use crate::testing::identity;
 use crate::testing::{batch, outline};
 
 /// The state of a pipe with one channel.
