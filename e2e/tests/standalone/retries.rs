@@ -254,7 +254,8 @@ fn with_automatic_distribution_a_retry_is_recognized_after_a_split_of_another_sh
     let spec = |shards| {
         format!("{{mode: OnDemand, minShards: {shards}, recordDistributionStrategy: Auto}}")
     };
-    let leat = Leat::start(&start_in(directory.path(), &spec(4))).unwrap();
+    let start = start_in(directory.path(), &spec(4)).with(&["--on-demand-interval", "1"]);
+    let leat = Leat::start(&start).unwrap();
     let first = FIRST.send(&leat);
     run(&leat, "apply -f -", &resource("Stream", STREAM, &spec(5))).unwrap();
     wait_for_shards(&leat, 5);
