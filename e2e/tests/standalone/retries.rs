@@ -68,7 +68,8 @@ fn check_sdk(write: impl FnOnce(&str, &Path) -> String) {
     let leat = Leat::start(&start_in(directory.path(), "{shardCount: 3}")).unwrap();
     let proxy = LostReplies::start(leat.address()).unwrap();
     let acknowledged = write(&proxy.endpoint, directory.path());
-    let mut acknowledged = Vec::from_iter(acknowledged.lines());
+    // Maven prints a line of its own.
+    let mut acknowledged = Vec::from_iter(acknowledged.lines().filter(|line| line.contains(' ')));
     acknowledged.sort_unstable();
     assert_eq!(acknowledged.len(), CALLS / 2 * 6);
     assert_eq!(block_on(stored(&leat)), acknowledged);

@@ -383,7 +383,9 @@ impl<'a> Runner<'a> {
         }
         let own = [self.progress.producer?, self.settings.created.0, output as u64];
         let numbers = own.into_iter().chain(inputs.values().map(|input| input.stream));
-        Some(ProducerId::of(&[&Vec::from_iter(numbers.flat_map(u64::to_le_bytes))]))
+        let numbers = Vec::from_iter(numbers.flat_map(u64::to_le_bytes));
+        // Another version may have corrected a result.
+        Some(ProducerId::of(&[&numbers, env!("CARGO_PKG_VERSION").as_bytes()]))
     }
 
     async fn deliver(

@@ -66,7 +66,8 @@ impl ReceiptFiles {
             let Some(end) = log.state.borrow_mut().by_number(*number).map(|it| it.end) else {
                 continue;
             };
-            match read(&log.storage, &path(&log.directory, *number)).await {
+            let may_be_volatile = may_lack_newest && Some(*number) == newest;
+            match read(&log.storage, &log.directory, *number, may_be_volatile).await {
                 Ok(file) => {
                     let Some((marks, entries)) =
                         decode(&file, &identity(log.log_id, *number, &end))
@@ -242,8 +243,18 @@ fn decode<'a>(
     Some((marks, entries))
 }
 
-async fn read(storage: &impl Storage, path: &Path) -> io::Result<AlignedBuffer> {
-    let file = storage.open_for_reading(path).await?;
+/// A file of a killed process may be volatile. It has to be durable before a pack replaces its segment.
+async fn read(
+    storage: &impl Storage,
+    directory: &Path,
+    segment: u64,
+    may_be_volatile: bool,
+) -> io::Result<AlignedBuffer> {
+    let file = storage.open_for_reading(&path(directory, segment)).await?;
+    if may_be_volatile {
+        file.sync().await?;
+        storage.sync_dir(directory).await?;
+    }
     let bytes = padded(file.size_bytes().min(FILE_BYTES_MAX) as usize).max(BLOCK_BYTES);
     let (read, buffer) = file.read_at(AlignedBuffer::zeroed(bytes), 0).await;
     read.map(|_| buffer)
