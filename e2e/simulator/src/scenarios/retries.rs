@@ -197,6 +197,10 @@ pub(super) async fn late_first_attempt() {
         );
     }
     retry_all(&cluster, &calls).await;
+    let overtaken = SdkCall::new(&cluster.clients, 3, 8);
+    retry_all(&cluster, std::slice::from_ref(&overtaken)).await;
+    sleep(seconds(1)).await;
+    overtaken.attempt(pick(&cluster.gateways), false).await;
     cluster.verify().await;
 }
 

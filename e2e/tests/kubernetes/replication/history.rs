@@ -175,6 +175,7 @@ impl Shared {
                 Err(error)
                     if error.message().is_some_and(|it| !it.contains("may have been stored")) =>
                 {
+                    eprintln!("value {value} is refused: {:?}", error.message());
                     self.history.lock().unwrap().refused += 1;
                 }
                 Err(_) => drop(self.history.lock().unwrap().unknown.insert(value, (writer, call))),

@@ -25,6 +25,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 const SERVING_WAIT_MAX: Duration = Duration::from_millis(250);
 /// The pause after a failure of the leader's log, which mostly leads to another leader.
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
+/// With one full disk, a leader lacks space until the other replicas are in sync, as in a new shard.
+const SPACE_WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// A pod's name, and the connection to it.
 pub(super) type Pod = (String, Peer);
@@ -42,8 +44,8 @@ struct KnownLeader {
     pod: String,
     peer: Peer,
     is_serving: bool,
-    /// True when it serves, but refuses records.
-    lacks_space: bool,
+    /// Since when it serves, but refuses records.
+    lacks_space: Option<Instant>,
 }
 
 impl Replicas {
@@ -87,7 +89,7 @@ impl Replicas {
             && let Some((pod, peer)) = pods.iter().find(|(pod, _)| *pod == leader.pod).cloned()
         {
             let known =
-                KnownLeader { term: leader.term, pod, peer, is_serving: false, lacks_space: false };
+                KnownLeader { term: leader.term, pod, peer, is_serving: false, lacks_space: None };
             self.leader.send_replace(Some(known));
             (merged.leader, merged.unavailable) = (Some(leader), None);
         }
@@ -101,8 +103,9 @@ impl Replicas {
             let is_serving = report.unavailable != Some(Unavailable::NotLeader);
             self.leader.send_if_modified(|known| {
                 let Some(known) = known else { return false };
+                let lacks_space = report.unavailable.is_some() && is_serving_leader(from, &report);
                 known.lacks_space =
-                    report.unavailable.is_some() && is_serving_leader(from, &report);
+                    lacks_space.then(|| known.lacks_space.unwrap_or_else(Instant::now));
                 mem::replace(&mut known.is_serving, is_serving) != is_serving
             });
             merged.unavailable =
@@ -133,8 +136,9 @@ impl Replicas {
                         changes.wait_for(|now| now.as_ref().is_some_and(|it| it.pod != pod)).await;
                 };
                 answer = peer.call_until_replaced(call.clone(), deadline, replaced).await;
-                // Writes that waited for space would take the slots of reads.
-                let is_full = lacks_space && answer == Ok(Reply::Refused(Refusal::DiskFull));
+                // Writes that waited longer for space would take the slots of reads.
+                let is_full = lacks_space.is_some_and(|since| SPACE_WAIT_MAX < since.elapsed())
+                    && answer == Ok(Reply::Refused(Refusal::DiskFull));
                 if is_full || !can_repeat(&call, &answer) {
                     break;
                 }
