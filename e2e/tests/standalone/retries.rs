@@ -68,8 +68,7 @@ fn check_sdk(write: impl FnOnce(&str, &Path) -> String) {
     let leat = Leat::start(&start_in(directory.path(), "{shardCount: 3}")).unwrap();
     let proxy = LostReplies::start(leat.address()).unwrap();
     let acknowledged = write(&proxy.endpoint, directory.path());
-    // Maven prints a line of its own.
-    let mut acknowledged = Vec::from_iter(acknowledged.lines().filter(|line| line.contains(' ')));
+    let mut acknowledged = Vec::from_iter(acknowledged.lines());
     acknowledged.sort_unstable();
     assert_eq!(acknowledged.len(), CALLS / 2 * 6);
     assert_eq!(block_on(stored(&leat)), acknowledged);
@@ -282,7 +281,8 @@ mod sdks {
         let mut client = Command::new(name);
         let sdks = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/sdk");
         client.args(args).current_dir(sdks.join(directory));
-        check_sdk(|endpoint, _| output_of(client, endpoint));
+        // Maven resets the colours of the terminal.
+        check_sdk(|endpoint, _| output_of(client, endpoint).replace("\u{1b}[0m", ""));
     }
 
     #[test]
