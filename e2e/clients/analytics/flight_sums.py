@@ -18,7 +18,7 @@ def sums(folder: Path, flights: str) -> dict[str, tuple[int, int]]:
     files = [str(it) for it in folder.rglob("[!.]*") if it.is_file() and ".tmp" not in it.name]
     if not files:
         return {}
-    query = f"SELECT carrier, sum({flights}), sum(distance) FROM read_json(?, format = 'newline_delimited') GROUP BY ALL"
+    query = f"SELECT carrier, sum({flights}), sum(distance) FROM read_ndjson(?) GROUP BY ALL"
     return {carrier: (count, distance) for carrier, count, distance in duckdb.execute(query, [files]).fetchall()}
 
 
