@@ -101,11 +101,16 @@ def reshard(splits: bool) -> None:
         source.merge_shards(StreamName="source", ShardToMerge=shard, AdjacentShardToMerge=neighbour)
 
 
+def has_faults() -> bool:
+    """On a busy machine, the restarts of the target take longer than planned."""
+    return "PUT_UNTIL_FILE" in os.environ and not os.path.exists(os.environ["PUT_UNTIL_FILE"])
+
+
 def put(seconds: float) -> int:
     """Returns the number of records of each key. They are numbered from 0."""
     count, reshards, start = 0, 0, time.monotonic()
-    while (elapsed := time.monotonic() - start) < seconds or reshards < RESHARDS:
-        if (reshards + 1) * seconds / (RESHARDS + 1) < elapsed:
+    while (elapsed := time.monotonic() - start) < seconds or reshards < RESHARDS or has_faults():
+        if reshards < RESHARDS and (reshards + 1) * seconds / (RESHARDS + 1) < elapsed:
             reshard(splits=reshards % 3 != 2)
             reshards += 1
         is_aggregated = count % 10 == 0

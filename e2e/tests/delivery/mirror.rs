@@ -48,12 +48,15 @@ impl Site {
         script.args([self.kinesalite.endpoint(), self.proxy_port.to_string()]).envs(KEYS);
         script.env("AWS_ENDPOINT_URL_KINESIS", format!("http://{}", self.address));
         script.env("PUT_SECONDS", (2 * KILLS).to_string());
+        let last_start = self.directory.path().join("last-start");
+        script.env("PUT_UNTIL_FILE", &last_start);
         let mut script = PutScript::start(script).unwrap();
         let mut random = e2e::seeded_rng(11);
         for kill in 0..=KILLS {
             process = restart(process, kill);
             std::thread::sleep(Duration::from_millis(random.random_range(MILLIS_BETWEEN_KILLS)));
         }
+        std::fs::write(last_start, "").unwrap();
         let (status, output) = script.wait().unwrap();
         assert!(status.success(), "{output}");
         eprintln!("{output}");
