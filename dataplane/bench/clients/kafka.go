@@ -32,12 +32,12 @@ func connectKafka(ctx context.Context, address string, copies, shard int) client
 }
 
 func newProducer(ctx context.Context, address string, copies int) *kgo.Client {
-	const recordOverheadBytes, batchOverheadBytes = 11, 100
+	const batchRecordsMax, recordOverheadBytes, batchOverheadBytes = 500, 11, 100
 	connection := must(kgo.NewClient(
 		kgo.SeedBrokers(address),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerBatchMaxBytes(int32(batchRecords*(recordBytes+recordOverheadBytes)+batchOverheadBytes)),
+		kgo.ProducerBatchMaxBytes(int32(batchRecordsMax*(recordBytes+recordOverheadBytes)+batchOverheadBytes)),
 		kgo.ProducerLinger(5*time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 	))

@@ -1,6 +1,6 @@
 // Writes records to Kafka or NATS, and prints megabytes per second:
 //
-//	clients kafka|nats ADDRESS COPIES RECORDS SHARDS RECORD_BYTES BATCHES_IN_FLIGHT
+//	clients kafka|nats ADDRESS COPIES RECORDS SHARDS RECORD_BYTES BATCHES_IN_FLIGHT BATCH_RECORDS
 //
 // The load is that of leat in peers.py. With four shards, each of the four clients has its own. Only Kafka can have more.
 package main
@@ -17,16 +17,14 @@ import (
 	"time"
 )
 
-const (
-	clientCount  = 4
-	batchRecords = 500
-)
+const clientCount = 4
 
 var (
 	shards      = must(strconv.Atoi(os.Args[5]))
 	recordBytes = must(strconv.Atoi(os.Args[6]))
 	// For each client.
 	batchesInFlight = must(strconv.Atoi(os.Args[7])) / clientCount
+	batchRecords    = must(strconv.Atoi(os.Args[8]))
 )
 
 // A client creates its shards if necessary.

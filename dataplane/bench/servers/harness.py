@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from .cloud_disk import cloud_disk
+
 ROOT = Path(__file__).resolve().parents[3]
 WORK = ROOT / "target/peers"
 # Empty at the start of each measurement.
@@ -24,6 +26,9 @@ class Shape(NamedTuple):
     shards: int = 4
     record_bytes: int = 1024
     batches_in_flight: int = 32
+    # With 1, Leat's client calls PutRecord.
+    batch_records: int = 500
+    has_cloud_disk: bool = False
 
 
 class Load(NamedTuple):
@@ -41,7 +46,7 @@ class Load(NamedTuple):
 class Result(NamedTuple):
     megabytes_per_second: float
     server_milliseconds_per_megabyte: float | None = None
-    single_write_p99_milliseconds: float | None = None
+    p99_milliseconds: float | None = None
 
 
 def prepare_work() -> None:
@@ -67,7 +72,7 @@ def is_listening(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def running(commands: dict[int, Command]) -> Iterator[list[int]]:
+def running(commands: dict[int, Command], has_cloud_disk: bool = False) -> Iterator[list[int]]:
     """Runs the command of each port, and yields the ids of the processes once all of them listen."""
     with (WORK / "servers.log").open("w") as log:
         processes = [subprocess.Popen(command, stdout=log, stderr=log) for command in commands.values()]
@@ -77,7 +82,9 @@ def running(commands: dict[int, Command]) -> Iterator[list[int]]:
             if deadline < time.monotonic() or any(process.poll() is not None for process in processes):
                 raise SystemExit(f"a server did not start: see {log.name}")
             time.sleep(0.1)
-        yield [process.pid for process in processes]
+        ids = [process.pid for process in processes]
+        with cloud_disk(DATA, ids) if has_cloud_disk else contextlib.nullcontext():
+            yield ids
     finally:
         # A graceful stop would write data that is deleted next.
         for process in processes:
@@ -105,4 +112,5 @@ def measure(processes: list[int], load: Load, write: Callable[[int], float]) -> 
 def go_client(server: str, port: int, copies: int, shape: Shape) -> Callable[[int], float]:
     program = WORK / "clients"
     run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", program, ".")
-    return lambda records: float(run(program, server, f"127.0.0.1:{port}", *map(str, [copies, records, *shape])))
+    sizes = [shape.shards, shape.record_bytes, shape.batches_in_flight, shape.batch_records]
+    return lambda records: float(run(program, server, f"127.0.0.1:{port}", *map(str, [copies, records, *sizes])))

@@ -1,5 +1,7 @@
 """Apache Kafka with acks=all. Each broker is a controller too."""
 
+import contextlib
+from collections.abc import Iterator
 from pathlib import Path
 
 from .harness import DATA, WORK, Command, Load, Result, free_ports, go_client, measure, run, running
@@ -56,14 +58,20 @@ def configure(node: int, port: int, controllers: list[int], flushes: bool) -> Pa
     return file
 
 
-def kafka(load: Load, copies: int, flushes: bool) -> Result:
+@contextlib.contextmanager
+def cluster(copies: int, flushes: bool, has_cloud_disk: bool = False) -> Iterator[tuple[int, list[int]]]:
+    """Yields the port of the first broker, and the ids of the processes."""
     install()
     ports = free_ports(2 * copies)
     brokers, controllers = ports[:copies], ports[copies:]
-    write = go_client("kafka", brokers[0], copies, load.shape)
     commands: dict[int, Command] = {
         port: [*JAVA, *BROKER_OPTIONS, "kafka.Kafka", configure(node, port, controllers, flushes)]
         for node, port in enumerate(brokers)
     }
-    with running(commands) as processes:
-        return measure(processes, load, write)
+    with running(commands, has_cloud_disk) as processes:
+        yield brokers[0], processes
+
+
+def kafka(load: Load, copies: int, flushes: bool) -> Result:
+    with cluster(copies, flushes, load.shape.has_cloud_disk) as (port, processes):
+        return measure(processes, load, go_client("kafka", port, copies, load.shape))

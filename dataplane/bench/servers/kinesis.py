@@ -11,6 +11,8 @@ from .harness import DATA, ROOT, WORK, Command, Load, Result, Shape, free_ports,
 LEAT = ROOT / "target/release/leat"
 STREAM = "peers"
 SINGLE_WRITES = 5_000
+PACED_BYTES_PER_SECOND = 10_000_000
+PACED_SECONDS = 20
 
 
 class Cluster(NamedTuple):
@@ -29,17 +31,24 @@ def bench(endpoint: str, records: int, *options: str) -> dict[str, Any]:
 
 
 def measure_stream(endpoint: str, processes: list[int], load: Load) -> Result:
+    shape = load.shape
+    calls = "--put-record" if shape.batch_records == 1 else f"--batch={shape.batch_records}"
+    options = [f"--connections={shape.batches_in_flight}", f"--size={shape.record_bytes}", calls]
+
     def write(records: int) -> float:
-        options = [f"--connections={load.shape.batches_in_flight}", f"--size={load.shape.record_bytes}"]
         return float(bench(endpoint, records, *options)["megabytes_per_second"])
 
     result = measure(processes, load, write)
-    single = bench(endpoint, min(SINGLE_WRITES, load.measured // 100), "--put-record", "--connections=1")
-    return result._replace(single_write_p99_milliseconds=single["put_records_milliseconds"]["p99"])
+    if shape.has_cloud_disk:
+        rate = PACED_BYTES_PER_SECOND // shape.record_bytes
+        timed = bench(endpoint, min(rate * PACED_SECONDS, load.measured), *options, f"--rate={rate}")
+    else:
+        timed = bench(endpoint, min(SINGLE_WRITES, load.measured // 100), "--put-record", "--connections=1")
+    return result._replace(p99_milliseconds=timed["put_records_milliseconds"]["p99"])
 
 
 def measure_process(port: int, command: Command, load: Load) -> Result:
-    with running({port: command}) as processes:
+    with running({port: command}, load.shape.has_cloud_disk) as processes:
         endpoint = f"http://127.0.0.1:{port}"
         bench(endpoint, 1, "--create", "--keep", f"--shards={load.shape.shards}")
         return measure_stream(endpoint, processes, load)
@@ -72,7 +81,7 @@ def local_pods() -> list[int]:
 
 def kubernetes(load: Load, cluster: Cluster, copies: int) -> Result:
     kubectl = [os.environ.get("KUBECTL", "kubectl"), f"--namespace={cluster.namespace}"]
-    spec = {"shardCount": 4, "shardsPerPod": 4, "replicas": copies}
+    spec = {"shardCount": load.shape.shards, "shardsPerPod": load.shape.shards, "replicas": copies}
     stream = {"apiVersion": "leat.dev/v1alpha1", "kind": "Stream", "metadata": {"name": STREAM}, "spec": spec}
     run(*kubectl, "create", "--filename=-", stdin=json.dumps(stream))
     try:

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"log"
 	"net/http"
 	"os"
@@ -17,29 +18,34 @@ import (
 )
 
 var (
-	client = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1000}, Timeout: time.Minute}
+	client = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1000}, Timeout: 5 * time.Minute}
 	signer = v4.NewSigner()
 	key    = aws.Credentials{AccessKeyID: os.Getenv("AWS_ACCESS_KEY_ID"), SecretAccessKey: os.Getenv("AWS_SECRET_ACCESS_KEY")}
 )
 
 type Service struct{ Endpoint, Name, TargetPrefix, JSONVersion string }
 
-func (service Service) Call(operation, body string) []byte {
+// Open returns the response of a successful call before its body has arrived.
+func (service Service) Open(operation, body string) *http.Response {
 	request := Must(http.NewRequest("POST", service.Endpoint, strings.NewReader(body)))
 	request.Header.Set("Content-Type", "application/x-amz-json-"+service.JSONVersion)
 	request.Header.Set("X-Amz-Target", service.TargetPrefix+"."+operation)
 	hash := fmt.Sprintf("%x", sha256.Sum256([]byte(body)))
 	Must(0, signer.SignHTTP(context.Background(), key, request, hash, service.Name, "us-east-1", time.Now()))
 	response := Must(client.Do(request))
+	if response.StatusCode != http.StatusOK {
+		log.Fatalf("%s: %s", operation, Must(io.ReadAll(response.Body)))
+	}
+	return response
+}
+
+func (service Service) Call(operation, body string) []byte {
+	response := service.Open(operation, body)
 	defer response.Body.Close()
 	// A buffer that grows would take longer than the server needs for a large reply.
 	buffer := bytes.NewBuffer(make([]byte, 0, response.ContentLength+bytes.MinRead))
 	Must(buffer.ReadFrom(response.Body))
-	text := buffer.Bytes()
-	if response.StatusCode != http.StatusOK {
-		log.Fatalf("%s: %s", operation, text)
-	}
-	return text
+	return buffer.Bytes()
 }
 
 func Must[T any](value T, err error) T {
