@@ -235,7 +235,7 @@ pub(crate) struct StandaloneArgs {
     pub(crate) data_dir: PathBuf,
     /// Raise the format level of --data-dir. Level 2 compresses older records, and level 3 also
     /// recognizes retries after a restart. The level cannot be lowered, and
-    /// earlier versions of Leat no longer open the directory. Default: the current level, or 2 for a new directory.
+    /// earlier versions of Leat no longer open the directory. Default: the current level, or the highest for a new directory.
     #[arg(long, value_name = "LEVEL")]
     pub(crate) format_level: Option<FormatLevel>,
     /// The base directory for relative paths of directories and models in resources. `leat apply` accepts only paths inside it.

@@ -93,7 +93,7 @@ pub(crate) struct RunArgs {
 
     /// Raise the format level of all volumes with records. Level 2 compresses older records, and level 3 also
     /// recognizes retries after a restart. The level cannot be lowered,
-    /// and earlier versions of Leat no longer open the volumes. Default: the current level, or 2 for a new installation.
+    /// and earlier versions of Leat no longer open the volumes. Default: the current level, or the highest for a new installation.
     #[arg(long, value_name = "LEVEL")]
     pub(crate) format_level: Option<FormatLevel>,
 

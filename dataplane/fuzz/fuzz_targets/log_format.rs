@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use libfuzzer_sys::fuzz_target;
 use shard_log::format::{BatchHeader, HEADER_BYTES, PackLayout, SegmentHead, decode_batch, encode_batch};
-use shard_log::{Batch, bundle};
+use shard_log::{Batch, bundle, plain_bundle};
 
 fuzz_target!(|input: &[u8]| {
     let _ = decode_batch(input);
@@ -37,6 +37,7 @@ fuzz_target!(|input: &[u8]| {
 /// Uses `bytes` as the payload of a bundle, and as the content of a valid frame.
 fn decode_bundles(header: BatchHeader, count: u8, bytes: &[u8]) {
     let _ = bundle::decode(&header, bytes);
+    let _ = plain_bundle::decode(&[b"LtE1", bytes].concat().into());
     let length = bytes.len() as u32;
     // A Zstandard frame with a window of 128 KiB and one block that is not compressed.
     let frame_header = [0x28, 0xb5, 0x2f, 0xfd, 0, 0x38];

@@ -2,7 +2,7 @@
 //!
 //! The copy of a running server is like the directory after a crash:
 //!
-//! - The logs are those of one moment, by a snapshot.
+//! - The logs are those of one moment, by a snapshot. They need no journal.
 //! - The catalogs are the same before and after that moment.
 //! - The progress of SQL applications is from before, so they repeat results instead of skipping some.
 //! - The other files are from after, so they include all that the checkpoints in the logs count as delivered or uploaded.
@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
 use indicatif::HumanBytes;
+use shard_log::JOURNAL_DIRECTORY;
 use storage::crashsafe;
 
 use super::output::{counted, note, print};
@@ -120,7 +121,10 @@ fn copy_running(data_dir: &Path, copier: &Copier<'_>) -> anyhow::Result<()> {
     drop(server);
     let mut copied = catalog_directories();
     copied.extend(
-        SUMMARIES.iter().chain(&[ANALYTICS, "shards", inventory::FILE_NAME]).map(PathBuf::from),
+        SUMMARIES
+            .iter()
+            .chain(&[ANALYTICS, "shards", JOURNAL_DIRECTORY, inventory::FILE_NAME])
+            .map(PathBuf::from),
     );
     copier.copy_listed(|| files::list(data_dir, &other_logs, |_| false))?;
     let is_copied = |path: &Path| copied.iter().any(|it| it == path);
@@ -192,7 +196,7 @@ fn children(data_dir: &Path, directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
 /// Verifies the checksums of all records, and returns their number.
 fn verify(backup: &Path) -> anyhow::Result<u64> {
     let (mut records, mut problems) = (0, Vec::new());
-    for survey in survey_all(&stored_shards::list(backup)?) {
+    for survey in survey_all(backup, &stored_shards::list(backup)?)? {
         match survey {
             Ok(survey) => {
                 records += survey.segments.iter().map(|it| it.records).sum::<u64>();

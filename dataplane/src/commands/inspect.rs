@@ -30,7 +30,7 @@ pub(crate) fn run(args: &InspectArgs) -> anyhow::Result<()> {
     let _lock = args.selection.lock()?;
     let shards = args.selection.shards()?;
     let (mut rows, mut problems) = (Vec::new(), Vec::new());
-    for (shard, survey) in shards.iter().zip(survey_all(&shards)) {
+    for (shard, survey) in shards.iter().zip(survey_all(&args.selection.data_dir, &shards)?) {
         match survey {
             Ok(survey) => {
                 match args.segments {

@@ -47,7 +47,7 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
     let lock = args.selection.lock()?;
     let shards = args.selection.shards()?;
     let (mut repairs, mut refused) = (Vec::new(), 0);
-    for (shard, survey) in shards.iter().zip(survey_all(&shards)) {
+    for (shard, survey) in shards.iter().zip(survey_all(&args.selection.data_dir, &shards)?) {
         if survey.as_ref().is_ok_and(|survey| survey.damage.is_empty()) {
             continue;
         }

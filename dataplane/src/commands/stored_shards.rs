@@ -1,6 +1,7 @@
 //! The shards in a data directory that no server uses, as `inspect`, `repair` and `backup` see them.
 
 use std::collections::BTreeMap;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
@@ -9,7 +10,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use model::{Clock, Offset, SequenceNumber, Shard, ShardState, SystemClock, UnixMillis};
 use resource_catalog::{CatalogResource, LeaseTable, VideoStream};
 use shard::ShardKey;
-use shard_log::{Gap, LogId, OpenError, Survey};
+use shard_log::{DAMAGED_JOURNAL_PREFIX, Gap, JournalContent, LogId, OpenError, Survey};
 use storage::blocking;
 
 use super::output::counted;
@@ -108,10 +109,17 @@ pub(super) fn progress_bar(action: &str, bytes: u64) -> ProgressBar {
 }
 
 /// Reads all files of the shards. The results are in the order of the shards.
-pub(super) fn survey_all(shards: &[StoredShard]) -> Vec<Result<Survey, OpenError>> {
+pub(super) fn survey_all(
+    data_dir: &Path,
+    shards: &[StoredShard],
+) -> anyhow::Result<Vec<Result<Survey, OpenError>>> {
+    let prefix = data_dir.join(DAMAGED_JOURNAL_PREFIX);
+    let mut damaged = stored_catalogs::list(prefix.parent().unwrap_or(data_dir))?;
+    damaged.retain(|it| it.as_os_str().as_bytes().starts_with(prefix.as_os_str().as_bytes()));
     let files = shards.iter().flat_map(|it| stored_catalogs::list(&it.directory)).flatten();
     let bar = progress_bar("Verifying", files.flat_map(std::fs::metadata).map(|it| it.len()).sum());
     let surveys = blocking::start(async |storage| {
+        let journal = JournalContent::read(&storage, data_dir, &damaged).await?;
         let mut surveys = Vec::new();
         for StoredShard { directory, shard, .. } in shards {
             let survey = shard_log::survey(&storage, directory, |bytes| bar.inc(bytes)).await;
@@ -119,10 +127,10 @@ pub(super) fn survey_all(shards: &[StoredShard]) -> Vec<Result<Survey, OpenError
                 Err(OpenError::Missing { .. }) if shard.is_some() => {
                     Ok(Survey::of_missing_log(directory, LogId(rand::random())))
                 }
-                survey => survey,
+                survey => survey.map(|survey| survey.with_journal(&journal)),
             });
         }
-        surveys
+        Ok(surveys)
     });
     bar.finish_and_clear();
     surveys

@@ -12,7 +12,7 @@ use model::{Clock, ShardId, UnixMillis};
 use prometheus_client::registry::Registry;
 use shard::peers::{Host as _, LinkServer, ServeOptions, serve};
 use shard::{Engine, EngineOptions, Metrics, Packing, Progress, Replication, ShardHandle, Shards};
-use shard_log::{ReceiptBudget, ReceiptOptions};
+use shard_log::{JOURNAL_DIRECTORY, JournalOptions, ReceiptBudget, ReceiptOptions};
 use shard_manager::{Node, NodeOptions, ShardManager};
 use storage::Backend;
 use storage::sim::{Faults, Sim};
@@ -36,7 +36,18 @@ pub(crate) fn log_options(setup: Setup) -> shard_log::Options {
         tail_bytes_max: 0,
         idle_before_seal: setup.pack_delay,
         receipts: ReceiptOptions { budget, are_stored: setup.stores_receipts },
+        journal: None,
     }
+}
+
+pub(crate) fn journal_options(setup: Setup) -> Option<JournalOptions> {
+    let buffer_bytes_max = setup.buffer_bytes_max?;
+    let standard = JournalOptions::standard(SHARDS_DIRECTORY.into(), run::number());
+    Some(JournalOptions { segment_bytes: 32 << 10, buffer_bytes_max, ..standard })
+}
+
+pub(crate) fn journal_directory() -> PathBuf {
+    PathBuf::from(SHARDS_DIRECTORY).join(JOURNAL_DIRECTORY)
 }
 
 pub(crate) fn healthy_disk() -> Faults {
@@ -166,6 +177,7 @@ impl Pod {
             tail_bytes_max: pick(&[0, 64 << 10, 4 << 20]),
             read_bytes_max: 0,
             log: log_options(self.setup),
+            journal: journal_options(self.setup),
             replication: Some(Arc::clone(&replication)),
             packing: self
                 .setup

@@ -9,6 +9,7 @@ mod background;
 mod capacity;
 mod disks;
 mod elections;
+mod journal;
 mod members;
 mod random;
 mod recovery;
@@ -58,6 +59,10 @@ scenarios! {
     disks::slow_follower;
     disks::slow_disks finds ResignWithSlowDisk, FixedElectionTimeout;
     disks::damaged_padding;
+    journal::random_journal_faults;
+    journal::slow_shard_beside_a_busy_one finds AcknowledgeBeforeJournal, TrimJournalEarly;
+    journal::damaged_journal finds OpenWithoutJournal, AttachWithoutWitness;
+    journal::mixed_sizes_on_a_full_disk finds OvertakeBuffer;
     elections::rapid_elections finds TruncateAtStart;
     elections::uncommitted_commands finds ApplyUncommitted, ImageAtWrittenIndex;
     elections::early_requests finds AnswerTooEarly;

@@ -33,6 +33,8 @@ pub(crate) struct Setup {
     pub(crate) receipt_bytes_max: usize,
     /// False below format level 3.
     pub(crate) stores_receipts: bool,
+    /// The limit for the buffer of a log. `None` below format level 4.
+    pub(crate) buffer_bytes_max: Option<usize>,
 }
 
 impl Setup {
@@ -53,6 +55,7 @@ impl Setup {
             bundle_time: Duration::ZERO,
             receipt_bytes_max: 64 << 20,
             stores_receipts: true,
+            buffer_bytes_max: Some(8 << 10),
         }
     }
 

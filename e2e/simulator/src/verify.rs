@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::{Offset, Shard, ShardId, ShardState, UnixMillis};
-use shard_log::OpenMode;
+use shard_log::{Journal, OpenMode};
 use storage::sim::Faults;
+use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use crate::cluster::{Cluster, RECOVERY_MAX};
-use crate::pod::{Pod, log_directory, log_options};
+use crate::pod::{Pod, journal_options, log_directory, log_options};
 use crate::run::{ensure, millis, trace, until, within};
 
 impl Cluster {
@@ -108,8 +109,13 @@ type EntryContent = (u64, u64, UnixMillis, bytes::Bytes);
 async fn record_entries(pod: &Pod, shard: ShardId, end: Offset) -> Vec<(Offset, EntryContent)> {
     pod.disk().set_faults(Faults::default());
     let (storage, directory) = (pod.disk().storage(), log_directory(shard));
-    let log =
-        shard_log::open(storage, &directory, OpenMode::Existing, log_options(pod.setup)).await;
+    let (journal, task) = journal_options(pod.setup).map(Journal::new).unzip();
+    task.map(|task| spawn_local(task.run(storage.clone())));
+    let options = shard_log::Options { journal: journal.clone(), ..log_options(pod.setup) };
+    let log = shard_log::open(storage, &directory, OpenMode::Existing, options).await;
+    if let Some(journal) = journal {
+        journal.close().await;
+    }
     let reader = log.expect("the log of a replica opens after a power cut").reader;
     ensure!(
         end <= reader.durable_end(),

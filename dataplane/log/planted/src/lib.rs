@@ -112,6 +112,16 @@ pub enum Bug {
     KeyWithoutBody,
     /// A shard takes a resend although it may have forgotten the receipt of the first send.
     ResendPastWindow,
+    /// The journal confirms commits that are not durable.
+    AcknowledgeBeforeJournal,
+    /// The journal trims entries that a log has not written back.
+    TrimJournalEarly,
+    /// A log depends on the journal although its witness does not say so.
+    AttachWithoutWitness,
+    /// A log opens although the journal lacks its slot.
+    OpenWithoutJournal,
+    /// A large commit is written without the buffered entries before it.
+    OvertakeBuffer,
 }
 
 thread_local! {

@@ -68,6 +68,8 @@ pub(crate) struct Disk<S: Storage> {
     unsaved: Option<LogChanges>,
     /// The time of the next attempt, while the disk is full.
     retry_at: Option<Instant>,
+    is_writing: bool,
+    /// The end of the last write. From its start, a slow disk would seem idle after each one.
     last_write: Instant,
     pub(crate) trim: Option<Trim>,
     pub(crate) tail_bytes_max: Option<usize>,
@@ -83,6 +85,7 @@ impl<S: Storage> Disk<S> {
             saving_since: None,
             unsaved: None,
             retry_at: None,
+            is_writing: false,
             last_write: Instant::now(),
             trim: None,
             tail_bytes_max: None,
@@ -157,15 +160,13 @@ impl<S: Storage> Disk<S> {
             }));
         } else if let Some(mut changes) = self.unsaved.take_if(|_| !is_paused) {
             self.saving_since = Some(changes.since);
-            if changes.needs_disk() {
-                self.last_write = now;
-            }
+            self.is_writing = changes.needs_disk();
             self.operation = Some(Box::pin(async move {
                 let saved = save(&mut writer, &mut changes).await;
                 (writer, (Some(changes), saved))
             }));
         } else if idle_work_due.is_some_and(|due| due <= now) {
-            self.last_write = now;
+            self.is_writing = true;
             self.operation = Some(Box::pin(async move {
                 let done = writer.do_idle_work().await;
                 (writer, (None, done.map_err(TruncateError::Append)))
@@ -184,6 +185,9 @@ impl<S: Storage> Disk<S> {
         let Some(operation) = &mut self.operation else { return pending().await };
         let (writer, outcome) = operation.await;
         (self.writer, self.operation, self.saving_since) = (Some(writer), None, None);
+        if std::mem::take(&mut self.is_writing) {
+            self.last_write = Instant::now();
+        }
         match outcome {
             (None, Ok(())) => Ok(None),
             (saved, Ok(())) => {

@@ -5,25 +5,20 @@ use std::io;
 use std::ops::Range;
 use std::rc::Rc;
 
-use bytes::Bytes;
 use model::{Offset, UnixMillis};
-use storage::{AlignedBuffer, BLOCK_BYTES, BUFFERS_MAX, LogFile, Storage};
+use storage::{LogFile, Storage};
 
 use crate::Options;
-use crate::batch::Batch;
+use crate::attachment::Attachment;
 use crate::error::LogAppendError;
-use crate::format::{
-    BATCH_BYTES_MAX, BatchHeader, BatchKind, IMAGE_BYTES_MAX, LogId, Payload, encode_in_place,
-};
-use crate::prepare::{PendingRemoval, Preparer, is_small};
-use crate::receipts::{ReceiptFiles, TableEntry};
+use crate::format::{BatchHeader, BatchKind, IMAGE_BYTES_MAX, LogId, Payload};
+use crate::prepare::{PendingRemoval, Preparer};
+use crate::receipts::ReceiptFiles;
 use crate::segment::{End, Segment};
 use crate::state::{Shared, State};
 use crate::terms::HARD_STATE_BYTES_MAX;
 use crate::witness::Witness;
-
-/// The zeros that are written at once when small batches follow large ones.
-const ZEROS_AHEAD_BYTES: u64 = 1 << 20;
+use crate::write::Unwritten;
 
 /// The only writer of a log.
 ///
@@ -53,6 +48,7 @@ pub struct Writer<S: Storage> {
     /// The content of the witness file, if it is valid.
     pub(crate) witness: Option<Witness>,
     pub(crate) receipt_files: ReceiptFiles,
+    pub(crate) attachment: Attachment,
     /// The operation that failed or is in progress. If its future is dropped, the result is unknown.
     pub(crate) fenced: Option<&'static str>,
 }
@@ -69,7 +65,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    fn into_batch(self) -> (NewBatch, Payload) {
+    fn into_batch(self) -> Unwritten {
         let (kind, record_count) = match self.kind {
             EntryKind::Records(0) | EntryKind::SealedRecords(0) => {
                 panic!("the group commit never forms an empty batch")
@@ -115,18 +111,17 @@ impl<S: Storage> Writer<S> {
     /// `Fenced`: the end of the log is unknown, and the log has to be dropped and opened again.
     ///
     /// # Panics
-    /// The entry is longer than [`BATCH_BYTES_MAX`], or its number of records is 0.
+    /// The entry is longer than [`BATCH_BYTES_MAX`](crate::format::BATCH_BYTES_MAX), or its number of records is 0.
     ///
     /// # Cancel safety
     /// Dropping the future fences the log.
     pub async fn append(&mut self, entry: Entry) -> Result<AppendedEntry, LogAppendError> {
-        let (new, payload) = entry.into_batch();
-        Ok(AppendedEntry::of(&self.write(new, payload).await?))
+        Ok(AppendedEntry::of(&self.write(entry.into_batch()).await?))
     }
 
     /// Appends entries in their order, and makes all entries up to the last one durable. This is equivalent to
     /// [`append`](Self::append) for each and [`sync`](Self::sync), but needs only one disk operation for each segment
-    /// if all earlier entries are durable already.
+    /// if all earlier entries are durable already. Small entries share that operation with other logs, if there is a journal.
     ///
     /// # Errors
     /// As for these two functions. `appended` has the entries that were made durable before the error.
@@ -142,10 +137,19 @@ impl<S: Storage> Writer<S> {
         appended: &mut Vec<AppendedEntry>,
     ) -> Result<(), LogAppendError> {
         let mut batches: Vec<_> = entries.into_iter().map(Entry::into_batch).collect();
+        self.check_fence()?;
+        if batches.is_empty() {
+            return Ok(());
+        }
+        if let Some(headers) = self.commit_in_journal(&batches).await {
+            appended.extend(headers.iter().map(AppendedEntry::of));
+            return Ok(());
+        }
         while !batches.is_empty() {
             let headers = self.write_durable(&mut batches).await?;
             appended.extend(headers.iter().map(AppendedEntry::of));
         }
+        self.after_direct_commit().await;
         Ok(())
     }
 
@@ -191,7 +195,7 @@ impl<S: Storage> Writer<S> {
         Ok(())
     }
 
-    fn advance_durable(&mut self) {
+    pub(crate) fn advance_durable(&mut self) {
         let (end, end_position) = {
             let state = self.state();
             (state.active().end, state.active().end_position)
@@ -202,7 +206,8 @@ impl<S: Storage> Writer<S> {
 
     /// Writes a durable mark, which proves that all batches before it were acknowledged. If one of them is
     /// damaged later, recovery reports the damage instead of removing the batch as a torn tail. Used for logs
-    /// that are idle or closed. Adds no second mark after a mark. Also updates the witness.
+    /// that are idle or closed. Adds no second mark after a mark. Also updates the witness, and detaches the log
+    /// from the journal.
     ///
     /// # Errors
     /// As [`append`](Self::append).
@@ -212,12 +217,14 @@ impl<S: Storage> Writer<S> {
     pub async fn mark_durable(&mut self) -> Result<(), LogAppendError> {
         self.check_fence()?;
         if !self.is_marked() {
+            self.write_back().await?;
             // Recovery relies on these files if it finds a mark.
             self.receipt_files.wait().await;
             let mark = (self.non_entry(BatchKind::DurableMark), Payload::concat(&[]));
             self.write_durable(&mut vec![mark]).await?;
             self.marked = true;
         }
+        self.attachment.detach();
         self.update_witness().await;
         Ok(())
     }
@@ -331,17 +338,20 @@ impl<S: Storage> Writer<S> {
         self.receipt_files.update(&self.shared, self.options.receipts.are_stored);
     }
 
-    fn current_witness(&self) -> Witness {
+    pub(crate) fn current_witness(&self) -> Witness {
         let state = self.state();
-        Witness::new(self.shared.log_id, state.oldest(), state.active(), &state.durable)
+        let end = self.attachment.buffer_start().unwrap_or(state.durable);
+        let witness = Witness::new(self.shared.log_id, state.oldest(), state.active(), &end);
+        Witness { token: self.attachment.token(), ..witness }
     }
 
-    async fn write_witness(&mut self, witness: Witness) -> io::Result<()> {
+    pub(crate) async fn write_witness(&mut self, witness: Witness) -> io::Result<()> {
         if self.witness != Some(witness) {
             // After a failure, the file has the old content or the new one.
             self.witness = None;
             witness.write(&self.shared.storage, &self.shared.directory).await?;
             self.witness = Some(witness);
+            self.release_former_tokens();
         }
         Ok(())
     }
@@ -357,144 +367,8 @@ impl<S: Storage> Writer<S> {
         }
     }
 
-    /// The fields of a batch that is not an entry: the last entry's term and timestamp.
     fn non_entry(&self, kind: BatchKind) -> NewBatch {
-        let end = self.state().written();
-        NewBatch { kind, record_count: 0, term: end.term, timestamp: end.timestamp }
-    }
-
-    /// Writes a batch at the end of the log. The next sync makes it durable.
-    async fn write(
-        &mut self,
-        new: NewBatch,
-        payload: Payload,
-    ) -> Result<BatchHeader, LogAppendError> {
-        self.make_room(payload.buffer.len()).await?;
-        let (file, position) = self.prepare_end(payload.buffer.len()).await?;
-        let end = self.state().written();
-        let (encoded, buffer) = self.encode(&new, payload, end);
-        self.fenced = Some("write"); // After an error or a dropped future, the end of the log is unknown.
-        let (written, buffer) = file.write_at(buffer, position).await;
-        self.finish_write(written, 0)?;
-        Ok(self.push(encoded, buffer))
-    }
-
-    /// Removes as many batches of one term from the front as fit into one segment, at least one, and writes them
-    /// durably.
-    async fn write_durable(
-        &mut self,
-        batches: &mut Vec<(NewBatch, Payload)>,
-    ) -> Result<Vec<BatchHeader>, LogAppendError> {
-        // The write covers only its own bytes.
-        self.sync().await?;
-        self.make_room(batches[0].1.buffer.len()).await?;
-        let free_bytes = self.state().active().free_bytes();
-        let (mut count, mut bytes, mut last_start) = (0, 0, 0);
-        for (new, payload) in batches.iter().take(BUFFERS_MAX) {
-            if free_bytes < (bytes + payload.buffer.len()) as u64 || new.term != batches[0].0.term {
-                break;
-            }
-            (count, bytes, last_start) = (count + 1, bytes + payload.buffer.len(), bytes);
-        }
-        let (file, position) = self.prepare_end(bytes).await?;
-        let mut end = self.state().written();
-        let encoded = batches.drain(..count).map(|(new, payload)| {
-            let (encoded, buffer) = self.encode(&new, payload, end);
-            end = End::after(&encoded.header);
-            (encoded, buffer)
-        });
-        let (encoded, buffers): (Vec<_>, Vec<_>) = encoded.unzip();
-        self.fenced = Some("write");
-        let (written, buffers) = file.write_durable_at(buffers, position).await;
-        self.finish_write(written, last_start)?;
-        let written = encoded.into_iter().zip(buffers);
-        let headers = written.map(|(encoded, buffer)| self.push(encoded, buffer)).collect();
-        self.advance_durable();
-        Ok(headers)
-    }
-
-    /// Starts a new segment if the active one has no room for a batch of this size, or for a further term.
-    async fn make_room(&mut self, bytes: usize) -> Result<(), LogAppendError> {
-        self.check_fence()?;
-        assert!(bytes <= BATCH_BYTES_MAX, "the group commit keeps batches under the limit");
-        let is_full = {
-            let state = self.state();
-            state.active().free_bytes() < bytes as u64 || state.active().terms.is_full()
-        };
-        if is_full {
-            self.roll(bytes).await?;
-        }
-        Ok(())
-    }
-
-    /// Encodes a batch of the active segment that follows `end`.
-    fn encode(&self, new: &NewBatch, payload: Payload, end: End) -> (EncodedBatch, AlignedBuffer) {
-        let (segment, receipts) = (self.state().active().number, payload.receipts().into());
-        let payload =
-            if self.options.receipts.are_stored { payload } else { payload.without_receipts() };
-        let (header, buffer) = encode_in_place(&self.header(new, segment, end), payload);
-        (EncodedBatch { header, receipts }, buffer)
-    }
-
-    /// Adds a batch that was written to the active segment, to the tail and to the receipts.
-    fn push(&mut self, batch: EncodedBatch, buffer: AlignedBuffer) -> BatchHeader {
-        let EncodedBatch { header, receipts } = batch;
-        if let Some(entry) = TableEntry::of(&header, receipts) {
-            self.shared.receipts.push(entry);
-        }
-        self.marked = false;
-        self.state().active_mut().push(&header);
-        if header.kind.is_entry() {
-            self.state().tail.push(Batch::from_encoded(header, &Bytes::from_owner(buffer)));
-        }
-        self.shared.resized.notify_one();
-        self.prepare_next();
-        header
-    }
-
-    /// Returns the file and the position for a write of this size, and writes zeros there if necessary. They clear an
-    /// incomplete write (`recover.rs` explains why), and turn unwritten extents into written ones if the write is small.
-    async fn prepare_end(&mut self, bytes: usize) -> Result<(Rc<S::File>, u64), LogAppendError> {
-        let (file, position, free_bytes) = {
-            let state = self.state();
-            let active = state.active();
-            (active_file(active), active.end_position, active.free_bytes())
-        };
-        let is_slow = is_small(bytes as u64) && self.written_until < position + bytes as u64;
-        let ahead_bytes = if is_slow { ZEROS_AHEAD_BYTES } else { 0 };
-        let zero_bytes = ahead_bytes.max(self.unclean_bytes).min(free_bytes);
-        if zero_bytes == 0 {
-            return Ok((file, position));
-        }
-        let zeros = AlignedBuffer::zeroed(usize::try_from(zero_bytes).expect("at most one write"));
-        self.fenced = Some("write");
-        let (written, _) = file.write_durable_at(vec![zeros], position).await;
-        self.finish_write(written, 0)?;
-        self.unclean_bytes = 0;
-        self.written_until = self.written_until.max(position + zero_bytes);
-        Ok((file, position))
-    }
-
-    /// Removes the fence after a write at the end of the log, also if the disk was full: such a write changes no
-    /// earlier batch, so the log can continue at the same position. The last batch of the write begins `last_start`
-    /// bytes after the first.
-    fn finish_write(
-        &mut self,
-        written: io::Result<()>,
-        last_start: usize,
-    ) -> Result<(), LogAppendError> {
-        match written {
-            Ok(()) => {
-                self.fenced = None;
-                Ok(())
-            }
-            Err(error) if is_full(&error) => {
-                self.fenced = None;
-                self.unclean_bytes = self.unclean_bytes.max((last_start + BLOCK_BYTES) as u64);
-                Err(LogAppendError::NoSpace(error))
-            }
-            Err(error) => Err(fenced("write")(error)),
-        }
+        NewBatch::after(&self.state().written(), kind)
     }
 
     pub(crate) fn header(&self, new: &NewBatch, segment: u64, end: End) -> BatchHeader {
@@ -531,13 +405,14 @@ pub(crate) struct NewBatch {
     pub(crate) timestamp: UnixMillis,
 }
 
-struct EncodedBatch {
-    header: BatchHeader,
-    /// Also those that are not written.
-    receipts: Box<[u8]>,
+impl NewBatch {
+    /// A batch that is not an entry has the term and the timestamp of the last entry.
+    pub(crate) fn after(end: &End, kind: BatchKind) -> NewBatch {
+        NewBatch { kind, record_count: 0, term: end.term, timestamp: end.timestamp }
+    }
 }
 
-fn active_file<F>(active: &Segment<F>) -> Rc<F> {
+pub(crate) fn active_file<F>(active: &Segment<F>) -> Rc<F> {
     Rc::clone(active.file.as_ref().expect("the active segment's file stays open"))
 }
 

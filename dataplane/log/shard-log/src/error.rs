@@ -33,6 +33,12 @@ pub enum OpenError {
     /// A replica without its oldest records would hide them from readers when it becomes the leader.
     #[error("{}: the oldest segment of a replica is missing; restore this file", path.display())]
     StartLost { path: PathBuf },
+    #[error(
+        "{}: the last records of the log may be in the journal {}, which is damaged, missing or too old; restore both \
+         directories, or continue with the remaining records after `leat repair`",
+        directory.display(), journal.display()
+    )]
+    JournalLost { directory: PathBuf, journal: PathBuf },
     /// An intact batch has an unknown format. This is no damage, so a replica must not be deleted.
     #[error("{}: a later version of Leat wrote the data at byte {position}; run that version again", path.display())]
     LaterFormat { path: PathBuf, position: u64 },

@@ -10,7 +10,7 @@
 //!   8       4      length             header and payload, without the padding
 //!  12       4      record_count
 //!  16       1      kind               1 head, 2 records, 3 command, 4 hard state, 5 durable mark,
-//!                                  6 sealed records, 7 head of a pack, 8 bundle
+//!                                  6 sealed records, 7 head of a pack, 8 bundle, 9 plain bundle
 //!  17       1      zero
 //!  18       2      receipt_bytes      the end of a payload with records that has their receipts; 0 below format level 3
 //!  20       4      previous_checksum  of the previous batch, also across segments; 0 for the first batch
@@ -35,6 +35,8 @@
 //!
 //! A pack consists of its head and of [bundles](crate::bundle). The payload of its head is a [`PackLayout`], followed by the
 //! payload of the head that the segment had before.
+//!
+//! From format level 4 on, other segments have their small entries in [plain bundles](crate::plain_bundle).
 //!
 //! Later formats must keep the first three fields, by which this version tells their batches from damage.
 //!
@@ -86,6 +88,8 @@ pub enum BatchKind {
     PackHead = 7,
     /// Several entries of a pack.
     Bundle = 8,
+    /// Several entries of a segment that is not packed.
+    PlainBundle = 9,
 }
 
 impl BatchKind {
@@ -99,6 +103,7 @@ impl BatchKind {
             6 => Some(BatchKind::SealedRecords),
             7 => Some(BatchKind::PackHead),
             8 => Some(BatchKind::Bundle),
+            9 => Some(BatchKind::PlainBundle),
             _ => None,
         }
     }
@@ -166,6 +171,8 @@ impl BatchHeader {
 
     pub(crate) fn index_entry(&self, position: u64) -> IndexEntry {
         let BatchHeader { base_offset: offset, index, timestamp, .. } = *self;
+        // A scan from here begins with the bundle's first entry.
+        let index = index + u64::from(self.kind == BatchKind::PlainBundle);
         IndexEntry { position, offset, index, timestamp }
     }
 }
@@ -214,15 +221,21 @@ pub(crate) fn encode_in_place(
     payload: Payload,
 ) -> (BatchHeader, AlignedBuffer) {
     let Payload { buffer: mut encoded, length, receipt_bytes } = payload;
-    assert!(length <= BATCH_BYTES_MAX, "the group commit never forms a batch above the limit");
-    let length_field = u32::try_from(length).expect("BATCH_BYTES_MAX fits u32");
+    let header = BatchHeader { receipt_bytes, ..*header };
+    (encode_header(MAGIC, &header, &mut encoded[..length]), encoded)
+}
+
+/// Writes the header into the start of `batch`, which ends with the payload. Returns it with its checksum and length.
+pub(crate) fn encode_header(magic: [u8; 4], header: &BatchHeader, batch: &mut [u8]) -> BatchHeader {
+    assert!(batch.len() <= BATCH_BYTES_MAX, "the group commit never forms a batch above the limit");
+    let length = u32::try_from(batch.len()).expect("BATCH_BYTES_MAX fits u32");
 
     let mut head = [0; HEADER_BYTES];
-    head[0..4].copy_from_slice(&MAGIC);
-    head[8..12].copy_from_slice(&length_field.to_le_bytes());
+    head[0..4].copy_from_slice(&magic);
+    head[8..12].copy_from_slice(&length.to_le_bytes());
     head[12..16].copy_from_slice(&header.record_count.to_le_bytes());
     head[16] = header.kind as u8;
-    head[18..20].copy_from_slice(&receipt_bytes.to_le_bytes());
+    head[18..20].copy_from_slice(&header.receipt_bytes.to_le_bytes());
     head[20..24].copy_from_slice(&header.previous_checksum.to_le_bytes());
     head[24..32].copy_from_slice(&header.log_id.0.to_le_bytes());
     head[32..40].copy_from_slice(&header.segment.to_le_bytes());
@@ -232,10 +245,10 @@ pub(crate) fn encode_in_place(
     head[64..72].copy_from_slice(&header.timestamp.0.to_le_bytes());
     head[72..80].copy_from_slice(&header.durable_end.to_le_bytes());
 
-    encoded[..HEADER_BYTES].copy_from_slice(&head);
-    let checksum = crc_fast::crc32_iscsi(&encoded[CHECKSUM_START..length]);
-    encoded[4..8].copy_from_slice(&checksum.to_le_bytes());
-    (BatchHeader { checksum, length: length_field, receipt_bytes, ..*header }, encoded)
+    batch[..HEADER_BYTES].copy_from_slice(&head);
+    let checksum = crc_fast::crc32_iscsi(&batch[CHECKSUM_START..]);
+    batch[4..8].copy_from_slice(&checksum.to_le_bytes());
+    BatchHeader { checksum, length, ..*header }
 }
 
 /// Reads the batch at the start of `bytes` and verifies its checksum. Further bytes are ignored.
@@ -270,7 +283,12 @@ fn decode_frame(bytes: &[u8]) -> Result<(u32, usize), DecodeError> {
 
 fn decode_header(bytes: &[u8]) -> Option<BatchHeader> {
     decode_frame(bytes).ok()?;
-    Fields { bytes: &bytes[MAGIC.len()..] }.header()
+    decode_fields(&bytes[MAGIC.len()..])
+}
+
+/// Decodes the part of a header that follows the magic number. The checksum and the length are not verified.
+pub(crate) fn decode_fields(bytes: &[u8]) -> Option<BatchHeader> {
+    Fields { bytes }.header()
 }
 
 /// True when `bytes` begin with neither zeros nor a header of this format. An interrupted write cannot cause that at

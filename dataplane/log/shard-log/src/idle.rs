@@ -8,6 +8,8 @@ use crate::append::Writer;
 use crate::error::LogAppendError;
 
 const IDLE_BEFORE_MARK: Duration = Duration::from_secs(5);
+/// The journal has its own mark. Detaching at each short pause would cost more flushes than the journal saves.
+const IDLE_BEFORE_WRITE_BACK: Duration = Duration::from_secs(30);
 /// A log is sealed only if its newest files are this many times larger than the smallest segment. Otherwise each pause of a
 /// slow shard would leave a tiny segment.
 const SEALED_SIZE_FACTOR: u64 = 16;
@@ -16,6 +18,9 @@ impl<S: Storage> Writer<S> {
     /// The time without writes after which [`do_idle_work`](Self::do_idle_work) is due, if there is any work.
     #[must_use]
     pub fn idle_work_delay(&self) -> Option<Duration> {
+        if !self.attachment.buffer().is_empty() {
+            return Some(IDLE_BEFORE_WRITE_BACK);
+        }
         if !self.is_marked() {
             return Some(IDLE_BEFORE_MARK);
         }
@@ -46,7 +51,7 @@ impl<S: Storage> Writer<S> {
 
     /// Continues in a segment of the smallest size.
     async fn seal(&mut self) -> Result<(), LogAppendError> {
-        self.sync().await?;
+        self.write_back().await?;
         self.preparer.discard().await.map_err(LogAppendError::NextSegment)?;
         let previous = self.state().active().as_previous();
         let end = self.state().written();

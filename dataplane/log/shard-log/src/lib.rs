@@ -19,17 +19,19 @@
 //! - A [`Packer`] replaces sealed segments by *packs*, which are compressed and have almost no padding. Readers get the
 //!   same entries from both.
 //! - An entry can have *receipts*, by which a reader finds the records that a request has stored recently.
+//! - The small commits of many logs share the flushes of a [`Journal`].
 //! - A [`survey`] verifies a log that is not open, and [`salvage`] copies the undamaged records into a new one.
 //! - After a failed write or sync the writer is *fenced*: the end of the log is unknown until the log has
 //!   been dropped and opened again. A write that fails because the disk is full does not fence it.
 //!
-//! This crate does not depend on shards or streams, and it reads no clock: the caller passes timestamps.
+//! This crate does not depend on shards or streams, and it reads no wall clock: the caller passes timestamps.
 //!
 //! [`Storage`]: storage::Storage
 
 use std::time::Duration;
 
 mod append;
+mod attachment;
 mod batch;
 pub mod bundle;
 mod cursor;
@@ -37,7 +39,9 @@ mod error;
 pub mod format;
 mod idle;
 mod index;
+mod journal;
 mod pack;
+pub mod plain_bundle;
 mod position;
 mod prepare;
 mod read;
@@ -57,11 +61,16 @@ mod tail;
 mod terms;
 mod trim;
 mod witness;
+mod write;
 
 pub use append::{AppendedEntry, Entry, EntryKind, Writer, is_full};
 pub use batch::{Batch, Record, Records};
 pub use error::{Corruption, LogAppendError, OpenError, PackError, ReadError, TrimError};
 pub use format::{LogId, Payload};
+pub use journal::{
+    DAMAGED_JOURNAL_PREFIX, JOURNAL_DIRECTORY, Journal, JournalContent, JournalOptions,
+    JournalStatistics, JournalTask,
+};
 pub use pack::{PackCandidate, PackMode, PackOutcome, Packer};
 pub use position::Position;
 pub use read::{PartialRead, ReadRequest, Reader};
@@ -87,6 +96,8 @@ pub struct Options {
     /// The time without writes after which a large active segment is sealed. Only a log that is packed gains from that.
     pub idle_before_seal: Option<Duration>,
     pub receipts: ReceiptOptions,
+    /// With a journal, small entries are also written in plain bundles.
+    pub journal: Option<Journal>,
 }
 
 impl Options {
@@ -100,6 +111,7 @@ impl Options {
             tail_bytes_max: 4 << 20,
             idle_before_seal: None,
             receipts: ReceiptOptions::default(),
+            journal: None,
         }
     }
 }

@@ -74,6 +74,9 @@ pub enum PackOutcome {
     Obsolete,
 }
 
+/// The end position and the last index. A truncation within a plain bundle changes only the index.
+type SegmentEnd = (u64, u64);
+
 /// A pack in memory.
 struct Pack {
     /// The head and the bundles.
@@ -169,7 +172,7 @@ impl<S: Storage> Packer<S> {
         let Some(file) = self.shared.file(number).await.map_err(ReadError::Io)? else {
             return Ok(PackOutcome::Obsolete);
         };
-        let Some(source_bytes) = self.unpacked_end_position(number) else {
+        let Some(source @ (source_bytes, _)) = self.unpacked_end(number) else {
             return Ok(PackOutcome::Obsolete);
         };
         let scan = SegmentScan::new(&self.shared, number, file, 0, CHUNK_BYTES_MAX);
@@ -181,11 +184,11 @@ impl<S: Storage> Packer<S> {
             BuildOutcome::Complete(pack) => pack,
             BuildOutcome::TooLarge(projection) => {
                 self.record_projection(number, &projection);
-                return self.skip(candidate, source_bytes).await;
+                return self.skip(candidate, source).await;
             }
-            BuildOutcome::NotEncoded => return self.skip(candidate, source_bytes).await,
+            BuildOutcome::NotEncoded => return self.skip(candidate, source).await,
         };
-        let outcome = self.store(number, pack).await;
+        let outcome = self.store(number, source, pack).await;
         if !matches!(outcome, Ok(PackOutcome::Packed { .. })) {
             self.remove_temporary(PACKING_FILE).await;
         }
@@ -212,17 +215,18 @@ impl<S: Storage> Packer<S> {
     }
 
     /// Returns `None` unless the segment is in an open log and is not packed.
-    fn unpacked_end_position(&self, number: u64) -> Option<u64> {
+    fn unpacked_end(&self, number: u64) -> Option<SegmentEnd> {
         let mut state = self.shared.state.borrow_mut();
         let segment = state.by_number(number)?;
-        (segment.pack.is_none() && !self.shared.is_closed.get()).then_some(segment.end_position)
+        (segment.pack.is_none() && !self.shared.is_closed.get())
+            .then_some((segment.end_position, segment.end.index))
     }
 
     /// Frees the end of a file that is far from full. Other files keep their size, because they can be recycled.
     async fn skip(
         &self,
         candidate: PackCandidate,
-        used_bytes: u64,
+        source @ (used_bytes, _): SegmentEnd,
     ) -> Result<PackOutcome, PackError> {
         let PackCandidate { segment: number, file_bytes, .. } = candidate;
         if self.mode == PackMode::Estimate {
@@ -232,7 +236,7 @@ impl<S: Storage> Packer<S> {
             return Ok(PackOutcome::Skipped { file_bytes });
         }
         let _files = self.shared.files.write().await;
-        if self.unpacked_end_position(number) != Some(used_bytes) {
+        if self.unpacked_end(number) != Some(source) {
             return Ok(PackOutcome::Obsolete);
         }
         let path = segment::path(&self.shared.directory, number);
@@ -244,12 +248,16 @@ impl<S: Storage> Packer<S> {
         Ok(PackOutcome::Skipped { file_bytes: used_bytes })
     }
 
-    async fn store(&self, number: u64, pack: Pack) -> Result<PackOutcome, PackError> {
+    async fn store(
+        &self,
+        number: u64,
+        source: SegmentEnd,
+        pack: Pack,
+    ) -> Result<PackOutcome, PackError> {
         let Shared { storage, directory, .. } = &*self.shared;
         let Pack { buffers, layout } = pack;
         let (temporary, pack_bytes) = (temporary_path(directory), layout.end_position);
-        // A truncation changes the end position.
-        let is_current = || self.unpacked_end_position(number) == Some(layout.sizes.unpacked_bytes);
+        let is_current = || self.unpacked_end(number) == Some(source);
         let file = {
             let _files = self.shared.files.read().await;
             if !is_current() {

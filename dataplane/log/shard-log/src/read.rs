@@ -264,7 +264,7 @@ impl<S: Storage> Reader<S> {
     /// # Cancel safety
     /// Dropping the future changes nothing.
     pub async fn offset_at(&self, timestamp: UnixMillis) -> Result<Offset, ReadError> {
-        let (segment, mut offset) = {
+        let (segment, mut offset, buffered) = {
             let state = self.shared.state.borrow();
             let Some(segment) = state.reaching(timestamp) else {
                 return Ok(state.written().offset);
@@ -272,7 +272,9 @@ impl<S: Storage> Reader<S> {
             if timestamp <= segment.start.timestamp {
                 return Ok(segment.start.offset);
             }
-            (segment.number, segment.start.offset)
+            let is_active = segment.number == state.active().number;
+            let buffered = state.tail.buffered_offset_at(timestamp).filter(|_| is_active);
+            (segment.number, segment.start.offset, buffered)
         };
         let start = |segment: &Segment<_>| position_of(segment.index.before_timestamp(timestamp));
         let Some(mut batches) = self.scan_segment(segment, start, INTERVAL_BYTES as usize).await?
@@ -286,7 +288,7 @@ impl<S: Storage> Reader<S> {
             }
             offset = batch.header().end_offset();
         }
-        Ok(offset)
+        Ok(buffered.unwrap_or(offset))
     }
 
     /// The number of the oldest segment whose number is at least `number`.

@@ -10,8 +10,8 @@
 //! witness, if a header has an unknown format, or if a replica lacks its oldest segment.
 //! Recovery changes no file of a log that it refuses.
 //!
-//! The writer clears the first block of the torn tail before it writes. Otherwise a later write to the same position
-//! that is torn too, and has similar content (such as a client's retry), could complete the old batch. Recovery
+//! The writer clears the batches of the torn tail before it writes. Otherwise a later write to the same position
+//! with similar content (such as a client's retry) could complete an old batch, or be continued by one. Recovery
 //! itself writes nothing into segments, so that a log can be read although the disk is full.
 //!
 //! Batches after the last sync are synced before they can be read, because a record that was read must not be
@@ -29,12 +29,13 @@ use tokio::sync::{Notify, RwLock};
 
 use crate::Options;
 use crate::append::Writer;
+use crate::attachment::Attachment;
 use crate::batch::Batch;
 use crate::cursor::{Cursor, CursorError};
 use crate::error::{Corruption, OpenError};
 use crate::format::{
     BatchHeader, BatchKind, DecodeError, IMAGE_BYTES_MAX, LogId, PackLayout, SegmentHead,
-    encode_batch, is_unknown_batch, is_unknown_head,
+    encode_batch, is_unknown_head,
 };
 use crate::pack::PACKING_FILE;
 use crate::prepare::{NewSegment, PendingRemoval, Preparer, SPARE_FILE};
@@ -46,12 +47,15 @@ use crate::state::{Shared, State};
 use crate::tail::Tail;
 use crate::terms::Terms;
 use crate::witness::Witness;
+use crate::write::{EncodedBatch, SmallEntries};
+use active::{Commits, ScanResult};
 pub(crate) use classify::Head;
 use classify::{Classification, FoundSegment, classify};
 pub use first_head::FirstHead;
 use link::link;
 pub use recovered::{Command, Cut, Recovered};
 
+mod active;
 mod classify;
 mod first_head;
 mod link;
@@ -280,7 +284,8 @@ impl<S: Storage> Recovery<S> {
             applied: base,
             ..Recovered::default()
         };
-        let mut opened = self.assemble(log_id, VecDeque::from([segment]), recovered, false);
+        let attachment = self.attachment(None, &self.find_slots(None, true).await?);
+        let mut opened = self.assemble(log_id, VecDeque::from([segment]), recovered, attachment);
         restore_receipts(&mut opened.writer, Vec::new()).await;
         opened.writer.update_witness().await;
         Ok(opened)
@@ -295,11 +300,12 @@ impl<S: Storage> Recovery<S> {
         let members = found.into_iter().filter(|segment| chain.contains(&segment.number));
         let (mut segments, log_id, mut recovered) = link(members);
         self.replay_sealed(&segments, &mut recovered).await?;
-        let mut receipts = Vec::new();
         let active = segments.back_mut().expect("the chain is not empty");
-        let is_marked = match active.pack {
-            Some(_) => self.scan_pack(active, &mut recovered).await.map(|()| false)?,
-            None => self.scan(log_id, active, &mut recovered, &mut receipts).await?,
+        let scanned = match active.pack {
+            Some(_) => {
+                self.scan_pack(active, &mut recovered).await.map(|()| ScanResult::default())?
+            }
+            None => self.scan(log_id, active, &mut recovered).await?,
         };
         let active = segments.back().expect("the chain is not empty");
         let found = Witness::new(log_id, &segments[0], active, &active.end);
@@ -318,96 +324,25 @@ impl<S: Storage> Recovery<S> {
         if !active.size_bytes.is_multiple_of(BLOCK_BYTES as u64) {
             return Err(self.corrupt(active.number, active.size_bytes, "the file was shortened"));
         }
+        let (attachment, commits) = self.find_journaled(log_id, active, witness.as_ref()).await?;
         let file = active.file.as_ref().expect("just opened");
         file.sync().await.map_err(self.io("sync failed"))?;
         self.remove_leftovers(&removed).await?;
-        let mut opened = self.assemble(log_id, segments, recovered, is_marked);
-        opened.writer.witness = witness;
-        restore_receipts(&mut opened.writer, receipts).await;
+        // Slots are released only after a write, because the witness of a killed process may not be durable.
+        let is_current =
+            |it: &Witness| it.token == attachment.token() && !attachment.has_former_tokens();
+        let witness = witness.filter(is_current);
+        let mut opened = self.assemble(log_id, segments, recovered, attachment);
+        let writer = &mut opened.writer;
+        (writer.witness, writer.marked, writer.unclean_bytes) =
+            (witness, scanned.is_marked, scanned.unclean_bytes);
+        restore_receipts(writer, scanned.receipts).await;
+        restore_buffer(&mut opened, commits);
         // An earlier end can wait for the next durable mark, which saves a write for each shard at the start.
         if witness.is_none_or(|witness| !witness.has_same_segments(&found)) {
             opened.writer.update_witness().await;
         }
         Ok(opened)
-    }
-
-    /// Reads the active segment to its end, and returns true if its last batch is a durable mark. Returns an error if
-    /// acknowledged data follows.
-    async fn scan(
-        &self,
-        log_id: LogId,
-        active: &mut Segment<S::File>,
-        recovered: &mut Recovered,
-        receipts: &mut Vec<TableEntry>,
-    ) -> Result<bool, OpenError> {
-        let file = Rc::clone(active.file.as_ref().expect("just opened"));
-        let mut cursor =
-            Cursor::new(file, active.end_position, active.size_bytes, SCAN_CHUNK_BYTES);
-        let mut is_marked = false;
-        let stop = loop {
-            match cursor.peek().await {
-                Ok(batch) if continues(batch.header(), log_id, active.number, &active.end) => {
-                    cursor.skip(batch.header().padded_bytes());
-                    active.push(batch.header());
-                    recovered.replay(&batch);
-                    receipts.extend(TableEntry::of(batch.header(), batch.receipts().into()));
-                    is_marked = batch.header().kind == BatchKind::DurableMark;
-                    if batch.header().kind == BatchKind::HardState {
-                        recovered.hard_state = batch.payload().to_vec();
-                    }
-                }
-                Ok(_) => break DecodeError::NotABatch,
-                Err(CursorError::Bad(error)) => break error,
-                Err(CursorError::Io(error)) => {
-                    return Err(self.io("scanning a segment failed")(error));
-                }
-            }
-            if active.size_bytes <= cursor.position() {
-                return Ok(is_marked);
-            }
-        };
-        let position = cursor.position();
-        let bytes = cursor.peek_bytes().await.map_err(self.io("scanning a segment failed"))?;
-        if is_unknown_batch(bytes, log_id, active.number) {
-            return Err(match stop {
-                DecodeError::LaterFormat => self.later_format(active.number, position),
-                _ => self.corrupt(active.number, position, UNKNOWN_FORMAT),
-            });
-        }
-        if stop != DecodeError::NotABatch {
-            recovered.cut = Some(Cut { segment: active.number, position });
-        }
-        let durable_at = |header: &BatchHeader| {
-            header.log_id == log_id
-                && header.segment == active.number
-                && position < header.durable_end
-        };
-        let Some(evidence) = self.find(&mut cursor, active.size_bytes, durable_at).await? else {
-            return Ok(is_marked);
-        };
-        let what =
-            format!("{stop}; the batch at byte {evidence} proves that the data here was durable");
-        Err(self.corrupt(active.number, position, &what))
-    }
-
-    /// Returns the position of the first batch for which `matches` returns true, beginning at the cursor.
-    async fn find(
-        &self,
-        cursor: &mut Cursor<S::File>,
-        end_position: u64,
-        matches: impl Fn(&BatchHeader) -> bool,
-    ) -> Result<Option<u64>, OpenError> {
-        while cursor.position() < end_position {
-            match cursor.peek().await {
-                Ok(batch) if matches(batch.header()) => return Ok(Some(cursor.position())),
-                Ok(batch) => cursor.skip(batch.header().padded_bytes()),
-                Err(CursorError::Bad(_)) => cursor.skip(BLOCK_BYTES),
-                Err(CursorError::Io(error)) => {
-                    return Err(self.io("scanning a segment failed")(error));
-                }
-            }
-        }
-        Ok(None)
     }
 
     /// Replays the entries of sealed segments that are not part of the head's image.
@@ -470,7 +405,7 @@ impl<S: Storage> Recovery<S> {
         log_id: LogId,
         segments: VecDeque<Segment<S::File>>,
         recovered: Recovered,
-        is_marked: bool,
+        attachment: Attachment,
     ) -> Opened<S> {
         let active = segments.back().expect("a log has at least one segment");
         let Segment { end, end_position, number: first_new_segment, .. } = *active;
@@ -503,12 +438,13 @@ impl<S: Storage> Recovery<S> {
             image: recovered.image.clone(),
             head_image_index: recovered.image_index,
             trim_limit: u64::MAX,
-            marked: is_marked,
-            unclean_bytes: if recovered.cut.is_some() { BLOCK_BYTES as u64 } else { 0 },
+            marked: false,
+            unclean_bytes: 0,
             // The extents are unknown after a start. At worst, small writes are slow until the next segment.
             written_until: u64::MAX,
             witness: None,
             receipt_files: self.receipt_files,
+            attachment,
             fenced: None,
         };
         Opened { writer, reader: Reader { shared, resume: Rc::default() }, recovered }
@@ -523,6 +459,18 @@ async fn restore_receipts<S: Storage>(writer: &mut Writer<S>, active: Vec<TableE
     active.into_iter().for_each(|entry| table.push(entry));
     table.with(|table| table.skip_to(end.offset));
     writer.update_receipt_files();
+}
+
+fn restore_buffer<S: Storage>(Opened { writer, recovered, .. }: &mut Opened<S>, commits: Commits) {
+    for (bytes, entries) in commits {
+        entries.iter().for_each(|entry| recovered.replay(entry));
+        let encoded =
+            |it: &Batch| EncodedBatch { header: *it.header(), receipts: it.receipts().into() };
+        writer.push_small(SmallEntries { entries: entries.iter().map(encoded).collect(), bytes });
+    }
+    writer.advance_durable();
+    let end = writer.state().written();
+    (recovered.last_term, recovered.last_index) = (end.term, end.index);
 }
 
 pub(crate) fn is_head_of(segment: u64, header: &BatchHeader) -> bool {

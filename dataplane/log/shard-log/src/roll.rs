@@ -18,7 +18,7 @@ impl<S: Storage> Writer<S> {
     /// Seals the active segment, and starts the next one with space for `bytes`.
     pub(crate) async fn roll(&mut self, bytes: usize) -> Result<(), LogAppendError> {
         // The next head contains the end of this segment, which must be correct after any crash.
-        self.sync().await?;
+        self.write_back().await?;
         let previous = self.state().active().as_previous();
         let end = self.state().written();
         self.start_segment(Some(previous), end, self.next_segment(), bytes).await?;
@@ -63,12 +63,7 @@ impl<S: Storage> Writer<S> {
         // Recovery can do without the receipt file of only one sealed segment.
         self.receipt_files.wait().await;
 
-        let new = NewBatch {
-            kind: BatchKind::Head,
-            record_count: 0,
-            term: end.term,
-            timestamp: end.timestamp,
-        };
+        let new = NewBatch::after(&end, BatchKind::Head);
         let header = BatchHeader { durable_end: 0, ..self.header(&new, number, end) };
         let (header, buffer) = encode_batch(&header, &[&payload]);
         self.fenced = Some(START_SEGMENT);
@@ -105,7 +100,7 @@ impl<S: Storage> Writer<S> {
     pub(crate) fn prepare_next(&mut self) {
         let half_full = {
             let state = self.state();
-            state.active().size_bytes <= state.active().end_position * 2
+            state.active().size_bytes <= state.active().unpacked_bytes() * 2
         };
         if half_full && self.preparer.is_idle() {
             let next = self.next_segment();
@@ -147,7 +142,8 @@ fn segment_size_bytes(options: &Options, log_bytes: u64) -> u64 {
 
 /// Chooses the extents of the next segment by the batches of the active one.
 fn next_extents<F>(active: &Segment<F>) -> Extents {
-    let batch_bytes = active.end_position.checked_div(active.end.index - active.start.index);
+    let batch_count = active.batch_count + u64::from(0 < active.buffered_bytes);
+    let batch_bytes = active.unpacked_bytes().checked_div(batch_count);
     if batch_bytes.is_none_or(is_small) { Extents::Written } else { Extents::Unwritten }
 }
 
@@ -172,7 +168,7 @@ mod tests {
 
     #[test]
     fn only_segments_for_small_batches_are_filled_with_zeros() {
-        for (entries, end_position, want) in [
+        for (batch_count, end_position, want) in [
             (0, 4 << 10, Extents::Written),
             (1_000, 4_000 << 10, Extents::Written),
             (1_000, 64_000 << 10, Extents::Unwritten),
@@ -183,15 +179,17 @@ mod tests {
                 cursors: Rc::default(),
                 size_bytes: 64 << 20,
                 start: End::default(),
-                end: End { index: entries, ..End::default() },
+                end: End::default(),
                 end_position,
+                buffered_bytes: 0,
+                batch_count,
                 index: SparseIndex::default(),
                 terms: Terms::default(),
                 pack: None,
                 payload_bytes: None,
                 reclaimable_bytes: 0,
             };
-            assert_eq!(next_extents(&segment), want, "{entries} in {end_position}");
+            assert_eq!(next_extents(&segment), want, "{batch_count} in {end_position}");
         }
     }
 }

@@ -4,7 +4,6 @@
 //! one, to which encrypted records are bound. Commands are not copied: the caller supplies the resulting image.
 
 use std::path::Path;
-use std::rc::Rc;
 
 use model::{Offset, UnixMillis};
 use storage::Storage;
@@ -13,15 +12,12 @@ use crate::Options;
 use crate::append::{Entry, EntryKind};
 use crate::batch::Batch;
 use crate::bundle::BundleEntries;
-use crate::cursor::{Cursor, CursorError};
-use crate::error::{Corruption, LogAppendError, OpenError, PackError, ReadError};
-use crate::format::{DecodeError, Payload};
+use crate::error::{LogAppendError, OpenError, PackError, ReadError};
+use crate::format::Payload;
 use crate::pack::{PackMode, Packer};
 use crate::position::Position;
 use crate::recover::{OpenMode, Opened, open};
-use crate::scan::CHUNK_BYTES_MAX;
-use crate::segment;
-use crate::survey::{Survey, unbundle};
+use crate::survey::Survey;
 use crate::trim::TruncateError;
 
 /// Entries are written together up to this size.
@@ -80,30 +76,11 @@ pub async fn salvage<S: Storage>(
         if run.after.offset <= copy.next {
             continue;
         }
-        let path = segment::path(&survey.directory, run.segment);
-        let file = Rc::new(storage.open_for_reading(&path).await.map_err(ReadError::Io)?);
-        let mut cursor = Cursor::new(file, run.positions.start, run.positions.end, CHUNK_BYTES_MAX);
-        loop {
-            let position = cursor.position();
-            let batches = match cursor.next().await {
-                Ok(None) => break,
-                Ok(Some(batch)) => unbundle(&batch).ok_or(DecodeError::Bundle),
-                Err(CursorError::Bad(error)) => Err(error),
-                Err(CursorError::Io(error)) => return Err(ReadError::Io(error).into()),
-            };
-            let damaged = |error: DecodeError| {
-                ReadError::from(Corruption {
-                    path: path.clone(),
-                    position,
-                    what: error.to_string(),
-                })
-            };
-            let batches = batches.map_err(damaged)?;
-            for batch in batches.iter().filter(|it| it.header().index <= run.after.index) {
-                copy.add(batch).await?;
-            }
-            progress(cursor.position() - position);
-        }
+        let add = async |batch: &Batch, read_bytes| {
+            progress(read_bytes);
+            copy.add(batch).await
+        };
+        survey.read_run(storage, run, add).await?;
     }
     copy.skip_to(end, timestamp);
     copy.write(timestamp).await?;

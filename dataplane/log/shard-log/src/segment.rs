@@ -9,6 +9,7 @@ use storage::{Extents, Storage};
 
 use crate::format::{BatchHeader, PackLayout, PackedSizes, PreviousSegment};
 use crate::index::SparseIndex;
+use crate::plain_bundle;
 use crate::position::Position;
 use crate::terms::Terms;
 
@@ -92,6 +93,10 @@ pub(crate) struct Segment<F> {
     /// The state of the log after the segment's last batch.
     pub(crate) end: End,
     pub(crate) end_position: u64,
+    /// The entries before `end` that are not in the file yet. Room for their bundle is reserved.
+    pub(crate) buffered_bytes: usize,
+    /// The batches after the head. Known only for the active segment.
+    pub(crate) batch_count: u64,
     pub(crate) index: SparseIndex,
     pub(crate) terms: Terms,
     /// `Some` if the file is a pack. `end_position` and `index` then refer to the pack.
@@ -114,6 +119,8 @@ impl<F> Segment<F> {
             start: End::after(head),
             end: End::after(head),
             end_position: head.padded_bytes() as u64,
+            buffered_bytes: 0,
+            batch_count: 0,
             index: SparseIndex::default(),
             terms: Terms::default(),
             pack: None,
@@ -122,10 +129,15 @@ impl<F> Segment<F> {
         }
     }
 
-    /// Adds a batch that was written at the end of the segment.
+    /// Notes that a batch was written at the end of the file. A plain bundle has the buffered entries.
+    pub(crate) fn extend_file(&mut self, batch: &BatchHeader) {
+        self.index.add(batch.index_entry(self.end_position));
+        self.end_position += batch.padded_bytes() as u64;
+        (self.buffered_bytes, self.batch_count) = (0, self.batch_count + 1);
+    }
+
+    /// Adds an entry to the log, or another batch that is no bundle.
     pub(crate) fn push(&mut self, header: &BatchHeader) {
-        self.index.add(header.index_entry(self.end_position));
-        self.end_position += header.padded_bytes() as u64;
         self.payload_bytes = self.payload_bytes.map(|bytes| bytes + header.record_payload_bytes());
         self.advance_end(header);
     }
@@ -150,7 +162,8 @@ impl<F> Segment<F> {
 
     /// The size of the batches before any packing.
     pub(crate) fn unpacked_bytes(&self) -> u64 {
-        self.pack.map_or(self.end_position, |sizes| sizes.unpacked_bytes)
+        let reserved_bytes = plain_bundle::padded_bytes(self.buffered_bytes) as u64;
+        self.pack.map_or(self.end_position + reserved_bytes, |sizes| sizes.unpacked_bytes)
     }
 
     /// Describes the segment for the next head.
@@ -171,7 +184,7 @@ impl<F> Segment<F> {
     }
 
     pub(crate) fn free_bytes(&self) -> u64 {
-        if self.pack.is_some() { 0 } else { self.size_bytes - self.end_position }
+        if self.pack.is_some() { 0 } else { self.size_bytes - self.unpacked_bytes() }
     }
 }
 

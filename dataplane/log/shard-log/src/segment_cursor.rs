@@ -6,7 +6,6 @@ use std::vec;
 use storage::LogFile;
 
 use crate::batch::Batch;
-use crate::bundle;
 use crate::cursor::{Cursor, CursorError};
 use crate::format::{BatchKind, DecodeError};
 use crate::segment::Segment;
@@ -58,6 +57,11 @@ impl<F: LogFile> SegmentCursor<F> {
         self.position
     }
 
+    /// The position after the last result, or after its bundle.
+    pub(crate) fn next_position(&self) -> u64 {
+        self.cursor.position()
+    }
+
     pub(crate) fn last_index(&self) -> u64 {
         self.last_index
     }
@@ -82,11 +86,11 @@ impl<F: LogFile> SegmentCursor<F> {
             if header.kind.is_in_pack() != self.is_pack {
                 return Err(CursorError::Bad(DecodeError::Implausible));
             }
-            if header.kind != BatchKind::Bundle {
+            if !matches!(header.kind, BatchKind::Bundle | BatchKind::PlainBundle) {
                 return Ok(Some(batch));
             }
-            let entries = bundle::decode(header, batch.payload());
-            self.bundled = entries.ok_or(CursorError::Bad(DecodeError::Bundle))?.into_iter();
+            self.bundled =
+                batch.unbundle().ok_or(CursorError::Bad(DecodeError::Bundle))?.into_iter();
         }
     }
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use storage::Storage;
 
 use crate::append::Writer;
+use crate::error::LogAppendError;
 use crate::segment;
 use crate::witness::{self, Witness};
 
@@ -18,9 +19,17 @@ pub struct LogSnapshot {
 }
 
 impl<S: Storage> Writer<S> {
-    /// Describes the durable part of the log.
-    #[must_use]
-    pub fn snapshot(&self) -> LogSnapshot {
+    /// Describes the durable part of the log. The copy needs no journal.
+    ///
+    /// # Errors
+    /// As [`append`](Self::append), if there are entries that only the journal has.
+    ///
+    /// # Cancel safety
+    /// Dropping the future fences the log.
+    pub async fn snapshot(&mut self) -> Result<LogSnapshot, LogAppendError> {
+        if !self.attachment.buffer().is_empty() {
+            self.write_back().await?;
+        }
         let (state, directory) = (self.state(), &self.shared.directory);
         let active = state.active();
         let last_segment_bytes = self.durable_position;
@@ -31,6 +40,9 @@ impl<S: Storage> Writer<S> {
         });
         let witness = Witness::new(self.shared.log_id, state.oldest(), active, &state.durable);
         let witness = Witness { last_segment_bytes, ..witness }.encode().to_vec();
-        LogSnapshot { segments: segments.collect(), witness: (witness::path(directory), witness) }
+        Ok(LogSnapshot {
+            segments: segments.collect(),
+            witness: (witness::path(directory), witness),
+        })
     }
 }

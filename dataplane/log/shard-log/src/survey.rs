@@ -11,20 +11,24 @@ use std::rc::Rc;
 
 use storage::{BLOCK_BYTES, LogFile, Storage};
 
-use crate::error::{Corruption, OpenError};
-use crate::format::LogId;
+use crate::batch::Batch;
+use crate::cursor::{Cursor, CursorError};
+use crate::error::{Corruption, OpenError, ReadError};
+use crate::format::{DecodeError, LogId};
+use crate::scan::CHUNK_BYTES_MAX;
 use crate::segment;
 use crate::witness::Witness;
 pub use result::{Gap, SegmentSummary, Survey};
-pub(crate) use scan::unbundle;
-use scan::{LaterFormat, TolerantCursor, scan_segment};
+use scan::{LaterFormat, Run, TolerantCursor, scan_segment};
 use surveyor::Surveyor;
 
+mod journaled;
 mod result;
 mod scan;
 mod surveyor;
 
-/// Surveys the log in `directory`, and calls `progress` with the size of each file that it has read.
+/// Surveys the log in `directory`, and calls `progress` with the size of each file that it has read. The result is
+/// complete only after [`Survey::with_journal`].
 ///
 /// # Errors
 /// `Missing` if no file has a valid batch, and there is no witness. `LaterFormat`. `Io` if a file cannot be opened.
@@ -79,6 +83,51 @@ impl Survey {
         let what = "no file of the log is left".to_owned();
         survey.damage.push(Corruption { path: directory.to_owned(), position: 0, what });
         survey
+    }
+
+    /// True if nothing is damaged, although the oldest segments may be missing.
+    pub(crate) fn is_intact_after_start(&self) -> bool {
+        let is_before_start = |path| self.segments.first().is_some_and(|first| path < &first.path);
+        self.damage.iter().all(|it| it.what == surveyor::MISSING && is_before_start(&it.path))
+    }
+
+    /// Calls `visit` with each entry or other batch of a run, and with the bytes that were read for it.
+    pub(crate) async fn read_run<E: From<ReadError>>(
+        &self,
+        storage: &impl Storage,
+        run: &Run,
+        mut visit: impl AsyncFnMut(&Batch, u64) -> Result<(), E>,
+    ) -> Result<(), E> {
+        for entry in &run.journaled {
+            visit(entry, 0).await?;
+        }
+        if run.positions.is_empty() {
+            return Ok(());
+        }
+        let path = segment::path(&self.directory, run.segment);
+        let file = Rc::new(storage.open_for_reading(&path).await.map_err(ReadError::Io)?);
+        let mut cursor = Cursor::new(file, run.positions.start, run.positions.end, CHUNK_BYTES_MAX);
+        loop {
+            let position = cursor.position();
+            let batches = match cursor.next().await {
+                Ok(None) => return Ok(()),
+                Ok(Some(batch)) => batch.unbundle().ok_or(DecodeError::Bundle),
+                Err(CursorError::Bad(error)) => Err(error),
+                Err(CursorError::Io(error)) => return Err(ReadError::Io(error).into()),
+            };
+            let damaged = |error: DecodeError| {
+                ReadError::from(Corruption {
+                    path: path.clone(),
+                    position,
+                    what: error.to_string(),
+                })
+            };
+            let (batches, mut read_bytes) =
+                (batches.map_err(damaged)?, cursor.position() - position);
+            for batch in batches.iter().filter(|it| it.header().index <= run.after.index) {
+                visit(batch, std::mem::take(&mut read_bytes)).await?;
+            }
+        }
     }
 }
 

@@ -141,7 +141,7 @@ impl<S: Storage> Writer<S> {
             return Ok(());
         }
         // The next head refers to the new end of the log, which must be correct after any crash.
-        self.sync().await?;
+        self.write_back().await?;
         let shared = Rc::clone(&self.shared);
         let _files = shared.files.read().await;
         let kept = self.segment_up_to(index).await?;
@@ -170,7 +170,7 @@ impl<S: Storage> Writer<S> {
         image_index: u64,
         image: Vec<u8>,
     ) -> Result<(), TruncateError> {
-        self.check_fence()?;
+        self.write_back().await?;
         let shared = Rc::clone(&self.shared);
         let _files = shared.files.read().await;
         let next = self.state().active().number + 1;
@@ -262,17 +262,17 @@ impl<S: Storage> Writer<S> {
         let path = segment::path(&self.shared.directory, segment.number);
         let file = Rc::new(self.shared.storage.open(&path).await.map_err(ReadError::Io)?);
         let mut batches = SegmentCursor::new(file, &segment, 0, CHUNK_BYTES_MAX);
-        let mut end = segment.start;
+        let (mut end, mut end_position) = (segment.start, 0);
         loop {
             match batches.next().await {
                 Ok(Some(batch)) if batch.header().index <= index => {
-                    end = End::after(batch.header())
+                    (end, end_position) = (End::after(batch.header()), batches.next_position());
                 }
                 // A pack keeps its bundles, because the end can be within one.
                 Ok(_) if segment.pack.is_some() => {
                     return Ok(segment.truncated(end, segment.end_position));
                 }
-                Ok(_) => return Ok(segment.truncated(end, batches.position())),
+                Ok(_) => return Ok(segment.truncated(end, end_position)),
                 Err(CursorError::Io(error)) => return Err(ReadError::Io(error)),
                 Err(CursorError::Bad(error)) => {
                     let position = batches.position();

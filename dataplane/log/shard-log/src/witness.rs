@@ -8,15 +8,16 @@
 //!
 //! ```text
 //!  position bytes  field
-//!   0       4      magic               "LtW1"
-//!   4       4      checksum            CRC32C of bytes 8..64
+//!   0       4      magic               "LtW1", or "LtW2" with a token
+//!   4       4      checksum            CRC32C of the following fields
 //!   8       8      log_id
 //!  16       8      first_segment       number of the oldest segment
 //!  24       8      first_offset        of its first record
 //!  32       8      last_segment        number of the newest segment
 //!  40       8      last_segment_bytes  size of its file
-//!  48       8      end_index           of the last durable entry
-//!  56       8      end_offset          after the last durable record
+//!  48       8      end_index           of the last durable entry in a segment
+//!  56       8      end_offset          after its records
+//!  64       8      token               while the journal may have later entries
 //! ```
 //!
 //! A log without a valid witness opens unchecked and gets a new one: earlier versions wrote none, and an
@@ -31,11 +32,12 @@ use storage::{AlignedBuffer, BLOCK_BYTES, Extents, LogFile, Storage};
 
 use crate::error::OpenError;
 use crate::format::LogId;
+use crate::journal::Token;
 use crate::segment::{self, End, Segment};
 
 const FILE_NAME: &str = "witness";
 const MAGIC: [u8; 4] = *b"LtW1";
-const FIELDS: Range<usize> = 8..64;
+const MAGIC_WITH_TOKEN: [u8; 4] = *b"LtW2";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Witness {
@@ -46,6 +48,7 @@ pub(crate) struct Witness {
     pub(crate) last_segment_bytes: u64,
     pub(crate) end_index: u64,
     pub(crate) end_offset: Offset,
+    pub(crate) token: Option<Token>,
 }
 
 /// Records at the start of a log whose segments are gone, although the log did not trim them.
@@ -72,6 +75,7 @@ impl Witness {
             last_segment_bytes: last.size_bytes,
             end_index: durable.index,
             end_offset: durable.offset,
+            token: None,
         }
     }
 
@@ -165,14 +169,20 @@ impl Witness {
             self.end_index,
             self.end_offset.0,
         ];
-        let fields = fields.map(u64::to_le_bytes);
-        let checksum = crc_fast::crc32_iscsi(fields.as_flattened());
-        AlignedBuffer::concat(&[&MAGIC, &checksum.to_le_bytes(), fields.as_flattened()])
+        let fields = fields.into_iter().chain(self.token.map(|token| token.0));
+        let fields = Vec::from_iter(fields.flat_map(u64::to_le_bytes));
+        let magic = if self.token.is_some() { MAGIC_WITH_TOKEN } else { MAGIC };
+        AlignedBuffer::concat(&[&magic, &crc_fast::crc32_iscsi(&fields).to_le_bytes(), &fields])
     }
 
     fn decode(bytes: &[u8]) -> Option<Witness> {
-        let fields = bytes.get(FIELDS)?;
-        if bytes[..4] != MAGIC || bytes[4..8] != crc_fast::crc32_iscsi(fields).to_le_bytes() {
+        let has_token = match *bytes.first_chunk()? {
+            MAGIC => false,
+            MAGIC_WITH_TOKEN => true,
+            _ => return None,
+        };
+        let fields = bytes.get(8..if has_token { 72 } else { 64 })?;
+        if bytes[4..8] != crc_fast::crc32_iscsi(fields).to_le_bytes() {
             return None;
         }
         let field = |at: usize| u64::from_le_bytes(fields.as_chunks().0[at]);
@@ -184,6 +194,7 @@ impl Witness {
             last_segment_bytes: field(4),
             end_index: field(5),
             end_offset: Offset(field(6)),
+            token: has_token.then(|| Token(field(7))),
         })
     }
 }

@@ -192,7 +192,7 @@ impl<S: Storage> Actor<S> {
                         }
                     }
                     Write::Snapshot(reply) => {
-                        self.notice_snapshot();
+                        self.notice_snapshot().await;
                         let _ = self.snapshot.1.take().map(|log| reply.send(log));
                     }
                     Write::Stop { reply } => return Some(reply),
@@ -219,12 +219,16 @@ impl<S: Storage> Actor<S> {
     }
 
     /// Describes the log if a snapshot has begun since the last call.
-    fn notice_snapshot(&mut self) {
-        let snapshots = &self.state.snapshots;
-        let number = snapshots.number();
-        if self.snapshot.0 != number {
-            let writer = self.writer.as_ref().filter(|_| snapshots.are_files_held());
-            self.snapshot = (number, writer.map(Writer::snapshot));
+    async fn notice_snapshot(&mut self) {
+        let number = self.state.snapshots.number();
+        if self.snapshot.0 == number {
+            return;
+        }
+        self.snapshot = (number, None);
+        if let Some(writer) = self.writer.as_mut().filter(|_| self.state.snapshots.are_files_held())
+        {
+            let described = Box::pin(writer.snapshot()).await;
+            self.snapshot.1 = self.check_result(described).ok();
         }
     }
 

@@ -9,7 +9,7 @@ use std::{io, thread};
 
 use futures_util::future::join_all;
 use model::Clock;
-use shard_log::{FirstHead, LogSnapshot, OpenMode};
+use shard_log::{FirstHead, Journal, JournalOptions, JournalTask, LogSnapshot, OpenMode};
 use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
@@ -51,8 +51,10 @@ pub struct EngineOptions {
     pub tail_bytes_max: usize,
     /// The memory for all cold reads in progress, on all threads together.
     pub read_bytes_max: usize,
-    /// The options of all logs. The engine replaces their `tail_bytes_max` with a part of its own.
+    /// The options of all logs. The engine replaces their `tail_bytes_max` with a part of its own, and their journal.
     pub log: shard_log::Options,
+    /// Without it, each commit has its own flush.
+    pub journal: Option<JournalOptions>,
     /// Without it, replicated shards refuse requests.
     pub replication: Option<Arc<Replication>>,
     /// Without it, no packs are written. They can be read in any case.
@@ -72,6 +74,7 @@ pub struct Engine {
     /// The index of the thread that runs each shard.
     placed: Arc<Mutex<HashMap<PathBuf, usize>>>,
     snapshots: Arc<Snapshots>,
+    journal: Option<Journal>,
 }
 
 struct LogThread {
@@ -110,15 +113,15 @@ impl Engine {
             );
         }
         let count = options.threads.max(1);
-        let mut context = Context::new(options, clock, metrics, count);
+        let (context, tasks) = Context::new(options, clock, metrics, count);
+        let mut tasks = Some(tasks);
         let threads = (0..count).map(|number| {
             let (jobs, incoming) = mpsc::channel(JOBS_MAX);
-            start_thread(number, options.backend, context.clone(), incoming)?;
-            context.monitored_dir = None;
+            start_thread(number, options.backend, context.clone(), tasks.take(), incoming)?;
             Ok(LogThread { jobs })
         });
         let threads = threads.collect::<io::Result<_>>()?;
-        Ok(Engine { threads, placed: Arc::default(), snapshots: context.snapshots })
+        Ok(Engine::new(threads, &context))
     }
 
     /// Runs all shards on `storage`, in the current `LocalSet`, as a simulation needs it. The backend and the number of
@@ -130,10 +133,20 @@ impl Engine {
         metrics: &Metrics,
     ) -> Engine {
         let (jobs, incoming) = mpsc::channel(JOBS_MAX);
-        let context = Context::new(options, clock, metrics, 1);
-        let snapshots = Arc::clone(&context.snapshots);
-        tokio::task::spawn_local(or_abort(serve(storage, context, incoming)));
-        Engine { threads: [LogThread { jobs }].into(), placed: Arc::default(), snapshots }
+        let (context, tasks) = Context::new(options, clock, metrics, 1);
+        let engine = Engine::new([LogThread { jobs }].into(), &context);
+        tokio::task::spawn_local(or_abort(serve(storage, context, Some(tasks), incoming)));
+        engine
+    }
+
+    fn new(threads: Arc<[LogThread]>, context: &Context) -> Engine {
+        let (snapshots, journal) = (Arc::clone(&context.snapshots), context.log.journal.clone());
+        Engine { threads, placed: Arc::default(), snapshots, journal }
+    }
+
+    #[must_use]
+    pub fn journal(&self) -> Option<&Journal> {
+        self.journal.as_ref()
     }
 
     /// Opens the shard in `directory` on one of the threads. Returns a handle even if the log cannot be opened.
@@ -222,6 +235,9 @@ impl Engine {
             // A thread that has ended has no open shards.
             let _ = self.ask(thread, |reply| Job::CloseAll { reply }).await;
         }
+        if let Some(journal) = &self.journal {
+            journal.close().await;
+        }
     }
 
     /// Returns the thread of a running shard. A new shard is assigned to the thread with the fewest shards.
@@ -265,8 +281,12 @@ struct Context {
     packing: Option<Arc<Packing>>,
     disk_reserve: Arc<DiskReserve>,
     snapshots: Arc<Snapshots>,
-    /// Only the first thread monitors the disk.
+}
+
+/// The work for the whole engine, which the first thread does.
+struct EngineTasks {
     monitored_dir: Option<PathBuf>,
+    journal: Option<JournalTask>,
 }
 
 impl Context {
@@ -275,20 +295,21 @@ impl Context {
         clock: &Arc<dyn Clock>,
         metrics: &Metrics,
         threads: usize,
-    ) -> Context {
+    ) -> (Context, EngineTasks) {
+        let (journal, journal_task) = options.journal.clone().map(Journal::new).unzip();
         let read_bytes = options.read_bytes_max.max(READ_BYTES_MIN);
-        Context {
+        let context = Context {
             clock: Arc::clone(clock),
             metrics: metrics.clone(),
-            log: options.log.clone(),
+            log: shard_log::Options { journal, ..options.log.clone() },
             tail_bytes_max: options.tail_bytes_max / threads,
             read_memory: Arc::new(Semaphore::new(read_bytes / 1024)),
             replication: options.replication.clone(),
             packing: options.packing.clone(),
             disk_reserve: Arc::default(),
             snapshots: Arc::default(),
-            monitored_dir: options.data_dir.clone(),
-        }
+        };
+        (context, EngineTasks { monitored_dir: options.data_dir.clone(), journal: journal_task })
     }
 }
 
@@ -296,6 +317,7 @@ fn start_thread(
     number: usize,
     backend: Backend,
     context: Context,
+    tasks: Option<EngineTasks>,
     jobs: mpsc::Receiver<Job>,
 ) -> io::Result<()> {
     let body = move || {
@@ -307,8 +329,10 @@ fn start_thread(
             Backend::Blocking => Err(()),
         };
         match runtime {
-            Ok(runtime) => runtime.run(|storage| or_abort(serve(storage, context, jobs))),
-            Err(()) => storage::blocking::start(|storage| or_abort(serve(storage, context, jobs))),
+            Ok(runtime) => runtime.run(|storage| or_abort(serve(storage, context, tasks, jobs))),
+            Err(()) => {
+                storage::blocking::start(|storage| or_abort(serve(storage, context, tasks, jobs)))
+            }
         }
     };
     thread::Builder::new().name(format!("log-{number}")).spawn(body).map(drop)
@@ -333,14 +357,20 @@ fn pin(number: usize) {
 }
 
 /// Opens, closes and deletes the shards of one thread until the engine is dropped.
-async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receiver<Job>) {
+async fn serve<S: Storage>(
+    storage: S,
+    context: Context,
+    tasks: Option<EngineTasks>,
+    mut jobs: mpsc::Receiver<Job>,
+) {
     #[cfg(feature = "replication")]
     if let Some(replication) = context.replication.clone() {
         tokio::task::spawn_local(replication.answer_probes());
     }
-    if let Some(directory) = context.monitored_dir.clone() {
+    if let Some(EngineTasks { monitored_dir, journal }) = tasks {
         let reserve = Arc::clone(&context.disk_reserve);
-        tokio::task::spawn_local(reserve.monitor(storage.clone(), directory));
+        monitored_dir.map(|it| tokio::task::spawn_local(reserve.monitor(storage.clone(), it)));
+        journal.map(|it| tokio::task::spawn_local(or_abort(it.run(storage.clone()))));
     }
     let mut thread = Thread { storage, context, shards: BTreeMap::new(), tail_share: 0 };
     let mut next = None;
@@ -364,7 +394,8 @@ async fn serve<S: Storage>(storage: S, context: Context, mut jobs: mpsc::Receive
             }
             Job::Delete { directory, reply } => {
                 thread.close(&directory).await;
-                let _ = reply.send(remove_log(&thread.storage, &directory).await);
+                let _ =
+                    reply.send(remove_log(&thread.storage, &thread.context.log, &directory).await);
             }
             Job::List { reply } => {
                 let _ = reply.send(thread.shards.values().map(|it| it.handle.clone()).collect());

@@ -3,20 +3,46 @@
 use std::io;
 use std::path::Path;
 
+use shard_log::Options;
 use storage::Storage;
 
 /// Succeeds if there is no log. After a crash, any of the files may be left.
-pub(crate) async fn remove_log(storage: &impl Storage, directory: &Path) -> io::Result<()> {
-    remove(storage, directory, false).await
+pub(crate) async fn remove_log(
+    storage: &impl Storage,
+    options: &Options,
+    directory: &Path,
+) -> io::Result<()> {
+    remove(storage, options, directory, false).await
 }
 
 /// Like [`remove_log`], but what a crash leaves never looks like a log without its last entries, with which a voter could
 /// forget what it has acknowledged.
-pub(crate) async fn discard_replica(storage: &impl Storage, directory: &Path) -> io::Result<()> {
-    remove(storage, directory, true).await
+pub(crate) async fn discard_replica(
+    storage: &impl Storage,
+    options: &Options,
+    directory: &Path,
+) -> io::Result<()> {
+    remove(storage, options, directory, true).await
 }
 
-async fn remove(storage: &impl Storage, directory: &Path, keeps_order: bool) -> io::Result<()> {
+async fn remove(
+    storage: &impl Storage,
+    options: &Options,
+    directory: &Path,
+    keeps_order: bool,
+) -> io::Result<()> {
+    remove_files(storage, directory, keeps_order).await?;
+    if let Some(journal) = &options.journal {
+        journal.forget(directory).await;
+    }
+    Ok(())
+}
+
+async fn remove_files(
+    storage: &impl Storage,
+    directory: &Path,
+    keeps_order: bool,
+) -> io::Result<()> {
     let mut entries = match storage.list(directory).await {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         listed => listed?,

@@ -1,4 +1,4 @@
-//! Snapshots of all logs of a process at one moment, for backups. No write waits for a snapshot.
+//! Snapshots of all logs of a process at one moment, for backups. A write waits only for the write-back of its own log.
 //!
 //! A snapshot begins when a counter is raised. Each actor reads the counter before each commit, and describes its log before the
 //! first commit that begins later. A commit that depends on another one, like a checkpoint on the records that were delivered to

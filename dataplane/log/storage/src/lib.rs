@@ -135,7 +135,7 @@ pub trait Storage: Clone + 'static {
         extents: Extents,
     ) -> io::Result<Self::File>;
 
-    /// Renames a file within its directory. An existing file with the new name is replaced.
+    /// Renames a file, atomically if it stays in its directory. An existing file with the new name is replaced.
     ///
     /// # Errors
     /// As the operating system's.

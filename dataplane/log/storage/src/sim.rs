@@ -270,9 +270,16 @@ impl Storage for SimStorage {
         disk.fail_name_change()?;
         let inode = disk.find(source).ok_or(io::ErrorKind::NotFound)?;
         let replaced = disk.find(target);
-        let (_, target_name) = disk.directory_of(target)?;
+        let (directory, target_name) = disk.directory_of(target)?;
+        let is_moved = source.parent() != target.parent();
+        if is_moved {
+            directory.change(NameChange::Set(target_name.clone(), inode));
+        }
         let (directory, source_name) = disk.directory_of(source)?;
-        directory.change(NameChange::Rename(source_name, target_name, inode));
+        directory.change(match is_moved {
+            true => NameChange::Remove(source_name),
+            false => NameChange::Rename(source_name, target_name, inode),
+        });
         if let Some(replaced) = replaced {
             disk.inodes[replaced].names -= 1;
         }

@@ -57,6 +57,7 @@ pub fn start_engine(
         tail_bytes_max: settings.tail_mib << 20,
         read_bytes_max: settings.reads_mib << 20,
         log,
+        journal: None,
         replication: settings.replication.clone(),
         packing: Some(Packing::start(pack_mode, PACK_DELAY)?),
         data_dir: Some(settings.data_dir.clone()),

@@ -40,6 +40,7 @@ impl TableShard {
                 ..shard_log::Options::standard()
             },
             replication: None,
+            journal: None,
             packing: None,
             data_dir: None,
         };

@@ -78,7 +78,11 @@ pub(super) async fn full_disks() {
     let is_silent = |pod: &&Pod| {
         pod.progress(SHARD).is_some_and(|it| it.unavailable == Some(Unavailable::DiskFull))
     };
-    until(RECOVERY_MAX * 2, "full disks", || full.iter().all(is_silent)).await;
+    tokio::select! {
+        () = until(RECOVERY_MAX * 2, "full disks", || full.iter().all(is_silent)) => {}
+        // With a journal, the small records of the writers take too little space.
+        () = cluster.fill(usize::MAX) => {}
+    }
     if per_mille(500) {
         full.iter().for_each(|pod| pod.kill());
         full.iter().for_each(|pod| pod.start());

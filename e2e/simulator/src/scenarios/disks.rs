@@ -1,5 +1,7 @@
 //! Disks that lose power, data or speed.
 
+use std::path::Path;
+
 use shard_log::format::{decode_batch, encode_batch};
 use storage::BLOCK_BYTES;
 use storage::sim::{Faults, Sim};
@@ -37,7 +39,7 @@ pub(super) async fn damaged_replica() {
     // One disk cannot tell damage to its last batch from an interrupted write, unless a durable mark follows.
     damaged.stop().await;
     leader.kill();
-    damage(&damaged.disk());
+    damage(&damaged.disk(), &log_directory(SHARD));
     damaged.is_damaged.set(true);
     cluster.network.heal();
     cluster.network.set_only_candidate(damaged.host);
@@ -47,8 +49,8 @@ pub(super) async fn damaged_replica() {
 }
 
 /// Flips a bit in a file, shortens it or removes it. The newest segment is the most likely one.
-fn damage(disk: &Sim) {
-    let files: Vec<_> = disk.files(&log_directory(SHARD)).into_iter().collect();
+pub(super) fn damage(disk: &Sim, directory: &Path) {
+    let files: Vec<_> = disk.files(directory).into_iter().collect();
     let newest =
         files.iter().rfind(|(path, content)| path.extension().is_some() && content[0] != 0);
     let (path, content) =

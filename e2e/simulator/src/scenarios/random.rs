@@ -134,14 +134,15 @@ pub(super) fn random_setup(setup: Setup) -> Setup {
         balance_delay: seconds(2),
         ..Pacing::default()
     };
-    let pacing = pick(&[busy, Pacing::default()]);
+    let (pacing, format_level) = (pick(&[busy, Pacing::default()]), pick(&[2, 3, 4, 4, 4]));
     Setup {
         shards: pick(&[1, 2]),
         has_consumers: true,
         uses_links: per_mille(300),
         pacing,
         receipt_bytes_max: pick(&[500, 64 << 20, 64 << 20]),
-        stores_receipts: per_mille(750),
+        stores_receipts: 3 <= format_level,
+        buffer_bytes_max: (4 <= format_level).then(|| pick(&[2 << 10, 8 << 10, 256 << 10])),
         ..setup
     }
 }

@@ -131,6 +131,7 @@ pub(super) async fn trimmed_past_follower() {
     cluster.isolate(behind.host);
     for round in 0..60 {
         cluster.expect_writes(FAILOVER_MAX).await;
+        cluster.clients.clone().append(SHARD, cluster.gateways[1].handle(SHARD), 4_000).await;
         match round % 20 {
             0 => cluster.api_server.change_key(),
             4 | 8 | 18 => {

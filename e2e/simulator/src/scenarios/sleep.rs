@@ -117,11 +117,13 @@ pub(super) async fn sleeping_retention() {
     cluster.clients.history().may_expire = true;
     // The records expire ten seconds later, when the group sleeps again.
     run::skip_time(seconds(24 * 3600 - 10) - run::elapsed());
-    let segments = |pod: &Pod| pod.disk().files(&log_directory(SHARD)).len();
+    let segments = |pod: &Pod| {
+        pod.disk().files(&log_directory(SHARD)).keys().filter(|it| it.extension().is_some()).count()
+    };
     sleep(seconds(5)).await;
-    ensure!(cluster.pods.iter().all(|pod| 8 < segments(pod)), "records are deleted early");
+    ensure!(cluster.pods.iter().all(|pod| 7 < segments(pod)), "records are deleted early");
     sleep(seconds(70)).await;
-    ensure!(cluster.pods.iter().all(|pod| segments(pod) <= 5), "expired segments remain");
+    ensure!(cluster.pods.iter().all(|pod| segments(pod) <= 4), "expired segments remain");
     cluster.until_asleep().await;
     cluster.verify().await;
 }

@@ -31,6 +31,7 @@ impl OneShard {
             read_bytes_max: 16 << 20,
             log: shard_log::Options::standard(),
             replication: None,
+            journal: None,
             packing: None,
             data_dir: None,
         };

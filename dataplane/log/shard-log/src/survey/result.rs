@@ -8,6 +8,7 @@ use model::{Offset, UnixMillis};
 use super::scan::Run;
 use crate::error::Corruption;
 use crate::format::LogId;
+use crate::journal::Token;
 use crate::position::Position;
 use crate::recover::Recovered;
 use crate::segment::End;
@@ -16,6 +17,7 @@ use crate::segment::End;
 pub struct Survey {
     pub(crate) directory: PathBuf,
     pub(crate) log_id: LogId,
+    pub(super) token: Option<Token>,
     /// In the order of the log. Runs overlap if the disk has written a block to a wrong place.
     pub(crate) runs: Vec<Run>,
     /// The segments, the oldest first.

@@ -6,7 +6,6 @@ use std::rc::Rc;
 use storage::{BLOCK_BYTES, LogFile};
 
 use crate::batch::Batch;
-use crate::bundle;
 use crate::cursor::{Cursor, CursorError};
 use crate::format::{
     BatchHeader, BatchKind, DecodeError, HEADER_BYTES, LogId, is_unknown_batch, is_unknown_head,
@@ -31,6 +30,8 @@ pub(crate) struct Run {
     pub(super) has_hard_state: bool,
     pub(super) last_kind: BatchKind,
     pub(super) next_block: NextBlock,
+    /// The entries, if they are in the journal instead of the segment.
+    pub(crate) journaled: Vec<Batch>,
 }
 
 /// The content of the block after a run.
@@ -62,14 +63,6 @@ pub(super) struct ScannedSegment {
 
 /// A later version has written the batch at this position.
 pub(super) struct LaterFormat(pub(super) u64);
-
-/// Returns the entries of a bundle, or any other batch itself. `None` for an invalid bundle.
-pub(crate) fn unbundle(batch: &Batch) -> Option<Vec<Batch>> {
-    match batch.header().kind {
-        BatchKind::Bundle => bundle::decode(batch.header(), batch.payload()),
-        _ => Some(vec![batch.clone()]),
-    }
-}
 
 /// Reads a file block by block where it has no valid batch. Unreadable blocks count as damaged.
 pub(super) struct TolerantCursor<F> {
@@ -171,7 +164,7 @@ impl ScannedSegment {
         if !is_packed && limits.end_position.is_some_and(|end| end <= position) {
             return Ok(());
         }
-        let mut entries = unbundle(batch).unwrap_or_default();
+        let mut entries = batch.unbundle().unwrap_or_default();
         entries.retain(|it| limits.last_index.is_none_or(|last| it.header().index <= last));
         let Some(first) = entries.first().map(Batch::header) else { return Ok(()) };
         if !self.runs.last().is_some_and(|run| run.is_continued_by(first, position, is_packed)) {
@@ -185,7 +178,7 @@ impl ScannedSegment {
 }
 
 impl Run {
-    fn before(first: &BatchHeader, position: u64, is_packed: bool) -> Run {
+    pub(super) fn before(first: &BatchHeader, position: u64, is_packed: bool) -> Run {
         let index = first.index.saturating_sub(u64::from(first.kind.is_entry()));
         let before = End { offset: first.base_offset, index, ..End::after(first) };
         Run {
@@ -200,17 +193,23 @@ impl Run {
             has_hard_state: false,
             last_kind: first.kind,
             next_block: NextBlock::Empty,
+            journaled: Vec::new(),
         }
     }
 
-    fn is_continued_by(&self, next: &BatchHeader, position: u64, is_packed: bool) -> bool {
+    pub(super) fn is_continued_by(
+        &self,
+        next: &BatchHeader,
+        position: u64,
+        is_packed: bool,
+    ) -> bool {
         // The entries of a bundle have no checksums of their own.
         let end = End { checksum: if is_packed { 0 } else { self.after.checksum }, ..self.after };
         (self.positions.end, self.is_packed) == (position, is_packed)
             && continues(next, next.log_id, self.segment, &end)
     }
 
-    fn push(&mut self, batch: &Batch) {
+    pub(super) fn push(&mut self, batch: &Batch) {
         let header = batch.header();
         (self.after, self.last_kind) = (End::after(header), header.kind);
         self.durable_end = self.durable_end.max(header.durable_end);

@@ -19,7 +19,7 @@ use crate::witness::Witness;
 /// The offsets that are skipped if nothing tells how much of the log's end is missing.
 const UNKNOWN_RECORDS_MAX: u64 = u32::MAX as u64;
 const DAMAGED_HEAD: &str = "the segment's head is damaged";
-const MISSING: &str = "the segment is missing";
+pub(super) const MISSING: &str = "the segment is missing";
 
 /// What the segment that was read last tells about the one before it.
 #[derive(Clone, Copy)]
@@ -55,6 +55,7 @@ impl Surveyor {
         let survey = Survey {
             directory: directory.to_owned(),
             log_id,
+            token: witness.and_then(|witness| witness.token),
             runs: Vec::new(),
             segments: Vec::new(),
             damage: Vec::new(),

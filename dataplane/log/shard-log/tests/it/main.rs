@@ -5,6 +5,7 @@
 
 mod damage;
 mod full_disk;
+mod journal;
 mod lost_files;
 mod model_test;
 mod packs;

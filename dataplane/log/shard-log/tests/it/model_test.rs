@@ -11,6 +11,7 @@ pub(crate) fn steps() -> impl Strategy<Value = Vec<LogOperation>> {
     let step = prop_oneof![
         10 => prop::collection::vec(sizes, 1..5).prop_map(LogOperation::Append),
         6 => prop::collection::vec(durable_sizes, 1..4).prop_map(LogOperation::AppendDurable),
+        12 => (0..1_500_usize).prop_map(|size| LogOperation::AppendDurable(vec![size])),
         3 => any::<u8>().prop_map(LogOperation::Command),
         2 => any::<u8>().prop_map(LogOperation::HardState),
         8 => Just(LogOperation::Sync),
@@ -57,9 +58,9 @@ fn history() -> Vec<LogOperation> {
 }
 
 /// Runs a history with a power failure at disk operation `crash_at`. Returns true if the history was long enough
-/// for it.
+/// for it. An odd seed has a journal.
 async fn crash_once(seed: u64, history: &[LogOperation], crash_at: u64, faults: Faults) -> bool {
-    let mut run = Run::new(seed, faults).await;
+    let mut run = Run::start(seed, faults, seed % 2 == 1).await;
     let first = run.sim.operations();
     run.sim.crash_at(first + crash_at);
     for step in history {
@@ -95,19 +96,19 @@ fn the_tests_detect_a_disk_that_does_not_sync() {
     let faults = Faults { syncs_do_nothing: true, ..Faults::default() };
     let history = history();
     let losses = (0..200).filter(|crash_at| {
-        let run = || on_log_thread(crash_once(1, &history, *crash_at, faults));
+        let run = || on_log_thread(crash_once(0, &history, *crash_at, faults));
         std::panic::catch_unwind(std::panic::AssertUnwindSafe(run)).is_err()
     });
     assert!(0 < losses.count(), "these tests must be able to fail");
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(300))]
+    #![proptest_config(ProptestConfig::with_cases(if std::env::var_os("LEAT_TEST_LONG").is_some() { 20_000 } else { 400 }))]
 
     #[test]
-    fn the_log_agrees_with_the_model(seed: u64, steps in steps()) {
+    fn the_log_agrees_with_the_model(seed: u64, steps in steps(), has_journal: bool) {
         on_log_thread(async {
-            let mut run = Run::new(seed, Faults::default()).await;
+            let mut run = Run::start(seed, Faults::default(), has_journal).await;
             for step in &steps {
                 prop_assert!(run.step(step).await);
             }
@@ -119,6 +120,7 @@ proptest! {
     #[test]
     fn the_log_survives_crashes_and_disk_errors(
         seed: u64,
+        has_journal: bool,
         runs in prop::collection::vec((steps(), 0..120_u64), 1..4),
         sync_errors_per_mille in prop_oneof![Just(0_u32), Just(50)],
         write_errors_per_mille in prop_oneof![Just(0_u32), Just(20)],
@@ -126,7 +128,7 @@ proptest! {
         on_log_thread(async {
             let faults =
                 Faults { sync_errors_per_mille, write_errors_per_mille, ..Faults::default() };
-            let mut run = Run::new(seed, faults).await;
+            let mut run = Run::start(seed, faults, has_journal).await;
             for (steps, crash_after) in &runs {
                 run.sim.set_faults(faults);
                 run.sim.crash_at(run.sim.operations() + crash_after);

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use model::{Offset, UnixMillis};
 use shard_log::bundle::BundleEntries;
 use shard_log::{
-    Entry, EntryKind, LogId, OpenError, OpenMode, Opened, Options, PackError, PackMode, Packer,
-    Payload, ReadError, ReadRequest, Reader, RecordBuffer,
+    Entry, EntryKind, Journal, JournalOptions, LogId, OpenError, OpenMode, Opened, Options,
+    PackError, PackMode, Packer, Payload, ReadError, ReadRequest, Reader, RecordBuffer,
 };
 use storage::sim::{Faults, Sim, SimStorage};
 use tokio::task::{JoinHandle, spawn_local, yield_now};
 
 pub(crate) const UNLIMITED: PackMode = PackMode::Write { bytes_max: u64::MAX };
+pub(crate) const DATA_DIR: &str = "/data";
 pub(crate) const LOG_ID: LogId = LogId(0xfeed);
 
 /// Small segments, so that a few batches fill them.
@@ -27,6 +29,18 @@ pub(crate) fn options() -> Options {
 
 pub(crate) fn directory() -> PathBuf {
     PathBuf::from("/data/log")
+}
+
+/// Starts the journal of a new process.
+pub(crate) fn start_journal(sim: &Sim) -> Journal {
+    static SEED: AtomicU64 = AtomicU64::new(1);
+    let standard =
+        JournalOptions::standard(DATA_DIR.into(), SEED.fetch_add(1 << 32, Ordering::Relaxed));
+    let options =
+        JournalOptions { segment_bytes: 16 << 10, buffer_bytes_max: 24 << 10, ..standard };
+    let (journal, task) = Journal::new(options);
+    spawn_local(task.run(sim.storage()));
+    journal
 }
 
 /// An operation on a log.
@@ -85,6 +99,7 @@ pub(crate) struct Run {
     pub(crate) sim: Sim,
     pub(crate) model: Model,
     pub(crate) log: Option<Opened<SimStorage>>,
+    pub(crate) journal: Option<Journal>,
     /// Trimming continues if the witness cannot be written, so recovery can report expired records as lost.
     has_disk_errors: bool,
     packing: Option<JoinHandle<Result<(), PackError>>>,
@@ -92,13 +107,25 @@ pub(crate) struct Run {
 
 /// Runs a future on a single thread, as log threads do.
 pub(crate) fn on_log_thread<T>(future: impl Future<Output = T>) -> T {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .start_paused(true)
+        .build()
+        .unwrap();
     let local = tokio::task::LocalSet::new();
     runtime.block_on(local.run_until(future))
 }
 
 pub(crate) async fn open(sim: &Sim, mode: OpenMode) -> Result<Opened<SimStorage>, OpenError> {
-    shard_log::open(sim.storage(), &directory(), mode, options()).await
+    open_with(sim, None, mode).await
+}
+
+pub(crate) async fn open_with(
+    sim: &Sim,
+    journal: Option<Journal>,
+    mode: OpenMode,
+) -> Result<Opened<SimStorage>, OpenError> {
+    shard_log::open(sim.storage(), &directory(), mode, Options { journal, ..options() }).await
 }
 
 pub(crate) async fn pack_all(reader: Reader<SimStorage>) -> Result<(), PackError> {
@@ -111,11 +138,16 @@ pub(crate) async fn pack_all(reader: Reader<SimStorage>) -> Result<(), PackError
 
 impl Run {
     pub(crate) async fn new(seed: u64, faults: Faults) -> Run {
+        Run::start(seed, faults, false).await
+    }
+
+    pub(crate) async fn start(seed: u64, faults: Faults, has_journal: bool) -> Run {
         let sim = Sim::new(seed);
-        let log = open(&sim, OpenMode::Create(LOG_ID)).await.unwrap();
+        let journal = has_journal.then(|| start_journal(&sim));
+        let log = open_with(&sim, journal.clone(), OpenMode::Create(LOG_ID)).await.unwrap();
         sim.set_faults(faults);
         let has_disk_errors = 0 < faults.write_errors_per_mille + faults.sync_errors_per_mille;
-        Run { sim, model: Model::new(), log: Some(log), has_disk_errors, packing: None }
+        Run { sim, model: Model::new(), log: Some(log), journal, has_disk_errors, packing: None }
     }
 
     /// Applies an operation. Returns false when the log failed and has to be opened again.
@@ -283,12 +315,13 @@ impl Run {
         }
         self.sim.restart();
         self.sim.set_faults(Faults::default());
+        self.journal = self.journal.as_ref().map(|_| start_journal(&self.sim));
         assert!(self.reopen().await, "a log opens after any crash");
     }
 
     /// Opens the log. It must contain all durable entries, and no entries that were never written.
-    async fn reopen(&mut self) -> bool {
-        let opened = match open(&self.sim, OpenMode::Existing).await {
+    pub(crate) async fn reopen(&mut self) -> bool {
+        let opened = match open_with(&self.sim, self.journal.clone(), OpenMode::Existing).await {
             Ok(opened) => opened,
             Err(OpenError::Io { .. }) => return false,
             Err(error) => panic!("{error}"),
@@ -303,6 +336,11 @@ impl Run {
             recovered.last_index
         );
         assert!(recovered.last_index <= model.last_index, "entries from nowhere");
+        let next = recovered.applied.index + 1;
+        assert!(
+            recovered.entries.iter().map(|it| it.index).eq(next..=recovered.last_index),
+            "entries after the image"
+        );
         let hard_state = recovered.hard_state.clone();
         assert!(
             model.hard_states.contains(&hard_state),
@@ -320,12 +358,25 @@ impl Run {
         true
     }
 
+    /// Looks up the last entries by their time.
+    async fn check_offsets_at(&self, reader: &Reader<SimStorage>) {
+        for (index, entry) in self.model.entries.iter().rev().take(3) {
+            if let ModelEntry::Records { first, .. } = entry
+                && reader.base().index < *index
+                && let Ok(offset) = reader.offset_at(UnixMillis(999 + index)).await
+            {
+                assert_eq!(offset.0, *first, "the time of entry {index}");
+            }
+        }
+    }
+
     /// Reads all records, from the start and from other offsets, and compares them with the model.
     pub(crate) async fn check_reads(&self) {
         let Some(log) = &self.log else { return };
         let reader = &log.reader;
         let (start, end) = (reader.start_offset(), reader.written_end());
         assert_eq!(end, Offset(self.model.end_offset));
+        self.check_offsets_at(reader).await;
         let want = self.model.records();
         for (from, bytes_max) in [(start.0, 1 << 30), (start.0, 1), ((start.0 + end.0) / 2, 9_000)]
         {

@@ -8,12 +8,18 @@ use model::Offset;
 use proptest::prelude::*;
 use proptest::sample::Index;
 use shard_log::format::{BatchKind, padded};
-use shard_log::{Batch, OpenError, OpenMode, ReadRequest, SalvagePlan, Survey, bundle};
+use shard_log::{
+    Batch, JournalContent, OpenError, OpenMode, Options, ReadRequest, SalvagePlan, Survey, bundle,
+    plain_bundle,
+};
 use storage::BLOCK_BYTES;
 use storage::sim::{Faults, Sim};
 
 use crate::model_test::steps;
-use crate::run::{LogOperation, Run, UNLIMITED, directory, on_log_thread, options, segment_path};
+use crate::run::{
+    DATA_DIR, LogOperation, Run, UNLIMITED, directory, on_log_thread, options, segment_path,
+    start_journal,
+};
 
 /// The data by the offset.
 type Records = BTreeMap<u64, Vec<u8>>;
@@ -86,9 +92,11 @@ fn undamaged_records(before: &Files, after: &Files) -> Records {
             let is_left =
                 (0..left.len()).step_by(BLOCK_BYTES).any(|at| left[at..].starts_with(bytes));
             if is_left && *path == segment_path(header.segment) {
-                let entries = (header.kind == BatchKind::Bundle)
-                    .then(|| bundle::decode(header, batch.payload()));
-                let entries = entries.flatten().unwrap_or_else(|| vec![batch.clone()]);
+                let entries = match header.kind {
+                    BatchKind::Bundle => bundle::decode(header, batch.payload()).unwrap(),
+                    BatchKind::PlainBundle => plain_bundle::decode(batch.payload()).unwrap(),
+                    _ => vec![batch.clone()],
+                };
                 entries.iter().for_each(|entry| add_records(entry, &mut records));
             }
         }
@@ -98,8 +106,11 @@ fn undamaged_records(before: &Files, after: &Files) -> Records {
 
 /// Returns the records of a log, its end, and its image. `None` if the log does not open, or cannot be read.
 async fn read_log(sim: &Sim, directory: &Path) -> Option<(Records, Offset, Vec<u8>)> {
-    let log =
-        shard_log::open(sim.storage(), directory, OpenMode::Existing, options()).await.ok()?;
+    let journal = start_journal(sim);
+    let options = Options { journal: Some(journal.clone()), ..options() };
+    let log = shard_log::open(sim.storage(), directory, OpenMode::Existing, options).await;
+    journal.close().await;
+    let log = log.ok()?;
     let (mut records, mut from, end) =
         (Records::new(), log.reader.start_offset(), log.reader.written_end());
     while from < end {
@@ -117,11 +128,12 @@ fn state_of(state: &shard_log::Recovered) -> Vec<u8> {
     state.image.iter().copied().chain(state.commands.iter().map(|it| it.payload[0])).collect()
 }
 
-async fn survey(sim: &Sim) -> Result<Survey, OpenError> {
-    shard_log::survey(&sim.storage(), &directory(), |_| {}).await
+pub(crate) async fn survey(sim: &Sim) -> Result<Survey, OpenError> {
+    let journal = JournalContent::read(&sim.storage(), Path::new(DATA_DIR), &[]).await?;
+    Ok(shard_log::survey(&sim.storage(), &directory(), |_| {}).await?.with_journal(&journal))
 }
 
-async fn salvage(sim: &Sim, survey: &Survey) -> (Records, Offset, Vec<u8>) {
+pub(crate) async fn salvage(sim: &Sim, survey: &Survey) -> (Records, Offset, Vec<u8>) {
     let (directory, image) = (Path::new("/data/new"), state_of(&survey.state));
     let (from, end) = (Offset(0), survey.end_max);
     let plan = SalvagePlan { directory, from, end, image, options: options(), packing: UNLIMITED };
@@ -136,7 +148,7 @@ async fn check_damage(
     is_closed: bool,
     damages: &[(Damage, Index, Index)],
 ) {
-    let mut run = Run::new(seed, Faults::default()).await;
+    let mut run = Run::start(seed, Faults::default(), seed % 2 == 1).await;
     for step in steps.iter().chain([&LogOperation::Sync]) {
         // Truncated entries stay in their files, where `undamaged_records` would find them.
         if !matches!(step, LogOperation::Truncate(_)) {
@@ -148,6 +160,9 @@ async fn check_damage(
     }
     run.recover().await;
     run.log.take().unwrap().writer.abandon().await;
+    if let Some(journal) = run.journal.take() {
+        journal.close().await;
+    }
     let sim = &run.sim;
     let (all, end, state) = read_log(sim, &directory()).await.unwrap();
     let before = sim.files(&directory());
@@ -233,7 +248,7 @@ proptest! {
     #[test]
     fn crashes_and_truncations_are_no_damage(seed: u64, runs in prop::collection::vec((steps(), 0..120_u64), 1..4)) {
         on_log_thread(async {
-            let mut run = Run::new(seed, Faults::default()).await;
+            let mut run = Run::start(seed, Faults::default(), seed % 2 == 1).await;
             for (steps, crash_after) in &runs {
                 run.sim.crash_at(run.sim.operations() + crash_after);
                 for step in steps {

@@ -19,7 +19,7 @@ use wire::ReplicaState;
 
 use super::lost::LostReplica;
 use super::round::PendingEntry;
-use super::{Actor, ReopenError, group};
+use super::{Actor, LogLocation, ReopenError, group};
 use crate::error::{OpenError, Unavailable, chain};
 use crate::handle::Progress;
 use crate::machine::{Command, HOLDERS_MAX, StateMachine};
@@ -31,8 +31,12 @@ use crate::root::RESTORED_INDEX;
 impl ReopenError {
     /// True when opening the log again cannot help.
     fn is_loss(&self) -> bool {
-        use OpenError::{Corrupt, EndLost, StartLost};
-        matches!(self, Self::Lost(_) | Self::Open(Corrupt(_) | EndLost { .. } | StartLost { .. }))
+        use OpenError::{Corrupt, EndLost, JournalLost, StartLost};
+        matches!(
+            self,
+            Self::Lost(_)
+                | Self::Open(Corrupt(_) | EndLost { .. } | StartLost { .. } | JournalLost { .. })
+        )
     }
 }
 
@@ -175,7 +179,8 @@ impl<S: Storage> Actor<S> {
     async fn discard(&mut self) -> Result<(), ReopenError> {
         self.close_log().await;
         self.state.reader.replace(None);
-        let discarded = discard_replica(&self.location.storage, &self.location.directory).await;
+        let LogLocation { storage, log_options, directory, .. } = &self.location;
+        let discarded = discard_replica(storage, log_options, directory).await;
         discarded.map_err(ReopenError::Discard)?;
         (self.failure, self.durable_index, self.published_index) = (None, None, 0);
         self.machine = StateMachine::default();

@@ -68,7 +68,7 @@ impl<S: Storage> Actor<S> {
         if entries.is_empty() {
             return true;
         }
-        self.notice_snapshot();
+        self.notice_snapshot().await;
         let started = Instant::now();
         let Some(log) = self.writer.as_ref().map(Writer::log_id) else {
             entries.into_iter().for_each(|entry| entry.fail(Unavailable::Stopped.into()));

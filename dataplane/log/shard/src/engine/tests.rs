@@ -100,6 +100,7 @@ fn start(sim: &Sim, clock: &Arc<TestClock>, registry: &mut Registry) -> Engine {
             ..shard_log::Options::standard()
         },
         replication: None,
+        journal: None,
         packing: Some(Packing::on_log_thread(PACK_DELAY, Duration::ZERO)),
         data_dir: None,
     };

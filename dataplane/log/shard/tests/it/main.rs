@@ -113,6 +113,7 @@ impl Node {
             read_bytes_max: 16 << 20,
             log: shard_log::Options::standard(),
             replication: None,
+            journal: None,
             packing: None,
             data_dir: None,
         };

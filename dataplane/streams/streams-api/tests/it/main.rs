@@ -150,6 +150,7 @@ impl Fixture {
             read_bytes_max: 64 << 20,
             log: shard_log::Options::standard(),
             replication: None,
+            journal: None,
             packing: None,
             data_dir: None,
         };
