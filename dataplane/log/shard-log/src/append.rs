@@ -18,7 +18,6 @@ use crate::segment::{End, Segment};
 use crate::state::{Shared, State};
 use crate::terms::HARD_STATE_BYTES_MAX;
 use crate::witness::Witness;
-use crate::write::Unwritten;
 
 /// The only writer of a log.
 ///
@@ -342,7 +341,7 @@ impl<S: Storage> Writer<S> {
         let state = self.state();
         let end = self.attachment.buffer_start().unwrap_or(state.durable);
         let witness = Witness::new(self.shared.log_id, state.oldest(), state.active(), &end);
-        Witness { token: self.attachment.token(), ..witness }
+        Witness { token: self.attachment.token, ..witness }
     }
 
     pub(crate) async fn write_witness(&mut self, witness: Witness) -> io::Result<()> {
@@ -395,6 +394,9 @@ impl<S: Storage> Drop for Writer<S> {
         self.shared.close();
     }
 }
+
+/// A batch that is not encoded yet.
+pub(crate) type Unwritten = (NewBatch, Payload);
 
 /// The fields of a new batch's header that do not depend on its position.
 #[derive(Clone, Copy)]

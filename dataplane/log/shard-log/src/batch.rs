@@ -6,7 +6,6 @@ use bytes::Bytes;
 use model::{Offset, UnixMillis};
 
 use crate::format::{self, BatchHeader, BatchKind, HEADER_BYTES, LogId};
-use crate::{bundle, plain_bundle};
 
 /// A batch of the log whose checksum is correct.
 #[derive(Clone, Debug)]
@@ -109,15 +108,6 @@ impl Batch {
     #[must_use]
     pub fn payload(&self) -> &Bytes {
         &self.payload
-    }
-
-    /// Returns the entries of a bundle, or any other batch itself. `None` for an invalid bundle.
-    pub(crate) fn unbundle(&self) -> Option<Vec<Batch>> {
-        match self.header.kind {
-            BatchKind::Bundle => bundle::decode(&self.header, &self.payload),
-            BatchKind::PlainBundle => plain_bundle::decode(&self.payload),
-            _ => Some(vec![self.clone()]),
-        }
     }
 
     pub(crate) fn receipts(&self) -> &[u8] {

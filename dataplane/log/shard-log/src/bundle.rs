@@ -26,6 +26,7 @@ use storage::AlignedBuffer;
 
 use crate::batch::Batch;
 use crate::format::{BATCH_BYTES_MAX, BatchHeader, BatchKind, HEADER_BYTES, encode_batch};
+use crate::plain_bundle;
 
 /// The largest size of a bundle's entries with their headers, unless it has only one. A read decompresses whole bundles.
 const ENTRIES_BYTES_MAX: usize = 256 << 10;
@@ -161,6 +162,17 @@ pub fn decode(bundle: &BatchHeader, mut payload: &[u8]) -> Option<Vec<Batch>> {
         entries.push(Batch::new(header, payload));
     }
     content.is_empty().then_some(entries)
+}
+
+impl Batch {
+    /// Returns the entries of a bundle, or any other batch itself. `None` for an invalid bundle.
+    pub(crate) fn unbundle(&self) -> Option<Vec<Batch>> {
+        match self.header().kind {
+            BatchKind::Bundle => decode(self.header(), self.payload()),
+            BatchKind::PlainBundle => plain_bundle::decode(self.payload()),
+            _ => Some(vec![self.clone()]),
+        }
+    }
 }
 
 fn split_off_front(bytes: &mut Bytes, length: usize) -> Option<Bytes> {

@@ -113,17 +113,6 @@ enum Query {
 }
 
 impl Journal {
-    /// Returns the handle, and the task that has to run on a log thread.
-    #[must_use]
-    pub fn new(options: JournalOptions) -> (Journal, JournalTask) {
-        #[expect(clippy::disallowed_methods, reason = "each log waits for its commit")]
-        let (requests, received) = mpsc::unbounded_channel();
-        let next_token = AtomicU64::new(options.seed);
-        let shared =
-            Arc::new(Shared { options, next_token, statistics: JournalStatistics::default() });
-        (Journal { requests, shared: Arc::clone(&shared) }, JournalTask::new(shared, received))
-    }
-
     #[must_use]
     pub fn statistics(&self) -> &JournalStatistics {
         &self.shared.statistics

@@ -40,6 +40,7 @@ pub mod format;
 mod idle;
 mod index;
 mod journal;
+mod journal_commit;
 mod pack;
 pub mod plain_bundle;
 mod position;

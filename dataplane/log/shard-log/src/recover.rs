@@ -330,7 +330,7 @@ impl<S: Storage> Recovery<S> {
         self.remove_leftovers(&removed).await?;
         // Slots are released only after a write, because the witness of a killed process may not be durable.
         let is_current =
-            |it: &Witness| it.token == attachment.token() && !attachment.has_former_tokens();
+            |it: &Witness| it.token == attachment.token && !attachment.has_former_tokens();
         let witness = witness.filter(is_current);
         let mut opened = self.assemble(log_id, segments, recovered, attachment);
         let writer = &mut opened.writer;

@@ -10,12 +10,10 @@ use bytes::Bytes;
 use planted::{Bug, is_planted};
 use storage::{AlignedBuffer, BLOCK_BYTES, BUFFERS_MAX, LogFile, Storage};
 
-use crate::append::{NewBatch, Writer, active_file, fenced, is_full};
+use crate::append::{NewBatch, Unwritten, Writer, active_file, fenced, is_full};
 use crate::batch::Batch;
 use crate::error::LogAppendError;
-use crate::format::{
-    BATCH_BYTES_MAX, BatchHeader, BatchKind, Payload, encode_batch, encode_in_place,
-};
+use crate::format::{BATCH_BYTES_MAX, BatchHeader, BatchKind, encode_batch, encode_in_place};
 use crate::plain_bundle;
 use crate::prepare::is_small;
 use crate::receipts::TableEntry;
@@ -25,9 +23,6 @@ use crate::segment::End;
 const ZEROS_AHEAD_BYTES: u64 = 1 << 20;
 /// A plain bundle takes no further entries from this size on, because it is read as a whole.
 const BUNDLE_BYTES_TARGET: usize = 256 << 10;
-
-/// A batch that is not encoded yet.
-pub(crate) type Unwritten = (NewBatch, Payload);
 
 pub(crate) struct EncodedBatch {
     pub(crate) header: BatchHeader,

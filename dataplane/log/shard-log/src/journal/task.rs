@@ -7,20 +7,20 @@ use std::collections::VecDeque;
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use model::UnixMillis;
 use planted::{Bug, is_planted};
 use storage::Storage;
-use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::mpsc::{self, UnboundedReceiver};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
 use super::files::Files;
 use super::record::Record;
 use super::slots::Slots;
-use super::{Query, Request, Shared};
+use super::{Journal, JournalOptions, JournalStatistics, Query, Request, Shared};
 use crate::append::{Entry, EntryKind};
 use crate::error::LogAppendError;
 use crate::format::Payload;
@@ -38,7 +38,7 @@ const IDLE_BEFORE_MARK: Duration = Duration::from_secs(1);
 const FLUSHES_BEFORE_MARK: u32 = 20;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// The task of a [`Journal`](super::Journal) before it runs.
+/// The task of a [`Journal`] before it runs.
 pub struct JournalTask {
     shared: Arc<Shared>,
     requests: UnboundedReceiver<Request>,
@@ -74,11 +74,23 @@ impl Flush {
     }
 }
 
-impl JournalTask {
-    pub(super) fn new(shared: Arc<Shared>, requests: UnboundedReceiver<Request>) -> JournalTask {
-        JournalTask { shared, requests }
+impl Journal {
+    /// Returns the handle, and the task that has to run on a log thread.
+    #[must_use]
+    pub fn new(options: JournalOptions) -> (Journal, JournalTask) {
+        #[expect(clippy::disallowed_methods, reason = "each log waits for its commit")]
+        let (requests, received) = mpsc::unbounded_channel();
+        let next_token = AtomicU64::new(options.seed);
+        let shared =
+            Arc::new(Shared { options, next_token, statistics: JournalStatistics::default() });
+        (
+            Journal { requests, shared: Arc::clone(&shared) },
+            JournalTask { shared, requests: received },
+        )
     }
+}
 
+impl JournalTask {
     /// Serves requests until the journal is closed, or all its handles are dropped.
     pub async fn run<S: Storage>(self, storage: S) {
         let JournalTask { shared, mut requests } = self;
