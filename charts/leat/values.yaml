@@ -22,7 +22,7 @@ crds:
 defaultReplicas: 1
 
 # Raises the format level of all volumes with records, and restarts their pods. Level 2 compresses older records,
-# and level 3 also recognizes retries after a restart.
+# level 3 recognizes retries after a restart, and level 4 makes small writes to many shards faster.
 # The level cannot be lowered, and earlier versions no longer open the volumes (docs/disk-space.md).
 # With 0, an existing installation keeps its level, and a new one gets the highest.
 formatLevel: 0

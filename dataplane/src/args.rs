@@ -233,8 +233,8 @@ pub(crate) struct StandaloneArgs {
     /// Store all data in this directory. Created if it does not exist.
     #[arg(long, value_name = "DIR", default_value = "leat-data")]
     pub(crate) data_dir: PathBuf,
-    /// Raise the format level of --data-dir. Level 2 compresses older records, and level 3 also
-    /// recognizes retries after a restart. The level cannot be lowered, and
+    /// Raise the format level of --data-dir. Level 2 compresses older records, level 3 recognizes retries after a
+    /// restart, and level 4 makes small writes to many shards faster. The level cannot be lowered, and
     /// earlier versions of Leat no longer open the directory. Default: the current level, or the highest for a new directory.
     #[arg(long, value_name = "LEVEL")]
     pub(crate) format_level: Option<FormatLevel>,

@@ -187,8 +187,8 @@ mod tests {
         assert!(refusal(directory.path()).contains("lock/format-level: No such file"));
         for (content, want) in [
             (
-                "4\n",
-                "has format level 4, and this version has the format levels 1 to 3; run a later",
+                "5\n",
+                "has format level 5, and this version has the format levels 1 to 4; run a later",
             ),
             ("", "no valid format level"),
             ("0", "no valid format level"),

@@ -91,8 +91,8 @@ pub(crate) struct RunArgs {
     #[arg(long, env = tiered_storage::VARIABLE, value_name = "JSON", value_parser = tiered_storage::parse_cluster_default)]
     tiered_storage: Option<TieredStorage>,
 
-    /// Raise the format level of all volumes with records. Level 2 compresses older records, and level 3 also
-    /// recognizes retries after a restart. The level cannot be lowered,
+    /// Raise the format level of all volumes with records. Level 2 compresses older records, level 3 recognizes retries
+    /// after a restart, and level 4 makes small writes to many shards faster. The level cannot be lowered,
     /// and earlier versions of Leat no longer open the volumes. Default: the current level, or the highest for a new installation.
     #[arg(long, value_name = "LEVEL")]
     pub(crate) format_level: Option<FormatLevel>,

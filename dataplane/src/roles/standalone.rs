@@ -5,6 +5,7 @@
 //!  data-dir/clock.json                      the time by which records expire
 //!  data-dir/inventory.json                  after a clean stop: the files that the next start expects
 //!  data-dir/encryption.keys                 master keys, without --encryption-key-file
+//!  data-dir/journal/                        the last small commits of all shards
 //!  data-dir/catalog/NAME.json               the streams
 //!  data-dir/delivery-streams/NAME.json      the delivery streams
 //!  data-dir/delivery-sources/NAME.json      the streams that store the records of DirectPut producers

@@ -5,6 +5,7 @@
 //!  data-dir/lock               one process at a time, and the format level
 //!  data-dir/clock.json         the time by which records expire
 //!  data-dir/catalog.json       a copy of the catalog, for a start without the API server
+//!  data-dir/journal/           the last small commits of all shards
 //!  data-dir/shards/...         records, and the resources of former streams
 //! ```
 

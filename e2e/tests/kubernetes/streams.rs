@@ -373,7 +373,7 @@ mod smoke {
         let mut records = read_all(&fixture.client, "clicks").await;
         records.retain(|record| !record.starts_with("probe"));
         assert_eq!(records, ["hello"]);
-        assert!(fixture.metrics("clicks-stream-0").unwrap().contains("leat_format_level 3"));
+        assert!(fixture.metrics("clicks-stream-0").unwrap().contains("leat_format_level 4"));
         let columns = fixture.kubectl(&["get", "kds", "clicks", "--no-headers"]);
         assert!(columns.contains("ACTIVE") && columns.contains("True"), "{columns}");
         fixture.kubectl(&["delete", "stream", "clicks"]);

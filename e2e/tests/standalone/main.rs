@@ -18,6 +18,7 @@ mod egress;
 mod exactly_once;
 mod faces;
 mod flink_sql;
+mod journal;
 mod lost_files;
 mod models;
 mod packs;

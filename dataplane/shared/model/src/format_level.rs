@@ -11,10 +11,12 @@ pub enum FormatLevel {
     Packs = 2,
     /// Logs store receipts.
     Receipts = 3,
+    /// Small commits share the flushes of a journal.
+    Journal = 4,
 }
 
 impl FormatLevel {
-    pub const NEWEST: FormatLevel = FormatLevel::Receipts;
+    pub const NEWEST: FormatLevel = FormatLevel::Journal;
     /// The environment variable with the level for stream pods. Earlier versions in `pods.image` would refuse a flag.
     pub const VARIABLE: &str = "LEAT_FORMAT_LEVEL";
 
@@ -24,7 +26,8 @@ impl FormatLevel {
         match number {
             ..2 => FormatLevel::First,
             2 => FormatLevel::Packs,
-            3.. => FormatLevel::Receipts,
+            3 => FormatLevel::Receipts,
+            4.. => FormatLevel::Journal,
         }
     }
 }

@@ -8,9 +8,10 @@ use model::{Clock, FormatLevel};
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 use shard::{Engine, EngineOptions, Packing, Replication};
-use shard_log::{PackMode, ReceiptBudget};
+use shard_log::{JournalOptions, PackMode, ReceiptBudget};
 use storage::Backend;
 
+use crate::journal_metrics::JournalMetrics;
 use crate::receipt_metrics::ReceiptMetrics;
 
 /// A log with a size limit can trim its segments within seconds, as those of lease tables do.
@@ -51,19 +52,29 @@ pub fn start_engine(
     log.receipts.budget = Arc::new(ReceiptBudget::new(settings.receipts_mib << 20));
     let (budget, shared_clock) = (Arc::clone(&log.receipts.budget), Arc::clone(clock));
     registry.register_collector(Box::new(ReceiptMetrics { budget, clock: shared_clock }));
+    let journal = (FormatLevel::Journal <= settings.format_level).then(|| {
+        let standard = JournalOptions::standard(settings.data_dir.clone(), rand::random());
+        // The buffers are part of the tails.
+        JournalOptions {
+            memory_bytes_max: standard.memory_bytes_max.min(settings.tail_mib << 20),
+            ..standard
+        }
+    });
     let options = EngineOptions {
         backend,
         threads: settings.log_threads.unwrap_or(processors.div_ceil(2).max(2)),
         tail_bytes_max: settings.tail_mib << 20,
         read_bytes_max: settings.reads_mib << 20,
         log,
-        journal: None,
+        journal,
         replication: settings.replication.clone(),
         packing: Some(Packing::start(pack_mode, PACK_DELAY)?),
         data_dir: Some(settings.data_dir.clone()),
     };
     let metrics = shard::Metrics::register(registry);
-    Ok((Engine::start(&options, clock, &metrics)?, is_refused))
+    let engine = Engine::start(&options, clock, &metrics)?;
+    registry.register_collector(Box::new(JournalMetrics(engine.journal().cloned())));
+    Ok((engine, is_refused))
 }
 
 /// The options for the logs of a data directory. `pack_mib` is the memory for the pack that is being built.

@@ -6,6 +6,7 @@
 mod directories;
 mod engine;
 mod former_streams;
+mod journal_metrics;
 mod keyring;
 mod manager;
 mod node;

@@ -16,7 +16,7 @@ fn wait_for_packs(fixture: &Fixture, pod: &str) {
     wait(&format!("packs on {pod}"), READY_MAX, || {
         let metrics = fixture.metrics(pod)?;
         let has_packs = !metrics.contains("leat_pack_segments_total 0");
-        Ok((metrics.contains("leat_format_level 3") && has_packs).then_some(()))
+        Ok((metrics.contains("leat_format_level 4") && has_packs).then_some(()))
     })
     .unwrap();
 }
@@ -51,7 +51,7 @@ async fn the_level_is_raised_under_load_and_a_new_replica_catches_up_from_packs(
     let lower =
         ["upgrade", "leat", &chart, "-n", NAMESPACE, "--reuse-values", "--set=formatLevel=1"];
     let error = format!("{:#}", installed().cluster.helm(&lower).unwrap_err());
-    assert!(error.contains("has level 3, which cannot be lowered"), "{error}");
+    assert!(error.contains("has level 4, which cannot be lowered"), "{error}");
     super::installation::helm(&["rollback", "leat", "--wait"]);
     assert_eq!(stored_level(), "3");
 }
