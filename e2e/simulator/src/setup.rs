@@ -35,6 +35,7 @@ pub(crate) struct Setup {
     pub(crate) stores_receipts: bool,
     /// The limit for the buffer of a log. `None` below format level 4.
     pub(crate) buffer_bytes_max: Option<usize>,
+    pub(crate) journal_segment_bytes: u64,
 }
 
 impl Setup {
@@ -56,6 +57,7 @@ impl Setup {
             receipt_bytes_max: 64 << 20,
             stores_receipts: true,
             buffer_bytes_max: Some(8 << 10),
+            journal_segment_bytes: 32 << 10,
         }
     }
 

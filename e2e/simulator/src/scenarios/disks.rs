@@ -167,7 +167,8 @@ pub(super) async fn slow_follower() {
 
 /// All disks take longer than an election timeout, as when they are throttled, and then the leader dies.
 pub(super) async fn slow_disks() {
-    let cluster = Cluster::start(Setup::busy(3)).await;
+    // Commits wait for each new segment of the journal. With small ones, most commits would take several seconds.
+    let cluster = Cluster::start(Setup { journal_segment_bytes: 1 << 20, ..Setup::busy(3) }).await;
     let leader = cluster.leader().await;
     let (latency_min, latency_max) = (millis(500), millis(900));
     for pod in cluster.pods.iter() {
