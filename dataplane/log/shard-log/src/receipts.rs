@@ -14,6 +14,7 @@ use model::{NumberRange, Offset, Receipt, RecordNumber, RequestPart};
 
 mod budget;
 mod files;
+mod index;
 mod marks;
 mod table;
 

@@ -1,21 +1,18 @@
 //! The receipts of one log in memory.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 
-use model::{
-    NumberRange, Offset, RECEIPT_WINDOW, Receipt, RecordNumber, RequestKey, RequestPart, UnixMillis,
-};
+use model::{NumberRange, Offset, RECEIPT_WINDOW, Receipt, RecordNumber, RequestPart, UnixMillis};
 use planted::{Bug, is_planted};
 
+use super::index::{self, EntryNumber, Index};
 use super::marks::Marks;
 use super::{FoundReceipts, Item, decode};
 use crate::format::BatchHeader;
 
 /// The memory of an entry besides its receipts: its place in a queue that may be half empty, and the allocator's rounding.
 const ENTRY_BYTES: usize = 2 * size_of::<TableEntry>() + 16;
-/// The memory of a receipt in the index, whose nodes are about two thirds full.
-const INDEX_BYTES: usize = 28;
 
 /// An entry of the log, without its records.
 #[derive(Debug, PartialEq, Eq)]
@@ -37,8 +34,9 @@ impl TableEntry {
 pub(crate) struct Table {
     /// The entries that have receipts, the oldest first.
     entries: VecDeque<TableEntry>,
-    /// Half of the key of each receipt, with the first offset of its entry.
-    index: BTreeSet<(u64, Offset)>,
+    /// The number of the oldest entry.
+    first_number: EntryNumber,
+    index: Index,
     complete_from: Offset,
     /// The offset after the last record of the log.
     end: Offset,
@@ -60,8 +58,8 @@ impl Table {
         for item in decode(&entry.receipts) {
             match item {
                 Item::Part(part, _) => {
-                    self.index.insert((half(part.key), entry.offsets.start));
-                    self.bytes += INDEX_BYTES;
+                    self.index.insert(part.key, self.next_number());
+                    self.bytes += index::RECEIPT_BYTES;
                 }
                 Item::Mark(mark) => self.marks.set(mark, entry.offsets.start),
             }
@@ -82,7 +80,7 @@ impl Table {
             return;
         }
         while let Some(entry) = self.entries.pop_back_if(|entry| end <= entry.offsets.start) {
-            self.unindex(&entry);
+            self.unindex(&entry, self.next_number());
         }
         (self.complete_from, self.end) = (self.complete_from.min(end), self.end.min(end));
         if self.marks.truncate(end) {
@@ -98,10 +96,12 @@ impl Table {
     }
 
     pub(crate) fn find(&self, wanted: &RequestPart) -> FoundReceipts {
-        let key = half(wanted.key);
+        let place = |number: EntryNumber| number.wrapping_sub(self.first_number) as usize;
+        let mut places = Vec::from_iter(self.index.find(wanted.key).map(place));
+        places.sort_unstable();
+        places.dedup();
         let mut receipts = Vec::new();
-        for (_, offset) in self.index.range((key, Offset::FIRST)..=(key, Offset(u64::MAX))) {
-            let Some(entry) = self.starting_at(*offset).next() else { continue };
+        for entry in places.into_iter().filter_map(|place| self.entries.get(place)) {
             for item in decode(&entry.receipts) {
                 if let Item::Part(RequestPart { key, positions }, records_before) = item
                     && key == wanted.key
@@ -151,7 +151,8 @@ impl Table {
 
     fn forget_oldest(&mut self) -> Option<UnixMillis> {
         let entry = self.entries.pop_front()?;
-        self.unindex(&entry);
+        self.unindex(&entry, self.first_number);
+        self.first_number = self.first_number.wrapping_add(1);
         self.complete_from = self.complete_from.max(entry.offsets.end);
         if self.entries.len() < self.entries.capacity() / 3 {
             self.entries.shrink_to(self.entries.len() * 3 / 2);
@@ -159,17 +160,65 @@ impl Table {
         Some(entry.timestamp)
     }
 
-    fn unindex(&mut self, entry: &TableEntry) {
+    fn next_number(&self) -> EntryNumber {
+        self.first_number.wrapping_add(self.entries.len() as EntryNumber)
+    }
+
+    fn unindex(&mut self, entry: &TableEntry, number: EntryNumber) {
         self.bytes -= ENTRY_BYTES + entry.receipts.len();
         for item in decode(&entry.receipts) {
             if let Item::Part(part, _) = item {
-                self.index.remove(&(half(part.key), entry.offsets.start));
-                self.bytes -= INDEX_BYTES;
+                self.index.remove(part.key, number);
+                self.bytes -= index::RECEIPT_BYTES;
             }
         }
+        self.index.shrink();
     }
 }
 
-fn half(key: RequestKey) -> u64 {
-    key.0 as u64
+#[cfg(test)]
+mod tests {
+    use model::RequestKey;
+
+    use super::*;
+    use crate::EntryReceipts;
+
+    fn part(key: u64, positions: &[usize]) -> RequestPart {
+        RequestPart { key: RequestKey(key.into()), positions: positions.iter().copied().collect() }
+    }
+
+    fn push(table: &mut Table, parts: &[RequestPart]) {
+        let mut receipts = EntryReceipts::default();
+        parts.iter().zip(0..).for_each(|(part, before)| receipts.push(part, before));
+        let offsets = table.end..table.end.advance(parts.len() as u64);
+        table.push(TableEntry {
+            offsets,
+            timestamp: UnixMillis(0),
+            receipts: receipts.as_bytes().into(),
+        });
+    }
+
+    fn offsets(table: &Table, key: u64) -> Vec<u64> {
+        table.find(&part(key, &[0, 1, 2])).receipts.iter().map(|it| it.first.0).collect()
+    }
+
+    #[test]
+    fn receipts_are_found_once_and_in_order_when_the_numbers_of_entries_wrap_around() {
+        let mut table = Table { first_number: EntryNumber::MAX - 1, ..Table::default() };
+        push(&mut table, &[part(1, &[0])]);
+        push(&mut table, &[part(2, &[0]), part(2, &[1])]);
+        push(&mut table, &[part(2, &[2])]);
+        push(&mut table, &[part(3, &[0])]);
+        assert_eq!([1, 2, 3].map(|key| offsets(&table, key)), [vec![0], vec![1, 2, 3], vec![4]]);
+
+        table.forget_oldest();
+        table.truncate(Offset(4));
+        push(&mut table, &[part(4, &[0])]);
+        assert_eq!(
+            [1, 2, 3, 4].map(|key| offsets(&table, key)),
+            [vec![], vec![1, 2, 3], vec![], vec![4]]
+        );
+        table.shrink_to(0);
+        assert_eq!((table.bytes(), table.index.find(RequestKey(2)).count()), (0, 0));
+    }
 }
