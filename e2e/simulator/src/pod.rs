@@ -43,7 +43,11 @@ pub(crate) fn log_options(setup: Setup) -> shard_log::Options {
 pub(crate) fn journal_options(setup: Setup) -> Option<JournalOptions> {
     let buffer_bytes_max = setup.buffer_bytes_max?;
     let standard = JournalOptions::standard(SHARDS_DIRECTORY.into(), run::number());
-    Some(JournalOptions { segment_bytes: setup.journal_segment_bytes, buffer_bytes_max, ..standard })
+    Some(JournalOptions {
+        segment_bytes: setup.journal_segment_bytes,
+        buffer_bytes_max,
+        ..standard
+    })
 }
 
 pub(crate) fn journal_directory() -> PathBuf {

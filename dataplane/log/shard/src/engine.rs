@@ -18,7 +18,7 @@ use crate::abort::or_abort;
 use crate::actor::{Actor, LogLocation};
 use crate::disk_reserve::DiskReserve;
 use crate::error::Unavailable;
-use crate::handle::{Progress, ShardHandle, Write};
+use crate::handle::{Channels, Progress, ShardHandle, Write};
 use crate::metrics::Metrics;
 use crate::options::ShardOptions;
 use crate::packing::Packing;
@@ -223,7 +223,7 @@ impl Engine {
         }
         let ask = async |shard: ShardHandle| {
             let (reply, log) = oneshot::channel();
-            shard.writes.send(Write::Snapshot(reply)).await.ok()?;
+            shard.0.writes.send(Write::Snapshot(reply)).await.ok()?;
             log.await.ok()
         };
         Ok(join_all(shards.into_iter().map(ask)).await.into_iter().flatten().collect())
@@ -472,7 +472,12 @@ impl<S: Storage> Thread<S> {
         let reads_task = reads::run(state, reads_mailbox, Arc::clone(read_memory));
         tokio::task::spawn_local(or_abort(reads_task));
         let task = tokio::task::spawn_local(or_abort(actor.run()));
-        let handle = ShardHandle { writes, reads, progress: watched, progress_requested: None };
+        let handle = ShardHandle(Arc::new(Channels {
+            writes,
+            reads,
+            progress: watched,
+            progress_requested: None,
+        }));
         self.context.metrics.shards.inc();
         RunningShard { handle, task }
     }
@@ -504,7 +509,7 @@ impl<S: Storage> Thread<S> {
         self.tail_share = share;
         for running in self.shards.values() {
             // A stopped shard has no tail.
-            let _ = running.handle.writes.send(Write::TailBytesMax(share)).await;
+            let _ = running.handle.0.writes.send(Write::TailBytesMax(share)).await;
         }
     }
 }
@@ -512,7 +517,7 @@ impl<S: Storage> Thread<S> {
 impl RunningShard {
     async fn stop(self) {
         let (reply, stopped) = oneshot::channel();
-        if self.handle.writes.send(Write::Stop { reply }).await.is_ok() {
+        if self.handle.0.writes.send(Write::Stop { reply }).await.is_ok() {
             let _ = stopped.await;
         }
         let _ = self.task.await;

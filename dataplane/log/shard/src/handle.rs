@@ -18,6 +18,10 @@ use crate::leases::{Claim, Lease};
 use crate::machine::{Command, SOURCE_LEASE, StateMachine};
 use crate::options::ShardOptions;
 
+mod pending_append;
+
+pub use pending_append::PendingAppend;
+
 /// The progress of a shard. Every handle receives its changes. For a shard on another node, this begins when the
 /// progress is read for the first time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -143,7 +147,11 @@ impl ReadReply {
 
 /// A running shard. Dropping the handle does not stop it.
 #[derive(Clone, Debug)]
-pub struct ShardHandle {
+pub struct ShardHandle(pub(crate) Arc<Channels>);
+
+/// Handles share them, because cloning a channel writes to memory that the log thread uses.
+#[derive(Debug)]
+pub(crate) struct Channels {
     pub(crate) writes: mpsc::Sender<Write>,
     pub(crate) reads: mpsc::Sender<Read>,
     pub(crate) progress: watch::Receiver<Progress>,
@@ -222,12 +230,12 @@ impl ShardHandle {
     #[must_use]
     pub fn stopped() -> ShardHandle {
         let progress = Progress { unavailable: Some(Unavailable::Stopped), ..Progress::default() };
-        ShardHandle {
+        ShardHandle(Arc::new(Channels {
             writes: mpsc::channel(1).0,
             reads: mpsc::channel(1).0,
             progress: watch::channel(progress).1,
             progress_requested: None,
-        }
+        }))
     }
 
     /// Appends records atomically. All of them are durable when this returns `Ok`.
@@ -241,25 +249,22 @@ impl ShardHandle {
     /// # Panics
     /// When there are no records.
     pub async fn append(&self, records: RecordBuffer) -> Result<Appended, AppendError> {
-        self.append_once(records, None, Vec::new()).await
+        self.begin_append(records, None, Vec::new()).result().await
     }
 
-    /// The same as [`append`](Self::append), but fails with `Duplicate` if the shard has a receipt for any record of `part`,
+    /// Begins an [`append`](Self::append) that fails with `Duplicate` if the shard has a receipt for any record of `part`,
     /// and with `Replayed` if a high-water mark covers any of the `numbers`.
-    ///
-    /// # Errors
-    /// See [`AppendError`].
     ///
     /// # Panics
     /// When there are no records.
-    pub async fn append_once(
+    pub fn begin_append(
         &self,
         records: RecordBuffer,
         part: Option<RequestPart>,
         numbers: Vec<NumberRange>,
-    ) -> Result<Appended, AppendError> {
+    ) -> PendingAppend {
         assert!(0 < records.record_count(), "an append has at least one record");
-        self.send_append(records, first_send(part, numbers)).await
+        PendingAppend::begin(&self.0.writes, records, first_send(part, numbers))
     }
 
     /// Returns the receipts for the records of `part`. If the shard `is_closed`, there will be no further ones.
@@ -318,7 +323,7 @@ impl ShardHandle {
         records: RecordBuffer,
         deduplication: Option<Deduplication>,
     ) -> Result<Appended, AppendError> {
-        self.ask_write(|reply| Write::Append { records, deduplication, reply }).await
+        PendingAppend::begin(&self.0.writes, records, deduplication).result().await
     }
 
     /// Closes the shard permanently. Returns the offset after its last record, and the time of closing. Repeated
@@ -354,7 +359,7 @@ impl ShardHandle {
     /// Releases a lease, so that other processes do not have to wait until it expires. This never blocks: if the
     /// shard cannot be reached now, the lease expires.
     pub fn release(&self, lease: &Lease) {
-        let _ = self.writes.try_send(Write::Release { lease: lease.clone() });
+        let _ = self.0.writes.try_send(Write::Release { lease: lease.clone() });
     }
 
     /// Reads a checkpoint.
@@ -424,7 +429,7 @@ impl ShardHandle {
     /// # Errors
     /// `Stopped`, when the shard has been stopped.
     pub async fn configure(&self, options: ShardOptions) -> Result<(), Unavailable> {
-        self.writes.send(Write::Configure(options)).await.map_err(|_| Unavailable::Stopped)
+        self.0.writes.send(Write::Configure(options)).await.map_err(|_| Unavailable::Stopped)
     }
 
     /// Reads committed records. The reply is empty when there are none at `from` after `request.wait`.
@@ -456,7 +461,7 @@ impl ShardHandle {
     /// # Errors
     /// See [`ReadError`].
     pub async fn prefetch(&self, from: Offset) -> Result<(), ReadError> {
-        if self.progress.borrow().machine.uploaded_end() <= from {
+        if self.0.progress.borrow().machine.uploaded_end() <= from {
             return Ok(());
         }
         self.ask_read(|reply| Read::Prefetch { from, reply }).await
@@ -503,10 +508,10 @@ impl ShardHandle {
 
     /// Subscribes to the progress.
     pub(crate) fn follow(&self) -> &watch::Receiver<Progress> {
-        if let Some(progress_requested) = &self.progress_requested {
+        if let Some(progress_requested) = &self.0.progress_requested {
             progress_requested.notify_one();
         }
-        &self.progress
+        &self.0.progress
     }
 
     /// Waits until there is a committed record at `offset`, or until the shard is closed, but at most for
@@ -533,7 +538,7 @@ impl ShardHandle {
     ) -> Result<T, AppendError> {
         let (reply, answer) = oneshot::channel();
         let stopped = AppendError::Unavailable(Unavailable::Stopped);
-        if self.writes.send(message(reply)).await.is_err() {
+        if self.0.writes.send(message(reply)).await.is_err() {
             return Err(stopped);
         }
         answer.await.unwrap_or(Err(stopped))
@@ -545,7 +550,7 @@ impl ShardHandle {
     ) -> Result<T, ReadError> {
         let (reply, answer) = oneshot::channel();
         let stopped = ReadError::Unavailable(Unavailable::Stopped);
-        if self.reads.send(message(reply)).await.is_err() {
+        if self.0.reads.send(message(reply)).await.is_err() {
             return Err(stopped);
         }
         answer.await.unwrap_or(Err(stopped))

@@ -59,7 +59,9 @@ mod uploader;
 pub use by_shard::{ByShard, ShardKey, Shards};
 pub use engine::{Engine, EngineOptions, StartError};
 pub use error::{AppendError, CloseError, OpenError, ReadError, Unavailable};
-pub use handle::{Appended, OwnedRecord, Progress, ReadReply, ReadRequest, ShardHandle};
+pub use handle::{
+    Appended, OwnedRecord, PendingAppend, Progress, ReadReply, ReadRequest, ShardHandle,
+};
 pub use leases::{Claim, Lease};
 pub use machine::{CONSUMERS_MAX, HOLDERS_MAX, RETENTION_HOLD, SOURCE_LEASE, StateMachine};
 pub use metrics::Metrics;

@@ -15,20 +15,23 @@ use std::time::Duration;
 
 use aws_protocol::{ApiError, Blob};
 use aws_service::internal;
-use catalog::{DataKey, Mode, RecordLimits, ShardMetric, Stream};
+use catalog::{DataKey, Stream};
 use futures_util::future::join_all;
 use model::{
-    Attempt, HashKey, HashKeyRange, NumberRange, Positions, Receipt, RecordNumber, RequestPart,
-    SequenceNumber, ShardId, StreamName, limits,
+    Attempt, HashKey, HashKeyRange, Positions, Receipt, RecordNumber, SequenceNumber, ShardId,
+    StreamName,
 };
 use planted::{Bug, is_planted};
-use shard::{AppendError, Appended, ShardKey, Unavailable};
-use shard_log::RecordBuffer;
+use shard::{AppendError, Appended, Unavailable};
 use tokio::time::Instant;
 
 use crate::errors::{self, STREAM};
 use crate::mark_cache::InheritedMark;
 use crate::service::StreamsService;
+
+mod appends;
+
+use appends::Outcome;
 
 /// The longest time that a record waits for a child shard to open.
 const RESHARD_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -69,26 +72,8 @@ struct Request<'a> {
 }
 
 impl Request<'_> {
-    fn encode(&self, indices: &[usize]) -> RecordBuffer {
-        let records = indices.iter().map(|at| &self.records[*at]);
-        let bytes = records.clone().map(|record| {
-            RecordBuffer::encoded_bytes(record.partition_key, record.data.byte_count())
-        });
-        let mut buffer = RecordBuffer::with_capacity(bytes.sum());
-        for NewRecord { partition_key, data, .. } in records {
-            buffer.push_with(partition_key, data.byte_count(), |payload| data.append_to(payload));
-        }
-        buffer
-    }
-
     fn numbers(&self, indices: &[usize]) -> impl Iterator<Item = &RecordNumber> {
         indices.iter().filter_map(|at| self.records[*at].number)
-    }
-
-    fn part(&self, indices: &[usize]) -> Option<RequestPart> {
-        let attempt =
-            self.attempt.filter(|it| it.is_retry || !is_planted(Bug::TrustFirstAttempt))?;
-        Some(RequestPart { key: attempt.key, positions: indices.iter().copied().collect() })
     }
 }
 
@@ -188,37 +173,26 @@ impl StreamsService {
                 indices.retain(|at| results.is_open(*at));
                 !indices.is_empty()
             });
-            // The catalog can list a shard shortly before it runs.
-            let handle = |shard: &ShardId| {
-                self.options.shards.get(ShardKey { stream: stream.uid, shard: *shard })
-            };
-            let is_starting = by_shard.keys().any(|shard| handle(shard).is_none());
-            // The records of all shards are encoded before any are sent, so that each log thread wakes up only once.
-            let appends = by_shard.iter().map(|(shard, indices)| {
-                let buffer = request.encode(&indices[..first_part(&stream, records, indices)]);
-                self.append_admitted(request, *shard, buffer, indices)
-            });
-            let mut without_shard = None;
-            for (&shard, parts) in by_shard.keys().zip(join_all(appends).await) {
-                for (indices, appended) in parts {
-                    match appended {
-                        Ok(appended) => {
-                            results.store(&stream, shard, indices.iter().copied(), appended)
-                        }
-                        Err(AppendError::Duplicate(receipts)) => {
-                            receipts.iter().for_each(|it| results.accept(&stream, shard, it));
-                        }
-                        Err(AppendError::Replayed(marks)) => {
-                            let marks = Vec::from_iter(
-                                marks.into_iter().map(|it| (HashKeyRange::RING, it)),
-                            );
-                            self.skip_covered(request, shard, indices, &marks, &mut results);
-                        }
-                        Err(AppendError::Closed) => without_shard = Some(&records[indices[0]]),
-                        Err(error) => {
-                            results.fail(indices, &self.append_error(shard, name, &error))
-                        }
+            let (mut without_shard, mut is_starting) = (None, false);
+            for Outcome { shard, indices, result, is_running } in
+                self.append_all(request, &by_shard).await
+            {
+                // The catalog can list a shard shortly before it runs.
+                is_starting |= !is_running;
+                match result {
+                    Ok(appended) => {
+                        results.store(&stream, shard, indices.iter().copied(), appended)
                     }
+                    Err(AppendError::Duplicate(receipts)) => {
+                        receipts.iter().for_each(|it| results.accept(&stream, shard, it));
+                    }
+                    Err(AppendError::Replayed(marks)) => {
+                        let marks =
+                            Vec::from_iter(marks.into_iter().map(|it| (HashKeyRange::RING, it)));
+                        self.skip_covered(request, shard, indices, &marks, &mut results);
+                    }
+                    Err(AppendError::Closed) => without_shard = Some(&records[indices[0]]),
+                    Err(error) => results.fail(indices, &self.append_error(shard, name, &error)),
                 }
             }
             waiting.retain(|at| results.is_open(*at));
@@ -295,76 +269,6 @@ impl StreamsService {
         self.check_serving(stream.ok_or_else(|| STREAM.not_found(name, self.identity()))?)
     }
 
-    /// Appends as many of the first records at `indices` as the shard's limits admit, and returns the result of each range.
-    /// `first` has the records of the first append. A shard admits an append whole, so further ones have half the size.
-    async fn append_admitted<'a>(
-        &self,
-        request: Request<'_>,
-        shard: ShardId,
-        first: RecordBuffer,
-        mut indices: &'a [usize],
-    ) -> Vec<(&'a [usize], Result<Appended, AppendError>)> {
-        let (mut results, mut buffer, mut pause) = (Vec::new(), first, Duration::ZERO);
-        loop {
-            let (tried, rest) = indices.split_at(buffer.record_count() as usize);
-            match self.append(request, shard, buffer, tried).await {
-                Ok(appended) => {
-                    results.push((tried, Ok(appended)));
-                    indices = rest;
-                }
-                Err(AppendError::Throttled(wait)) => pause = wait,
-                Err(error) => {
-                    results.push((indices, Err(error)));
-                    return results;
-                }
-            }
-            if indices.is_empty() {
-                return results;
-            }
-            if tried.len() == 1 {
-                let metric = ShardMetric::WriteProvisionedThroughputExceeded;
-                self.options.metrics.count_shard_metric(
-                    request.stream,
-                    shard,
-                    metric,
-                    indices.len() as u64,
-                );
-                results.push((indices, Err(AppendError::Throttled(pause))));
-                return results;
-            }
-            buffer = request.encode(&indices[..tried.len().div_ceil(2).min(indices.len())]);
-        }
-    }
-
-    async fn append(
-        &self,
-        request: Request<'_>,
-        shard: ShardId,
-        buffer: RecordBuffer,
-        indices: &[usize],
-    ) -> Result<Appended, AppendError> {
-        let (stream, records) = (request.stream, indices.iter().map(|at| &request.records[*at]));
-        let key = ShardKey { stream: stream.uid, shard };
-        let handle = self.options.shards.get(key).ok_or(AppendError::Closed)?;
-        if stream.settings.mode == Mode::OnDemand {
-            let sizes = records.clone().map(|record| (record.hash_key, record.bytes()));
-            self.options.load_counters.add(key, sizes);
-        }
-        let size: usize = records.map(NewRecord::bytes).sum();
-        let count = buffer.record_count();
-        let metrics = &self.options.metrics;
-        let appended = handle
-            .append_once(
-                buffer,
-                request.part(indices),
-                NumberRange::of_all(request.numbers(indices)),
-            )
-            .await?;
-        metrics.count_shard_metric(stream, shard, ShardMetric::IncomingBytes, size as u64);
-        metrics.count_shard_metric(stream, shard, ShardMetric::IncomingRecords, u64::from(count));
-        Ok(appended)
-    }
-
     /// Waits until another shard owns the hash key of the record, or the stream is deleted. The catalog finds the stream of
     /// a delivery stream by `name`, which is not always its own.
     async fn wait_for_reshard(
@@ -402,19 +306,6 @@ impl StreamsService {
             | AppendError::ReceiptsForgotten(_) => internal(error),
         }
     }
-}
-
-/// The number of records that a shard can admit at once. With the limits of AWS, those are the bytes of one second.
-fn first_part(stream: &Stream, records: &[NewRecord<'_>], indices: &[usize]) -> usize {
-    if stream.settings.limits == RecordLimits::Unlimited {
-        return indices.len();
-    }
-    let mut bytes = 0;
-    let fitting = indices.iter().take_while(|at| {
-        bytes += records[**at].bytes() as u64;
-        bytes <= limits::SHARD_WRITE_BYTES_PER_SECOND
-    });
-    fitting.count().max(1)
 }
 
 /// Groups the records, by their indices, by shard.

@@ -18,7 +18,9 @@ use super::convert;
 use super::replicas::{Pod, Replicas};
 use super::resends::Resends;
 use crate::error::{AppendError, ReadError};
-use crate::handle::{Appended, Committed, Progress, Read, ReadRequest, ShardHandle, Write};
+use crate::handle::{
+    Appended, Channels, Committed, Progress, Read, ReadRequest, ShardHandle, Write,
+};
 use crate::leases::{Claim, Lease};
 use crate::machine::{Command, StateMachine};
 
@@ -65,7 +67,7 @@ pub(super) fn routed(
     let proxy = Proxy { target, replicas, shard, call_slots, known_end, random };
     tokio::spawn(proxy.clone().follow_pods(sender, Arc::clone(&requested)));
     tokio::spawn(proxy.run(write_mailbox, read_mailbox));
-    ShardHandle { writes, reads, progress, progress_requested: Some(requested) }
+    ShardHandle(Arc::new(Channels { writes, reads, progress, progress_requested: Some(requested) }))
 }
 
 #[derive(Clone)]

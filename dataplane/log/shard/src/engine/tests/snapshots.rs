@@ -45,7 +45,7 @@ fn a_snapshot_with_a_commit_has_all_that_were_acknowledged_before_it() {
                 // The request reaches a busy shard late.
                 pause(50).await;
                 let (reply, log) = oneshot::channel();
-                shard.writes.send(Write::Snapshot(reply)).await.unwrap();
+                shard.0.writes.send(Write::Snapshot(reply)).await.unwrap();
                 logs.push(log.await.unwrap());
             }
             snapshots.push((before, logs));
