@@ -53,5 +53,5 @@ async fn the_level_is_raised_under_load_and_a_new_replica_catches_up_from_packs(
     let error = format!("{:#}", installed().cluster.helm(&lower).unwrap_err());
     assert!(error.contains("has level 4, which cannot be lowered"), "{error}");
     super::installation::helm(&["rollback", "leat", "--wait"]);
-    assert_eq!(stored_level(), "3");
+    assert_eq!(stored_level(), "4");
 }
