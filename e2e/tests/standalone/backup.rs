@@ -131,9 +131,10 @@ fn a_stopped_server_is_copied_as_it_is_and_mistakes_are_refused() {
     assert!(back_up(&data, &backup).unwrap_err().contains("exists; choose a new directory"));
     assert!(back_up(&data, &data.join("files")).unwrap_err().contains("is in the data directory"));
 
+    let shards = data.join("shards");
     let segment =
-        read_files(&data).into_keys().find(|it| it.extension() == Some("segment".as_ref()));
-    std::fs::write(data.join(segment.unwrap()), "damaged").unwrap();
+        read_files(&shards).into_keys().find(|it| it.extension() == Some("segment".as_ref()));
+    std::fs::write(shards.join(segment.unwrap()), "damaged").unwrap();
     let leat = Leat::start(&Start::on(&data)).unwrap();
     assert!(back_up(&data, &other).unwrap_err().contains("is complete, but has damaged shards"));
     drop(leat);

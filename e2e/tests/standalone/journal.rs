@@ -9,8 +9,8 @@ use crate::clients::rust_sdk;
 use crate::commands::{resource, run, run_offline};
 use crate::directory::files_in;
 use crate::lost_files::put;
-use crate::packs::wait_for_metric;
-use crate::process::read_all;
+use crate::packs::{at_level, wait_for_metric};
+use crate::process::{read_all, try_read_all};
 
 const RECORDS: usize = 40;
 
@@ -59,7 +59,8 @@ async fn a_damaged_journal_stops_its_shards_until_a_repair_saves_the_other_recor
         }
     }
     let leat = Leat::start(&Start::on(data)).unwrap();
-    let refusal = run(&leat, "tail clicks --no-follow", "").unwrap_err();
+    let refusal = try_read_all(&rust_sdk(&leat.endpoint()), "clicks").await.unwrap_err();
+    let refusal = format!("{refusal:#}");
     assert!(
         refusal.contains("may be in the journal") && refusal.contains("leat repair"),
         "{refusal}"
@@ -74,10 +75,9 @@ async fn a_damaged_journal_stops_its_shards_until_a_repair_saves_the_other_recor
 #[tokio::test]
 async fn the_journal_begins_with_format_level_4() {
     let directory = tempfile::tempdir().unwrap();
-    let at_level = |level| Start::on(directory.path()).with(&["--format-level", level]);
-    crash(&at_level("3")).await;
+    crash(&at_level("3", directory.path())).await;
     assert!(!directory.path().join("journal").exists());
-    let leat = Leat::start(&at_level("4")).unwrap();
+    let leat = Leat::start(&at_level("4", directory.path())).unwrap();
     let client = rust_sdk(&leat.endpoint());
     put(&client, "clicks", RECORDS, 101).await;
     wait_for_metric(&leat, "leat_journal_commits_total");

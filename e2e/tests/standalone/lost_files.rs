@@ -298,7 +298,8 @@ async fn a_catalog_file_that_is_missing_after_a_crash_deletes_no_records() {
     let data = directory.path().join("data");
     let leat = start(&data, RESOURCES).unwrap();
     put_for_delivery(&leat);
-    let count_logs = || read_files(&data).keys().filter(|it| it.ends_with("witness")).count();
+    let count_logs =
+        || read_files(&data.join("shards")).keys().filter(|it| it.ends_with("witness")).count();
     wait("all logs", WAIT_MAX, || Ok((count_logs() == 7).then_some(()))).unwrap();
     leat.kill();
     let files = read_files(&data);

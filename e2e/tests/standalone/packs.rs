@@ -32,7 +32,7 @@ pub(crate) fn wait_for_metric(leat: &Leat, name: &str) {
         .unwrap();
 }
 
-fn at_level(level: &str, data: &Path) -> Start {
+pub(crate) fn at_level(level: &str, data: &Path) -> Start {
     Start::on(data).with(&["--format-level", level])
 }
 

@@ -303,10 +303,11 @@ async fn a_damaged_shard_reports_its_error_and_other_shards_keep_working() {
     }
     leat.stop().unwrap();
     // This byte is in the middle of the first record.
-    let mut files = read_files(directory.path()).into_iter();
+    let shards = directory.path().join("shards");
+    let mut files = read_files(&shards).into_iter();
     let (path, mut bytes) = files.find(|(_, bytes)| bytes.get(4_500) == Some(&7)).unwrap();
     bytes[4_500] ^= 1;
-    std::fs::write(directory.path().join(path), bytes).unwrap();
+    std::fs::write(shards.join(path), bytes).unwrap();
 
     let leat = Leat::start(&start).unwrap();
     assert!(leat.log().contains("corrupt at byte 4096"), "{}", leat.log());

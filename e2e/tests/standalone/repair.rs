@@ -11,7 +11,7 @@ use crate::clients::rust_sdk;
 use crate::commands::{resource, run, run_offline};
 use crate::directory::{files_in, wait_for_lines};
 use crate::lost_files::{put, read_files, split};
-use crate::packs::wait_for_metric;
+use crate::packs::{at_level, wait_for_metric};
 use crate::tiers::subscribe;
 
 /// The sequence numbers, which all have the same length, and the data of a stream's records.
@@ -58,7 +58,8 @@ fn ranges(printed: &str, label: &str) -> Vec<(String, String)> {
 async fn all_readers_get_exactly_the_records_that_a_repair_does_not_report_as_lost() {
     let directory = tempfile::tempdir().unwrap();
     let (data, shards) = (directory.path(), ["00000000", "00000001", "00000002"]);
-    let leat = Leat::start(&Start::on(data)).unwrap();
+    // Without the journal, each record is a batch, and its padding is worth a pack. `journal.rs` repairs the next level.
+    let leat = Leat::start(&at_level("3", data)).unwrap();
     let client = rust_sdk(&leat.endpoint());
     let stream = resource("Stream", "clicks", "{encryption: {keyId: alias/aws/kinesis}}");
     run(&leat, "apply -f -", &stream).unwrap();

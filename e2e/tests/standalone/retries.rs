@@ -235,17 +235,23 @@ fn a_retry_is_recognized_after_packing_a_kill_and_reshards() {
     let directory = tempfile::tempdir().unwrap();
     let spec =
         |shards| format!("{{shardCount: {shards}, encryption: {{keyId: alias/aws/kinesis}}}}");
-    let mut leat = Leat::start(&start_in(directory.path(), &spec(1))).unwrap();
-    let requests = (0..100).map(|id| Request { id, ..FIRST });
-    let first = Vec::from_iter(requests.clone().map(|it| it.send(&leat)));
+    let start = |level| start_in(directory.path(), &spec(1)).with(&["--format-level", level]);
+    let requests = (0..120).map(|id| Request { id, ..FIRST });
+    // Encrypted records are packed only for their padding, which the journal avoids.
+    let mut leat = Leat::start(&start("3")).unwrap();
+    let mut first = Vec::from_iter(requests.clone().take(100).map(|it| it.send(&leat)));
     wait_for_metric(&leat, "leat_pack_segments_total");
+    leat.kill();
+    leat = Leat::start(&start("4")).unwrap();
+    first.extend(requests.clone().skip(100).map(|it| it.send(&leat)));
+    wait_for_metric(&leat, "leat_journal_commits_total");
     for shards in [2, 1] {
         leat.kill();
         leat = Leat::start(&start_in(directory.path(), &spec(shards))).unwrap();
         wait_for_shards(&leat, shards);
         assert!(requests.clone().map(|it| it.send(&leat)).eq(first.iter().cloned()));
     }
-    assert_eq!(block_on(stored(&leat)).len(), 100 * 20);
+    assert_eq!(block_on(stored(&leat)).len(), 120 * 20);
 }
 
 #[test]
