@@ -220,7 +220,8 @@ pub(crate) fn encode_in_place(
     header: &BatchHeader,
     payload: Payload,
 ) -> (BatchHeader, AlignedBuffer) {
-    let Payload { buffer: mut encoded, length, receipt_bytes } = payload;
+    let Payload { length, receipt_bytes, .. } = payload;
+    let mut encoded = payload.into_aligned();
     let header = BatchHeader { receipt_bytes, ..*header };
     (encode_header(MAGIC, &header, &mut encoded[..length]), encoded)
 }

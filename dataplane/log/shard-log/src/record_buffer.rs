@@ -118,7 +118,7 @@ impl RecordBuffer {
             bytes.extend_from_slice(receipts);
             let length = bytes.len() - header_start;
             match AlignedBuffer::from_vec(bytes, header_start) {
-                Ok(buffer) => return Payload::new(buffer, length, receipts.len()),
+                Ok(buffer) => return Payload::aligned(buffer, length, receipts.len()),
                 Err(unaligned) => bytes = unaligned,
             }
         }
@@ -148,7 +148,7 @@ mod tests {
             assert!(records.is_aligned());
             let address = records.payload().as_ptr();
             let payload = records.into_payload(&[7; EntryReceipts::bytes_max(1)]);
-            assert_eq!(payload.buffer[HEADER_BYTES..].as_ptr(), address);
+            assert_eq!(payload.into_aligned()[HEADER_BYTES..].as_ptr(), address);
         }
     }
 
@@ -159,10 +159,11 @@ mod tests {
         {
             let records = records(capacity, data_bytes);
             let want = Payload::with_receipts(&[records.payload()], b"receipt");
+            let (want_length, want) = (want.length, want.into_aligned());
             assert_eq!(records.clone().into_bytes(), records.payload());
             for got in [records.clone(), records].map(|it| it.into_payload(b"receipt")) {
-                assert!(*got.buffer == *want.buffer, "{data_bytes} in {capacity}");
-                assert_eq!((got.length, got.receipts()), (want.length, &b"receipt"[..]));
+                assert_eq!((got.length, got.receipts()), (want_length, &b"receipt"[..]));
+                assert!(*got.into_aligned() == *want, "{data_bytes} in {capacity}");
             }
         }
     }

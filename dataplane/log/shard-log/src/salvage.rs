@@ -123,7 +123,7 @@ impl<S: Storage> NewLog<S> {
     fn push(&mut self, kind: fn(u32) -> EntryKind, count: u32, timestamp: UnixMillis, data: &[u8]) {
         let payload = Payload::concat(&[data]);
         (self.next, self.bytes) =
-            (self.next.advance(count.into()), self.bytes + payload.buffer.len());
+            (self.next.advance(count.into()), self.bytes + payload.padded_bytes());
         self.entries.push(Entry { kind: kind(count), term: TERM, timestamp, payload });
     }
 

@@ -67,7 +67,7 @@ impl<S: Storage> Writer<S> {
         if !self.attachment.buffer().is_empty() {
             self.write_back().await?;
         }
-        let bytes = batch.1.buffer.len();
+        let bytes = batch.1.padded_bytes();
         self.make_room(bytes).await?;
         let (file, position) = self.prepare_end(bytes).await?;
         let end = self.state().written();
@@ -89,7 +89,7 @@ impl<S: Storage> Writer<S> {
         let first = &batches[0];
         let bytes = match self.is_bundled(first) {
             true => plain_bundle::padded_bytes(first.1.length),
-            false => first.1.buffer.len(),
+            false => first.1.padded_bytes(),
         };
         self.make_room(bytes).await?;
         self.write_fitting(batches).await
@@ -159,7 +159,7 @@ impl<S: Storage> Writer<S> {
                         after - before,
                     )
                 }
-                false => (Planned::Single, batch.1.buffer.len()),
+                false => (Planned::Single, batch.1.padded_bytes()),
             };
             if bytes_max < (total_bytes + added_bytes) as u64 || plan.len() == BUFFERS_MAX {
                 break;
@@ -243,7 +243,8 @@ impl<S: Storage> Writer<S> {
                 if self.options.receipts.are_stored { payload.receipt_bytes } else { 0 };
             let length = payload.length - usize::from(payload.receipt_bytes - receipt_bytes);
             let header = BatchHeader { receipt_bytes, ..self.header(new, segment, end) };
-            let header = plain_bundle::encode_entry(&header, &payload.buffer[..length], &mut bytes);
+            let header =
+                plain_bundle::encode_entry(&header, &payload.batch()[..length], &mut bytes);
             end = End::after(&header);
             EncodedBatch { header, receipts: payload.receipts().into() }
         };

@@ -5,13 +5,23 @@ use storage::AlignedBuffer;
 
 use super::{HEADER_BYTES, padded};
 
-/// The payload of a batch, with room for the header before it and with the padding after it.
+/// A smaller payload is mostly copied into a bundle, so alignment and padding would be wasted.
+const ALIGNED_BYTES_MIN: usize = 16 << 10;
+
+/// The payload of a batch, with room for the header before it.
 #[derive(Debug)]
 pub struct Payload {
-    pub(crate) buffer: AlignedBuffer,
+    memory: Memory,
     /// The length of the header and the payload, which ends with the receipts.
     pub(crate) length: usize,
     pub(crate) receipt_bytes: u16,
+}
+
+#[derive(Debug)]
+enum Memory {
+    Small(Vec<u8>),
+    /// With the padding.
+    Aligned(AlignedBuffer),
 }
 
 impl Payload {
@@ -29,12 +39,20 @@ impl Payload {
     pub fn with_receipts(records: &[&[u8]], receipts: &[u8]) -> Payload {
         let parts = [&[&[0; HEADER_BYTES][..]], records, &[receipts]].concat();
         let length = parts.iter().map(|part| part.len()).sum();
-        Payload::new(AlignedBuffer::concat(&parts), length, receipts.len())
+        let memory = match length < ALIGNED_BYTES_MIN {
+            true => Memory::Small(parts.concat()),
+            false => Memory::Aligned(AlignedBuffer::concat(&parts)),
+        };
+        Payload::new(memory, length, receipts.len())
     }
 
-    pub(crate) fn new(buffer: AlignedBuffer, length: usize, receipt_bytes: usize) -> Payload {
+    pub(crate) fn aligned(buffer: AlignedBuffer, length: usize, receipt_bytes: usize) -> Payload {
+        Payload::new(Memory::Aligned(buffer), length, receipt_bytes)
+    }
+
+    fn new(memory: Memory, length: usize, receipt_bytes: usize) -> Payload {
         let receipt_bytes = u16::try_from(receipt_bytes).expect("the entry had room for them");
-        Payload { buffer, length, receipt_bytes }
+        Payload { memory, length, receipt_bytes }
     }
 
     #[must_use]
@@ -42,22 +60,48 @@ impl Payload {
         self.receipt_bytes
     }
 
-    pub(crate) fn receipts(&self) -> &[u8] {
-        &self.buffer[self.length - usize::from(self.receipt_bytes)..self.length]
+    /// The size of the batch in a segment.
+    pub(crate) fn padded_bytes(&self) -> usize {
+        padded(self.length)
     }
 
-    pub(crate) fn without_receipts(mut self) -> Payload {
-        let length = self.length - usize::from(self.receipt_bytes);
-        if padded(length) < self.buffer.len() {
-            return Payload::concat(&[&self.buffer[HEADER_BYTES..length]]);
+    /// The room for the header, and the payload.
+    pub(crate) fn batch(&self) -> &[u8] {
+        match &self.memory {
+            Memory::Small(bytes) => bytes,
+            Memory::Aligned(buffer) => &buffer[..self.length],
         }
-        self.buffer[length..self.length].fill(0);
-        Payload::new(self.buffer, length, 0)
+    }
+
+    pub(crate) fn receipts(&self) -> &[u8] {
+        &self.batch()[self.length - usize::from(self.receipt_bytes)..]
+    }
+
+    pub(crate) fn without_receipts(self) -> Payload {
+        let length = self.length - usize::from(self.receipt_bytes);
+        if padded(length) < self.padded_bytes() {
+            return Payload::concat(&[&self.batch()[HEADER_BYTES..length]]);
+        }
+        let receipts = length..self.length;
+        let mut buffer = self.into_aligned();
+        buffer[receipts].fill(0);
+        Payload::aligned(buffer, length, 0)
+    }
+
+    pub(crate) fn into_aligned(self) -> AlignedBuffer {
+        match self.memory {
+            Memory::Small(bytes) => AlignedBuffer::concat(&[&bytes]),
+            Memory::Aligned(buffer) => buffer,
+        }
     }
 
     /// The result ends with the receipts.
     #[must_use]
     pub fn into_bytes(self) -> Bytes {
-        Bytes::from_owner(self.buffer).slice(HEADER_BYTES..self.length)
+        let bytes = match self.memory {
+            Memory::Small(bytes) => Bytes::from(bytes),
+            Memory::Aligned(buffer) => Bytes::from_owner(buffer),
+        };
+        bytes.slice(HEADER_BYTES..self.length)
     }
 }
