@@ -338,13 +338,16 @@ impl<S: Storage> Actor<S> {
             progress.replica = ReplicaState::Running(info);
             progress.has_caught_up = progress.has_caught_up || group.replica.is_caught_up();
             let known = progress.leader.as_ref().map(|leader| (leader.term, leader.pod.as_str()));
+            // No task waits for the records of a follower.
             let is_changed = is_first
-                || has_applied
+                || has_applied && (refusal.is_none() || progress.machine != self.machine)
                 || known != leader
                 || progress.unavailable != refusal
                 || progress.follower_fault != fault;
-            if is_changed {
+            if known != leader {
                 progress.leader = leader.map(|(term, pod)| Leader { term, pod: pod.to_owned() });
+            }
+            if is_changed || has_applied {
                 (progress.unavailable, progress.follower_fault) = (refusal, fault);
                 if let Some(applied) = applied {
                     (progress.commit_end, progress.tip_timestamp) =
