@@ -40,6 +40,8 @@ enum Part {
     Failover,
     /// The throughput of three replicas beside one, and beside a single process
     Replicas,
+    /// The throughput of three replicas with small records and 256 shards, beside Kafka
+    SmallRecords,
     /// The throughput beside Kafka, NATS and the disk, with one copy and with three: half an hour
     Peers,
 }
@@ -74,6 +76,7 @@ fn main() -> anyhow::Result<()> {
         Part::Streams => bench.streams(&args),
         Part::Failover => args.shards.iter().try_for_each(|it| bench.failover(*it, args.rounds)),
         Part::Replicas => bench.peers(&args, &["leat-verified", "gateway", "gateway-3", "disk-3"]),
+        Part::SmallRecords => bench.peers(&args, &["gateway-3-small", "kafka-3-small"]),
         Part::Peers => bench.peers(&args, &[]),
     })
 }
