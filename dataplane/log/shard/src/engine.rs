@@ -472,12 +472,8 @@ impl<S: Storage> Thread<S> {
         let reads_task = reads::run(state, reads_mailbox, Arc::clone(read_memory));
         tokio::task::spawn_local(or_abort(reads_task));
         let task = tokio::task::spawn_local(or_abort(actor.run()));
-        let handle = ShardHandle(Arc::new(Channels {
-            writes,
-            reads,
-            progress: watched,
-            progress_requested: None,
-        }));
+        let handle =
+            ShardHandle(Arc::new(Channels { writes, reads, progress: watched, remote: None }));
         self.context.metrics.shards.inc();
         RunningShard { handle, task }
     }

@@ -1,5 +1,6 @@
 //! The handle through which any thread uses a shard.
 
+use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use model::{
     TierStatus, UnixMillis,
 };
 use shard_log::{Batch, LogId, LogSnapshot, Record, RecordBuffer};
-use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot, watch};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
 use wire::{Deduplication, Leader};
 
 use crate::error::{AppendError, CloseError, ReadError, Unavailable};
@@ -21,6 +22,7 @@ use crate::options::ShardOptions;
 mod pending_append;
 
 pub use pending_append::PendingAppend;
+pub(crate) use pending_append::RemoteAppend;
 
 /// The progress of a shard. Every handle receives its changes. For a shard on another node, this begins when the
 /// progress is read for the first time.
@@ -155,8 +157,19 @@ pub(crate) struct Channels {
     pub(crate) writes: mpsc::Sender<Write>,
     pub(crate) reads: mpsc::Sender<Read>,
     pub(crate) progress: watch::Receiver<Progress>,
-    /// For a shard on another node: notified when the progress is read.
-    pub(crate) progress_requested: Option<Arc<Notify>>,
+    pub(crate) remote: Option<Arc<dyn RemoteShard>>,
+}
+
+/// What the handle of a shard on another node does without its mailboxes.
+pub(crate) trait RemoteShard: fmt::Debug + Send + Sync {
+    fn begin_append(
+        self: Arc<Self>,
+        records: RecordBuffer,
+        wanted: Deduplication,
+    ) -> Box<dyn RemoteAppend>;
+
+    /// Called when the progress is read.
+    fn request_progress(&self);
 }
 
 pub(crate) type TimeReply = oneshot::Sender<Result<Option<UnixMillis>, AppendError>>;
@@ -234,7 +247,7 @@ impl ShardHandle {
             writes: mpsc::channel(1).0,
             reads: mpsc::channel(1).0,
             progress: watch::channel(progress).1,
-            progress_requested: None,
+            remote: None,
         }))
     }
 
@@ -264,7 +277,7 @@ impl ShardHandle {
         numbers: Vec<NumberRange>,
     ) -> PendingAppend {
         assert!(0 < records.record_count(), "an append has at least one record");
-        PendingAppend::begin(&self.0.writes, records, first_send(part, numbers))
+        self.send_append(records, first_send(part, numbers))
     }
 
     /// Returns the receipts for the records of `part`. If the shard `is_closed`, there will be no further ones.
@@ -278,7 +291,7 @@ impl ShardHandle {
     ) -> Result<Vec<Receipt>, AppendError> {
         let lookup =
             Deduplication { part: Some(part), may_be_open: !is_closed, ..Deduplication::default() };
-        match self.send_append(RecordBuffer::default(), Some(lookup)).await {
+        match self.send_append(RecordBuffer::default(), Some(lookup)).result().await {
             Ok(_) | Err(AppendError::Closed) => Ok(Vec::new()),
             Err(AppendError::Duplicate(receipts)) => Ok(receipts),
             Err(error) => Err(error),
@@ -301,6 +314,7 @@ impl ShardHandle {
                 RecordBuffer::default(),
                 first_send(None, producers.iter().map(all).collect()),
             )
+            .result()
             .await
         {
             Ok(_) | Err(AppendError::Closed) => Ok(Vec::new()),
@@ -318,12 +332,12 @@ impl ShardHandle {
         self.ask_write(Write::Time).await
     }
 
-    pub(crate) async fn send_append(
+    pub(crate) fn send_append(
         &self,
         records: RecordBuffer,
         deduplication: Option<Deduplication>,
-    ) -> Result<Appended, AppendError> {
-        PendingAppend::begin(&self.0.writes, records, deduplication).result().await
+    ) -> PendingAppend {
+        PendingAppend::begin(&self.0, records, deduplication)
     }
 
     /// Closes the shard permanently. Returns the offset after its last record, and the time of closing. Repeated
@@ -508,8 +522,8 @@ impl ShardHandle {
 
     /// Subscribes to the progress.
     pub(crate) fn follow(&self) -> &watch::Receiver<Progress> {
-        if let Some(progress_requested) = &self.0.progress_requested {
-            progress_requested.notify_one();
+        if let Some(remote) = &self.0.remote {
+            remote.request_progress();
         }
         &self.0.progress
     }

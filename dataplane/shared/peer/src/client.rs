@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::future::pending;
 use std::io;
-use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -15,15 +14,18 @@ use std::time::Duration;
 use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, timeout_at};
 use wire::{Call, Progress, Reply, ShardRef};
 
-use crate::connection::{Connect, next_reply};
+use crate::connection::{Connect, WRITE_BYTES, next_reply};
 use crate::greeting::OpenConnection;
 
-const CALLS_MAX: usize = 256;
-/// Smaller calls that wait at the same time share a write, and a record of TLS.
-const WRITE_BYTES: usize = 16 << 10;
+mod pending_call;
+
+pub use pending_call::PendingCall;
+
+/// The size of the queue. One request can have a call for each of 500 shards.
+const CALLS_MAX: usize = 4_096;
 /// The time limit of a call, from its start to the reply. TCP's timeouts are not enough, because the kernel of a frozen
 /// process still acknowledges data and keepalive probes.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -55,6 +57,13 @@ pub struct Peer {
     name: Arc<str>,
     calls: mpsc::Sender<QueuedCall>,
     health: Arc<Health>,
+}
+
+/// Clients of the same address are equal.
+impl PartialEq for Peer {
+    fn eq(&self, other: &Peer) -> bool {
+        self.name == other.name
+    }
 }
 
 #[derive(Debug, Default)]
@@ -161,37 +170,22 @@ impl Peer {
         deadline: Instant,
         replaced: impl Future<Output = ()>,
     ) -> Result<Reply, PeerError> {
-        let (started, (reply_to, reply)) = (Instant::now(), oneshot::channel());
         let fails_at_once =
             matches!(call, Call::Read(_)) && self.health.is_down.load(Ordering::Relaxed);
-        let queued = QueuedCall::new(call, ReplyTo::Once(reply_to), deadline);
+        let (queued, pending) = PendingCall::new(call, deadline);
         if fails_at_once {
             // The call makes the queue try to connect; its reply is not awaited.
-            let _ = self.calls.try_send(QueuedCall { deadline: Instant::now(), ..queued });
+            let _ = self.calls.try_send(queued);
             return Err(self.unreachable());
         }
-        let is_taken = Arc::clone(&queued.is_taken);
-        let mut exchange = pin!(async {
-            self.calls.send(queued).await.ok()?;
-            reply.await.ok()
-        });
-        let answer = async {
-            tokio::select! {
-                biased;
-                answer = &mut exchange => answer,
-                () = replaced => match is_taken.swap(true, Ordering::Relaxed) {
-                    true => timeout(self.health.replaced_wait(started), exchange).await.ok()?,
-                    false => Some(Err(self.unreachable())),
-                },
-            }
-        };
-        match tokio::time::timeout_at(deadline, answer).await {
-            Ok(Some(result)) => result,
-            _ if is_taken.swap(true, Ordering::Relaxed) => {
-                Err(PeerError::TimedOut(Arc::clone(&self.name)))
-            }
-            _ => Err(self.unreachable()),
-        }
+        pending.queue_and_finish(self, Some(queued), replaced).await
+    }
+
+    /// Queues a call, unless the queue is full. Calls that are queued without a pause share one write to the node.
+    #[must_use]
+    pub fn try_begin(&self, call: Call, deadline: Instant) -> Option<PendingCall> {
+        let (queued, pending) = PendingCall::new(call, deadline);
+        self.calls.try_send(queued).is_ok().then_some(pending)
     }
 
     /// The error for a call that was not sent.
@@ -208,7 +202,7 @@ impl Peer {
         let (sender, progress) = watch::channel(Progress::default());
         let deadline = Instant::now() + CALL_TIMEOUT;
         let queued = QueuedCall::new(Call::Follow(shard), ReplyTo::Follow(sender), deadline);
-        match tokio::time::timeout_at(deadline, self.calls.send(queued)).await {
+        match timeout_at(deadline, self.calls.send(queued)).await {
             Ok(Ok(())) => Ok(progress),
             _ => Err(self.unreachable()),
         }
@@ -245,7 +239,7 @@ impl Queue {
                 }
             }
             let now = Instant::now();
-            self.unsent.retain(|queued| now < queued.deadline);
+            self.unsent.retain(|queued| now < queued.deadline && !queued.reply_to.is_closed());
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(RETRY_PAUSE_MAX);
         }

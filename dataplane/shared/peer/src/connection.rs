@@ -19,6 +19,8 @@ const PROBE_PAUSE: Duration = Duration::from_secs(3);
 
 /// The size of socket reads. rustls by itself reads 4 KiB at a time.
 pub const READ_BYTES: usize = 1 << 16;
+/// Smaller frames that are ready at the same time share one write.
+pub const WRITE_BYTES: usize = 1 << 16;
 
 /// Sets the options of a socket between nodes: no delay of small writes, and a node that lost its power or
 /// network is detected within seconds. By default TCP retries for a quarter of an hour.

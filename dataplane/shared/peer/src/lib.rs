@@ -15,9 +15,9 @@ mod greeting;
 mod link;
 mod listener;
 
-pub use client::{CALL_TIMEOUT, Peer, PeerError};
+pub use client::{CALL_TIMEOUT, Peer, PeerError, PendingCall};
 pub use connection::{
-    Connect, Connection, Pending, READ_BYTES, invalid_data, next_frame, set_up_socket,
+    Connect, Connection, Pending, READ_BYTES, WRITE_BYTES, invalid_data, next_frame, set_up_socket,
 };
 pub use dial::dial;
 pub use greeting::OpenConnection;

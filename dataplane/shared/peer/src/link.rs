@@ -14,11 +14,9 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 use wire::Call;
 
-use crate::connection::{Connect, invalid_data};
+use crate::connection::{Connect, WRITE_BYTES, invalid_data};
 use crate::greeting::OpenConnection;
 
-/// Smaller calls that are ready at the same time are written together.
-const WRITE_BYTES: usize = 1 << 14;
 /// The pause after a failure. A node that returns must hear from its leaders before it begins elections.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 const WARNING_PAUSE: Duration = Duration::from_secs(60);

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
-use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 
 use model::Offset;
 use peer::{CALL_TIMEOUT, Peer, PeerError};
@@ -16,13 +15,16 @@ use wire::{Call, Deduplication, Refusal, Reply, ShardRef};
 
 use super::convert;
 use super::replicas::{Pod, Replicas};
-use super::resends::Resends;
 use crate::error::{AppendError, ReadError};
 use crate::handle::{
-    Appended, Channels, Committed, Progress, Read, ReadRequest, ShardHandle, Write,
+    Channels, Committed, Progress, Read, ReadRequest, RemoteAppend, RemoteShard, ShardHandle, Write,
 };
 use crate::leases::{Claim, Lease};
 use crate::machine::{Command, StateMachine};
+
+mod append;
+
+use append::Append;
 
 const MAILBOX_MESSAGES_MAX: usize = 64;
 /// The maximum number of requests for one shard whose time limit runs. Further requests wait in the mailbox.
@@ -61,27 +63,36 @@ pub(super) fn routed(
     let (writes, write_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (reads, read_mailbox) = mpsc::channel(MAILBOX_MESSAGES_MAX);
     let (sender, progress) = watch::channel(Progress::default());
-    let requested = Arc::new(Notify::new());
     let call_slots = Arc::new(Semaphore::new(CALLS_MAX));
-    let (replicas, known_end) = Default::default();
-    let proxy = Proxy { target, replicas, shard, call_slots, known_end, random };
-    tokio::spawn(proxy.clone().follow_pods(sender, Arc::clone(&requested)));
-    tokio::spawn(proxy.run(write_mailbox, read_mailbox));
-    ShardHandle(Arc::new(Channels { writes, reads, progress, progress_requested: Some(requested) }))
+    let (replicas, known_end, progress_requested) = Default::default();
+    let proxy = Arc::new(Proxy {
+        target,
+        replicas,
+        shard,
+        call_slots,
+        known_end,
+        progress_requested,
+        random,
+    });
+    tokio::spawn(Arc::clone(&proxy).follow_pods(sender));
+    tokio::spawn(Arc::clone(&proxy).run(write_mailbox, read_mailbox));
+    ShardHandle(Arc::new(Channels { writes, reads, progress, remote: Some(proxy) }))
 }
 
-#[derive(Clone)]
+#[derive(Debug)]
 struct Proxy {
     target: watch::Receiver<Target>,
     replicas: Replicas,
     shard: ShardRef,
     call_slots: Arc<Semaphore>,
     /// The end of the shard in the last answer to an append.
-    known_end: Arc<AtomicU64>,
+    known_end: AtomicU64,
+    /// Notified when the progress is read.
+    progress_requested: Notify,
     random: fn() -> u64,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(super) enum Target {
     /// The pod of a shard that has never been replicated.
     Pod(Pod),
@@ -89,13 +100,28 @@ pub(super) enum Target {
     Replicas(Arc<[Pod]>),
 }
 
+impl RemoteShard for Proxy {
+    fn begin_append(
+        self: Arc<Self>,
+        records: RecordBuffer,
+        wanted: Deduplication,
+    ) -> Box<dyn RemoteAppend> {
+        Box::new(Append::begin(self, records, wanted))
+    }
+
+    fn request_progress(&self) {
+        self.progress_requested.notify_one();
+    }
+}
+
 impl Proxy {
     /// Receives the progress from the current pods while there is a handle. A subscription cannot be cancelled, so those of
     /// the pods that stay are kept.
-    async fn follow_pods(mut self, progress: watch::Sender<Progress>, requested: Arc<Notify>) {
+    async fn follow_pods(self: Arc<Self>, progress: watch::Sender<Progress>) {
+        let mut targets = self.target.clone();
         let (mut followed, mut is_requested) = (BTreeMap::<String, AbortHandle>::new(), false);
         loop {
-            let pods = match &*self.target.borrow_and_update() {
+            let pods = match &*targets.borrow_and_update() {
                 // Each change of the progress costs a message, and a producer does not need the progress.
                 Target::Pod(pod) => is_requested.then(|| pod.clone()).into_iter().collect(),
                 Target::Replicas(pods) => Arc::clone(pods),
@@ -103,24 +129,26 @@ impl Proxy {
             let gone = followed.extract_if(.., |name, _| pods.iter().all(|(pod, _)| pod != name));
             gone.for_each(|(_, task)| task.abort());
             for pod in pods.iter() {
-                let follow = || tokio::spawn(self.clone().follow(pod.clone(), progress.clone()));
+                let follow =
+                    || tokio::spawn(Arc::clone(&self).follow(pod.clone(), progress.clone()));
                 followed.entry(pod.0.clone()).or_insert_with(|| follow().abort_handle());
             }
             tokio::select! {
-                () = requested.notified(), if !is_requested => is_requested = true,
-                Ok(()) = self.target.changed() => {}
+                () = self.progress_requested.notified(), if !is_requested => is_requested = true,
+                Ok(()) = targets.changed() => {}
                 () = progress.closed() => return followed.values().for_each(AbortHandle::abort),
             }
         }
     }
 
-    async fn follow(mut self, (pod, peer): Pod, progress: watch::Sender<Progress>) {
+    async fn follow(self: Arc<Self>, (pod, peer): Pod, progress: watch::Sender<Progress>) {
+        let mut targets = self.target.clone();
         loop {
             if let Ok(mut reports) = peer.follow(self.shard).await {
                 let mut is_open = reports.changed().await.is_ok();
                 while is_open {
                     let report = convert::progress_from_wire(reports.borrow_and_update().clone());
-                    let target = self.target.borrow_and_update().clone();
+                    let target = targets.borrow_and_update().clone();
                     match target {
                         Target::Pod(_) => drop(progress.send_replace(report)),
                         Target::Replicas(pods) => {
@@ -132,7 +160,7 @@ impl Proxy {
                     tokio::select! {
                         changed = reports.changed() => is_open = changed.is_ok(),
                         // The report may name a leader on a pod that was not known.
-                        Ok(()) = self.target.changed() => {}
+                        Ok(()) = targets.changed() => {}
                     }
                 }
             }
@@ -141,12 +169,16 @@ impl Proxy {
         }
     }
 
-    /// Forwards requests until the last handle is dropped.
-    async fn run(self, mut writes: mpsc::Receiver<Write>, mut reads: mpsc::Receiver<Read>) {
+    /// Forwards requests other than appends until the last handle is dropped.
+    async fn run(
+        self: Arc<Self>,
+        mut writes: mpsc::Receiver<Write>,
+        mut reads: mpsc::Receiver<Read>,
+    ) {
         let slots = Arc::new(Semaphore::new(REQUESTS_MAX));
         loop {
             let slot = Arc::clone(&slots).acquire_owned().await.expect("never closed");
-            let proxy = self.clone();
+            let proxy = Arc::clone(&self);
             tokio::select! {
                 write = writes.recv() => {
                     let Some(write) = write else { return };
@@ -201,9 +233,7 @@ impl Proxy {
 
     async fn write(&self, write: Write) {
         match write {
-            Write::Append { records, deduplication, reply } => {
-                let _ = reply.send(self.append(records, deduplication.unwrap_or_default()).await);
-            }
+            Write::Append { .. } => unreachable!("`begin_append` gets it instead"),
             Write::Command { command, lease, reply } => {
                 let _ = reply.send(self.command(command, lease).await);
             }
@@ -247,38 +277,6 @@ impl Proxy {
             Write::Configure(_) | Write::TailBytesMax(_) => {}
             Write::Snapshot(_) => {}
             Write::Stop { reply } => drop(reply.send(())),
-        }
-    }
-
-    async fn append(
-        &self,
-        records: RecordBuffer,
-        wanted: Deduplication,
-    ) -> Result<Appended, AppendError> {
-        let (shard, record_count) = (self.shard, records.record_count());
-        let (records, deadline) = (records.into_bytes(), Instant::now() + CALL_TIMEOUT);
-        let known_end = Offset(self.known_end.load(Ordering::Relaxed));
-        let mut resends = Resends::new(wanted, record_count, known_end, self.random);
-        loop {
-            let (records, deduplication) = (records.clone(), Some(resends.next_send()));
-            let call = Call::Append { shard, record_count, records, deduplication };
-            let answer = match self.call_until(call, deadline).await {
-                Ok(Reply::Appended { first, timestamp }) => {
-                    self.known_end.store(first.advance(record_count.into()).0, Ordering::Relaxed);
-                    Ok(Appended { first, timestamp })
-                }
-                other => Err(convert::append_error(other)),
-            };
-            match resends.on_answer(answer) {
-                ControlFlow::Break(result) => return result,
-                ControlFlow::Continue(pause)
-                    if deadline - REPLY_TIME_MIN <= Instant::now() + pause =>
-                {
-                    return Err(resends.give_up());
-                }
-                ControlFlow::Continue(Duration::ZERO) => {}
-                ControlFlow::Continue(pause) => tokio::time::sleep(pause).await,
-            }
         }
     }
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::mem;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use peer::{Peer, PeerError};
@@ -31,14 +31,14 @@ const SPACE_WAIT_MAX: Duration = Duration::from_secs(3);
 /// A pod's name, and the connection to it.
 pub(super) type Pod = (String, Peer);
 
-#[derive(Clone, Default)]
+#[derive(Debug, Default)]
 pub(super) struct Replicas {
     leader: watch::Sender<Option<KnownLeader>>,
     /// The last report of each pod that is connected.
-    reports: Arc<Mutex<BTreeMap<String, Progress>>>,
+    reports: Mutex<BTreeMap<String, Progress>>,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 struct KnownLeader {
     term: u64,
     pod: String,
@@ -117,6 +117,19 @@ impl Replicas {
         }
     }
 
+    /// The connection to the leader, if the leader takes records.
+    pub(super) fn writable_leader(&self) -> Option<Peer> {
+        let leader = self.leader.borrow();
+        let leader = leader.as_ref().filter(|it| it.is_serving && it.lacks_space.is_none())?;
+        Some(leader.peer.clone())
+    }
+
+    /// Completes when another pod than `peer` leads.
+    pub(super) async fn until_replaced(&self, peer: &Peer) {
+        let is_other = |now: &Option<KnownLeader>| now.as_ref().is_some_and(|it| it.peer != *peer);
+        let _ = self.leader.subscribe().wait_for(is_other).await;
+    }
+
     pub(super) async fn call(
         &self,
         call: Call,
@@ -129,12 +142,8 @@ impl Replicas {
             let serving = leader.wait_for(|known| known.as_ref().is_some_and(|it| it.is_serving));
             let _ = timeout_at(last_attempt.min(Instant::now() + SERVING_WAIT_MAX), serving).await;
             let known = leader.borrow_and_update().clone();
-            if let Some(KnownLeader { pod, peer, lacks_space, .. }) = known {
-                let mut changes = leader.clone();
-                let replaced = async {
-                    let _ =
-                        changes.wait_for(|now| now.as_ref().is_some_and(|it| it.pod != pod)).await;
-                };
+            if let Some(KnownLeader { peer, lacks_space, .. }) = known {
+                let replaced = self.until_replaced(&peer);
                 answer = peer.call_until_replaced(call.clone(), deadline, replaced).await;
                 // Writes that waited longer for space would take the slots of reads.
                 let is_full = lacks_space.is_some_and(|since| SPACE_WAIT_MAX < since.elapsed())
@@ -177,7 +186,7 @@ fn is_restored(reports: &BTreeMap<String, Progress>, pod_count: usize, known: &P
 }
 
 /// True when the call has failed without an effect, and another attempt can succeed.
-fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
+pub(super) fn can_repeat(call: &Call, answer: &Result<Reply, PeerError>) -> bool {
     let has_no_effect = matches!(
         call,
         Call::Read(_)

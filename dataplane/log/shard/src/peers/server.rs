@@ -7,24 +7,25 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use model::{Passed, ShardLoad};
-use peer::{Connection, OpenConnection, Pending, invalid_data, next_frame};
-use shard_log::RecordBuffer;
+use peer::{Connection, OpenConnection, Pending, WRITE_BYTES, invalid_data, next_frame};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
-use wire::{Call, Deduplication, FRAME_BYTES_MAX, LogInfo, Refusal, Reply, ShardRef};
+use wire::{Call, FRAME_BYTES_MAX, LogInfo, Refusal, Reply, ShardRef};
 
 use super::convert;
 use crate::error::Unavailable;
 use crate::handle::{Progress, ReadRequest, ShardHandle};
 use crate::leases::{Claim, Lease};
 
-/// The maximum number of concurrent calls of one connection, without `Follow`.
+mod appends;
+
+use appends::Appends;
+
+/// The maximum number of concurrent calls of one connection, without `Append` and `Follow`.
 const CALLS_MAX: usize = 1024;
 const FOLLOWED_MAX: usize = 20_000;
-const REPLIES_MAX: usize = 256;
-/// The size of the write buffer. Smaller replies that are ready at the same time are written together.
-const WRITE_BYTES: usize = 1 << 14;
+const REPLIES_MAX: usize = 1024;
 /// The minimum time between two progress messages of a shard. Subscribers do not notice such a short delay.
 const PROGRESS_PAUSE: Duration = Duration::from_millis(1);
 
@@ -119,10 +120,13 @@ pub async fn serve(options: ServeOptions, connection: Box<dyn Connection>) -> io
     let (mut input, output) = tokio::io::split(connection);
     let (frames, outgoing) = mpsc::channel(REPLIES_MAX);
     let replies = Replies { frames, version };
-    let mut served = Served { options, replies, calls: JoinSet::new(), follows: JoinSet::new() };
+    let (appends, answer_appends) = Appends::new(replies.clone());
+    let (calls, follows) = (JoinSet::new(), JoinSet::new());
+    let mut served = Served { options, replies, appends, calls, follows };
     // Calls in progress are dropped with the connection, because their replies cannot be sent.
     tokio::select! {
         ended = served.take_calls(&mut input, buffer) => ended,
+        () = answer_appends => Ok(()),
         ended = write_replies(output, outgoing) => ended,
     }
 }
@@ -130,6 +134,7 @@ pub async fn serve(options: ServeOptions, connection: Box<dyn Connection>) -> io
 struct Served {
     options: ServeOptions,
     replies: Replies,
+    appends: Appends,
     calls: JoinSet<()>,
     follows: JoinSet<()>,
 }
@@ -154,6 +159,12 @@ impl Served {
             }
             let memory =
                 reserve(&self.options.call_memory, call_bytes(&call), self.options.kib_max).await;
+            if let Call::Append { shard, record_count, records, deduplication } = call {
+                let shard = self.options.host.shard(shard);
+                let begin = || appends::begin(shard, record_count, &records, deduplication);
+                self.appends.add(id, memory, begin).await;
+                continue;
+            }
             while CALLS_MAX <= self.calls.len() {
                 self.calls.join_next().await;
             }
@@ -206,7 +217,7 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         return refused(Refusal::Failed("this caller may only read and write records".into()));
     }
     match call {
-        Call::Hello { .. } | Call::Follow(_) | Call::Deliver { .. } => {
+        Call::Hello { .. } | Call::Append { .. } | Call::Follow(_) | Call::Deliver { .. } => {
             refused(Refusal::Failed("unexpected call".into()))
         }
         Call::GetNodeInfo => {
@@ -237,10 +248,6 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         Call::Read(read) => match with(read.shard) {
             Err(refusal) => refused(refusal),
             Ok(handle) => read_records(options, &handle, &read).await,
-        },
-        Call::Append { shard, record_count, records, deduplication } => match with(shard) {
-            Err(refusal) => refused(refusal),
-            Ok(handle) => (append(&handle, record_count, records, deduplication).await, None),
         },
         Call::OffsetAt { shard, timestamp } => match with(shard) {
             Err(refusal) => refused(refusal),
@@ -343,27 +350,6 @@ fn log_info(handle: &ShardHandle) -> Result<LogInfo, Refusal> {
     let Progress { log, machine, unavailable, replica, .. } = handle.progress();
     let refusal = || convert::refusal(unavailable.unwrap_or(Unavailable::NotLeader));
     Ok(LogInfo { id: log.ok_or_else(refusal)?.0, members: machine.members().cloned(), replica })
-}
-
-async fn append(
-    handle: &ShardHandle,
-    record_count: u32,
-    encoded: Bytes,
-    deduplication: Option<Deduplication>,
-) -> Reply {
-    let records = match (record_count, &deduplication) {
-        (0, Some(_)) => Some(RecordBuffer::default()),
-        _ => RecordBuffer::from_encoded(&encoded, record_count),
-    };
-    let Some(records) = records else {
-        return Reply::Refused(Refusal::Failed("the records do not parse".into()));
-    };
-    // The next frame can then use this memory while it is still in the cache.
-    drop(encoded);
-    match handle.send_append(records, deduplication).await {
-        Ok(appended) => Reply::Appended { first: appended.first, timestamp: appended.timestamp },
-        Err(error) => Reply::Refused(convert::refusal_of_append(error)),
-    }
 }
 
 async fn read_records(

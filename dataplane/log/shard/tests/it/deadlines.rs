@@ -79,7 +79,7 @@ async fn writes_to_a_frozen_node_end_in_time_and_only_unknown_ones_are_stored() 
     handle.append(records(&[b"before"])).await.unwrap();
     node.is_frozen.store(true, Ordering::Relaxed);
     // More than the connection, the queue of the node and the calls of the shard can take.
-    let appends = (0..1_000).map(|_| handle.append(records(&[&[7; 100]])));
+    let appends = (0..1_000).map(|_| handle.append(records(&[&[7; 1_000]])));
     let (mut unknown, mut not_stored) = (0, 0);
     for result in in_time(join_all(appends)).await {
         match result.unwrap_err() {

@@ -21,6 +21,7 @@ use storage::Backend;
 use tokio::task::JoinHandle;
 use wire::{Call, Refusal, Reply, ShardRef};
 
+mod appends;
 mod deadlines;
 
 const SHARD: ShardRef = ShardRef { stream: 7, shard: ShardId(3) };

@@ -1,6 +1,6 @@
 //! Appends the records of a request to their shards, in several parts if a shard throttles them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use catalog::{Mode, RecordLimits, ShardMetric};
@@ -9,9 +9,14 @@ use model::{NumberRange, RequestPart, ShardId, limits};
 use planted::{Bug, is_planted};
 use shard::{AppendError, Appended, PendingAppend, ShardKey};
 use shard_log::RecordBuffer;
+use tokio::task::unconstrained;
+use tokio::time::timeout;
 
 use super::{NewRecord, Request};
 use crate::service::StreamsService;
+
+/// For this time, a request waits for its shards in turn, and resends nothing. An election takes longer.
+const FIRST_ANSWERS_WAIT_MAX: Duration = Duration::from_millis(500);
 
 /// The result for some records of one shard.
 pub(super) struct Outcome<'a> {
@@ -28,7 +33,6 @@ struct Part<'a> {
     remaining: &'a [usize],
     record_count: usize,
     is_running: bool,
-    append: PendingAppend,
 }
 
 impl<'a> Part<'a> {
@@ -51,31 +55,40 @@ impl StreamsService {
             .iter()
             .zip(buffers)
             .map(|((shard, indices), buffer)| self.begin_part(request, *shard, indices, buffer));
-        let parts = Vec::from_iter(parts);
+        let mut parts = VecDeque::from_iter(parts);
         let (mut outcomes, mut unfinished) = (Vec::with_capacity(parts.len()), Vec::new());
         // Most shards store all their records at once, and need no future of their own.
-        for mut part in parts {
-            if part.record_count == part.remaining.len()
-                && part.append.is_sent()
-                && let Ok(appended) = part.append.result().await
-            {
-                outcomes.push(self.count_stored(request, &part, appended));
-            } else {
-                unfinished.push(part);
+        let first_answers = async {
+            while let Some((part, append)) = parts.front_mut() {
+                if part.record_count == part.remaining.len()
+                    && let Some(appended) = append.stored_at_once().await
+                {
+                    outcomes.push(self.count_stored(request, part, appended));
+                    parts.pop_front();
+                } else {
+                    unfinished.extend(parts.pop_front());
+                }
             }
-        }
-        let others = join_all(unfinished.into_iter().map(|part| self.finish(request, part))).await;
+        };
+        let _ = timeout(FIRST_ANSWERS_WAIT_MAX, unconstrained(first_answers)).await;
+        let finish = |(part, append)| self.finish(request, part, append);
+        let others = join_all(unfinished.into_iter().chain(parts).map(finish)).await;
         outcomes.extend(others.into_iter().flatten());
         outcomes
     }
 
     /// Appends as many of the remaining records as the shard's limits admit. A shard admits an append whole, so each further
     /// one has half the size.
-    async fn finish<'a>(&self, request: Request<'_>, mut part: Part<'a>) -> Vec<Outcome<'a>> {
+    async fn finish<'a>(
+        &self,
+        request: Request<'_>,
+        mut part: Part<'a>,
+        mut append: PendingAppend,
+    ) -> Vec<Outcome<'a>> {
         let (mut outcomes, mut pause) = (Vec::new(), Duration::ZERO);
         loop {
             let Part { shard, mut remaining, record_count, .. } = part;
-            match part.append.result().await {
+            match append.result().await {
                 Ok(appended) => {
                     outcomes.push(self.count_stored(request, &part, appended));
                     remaining = &remaining[record_count..];
@@ -98,7 +111,7 @@ impl StreamsService {
             }
             let buffer =
                 request.encode(&remaining[..record_count.div_ceil(2).min(remaining.len())]);
-            part = self.begin_part(request, shard, remaining, buffer);
+            (part, append) = self.begin_part(request, shard, remaining, buffer);
         }
     }
 
@@ -108,13 +121,13 @@ impl StreamsService {
         shard: ShardId,
         remaining: &'a [usize],
         buffer: RecordBuffer,
-    ) -> Part<'a> {
+    ) -> (Part<'a>, PendingAppend) {
         let record_count = buffer.record_count() as usize;
         let (indices, key) =
             (&remaining[..record_count], ShardKey { stream: request.stream.uid, shard });
         let Some(handle) = self.options.shards.get(key) else {
             let append = PendingAppend::failed(AppendError::Closed);
-            return Part { shard, remaining, record_count, is_running: false, append };
+            return (Part { shard, remaining, record_count, is_running: false }, append);
         };
         if request.stream.settings.mode == Mode::OnDemand {
             let sizes = request.select(indices).map(|record| (record.hash_key, record.bytes()));
@@ -122,7 +135,7 @@ impl StreamsService {
         }
         let numbers = NumberRange::of_all(request.numbers(indices));
         let append = handle.begin_append(buffer, request.part(indices), numbers);
-        Part { shard, remaining, record_count, is_running: true, append }
+        (Part { shard, remaining, record_count, is_running: true }, append)
     }
 
     fn count_stored<'a>(
@@ -132,6 +145,10 @@ impl StreamsService {
         appended: Appended,
     ) -> Outcome<'a> {
         let indices = &part.remaining[..part.record_count];
+        // The records have left the cache meanwhile.
+        if request.stream.settings.shard_metrics.is_empty() {
+            return part.outcome(indices, Ok(appended));
+        }
         let bytes: usize = request.select(indices).map(NewRecord::bytes).sum();
         for (metric, value) in
             [(ShardMetric::IncomingBytes, bytes), (ShardMetric::IncomingRecords, indices.len())]
