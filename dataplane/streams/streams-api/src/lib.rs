@@ -25,6 +25,7 @@ mod monitoring;
 mod ops;
 mod policies;
 mod position;
+mod record_page;
 mod resource;
 mod routing;
 mod search;

@@ -1,10 +1,9 @@
 //! Shapes of the service model that several operations return.
 
-use aws_protocol::{Blob, Encoding, Timestamp};
+use aws_protocol::{Blob, Timestamp};
 use catalog::Stream;
-use model::{Offset, SequenceNumber, Shard as ModelShard, ShardState, UnixMillis};
+use model::{SequenceNumber, Shard as ModelShard, ShardState, UnixMillis};
 use serde::Serialize;
-use shard::ReadReply;
 
 use crate::errors::phase_name;
 use crate::mode::mode_name;
@@ -132,27 +131,6 @@ impl<'a> Record<'a> {
             encryption_type: record_encryption(record.is_encrypted),
         }
     }
-}
-
-/// Returns the capacity for a body with `records`. It suffices unless their keys need escapes.
-pub(crate) fn body_capacity(encoding: Encoding, records: &[Record<'_>]) -> usize {
-    /// The names of a record's members, its sequence number, timestamp and type of encryption, and the padding of base64.
-    const RECORD_BYTES: usize = 180;
-    /// The members beside the records.
-    const OTHER_BYTES: usize = 512;
-    let data: usize = records.iter().map(|record| record.data.byte_count()).sum();
-    let rest: usize = records.iter().map(|record| RECORD_BYTES + record.partition_key.len()).sum();
-    OTHER_BYTES + rest + if encoding == Encoding::Cbor { data } else { data * 4 / 3 }
-}
-
-/// Converts the records that were read, from an offset on.
-pub(crate) fn records<'a>(
-    shard: &ModelShard,
-    read: &'a ReadReply,
-    from: Offset,
-) -> impl Iterator<Item = Record<'a>> {
-    let wanted = read.records().filter(move |(record, _)| from <= record.offset);
-    wanted.map(move |(record, timestamp)| Record::of(shard, &record, timestamp))
 }
 
 #[derive(Debug, Serialize)]

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use auth::Caller;
-use aws_protocol::codec::encode_with_capacity;
 use aws_protocol::event_stream::{self, exception, initial_response};
 use aws_protocol::{ApiError, Encoding, ErrorCode};
 use aws_service::{EventStream, Permission, authorize};
@@ -19,7 +18,6 @@ use futures_util::stream::{self, StreamExt};
 use model::limits::{SUBSCRIBER_BYTES_PER_SECOND, SUBSCRIPTION_LIFETIME};
 use model::quota::TokenBucket;
 use model::{Offset, SequenceNumber, Shard, ShardState, UnixMillis};
-use serde::Serialize;
 use shard::{ReadError, ShardHandle, ShardKey, Unavailable};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, watch};
@@ -29,9 +27,10 @@ use crate::errors::{self, STREAM};
 use crate::event_memory::SubscribedClient;
 use crate::feed::RecordBatch;
 use crate::position::is_stored;
+use crate::record_page::{Next, RecordPage, StoredRecord};
 use crate::resource::ConsumerId;
 use crate::service::StreamsService;
-use crate::shapes::{ChildShard, Record, body_capacity, records};
+use crate::shapes::ChildShard;
 use crate::subscriber_positions::{SubscriberKey, SubscriberPosition};
 use crate::subscriptions::{EndReason, Registration};
 use crate::target::ConsumerTarget;
@@ -42,19 +41,6 @@ const HEARTBEAT: Duration = Duration::from_secs(5);
 const CLOSED_PAUSE: Duration = Duration::from_millis(50);
 /// The time between a failed read and the next one.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
-
-/// AWS's `SubscribeToShardEvent`.
-#[derive(Serialize)]
-#[serde(rename_all = "PascalCase")]
-struct Event<'a> {
-    records: Vec<Record<'a>>,
-    /// Missing only at the end of a closed shard.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    continuation_sequence_number: Option<String>,
-    millis_behind_latest: u64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    child_shards: Vec<ChildShard>,
-}
 
 /// The parameters of a new subscription.
 pub(crate) struct SubscriptionStart {
@@ -285,12 +271,7 @@ impl Subscription {
         }
         self.is_over = true;
         let children = self.stream.shards.children(self.shard.id).map(ChildShard::of).collect();
-        Some(self.encode(&Event {
-            records: Vec::new(),
-            continuation_sequence_number: None,
-            millis_behind_latest: 0,
-            child_shards: children,
-        }))
+        Some(self.event(Vec::new(), Next::Children(children), Duration::ZERO))
     }
 
     /// Reads the records after `next`, or joins the feed if there are none.
@@ -371,7 +352,8 @@ impl Subscription {
         let now = self.service.now();
         let mut bytes = 0;
         let mut count = 0;
-        for (record, _) in batch.read.records().filter(|(r, _)| from <= r.offset) {
+        let records = || batch.read.records().filter(|(record, _)| from <= record.offset);
+        for (record, _) in records() {
             bytes += record.data.len();
             count += 1;
         }
@@ -397,14 +379,7 @@ impl Subscription {
             false => now.since(batch.last),
         };
         self.service.options.metrics.count_event(&self.stream.name, count, bytes, behind);
-        let encode = || {
-            self.encode(&Event {
-                records: records(&self.shard, &batch.read, from).collect(),
-                continuation_sequence_number: Some(self.continuation()),
-                millis_behind_latest: millis(behind),
-                child_shards: Vec::new(),
-            })
-        };
+        let encode = || self.event(records().collect(), self.continuation(), behind);
         // A subscription that has already sent a part of the batch needs an event of its own.
         let is_whole = from == batch.read.from();
         Some(if is_whole { batch.event(self.encoding, encode) } else { encode() })
@@ -415,12 +390,7 @@ impl Subscription {
         self.heartbeat = Instant::now() + HEARTBEAT;
         let is_behind = self.next < self.handle.progress().commit_end;
         let behind = if is_behind { self.service.now().since(self.last()) } else { Duration::ZERO };
-        self.encode(&Event {
-            records: Vec::new(),
-            continuation_sequence_number: Some(self.continuation()),
-            millis_behind_latest: millis(behind),
-            child_shards: Vec::new(),
-        })
+        self.event(Vec::new(), self.continuation(), behind)
     }
 
     /// The arrival time of the last record that was sent. Before the first one, it is the arrival time of the newest
@@ -430,19 +400,19 @@ impl Subscription {
     }
 
     /// The sequence number with which the client can subscribe again, either at it or after it.
-    fn continuation(&self) -> String {
+    fn continuation(&self) -> Next {
         let Shard { id, created, .. } = self.shard;
         let number = match self.next.0.checked_sub(1) {
             None => SequenceNumber::starting(id, created),
             Some(before) => SequenceNumber::of_record(id, created, Offset(before), self.last()),
         };
-        number.continuation().to_string()
+        Next::SequenceNumber(number.continuation().to_string())
     }
 
-    fn encode(&self, event: &Event<'_>) -> Bytes {
-        let capacity = body_capacity(self.encoding, &event.records);
-        let payload = encode_with_capacity(self.encoding, event, capacity);
-        event_stream::event(self.encoding, "SubscribeToShardEvent", &payload)
+    fn event(&self, records: Vec<StoredRecord<'_>>, next: Next, behind: Duration) -> Bytes {
+        let page =
+            RecordPage { shard: &self.shard, records, next, millis_behind_latest: millis(behind) };
+        event_stream::event(self.encoding, "SubscribeToShardEvent", &page.encode(self.encoding))
     }
 
     fn fail(&mut self, error: &ApiError) -> Bytes {

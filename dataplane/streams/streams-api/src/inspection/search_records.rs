@@ -9,7 +9,7 @@ use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Encoding, ErrorCode, Timestamp};
 use aws_service::{IntoReply, Reply, internal};
 use catalog::Stream;
-use model::limits;
+use model::{SequenceNumber, limits};
 use serde::Serialize;
 use shard::{OwnedRecord, ReadRequest};
 use tokio::sync::Semaphore;
@@ -19,7 +19,7 @@ pub(super) use crate::ops::get_records::PERMISSION;
 use crate::ops::get_records::{self, GetRecords, ReadRecords};
 use crate::search::{Conditions, Found};
 use crate::service::StreamsService;
-use crate::shapes::{Record, records};
+use crate::shapes::Record;
 use crate::target::{Call, StreamTarget};
 
 const READ_BYTES_MAX: usize = 4 << 20;
@@ -126,14 +126,19 @@ impl IntoReply for SearchedRecords {
             let sub_sequence_numbers = matches.remove(&record.offset)?;
             Some(Match { record: Record::of(shard, &record, timestamp), sub_sequence_numbers })
         });
-        let last_searched = last.and_then(|(offset, _)| records(shard, read, offset).next());
         let output = Output {
             records: found.collect(),
             next_shard_iterator: page.next_shard_iterator.clone(),
             millis_behind_latest: page.millis_behind_latest,
-            last_searched: last_searched.map(|record| LastSearched {
-                sequence_number: record.sequence_number,
-                approximate_arrival_timestamp: record.approximate_arrival_timestamp,
+            last_searched: last.map(|(offset, arrived)| LastSearched {
+                sequence_number: SequenceNumber::of_record(
+                    shard.id,
+                    shard.created,
+                    offset,
+                    arrived,
+                )
+                .to_string(),
+                approximate_arrival_timestamp: Timestamp(arrived),
             }),
             counts,
         };

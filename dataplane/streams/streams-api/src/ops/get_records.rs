@@ -3,19 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aws_protocol::codec::encode_with_capacity;
 use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Encoding, ErrorCode};
 use aws_service::{IntoReply, Permission, Reply, invalid_argument};
 use catalog::{ShardMetric, Stream};
 use model::{Offset, Shard, ShardState, UnixMillis, limits};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use shard::{ReadError, ReadReply, ReadRequest};
 
 use crate::errors::{self, check_dry_run, no_such_shard, rate_exceeded};
+use crate::record_page::{Next, RecordPage};
 use crate::resource::Arn;
 use crate::service::StreamsService;
-use crate::shapes::{ChildShard, Record, body_capacity, records};
+use crate::shapes::ChildShard;
 use crate::target::{Call, StreamTarget};
 use crate::token;
 
@@ -27,18 +27,6 @@ pub(crate) struct Request {
     #[serde(rename = "StreamARN")]
     stream_arn: Option<String>,
     dry_run: Option<bool>,
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "PascalCase")]
-struct Output<'a> {
-    records: Vec<Record<'a>>,
-    /// Missing only at the end of a closed shard.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    next_shard_iterator: Option<String>,
-    millis_behind_latest: u64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    child_shards: Vec<ChildShard>,
 }
 
 /// The response before its encoding. It holds the records as they were read, so that encoding makes the first copy.
@@ -238,13 +226,14 @@ impl ReadRecords {
 
 impl IntoReply for ReadRecords {
     fn into_reply(self, encoding: Encoding) -> Reply {
-        let output = Output {
-            records: records(&self.shard, &self.read, self.read.from()).collect(),
-            next_shard_iterator: self.next_shard_iterator,
+        let page = RecordPage {
+            shard: &self.shard,
+            records: self.read.records().collect(),
+            next: self
+                .next_shard_iterator
+                .map_or(Next::Children(self.child_shards), Next::Iterator),
             millis_behind_latest: self.millis_behind_latest,
-            child_shards: self.child_shards,
         };
-        let capacity = body_capacity(encoding, &output.records);
-        Reply::Body(encode_with_capacity(encoding, &output, capacity))
+        Reply::Body(page.encode(encoding))
     }
 }
