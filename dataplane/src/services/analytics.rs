@@ -10,9 +10,7 @@ use bytes::Bytes;
 use catalog::Catalog;
 use connectors::{Environment, Preprocessor};
 use futures_util::future::select_all;
-use model::{
-    DeliveryRecord, Offset, Origin, SequenceNumber, ShardId, ShardState, StreamName, UnixMillis,
-};
+use model::{DeliveryRecord, Offset, Origin, SequenceNumber, ShardId, ShardState, StreamName};
 use object_store::ObjectStoreExt;
 use object_store::path::Path;
 use processing::user_records;
@@ -183,7 +181,7 @@ async fn read_all(shards: &[ShardHandle], from_oldest: bool) -> Result<Vec<Vec<u
     for shard in shards {
         let oldest = shard.start_offset().await.map_err(|error| error.to_string())?;
         // The end that a gateway has heard of can be old.
-        let end = shard.offset_at(UnixMillis(u64::MAX)).await.map_err(|error| error.to_string())?;
+        let end = shard.end_offset().await.map_err(|error| error.to_string())?;
         let newest = Offset(end.0.saturating_sub(RECORDS_MAX as u64));
         let request = ReadRequest {
             from: if from_oldest { oldest } else { oldest.max(newest) },

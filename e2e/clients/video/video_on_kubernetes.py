@@ -31,12 +31,26 @@ def until_served(call: Any) -> Any:
             time.sleep(0.5)
 
 
+def first_fragment_from_now(endpoint: str, numbers: list[str]) -> str:
+    media = boto3.client("kinesis-video-media", endpoint_url=endpoint)
+    with media.get_media(StreamName=STREAM, StartSelector={"StartSelectorType": "NOW"})["Payload"] as payload:
+        received = b""
+        while not (found := [number for number in numbers if number.encode() in received]):
+            chunk = payload.read(64)
+            assert chunk, "the response ended without a fragment"
+            received += chunk
+    return found[0]
+
+
 def main(endpoint: str, file: str) -> None:
     archive = boto3.client("kinesis-video-archived-media", endpoint_url=endpoint)
     listed = until_served(lambda: archive.list_fragments(StreamName=STREAM))["Fragments"]
     sent = Path(file).read_bytes()
     assert len(listed) == len(list(fragments_of(sent))), listed
     numbers = [fragment["FragmentNumber"] for fragment in listed]
+    # Each call has its own connection, so one is likely to reach a gateway that has never seen this stream's end.
+    for _ in range(8):
+        assert first_fragment_from_now(endpoint, numbers) == max(numbers, key=int)
     media = archive.get_media_for_fragment_list(StreamName=STREAM, Fragments=numbers)["Payload"].read()
     assert frames_of(media) == frames_of(sent)
 

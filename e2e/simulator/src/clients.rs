@@ -191,7 +191,7 @@ impl Clients {
     /// Asks for the end of a shard, like an iterator of the type `LATEST`.
     pub(crate) async fn probe_end(self, shard: ShardId, handle: ShardHandle) {
         let known_end = self.history().known_end(shard);
-        if let Ok(end) = handle.offset_at(UnixMillis(u64::MAX)).await {
+        if let Ok(end) = handle.end_offset().await {
             History::check_end(shard, end, known_end);
         }
     }

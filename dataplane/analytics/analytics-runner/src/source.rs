@@ -153,7 +153,7 @@ impl InputReader {
                     let oldest = handle.start_offset().await?;
                     // A position may be beyond the records that a restore has brought back.
                     let end = match stream.origin_of(shard.id) {
-                        Some(_) => handle.offset_at(UnixMillis(u64::MAX)).await?,
+                        Some(_) => handle.end_offset().await?,
                         None => Offset(u64::MAX),
                     };
                     let known = position.as_ref().filter(|known| stream.continues(known.stream));

@@ -103,7 +103,7 @@ impl ConsumerNames {
     async fn restored_position(&self, shard: &ShardHandle) -> Result<Option<Offset>, ReaderError> {
         let Some(name) = &self.restored else { return Ok(None) };
         match shard.checkpoint(name).await?.filter(|position| *position != STOPPED) {
-            Some(position) => Ok(Some(position.min(shard.offset_at(UnixMillis(u64::MAX)).await?))),
+            Some(position) => Ok(Some(position.min(shard.end_offset().await?))),
             None => Ok(None),
         }
     }

@@ -498,6 +498,15 @@ impl ShardHandle {
         self.ask_read(|reply| Read::Start { reply }).await
     }
 
+    /// Asks the shard for the offset of its next record. The [progress](Self::progress) of a shard on another node can be
+    /// far behind when it is first read.
+    ///
+    /// # Errors
+    /// See [`ReadError`].
+    pub async fn end_offset(&self) -> Result<Offset, ReadError> {
+        self.offset_at(UnixMillis(u64::MAX)).await
+    }
+
     /// Returns the sizes of the log. Those of a replicated shard are its leader's.
     ///
     /// # Errors

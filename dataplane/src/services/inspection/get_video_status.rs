@@ -104,7 +104,7 @@ async fn newest(
 ) -> Result<Option<Indexed>, String> {
     let store = service.video.fragments(stream).map_err(|error| error.to_string())?;
     // The end that a gateway has heard of can be old.
-    let end = store.index.offset_at(UnixMillis(u64::MAX)).await;
+    let end = store.index.end_offset().await;
     let last = Offset(end.map_err(|error| error.to_string())?.0.saturating_sub(1));
     store.entry_from(last).await.map_err(|error| error.to_string())
 }

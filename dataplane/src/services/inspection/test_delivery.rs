@@ -184,7 +184,7 @@ async fn read(
     let from = match offset {
         Some(offset) => offset,
         None => {
-            let end = handle.offset_at(UnixMillis(u64::MAX)).await.map_err(|_| unavailable())?;
+            let end = handle.end_offset().await.map_err(|_| unavailable())?;
             Offset(end.0.saturating_sub(1))
         }
     };

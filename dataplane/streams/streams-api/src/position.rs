@@ -180,18 +180,12 @@ impl RequestedPosition<'_> {
     }
 }
 
-/// The offset of the next record of an open shard. It is read from the shard, because a gateway's own state of the
-/// shard can be outdated or missing.
-async fn tip(handle: &ShardHandle) -> Result<Offset, shard::ReadError> {
-    handle.offset_at(UnixMillis(u64::MAX)).await
-}
-
 /// True if a record with this offset has been stored.
 pub(crate) async fn is_stored(
     handle: &ShardHandle,
     offset: Offset,
 ) -> Result<bool, shard::ReadError> {
-    Ok(offset < handle.progress().commit_end || offset < tip(handle).await?)
+    Ok(offset < handle.progress().commit_end || offset < handle.end_offset().await?)
 }
 
 /// The offset of the first record at or after `position`.
@@ -207,7 +201,7 @@ pub(crate) async fn resolve_offset(
     };
     let end = async || match shard.state {
         ShardState::Closed { end, .. } => Ok(end),
-        _ => tip(handle).await.map_err(failed),
+        _ => handle.end_offset().await.map_err(failed),
     };
     // A reader that waited for a future offset would miss all records before it.
     if let Position::At(number) | Position::After(number) = position

@@ -3,7 +3,7 @@
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
-use model::{Offset, UnixMillis};
+use model::Offset;
 use shard::{AppendError, Lease, RETENTION_HOLD, ReadRequest, ShardHandle};
 
 use crate::error::TableError;
@@ -18,7 +18,7 @@ pub(crate) struct TableLog(pub(crate) ShardHandle);
 impl TableLog {
     /// The offset after all records that were acknowledged before this call. A majority of the replicas confirms it.
     pub(crate) async fn end(&self) -> Result<u64, TableError> {
-        Ok(self.0.offset_at(UnixMillis(u64::MAX)).await.map_err(TableError::unavailable)?.0)
+        Ok(self.0.end_offset().await.map_err(TableError::unavailable)?.0)
     }
 
     /// The offset of the oldest record.

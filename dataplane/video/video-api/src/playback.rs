@@ -325,7 +325,8 @@ pub(crate) async fn live_entries(
     from: Offset,
     count_max: usize,
 ) -> Result<Vec<Indexed>, ReadError> {
-    let from = from.max(Offset(store.end().0.saturating_sub(count_max as u64)));
+    let end = store.index.end_offset().await?;
+    let from = from.max(Offset(end.0.saturating_sub(count_max as u64)));
     let mut entries = Vec::new();
     let scanned = store.scan(from, |indexed, _| {
         entries.push(indexed);

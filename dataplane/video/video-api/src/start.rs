@@ -32,7 +32,9 @@ impl Start {
     /// The offset of the first entry to send.
     pub(crate) async fn find(self, store: &FragmentStore) -> Result<Offset, ApiError> {
         let found = match self {
-            Start::Newest => Ok(Offset(store.end().0.saturating_sub(1))),
+            Start::Newest => {
+                store.index.end_offset().await.map(|end| Offset(end.0.saturating_sub(1)))
+            }
             Start::Oldest => store.index.start_offset().await,
             Start::After(number) => match store.find(number).await {
                 Ok(Some(found)) => Ok(found.offset.advance(1)),

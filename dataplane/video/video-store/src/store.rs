@@ -109,8 +109,8 @@ impl FragmentStore {
         append(&self.index, &[("", &encode(entry))]).await
     }
 
-    /// The offset after the last entry.
-    pub fn end(&self) -> Offset {
+    /// The offset after the last entry that this process knows of. A gateway may know of none.
+    pub fn known_end(&self) -> Offset {
         self.index.progress().commit_end
     }
 
@@ -229,7 +229,7 @@ impl FragmentStore {
 
     /// The newest entry.
     pub async fn newest(&self) -> Result<Option<Indexed>, ReadError> {
-        match self.end().0.checked_sub(1) {
+        match self.index.end_offset().await?.0.checked_sub(1) {
             Some(last) => self.entry_from(Offset(last)).await,
             None => Ok(None),
         }

@@ -100,7 +100,10 @@ impl StreamState {
             Some(before) => before,
             None => store.newest().await?,
         };
-        let offset = before.as_ref().map_or_else(|| store.end(), |before| before.offset.advance(1));
+        let offset = match &before {
+            Some(before) => before.offset.advance(1),
+            None => store.index.end_offset().await?,
+        };
         if !before.is_some_and(|before| entry.follow(&before.entry)) {
             entry.initialization = offset.0;
         }

@@ -102,7 +102,7 @@ async fn send_from(
         let next = match store.entry_from(from).await {
             Ok(Some(next)) => next,
             Ok(None) => {
-                from = from.max(store.end());
+                from = from.max(store.known_end());
                 continue;
             }
             // The consumer continues later with its token.
@@ -112,7 +112,7 @@ async fn send_from(
             }
         };
         from = next.offset.advance(1);
-        let is_newest = store.end() <= from;
+        let is_newest = store.known_end() <= from;
         let behind = service.now().0.saturating_sub(next.entry.server_ms);
         let position = Position { millis_behind_now: if is_newest { 0 } else { behind } };
         match send_fragment(store, &next.entry, Some(position), sender).await {

@@ -124,10 +124,11 @@ async fn newest(
         let end = |it: &Indexed| it.entry.server_ms + it.entry.length_ms;
         Ok(newest.filter(|it| oldest_ms <= end(it)))
     };
+    let end = store.index.end_offset().await.map_err(|error| read_error(&error))?;
     match newest().await? {
         Some(found) => Ok(Some(found)),
         None => {
-            store.index.wait_beyond(store.end(), FIRST_WAIT_MAX).await;
+            store.index.wait_beyond(end, FIRST_WAIT_MAX).await;
             newest().await
         }
     }

@@ -21,7 +21,8 @@ impl Player {
         let deadline =
             Instant::now() + Duration::from_secs(WAITED_TARGETS * self.session.target_seconds);
         loop {
-            let (media_end, index_end) = (self.store.media.progress().commit_end, self.store.end());
+            let (media_end, index_end) =
+                (self.store.media.progress().commit_end, self.store.known_end());
             // In this order, no fragment between them can be missing.
             let open = self.store.open_entry().await?;
             let (mut entries, _) = self.entries().await?;
@@ -56,7 +57,8 @@ impl Player {
                 () = self.service.stopped() => return Ok((entries, open)),
             }
             // A deleted video stream has nothing to wait for.
-            if self.store.media.progress().commit_end == media_end && self.store.end() == index_end
+            if self.store.media.progress().commit_end == media_end
+                && self.store.known_end() == index_end
             {
                 return Ok((entries, open));
             }
