@@ -15,7 +15,7 @@ use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
-use wire::{Call, Progress, Reply, ShardRef};
+use wire::{Call, Progress, Reply};
 
 use crate::connection::{Connect, WRITE_BYTES, next_reply};
 use crate::greeting::OpenConnection;
@@ -194,14 +194,14 @@ impl Peer {
         PeerError::Unreachable(Arc::clone(&self.name))
     }
 
-    /// Follows the progress of a shard until the connection is lost.
+    /// Sends a `Follow` or `FollowState`, and receives the progress until the connection is lost.
     ///
     /// # Errors
     /// `Unreachable`.
-    pub async fn follow(&self, shard: ShardRef) -> Result<watch::Receiver<Progress>, PeerError> {
+    pub async fn follow(&self, call: Call) -> Result<watch::Receiver<Progress>, PeerError> {
         let (sender, progress) = watch::channel(Progress::default());
         let deadline = Instant::now() + CALL_TIMEOUT;
-        let queued = QueuedCall::new(Call::Follow(shard), ReplyTo::Follow(sender), deadline);
+        let queued = QueuedCall::new(call, ReplyTo::Follow(sender), deadline);
         match timeout_at(deadline, self.calls.send(queued)).await {
             Ok(Ok(())) => Ok(progress),
             _ => Err(self.unreachable()),

@@ -11,8 +11,8 @@ use crate::body::{
     get_u8, get_u16, get_u32, get_u64, put_bytes, put_bytes_length, put_shard,
 };
 use crate::{
-    DecodeError, RECEIPTS_VERSION, REPLICATION_VERSION, RESTORE_VERSION, SIZES_VERSION,
-    SOURCE_POSITION_BYTES_MAX, SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
+    DecodeError, FOLLOW_STATE_VERSION, RECEIPTS_VERSION, REPLICATION_VERSION, RESTORE_VERSION,
+    SIZES_VERSION, SOURCE_POSITION_BYTES_MAX, SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
 };
 
 const CONSUMER_BYTES_MAX: usize = 128;
@@ -43,6 +43,8 @@ pub enum Call {
     StartOffset(ShardRef),
     /// Report the shard's progress now and after each change.
     Follow(ShardRef),
+    /// As `Follow`, but without a report for new records alone. A writer needs only the leader and its state.
+    FollowState(ShardRef),
     /// Claim or renew the lease of a consumer: one process at a time reads a shard for it.
     Claim {
         shard: ShardRef,
@@ -188,6 +190,7 @@ mod kind {
     pub(super) const LIST_FORMER_STREAMS: u8 = 26;
     pub(super) const APPEND_ONCE: u8 = 27;
     pub(super) const GET_TIME: u8 = 28;
+    pub(super) const FOLLOW_STATE: u8 = 29;
 }
 
 const BODY_BYTES: usize = 64 + RequestPart::ENCODED_BYTES_MAX;
@@ -199,6 +202,7 @@ impl Call {
     pub fn version(&self) -> u16 {
         match self {
             Call::Append { deduplication: Some(_), .. } | Call::GetTime(_) => RECEIPTS_VERSION,
+            Call::FollowState(_) => FOLLOW_STATE_VERSION,
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
@@ -220,6 +224,7 @@ impl Call {
                 return Err(Refusal::ReceiptsForgotten(Offset::FIRST));
             }
             Call::Append { deduplication, .. } => *deduplication = None,
+            Call::FollowState(shard) => return Ok(Call::Follow(*shard)),
             // It is answered after the earlier writes too.
             Call::GetTime(shard) => {
                 return Ok(Call::Checkpoint { shard: *shard, name: String::new() });
@@ -270,6 +275,7 @@ impl Call {
             }
             Call::StartOffset(shard) => of(kind::START_OFFSET, shard),
             Call::Follow(shard) => of(kind::FOLLOW, shard),
+            Call::FollowState(shard) => of(kind::FOLLOW_STATE, shard),
             Call::GetTime(shard) => of(kind::GET_TIME, shard),
             Call::Claim { shard, consumer, holder, vacant_for } => {
                 let mut body = of(kind::CLAIM, shard);
@@ -357,7 +363,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::GET_TIME).contains(&kind) {
+    if !(kind::HELLO..=kind::FOLLOW_STATE).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -420,6 +426,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::OFFSET_AT => Call::OffsetAt { shard, timestamp: UnixMillis(get_u64(body)?) },
         kind::START_OFFSET => Call::StartOffset(shard),
         kind::FOLLOW => Call::Follow(shard),
+        kind::FOLLOW_STATE => Call::FollowState(shard),
         kind::GET_TIME => Call::GetTime(shard),
         kind::SET_CHECKPOINT => {
             let (consumer, holder) = (get_text(body, CONSUMER_BYTES_MAX)?, get_u64(body)?);

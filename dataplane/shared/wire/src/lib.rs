@@ -7,7 +7,8 @@
 //!
 //! `length` counts the bytes after it. The caller chooses the id, and the reply has the same id: a
 //! connection has many calls in flight, and replies arrive in any order. The first frame of a connection
-//! is a [`Call::Hello`], which negotiates the version. `Follow` has many replies, and `Deliver` has none.
+//! is a [`Call::Hello`], which negotiates the version. `Follow` and `FollowState` have many replies, and `Deliver`
+//! has none.
 
 mod body;
 mod call;
@@ -23,7 +24,7 @@ pub use call::{Call, Deduplication, Read, SAMPLES_MAX};
 pub use reply::{LogInfo, Records, ReplicaInfo, ReplicaState, Reply};
 
 /// The protocol versions that this program supports.
-pub const VERSIONS: RangeInclusive<u16> = 1..=RECEIPTS_VERSION;
+pub const VERSIONS: RangeInclusive<u16> = 1..=FOLLOW_STATE_VERSION;
 /// The version that added replicated shards. See [`Call::version`] and [`Reply::in_version`].
 pub const REPLICATION_VERSION: u16 = 2;
 /// The version that added [`Call::GetSizes`].
@@ -36,6 +37,8 @@ pub const SOURCE_POSITION_VERSION: u16 = 5;
 const RESTORE_VERSION: u16 = 6;
 /// The version that added [`Deduplication`], [`Call::GetTime`], and receipts in the entries between replicas.
 pub const RECEIPTS_VERSION: u16 = 7;
+/// The version that added [`Call::FollowState`].
+const FOLLOW_STATE_VERSION: u16 = 8;
 pub const SOURCE_POSITION_BYTES_MAX: usize = 120 << 10;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.
 pub const FRAME_BYTES_MAX: usize = 40 << 20;

@@ -70,6 +70,7 @@ fn call() -> impl Strategy<Value = Call> {
             .prop_map(|(shard, at)| Call::OffsetAt { shard, timestamp: UnixMillis(at) }),
         shard().prop_map(Call::StartOffset),
         shard().prop_map(Call::Follow),
+        shard().prop_map(Call::FollowState),
         shard().prop_map(Call::GetTime),
         (shard(), text, any::<(u64, u64)>()).prop_map(|(shard, consumer, (holder, vacant_for))| {
             Call::Claim { shard, consumer, holder, vacant_for }
@@ -314,6 +315,13 @@ fn the_encoding_of_version_1_does_not_change() {
     let hex: String = whole(&call, 5).iter().map(|byte| format!("{byte:02x}")).collect();
     let head = concat!("20000000", "0500000000000000", "02");
     assert_eq!(hex, format!("{head}0807060504030201090000000100000003000000{}", "78797a"));
+}
+
+#[test]
+fn an_older_node_is_asked_for_all_progress() {
+    let shard = ShardRef { stream: 1, shard: ShardId(2) };
+    let call = Call::FollowState(shard).in_version(RECEIPTS_VERSION, "old");
+    assert_eq!(call, Ok(Call::Follow(shard)));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
+use std::mem;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
@@ -121,30 +122,44 @@ impl Proxy {
         let mut targets = self.target.clone();
         let (mut followed, mut is_requested) = (BTreeMap::<String, AbortHandle>::new(), false);
         loop {
+            // Each commit would cost a message, but a producer needs only the leader.
+            let call = if is_requested { Call::Follow } else { Call::FollowState }(self.shard);
             let pods = match &*targets.borrow_and_update() {
-                // Each change of the progress costs a message, and a producer does not need the progress.
                 Target::Pod(pod) => is_requested.then(|| pod.clone()).into_iter().collect(),
                 Target::Replicas(pods) => Arc::clone(pods),
             };
             let gone = followed.extract_if(.., |name, _| pods.iter().all(|(pod, _)| pod != name));
             gone.for_each(|(_, task)| task.abort());
             for pod in pods.iter() {
-                let follow =
-                    || tokio::spawn(Arc::clone(&self).follow(pod.clone(), progress.clone()));
+                let follow = || {
+                    tokio::spawn(Arc::clone(&self).follow(
+                        pod.clone(),
+                        call.clone(),
+                        progress.clone(),
+                    ))
+                };
                 followed.entry(pod.0.clone()).or_insert_with(|| follow().abort_handle());
             }
             tokio::select! {
-                () = self.progress_requested.notified(), if !is_requested => is_requested = true,
+                () = self.progress_requested.notified(), if !is_requested => {
+                    is_requested = true;
+                    mem::take(&mut followed).values().for_each(AbortHandle::abort);
+                }
                 Ok(()) = targets.changed() => {}
                 () = progress.closed() => return followed.values().for_each(AbortHandle::abort),
             }
         }
     }
 
-    async fn follow(self: Arc<Self>, (pod, peer): Pod, progress: watch::Sender<Progress>) {
+    async fn follow(
+        self: Arc<Self>,
+        (pod, peer): Pod,
+        call: Call,
+        progress: watch::Sender<Progress>,
+    ) {
         let mut targets = self.target.clone();
         loop {
-            if let Ok(mut reports) = peer.follow(self.shard).await {
+            if let Ok(mut reports) = peer.follow(call.clone()).await {
                 let mut is_open = reports.changed().await.is_ok();
                 while is_open {
                     let report = convert::progress_from_wire(reports.borrow_and_update().clone());

@@ -19,15 +19,15 @@ use crate::handle::{Progress, ReadRequest, ShardHandle};
 use crate::leases::{Claim, Lease};
 
 mod appends;
+mod progress;
 
 use appends::Appends;
+use progress::Reports;
 
-/// The maximum number of concurrent calls of one connection, without `Append` and `Follow`.
+/// The maximum number of concurrent calls of one connection, without appends and subscriptions to progress.
 const CALLS_MAX: usize = 1024;
 const FOLLOWED_MAX: usize = 20_000;
 const REPLIES_MAX: usize = 1024;
-/// The minimum time between two progress messages of a shard. Subscribers do not notice such a short delay.
-const PROGRESS_PAUSE: Duration = Duration::from_millis(1);
 
 /// The shards of this node, and their management.
 pub trait Host: Send + Sync + 'static {
@@ -148,13 +148,14 @@ impl Served {
         while let Some(frame) = next_frame(input, &mut buffer).await? {
             let id = frame.id;
             let call = frame.call().map_err(invalid_data)?;
-            if let Call::Follow(shard) = call {
+            if let Call::Follow(shard) | Call::FollowState(shard) = call {
                 while self.follows.try_join_next().is_some() {}
                 if FOLLOWED_MAX <= self.follows.len() {
                     return Err(invalid_data("too many shards are followed"));
                 }
-                let (options, replies) = (self.options.clone(), self.replies.clone());
-                self.follows.spawn(async move { follow(&options, shard, id, &replies).await });
+                let includes_commits = matches!(call, Call::Follow(_));
+                let reports = Reports { id, includes_commits, replies: self.replies.clone() };
+                self.follows.spawn(reports.send(self.options.host.shard(shard)));
                 continue;
             }
             let memory =
@@ -217,9 +218,11 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         return refused(Refusal::Failed("this caller may only read and write records".into()));
     }
     match call {
-        Call::Hello { .. } | Call::Append { .. } | Call::Follow(_) | Call::Deliver { .. } => {
-            refused(Refusal::Failed("unexpected call".into()))
-        }
+        Call::Hello { .. }
+        | Call::Append { .. }
+        | Call::Follow(_)
+        | Call::FollowState(_)
+        | Call::Deliver { .. } => refused(Refusal::Failed("unexpected call".into())),
         Call::GetNodeInfo => {
             let is_io_uring_refused = host.is_io_uring_refused();
             (Reply::Node { is_io_uring_refused }, None)
@@ -381,40 +384,6 @@ fn offset(found: Result<model::Offset, crate::ReadError>) -> Reply {
         Ok(offset) => Reply::Offset(offset),
         Err(error) => Reply::Refused(convert::refusal_of_read(error)),
     }
-}
-
-/// Sends the shard's progress until the shard stops or the connection ends.
-async fn follow(options: &ServeOptions, shard: ShardRef, id: u64, replies: &Replies) {
-    let Some(handle) = options.host.shard(shard) else {
-        replies.send(id, Reply::Refused(Refusal::NotHere), None).await;
-        return;
-    };
-    let mut progress = handle.follow().clone();
-    // The handle would keep a stopped shard from ending.
-    drop(handle);
-    let mut sent = None;
-    loop {
-        let report = convert::progress_to_wire(&progress.borrow_and_update());
-        if sent.as_ref().is_none_or(|sent| is_news(&report, sent)) {
-            if !replies.send(id, Reply::Progress(report.clone()), None).await {
-                return;
-            }
-            sent = Some(report);
-            tokio::time::sleep(PROGRESS_PAUSE).await;
-        }
-        if progress.changed().await.is_err() {
-            replies.send(id, Reply::Refused(Refusal::NotHere), None).await;
-            return;
-        }
-    }
-}
-
-/// A follower does not report commits, because its leader has already done so, nor that it has lost its leader.
-fn is_news(report: &wire::Progress, sent: &wire::Progress) -> bool {
-    let is_follower = |it: &wire::Progress| it.unavailable == Some(Refusal::NotLeader);
-    !(is_follower(report) && is_follower(sent))
-        || report.closed_at != sent.closed_at
-        || report.leader.is_some() && report.leader != sent.leader
 }
 
 async fn write_replies(

@@ -212,8 +212,26 @@ async fn the_progress_is_received_once_it_has_been_read() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     assert_eq!(handle.progress().commit_end, Offset(0), "no progress was received");
+    assert_eq!(handle.end_offset().await, Ok(Offset(10)));
     handle.wait_beyond(Offset(9), Duration::from_secs(10)).await;
     assert_eq!(handle.progress().commit_end, Offset(10));
+    node.engine.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_writer_gets_reports_of_the_state_but_not_of_commits() {
+    let node = Node::new().await;
+    let peer = node.peer();
+    let mut reports = peer.follow(Call::FollowState(SHARD)).await.unwrap();
+    reports.changed().await.unwrap();
+    for _ in 0..10 {
+        node.local.append(records(&[b"one"])).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    node.local.close(UnixMillis(5)).await.unwrap();
+    reports.changed().await.unwrap();
+    let report = reports.borrow().clone();
+    assert_eq!((report.commit_end, report.closed_at), (Offset(10), Some(UnixMillis(5))));
     node.engine.shutdown().await;
 }
 
