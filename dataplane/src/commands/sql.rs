@@ -98,8 +98,8 @@ fn run_case(file: &Path) -> bool {
         .context("the file cannot be read")
         .and_then(|text| Ok(Case::parse(&text)?))
         .and_then(|case| {
-            for warning in case.table_warnings() {
-                print(&format!("warning {}: the reference table: {warning}", case.id));
+            for warning in case.warnings() {
+                print(&format!("warning {}: {warning}", case.id));
             }
             Ok((case.run()?, format!("{} {}", case.id, case.title)))
         });

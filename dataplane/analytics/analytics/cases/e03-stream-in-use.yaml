@@ -11,4 +11,4 @@ sql: |
   CREATE OR REPLACE PUMP "COUNTER" AS INSERT INTO "VISITS" SELECT STREAM "desk" FROM "SOURCE_SQL_STREAM_001";
   CREATE OR REPLACE STREAM "VISITS" ("desk" INTEGER, "guest" VARCHAR(10));
 expected:
-  refused: the pump COUNTER already uses the stream VISITS
+  refused: the stream VISITS is in use by a pump

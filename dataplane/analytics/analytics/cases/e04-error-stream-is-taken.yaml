@@ -9,4 +9,4 @@ input:
 sql: |
   CREATE OR REPLACE STREAM "error_stream" ("reason" VARCHAR(40));
 expected:
-  refused: the name error_stream is taken
+  refused: error_stream is the name of the stream for errors

@@ -10,4 +10,4 @@ sql: |
   CREATE OR REPLACE PUMP "COUNTER" AS INSERT INTO "VISITS" SELECT STREAM "desk" FROM "SOURCE_SQL_STREAM_001";
   CREATE OR REPLACE STREAM "VISITS" ("desk" INTEGER);
 expected:
-  refused: the stream VISITS does not exist yet
+  refused: the stream VISITS is created later

@@ -10,4 +10,4 @@ sql: |
   CREATE OR REPLACE STREAM "VISITS" ("desk" INTEGER, "guest" VARCHAR(10));
   CREATE OR REPLACE PUMP "COUNTER" AS INSERT INTO "VISITS" SELECT STREAM "desk" FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: the query returns one column, and VISITS has two
+  refused: the query returns 1 column, but INSERT expects 2 columns of VISITS

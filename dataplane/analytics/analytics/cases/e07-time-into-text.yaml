@@ -10,4 +10,4 @@ sql: |
   CREATE OR REPLACE STREAM "DOORS" ("opened" VARCHAR(30));
   CREATE OR REPLACE PUMP "GUARD" AS INSERT INTO "DOORS" SELECT STREAM "opened" FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: TIMESTAMP cannot be stored in VARCHAR(30)
+  refused: opened is of type VARCHAR(30), and its value of type TIMESTAMP

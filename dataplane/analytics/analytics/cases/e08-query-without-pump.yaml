@@ -9,4 +9,4 @@ input:
 sql: |
   SELECT STREAM "desk" FROM "SOURCE_SQL_STREAM_001" WHERE "desk" > 3;
 expected:
-  refused: a query must be part of a pump
+  refused: A query runs in a pump

@@ -11,4 +11,4 @@ sql: |
   CREATE OR REPLACE STREAM "SHARES" ("pieces" DOUBLE);
   CREATE OR REPLACE PUMP "DIVIDE" AS INSERT INTO "SHARES" SELECT STREAM half("pieces") FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: half needs a DOUBLE, and pieces is an INTEGER
+  refused: HALF needs (DOUBLE), not (INTEGER)

@@ -10,4 +10,4 @@ sql: |
   CREATE OR REPLACE STREAM "BILLS" (value INTEGER);
   CREATE OR REPLACE PUMP "COPY" AS INSERT INTO "BILLS" SELECT STREAM "amount" FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: VALUE is a reserved word
+  refused: value is a reserved word

@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM "k" FROM "SOURCE_SQL_STREAM_001" UNION SELECT STREAM 'b' FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: UNION needs ALL
+  refused: UNION removes repeated rows, which needs the end of a stream
 why: >
   To remove repeated rows, the query would have to wait for the end of the stream.

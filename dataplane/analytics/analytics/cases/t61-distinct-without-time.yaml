@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM DISTINCT "k" FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: DISTINCT needs a monotonic expression in the list
+  refused: SELECT DISTINCT needs a column that is monotonic in time
 why: >
   The rows to compare with would grow without end.

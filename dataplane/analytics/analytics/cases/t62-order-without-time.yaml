@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM "k" FROM "SOURCE_SQL_STREAM_001" ORDER BY "v" DESC;
 expected:
-  refused: the first expression of ORDER BY must be monotonic and based on time
+  refused: the first key of ORDER BY must be monotonic in time
 why: >
   A stream has no end at which all rows could be sorted.

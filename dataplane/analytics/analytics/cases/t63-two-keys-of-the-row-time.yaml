@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY FLOOR(s.ROWTIME TO MINUTE), STEP(s.ROWTIME BY INTERVAL '10' SECOND);
 expected:
-  refused: only one expression of ROWTIME can be in GROUP BY
+  refused: GROUP BY can have one expression of ROWTIME

@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY EXTRACT(MINUTE FROM s.ROWTIME);
 expected:
-  refused: GROUP BY needs a monotonic expression
+  refused: the groups would never end, because no key is monotonic in time
 why: >
   The minute of the hour starts again at 0, so its groups are never complete.

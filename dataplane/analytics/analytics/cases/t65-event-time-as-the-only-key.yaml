@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) FROM "SOURCE_SQL_STREAM_001" GROUP BY STEP("t" BY INTERVAL '10' SECOND);
 expected:
-  refused: GROUP BY needs a monotonic expression
+  refused: the groups would never end, because no key is monotonic in time
 why: >
   A late event could still follow. MONOTONIC would declare that there is none.

@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) FROM "SOURCE_SQL_STREAM_001" GROUP BY FLOOR(TIMESTAMP '2025-03-09 08:00:00' TO MINUTE);
 expected:
-  refused: GROUP BY needs an expression that is not constant
+  refused: the groups would never end, because no key is monotonic in time

@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) OVER (ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING) FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: a window cannot have later rows
+  refused: a window frame must end at CURRENT ROW

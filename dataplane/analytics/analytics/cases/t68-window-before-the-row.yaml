@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) OVER (ROWS BETWEEN 5 PRECEDING AND 2 PRECEDING) FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: a window must end with the current row
+  refused: a window frame must end at CURRENT ROW

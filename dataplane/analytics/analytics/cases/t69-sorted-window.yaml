@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM SUM("v") OVER (ORDER BY "v" ROWS 5 PRECEDING) FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: ORDER BY is not allowed in the window of an aggregate
+  refused: "a window cannot have ORDER BY: rows are in the order of time"

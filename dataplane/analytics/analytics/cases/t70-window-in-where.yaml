@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM "k" FROM "SOURCE_SQL_STREAM_001" WHERE COUNT(*) OVER (ROWS 5 PRECEDING) > 2;
 expected:
-  refused: window functions are not allowed in WHERE
+  refused: WHERE cannot have aggregate or window functions
 why: >
   WHERE comes before the window. A subquery can filter by the result.

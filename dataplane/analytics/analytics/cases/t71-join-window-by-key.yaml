@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM a."k" FROM "SOURCE_SQL_STREAM_001" AS a JOIN "SOURCE_SQL_STREAM_001" OVER (PARTITION BY "k" RANGE INTERVAL '1' MINUTE PRECEDING) AS b ON a."k" = b."k";
 expected:
-  refused: windows of joins cannot be partitioned
+  refused: the window of a join cannot have PARTITION BY

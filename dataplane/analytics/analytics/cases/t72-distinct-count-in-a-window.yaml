@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(DISTINCT "k") OVER (ROWS 5 PRECEDING) FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: COUNT DISTINCT is not supported
+  refused: COUNT(DISTINCT …) is not supported

@@ -15,6 +15,6 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM p.b FROM "SOURCE_SQL_STREAM_001" AS p (a, b);
 expected:
-  refused: the stream has three columns
+  refused: the list after P has 2 names, and the source has 3 columns
 why: >
   The stream has three columns, and the list has two names.

@@ -17,4 +17,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM APPROXIMATE_ARRIVAL_TIME FROM "COPY";
 expected:
-  refused: there is no column APPROXIMATE_ARRIVAL_TIME in COPY
+  refused: there is no column APPROXIMATE_ARRIVAL_TIME

@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM ANOMALY_SCORE FROM TABLE(RANDOM_CUT_FOREST(CURSOR(SELECT STREAM "v" FROM "SOURCE_SQL_STREAM_001"), 100, 9));
 expected:
-  refused: the sample size is between 10 and 1000
+  refused: "RANDOM_CUT_FOREST: the sample size must be a number from 10 to 1000"

@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM COUNT(*) FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY FLOOR(s.ROWTIME TO MINUTE) HAVING SUM((s.ROWTIME - "t") SECOND) > INTERVAL '1' SECOND;
 expected:
-  refused: SUM cannot add intervals
+  refused: SUM needs numbers, not INTERVAL

@@ -15,4 +15,4 @@ sql: |
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1"
     SELECT STREAM b.x FROM "SOURCE_SQL_STREAM_001" AS a, (SELECT STREAM a."v" AS x FROM "SOURCE_SQL_STREAM_001") AS b;
 expected:
-  refused: the subquery cannot name a
+  refused: FROM has no source A

@@ -13,4 +13,4 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("first	word" VARCHAR(10));
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM "word" FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: the name contains a tab
+  refused: a name cannot contain control characters

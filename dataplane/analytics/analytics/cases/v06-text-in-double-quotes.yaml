@@ -13,4 +13,4 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("town" VARCHAR(10));
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM "town" FROM "SOURCE_SQL_STREAM_001" WHERE "town" = "Ghent";
 expected:
-  refused: unknown column Ghent
+  refused: there is no column Ghent

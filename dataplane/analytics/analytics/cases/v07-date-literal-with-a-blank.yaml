@@ -13,4 +13,4 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("day" DATE);
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM DATE '2024-09-12 ' FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: the literal has a trailing blank
+  refused: "'2024-09-12 ' has leading or trailing spaces"

@@ -13,4 +13,4 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("wait" INTERVAL DAY TO SECOND);
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM INTERVAL '1 00:00:00' DAY TO SECOND FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: INTERVAL is only a type of expressions
+  refused: a column cannot be an INTERVAL

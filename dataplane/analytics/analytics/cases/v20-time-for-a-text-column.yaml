@@ -13,6 +13,6 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("moment" VARCHAR(30));
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM s.ROWTIME FROM "SOURCE_SQL_STREAM_001" AS s;
 expected:
-  refused: a TIMESTAMP does not fit a VARCHAR column
+  refused: moment is of type VARCHAR(30), and its value of type TIMESTAMP
 why: >
   The query has to convert it, for example with TIMESTAMP_TO_CHAR.

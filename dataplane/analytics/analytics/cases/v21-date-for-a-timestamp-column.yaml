@@ -13,4 +13,4 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("moment" TIMESTAMP);
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM DATE '2024-09-12' FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: a DATE does not fit a TIMESTAMP column
+  refused: moment is of type TIMESTAMP, and its value of type DATE

@@ -13,4 +13,4 @@ sql: |
   CREATE OR REPLACE STREAM "OUT1" ("code" VARCHAR(5));
   CREATE OR REPLACE PUMP "P1" AS INSERT INTO "OUT1" SELECT STREAM "code" FROM "SOURCE_SQL_STREAM_001" WHERE "code" = 7;
 expected:
-  refused: VARCHAR and INTEGER are not comparable
+  refused: VARCHAR(5) and INTEGER have no common type

@@ -16,6 +16,6 @@ sql: |
            s.ROWTIME + INTERVAL '120' SECOND
     FROM "SOURCE_SQL_STREAM_001" AS s;
 expected:
-  refused: 120 has three digits
+  refused: "'120' exceeds the leading precision of the interval"
 why: >
   The right form is INTERVAL '120' SECOND(3), or INTERVAL '2' MINUTE.

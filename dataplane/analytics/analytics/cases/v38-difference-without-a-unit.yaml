@@ -18,4 +18,4 @@ sql: |
     FROM "SOURCE_SQL_STREAM_001"
     WHERE "b" - "a" > INTERVAL '5' MINUTE;
 expected:
-  refused: the difference has no unit
+  refused: the difference of two times needs a unit

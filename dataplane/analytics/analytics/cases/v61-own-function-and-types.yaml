@@ -17,6 +17,6 @@ sql: |
            half("i")
     FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: the parameter is a DOUBLE and the argument an INTEGER
+  refused: HALF needs (DOUBLE), not (INTEGER)
 why: >
   The query has to write half(CAST("i" AS DOUBLE)).

@@ -11,6 +11,6 @@ sql: |
   CREATE OR REPLACE PUMP "WEIGH" AS INSERT INTO "CRATES"
     SELECT STREAM SUM("pears"), AVG(SUM("pears")) FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY FLOOR(s.ROWTIME TO MINUTE);
 expected:
-  refused: AVG cannot contain SUM
+  refused: AVG cannot have aggregate or window functions
 why: >
   A subquery can add up the pears first.

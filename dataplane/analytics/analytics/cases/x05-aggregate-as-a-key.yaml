@@ -11,6 +11,6 @@ sql: |
   CREATE OR REPLACE PUMP "WEIGH" AS INSERT INTO "CRATES"
     SELECT STREAM SUM("pears") FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY FLOOR(s.ROWTIME TO MINUTE), SUM("pears");
 expected:
-  refused: SUM cannot be in GROUP BY
+  refused: a key cannot have aggregate or window functions
 why: >
   The keys decide which rows are added up, so they must be known before.

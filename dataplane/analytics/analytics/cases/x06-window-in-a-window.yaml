@@ -11,6 +11,6 @@ sql: |
   CREATE OR REPLACE PUMP "WEIGH" AS INSERT INTO "CRATES"
     SELECT STREAM LAG(LAG("pears") OVER w) OVER w FROM "SOURCE_SQL_STREAM_001" WINDOW w AS (ROWS 5 PRECEDING);
 expected:
-  refused: LAG cannot contain LAG
+  refused: LAG cannot have aggregate or window functions
 why: >
   LAG("pears", 2) looks two rows back.

@@ -11,4 +11,4 @@ sql: |
   CREATE OR REPLACE PUMP "MEASURE" AS INSERT INTO "AGES"
     SELECT STREAM EXTRACT(YEAR FROM (s.ROWTIME - "start") DAY) FROM "SOURCE_SQL_STREAM_001" AS s;
 expected:
-  refused: an interval consists of days, hours, minutes and seconds
+  refused: an interval has days, hours, minutes and seconds, but no months and years

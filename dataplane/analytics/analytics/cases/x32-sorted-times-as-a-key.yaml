@@ -14,6 +14,6 @@ sql: |
     FROM (SELECT STREAM s.ROWTIME AS "asked", "mood" FROM "SOURCE_SQL_STREAM_001" AS s ORDER BY FLOOR(s.ROWTIME TO HOUR), "mood") AS q
     GROUP BY FLOOR(q."asked" TO MINUTE);
 expected:
-  refused: asked is not in the order of time
+  refused: the groups would never end, because no key is monotonic in time
 why: >
   The rows of an hour are sorted by mood, so a minute can come again.

@@ -12,6 +12,6 @@ sql: |
   CREATE OR REPLACE PUMP "ASK" AS INSERT INTO "MOODS"
     SELECT STREAM COUNT(*) FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY FLOOR(CAST(s.ROWTIME AS TIME) TO HOUR);
 expected:
-  refused: GROUP BY needs a monotonic expression
+  refused: the groups would never end, because no key is monotonic in time
 why: >
   The time of day starts again at midnight.

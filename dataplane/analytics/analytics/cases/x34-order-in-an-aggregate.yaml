@@ -12,4 +12,4 @@ sql: |
   CREATE OR REPLACE PUMP "ASK" AS INSERT INTO "MOODS"
     SELECT STREAM LAST_VALUE("id" ORDER BY "mood") FROM "SOURCE_SQL_STREAM_001" AS s GROUP BY FLOOR(s.ROWTIME TO MINUTE);
 expected:
-  refused: ORDER BY is not allowed in LAST_VALUE
+  refused: LAST_VALUE cannot have ORDER BY "mood"

@@ -12,4 +12,4 @@ sql: |
   CREATE OR REPLACE PUMP "ASK" AS INSERT INTO "MOODS"
     SELECT STREAM COUNT(*) OVER (w ROWS 5 PRECEDING) FROM "SOURCE_SQL_STREAM_001" WINDOW w AS (PARTITION BY "mood" ROWS 9 PRECEDING);
 expected:
-  refused: a window in parentheses cannot begin with a name
+  refused: a window cannot extend another one

@@ -12,6 +12,6 @@ sql: |
   CREATE OR REPLACE PUMP "ASK" AS INSERT INTO "MOODS"
     SELECT STREAM TRY_CAST("mood" AS INTEGER) FROM "SOURCE_SQL_STREAM_001";
 expected:
-  refused: there is only CAST
+  refused: TRY_CAST("mood" AS INTEGER) is not supported
 why: >
   CAST would make an error row where TRY_CAST returns NULL, so one cannot replace the other.

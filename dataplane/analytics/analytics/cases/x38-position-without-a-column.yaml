@@ -12,4 +12,4 @@ sql: |
   CREATE OR REPLACE PUMP "ASK" AS INSERT INTO "MOODS"
     SELECT STREAM "mood" FROM "SOURCE_SQL_STREAM_001" AS s ORDER BY FLOOR(s.ROWTIME TO SECOND), 7;
 expected:
-  refused: there is no column 7
+  refused: "ORDER BY 7: the query returns 1 column"

@@ -12,6 +12,6 @@ sql: |
   CREATE OR REPLACE PUMP "ASK" AS INSERT INTO "MOODS"
     SELECT STREAM "mood" FROM (SELECT STREAM REGEX_LOG_PARSE(CAST("mood" AS VARCHAR(9)), '[0-9]+') AS r, "mood" FROM "SOURCE_SQL_STREAM_001") AS q;
 expected:
-  refused: the pattern has no groups
+  refused: the regular expression has no groups
 why: >
   Each group becomes a column, so this record would have none.

@@ -18,4 +18,4 @@ sql: |
          AS m21, "MOODS" AS m22, "MOODS" AS m23, "MOODS" AS m24, "MOODS" AS m25, "MOODS" AS m26, "MOODS" AS m27,
          "MOODS" AS m28, "MOODS" AS m29, "MOODS" AS m30, "MOODS" AS m31, "MOODS" AS m32, "MOODS" AS m33;
 expected:
-  refused: there are 33 sources
+  refused: FROM has 33 sources, and at most 32 are allowed

@@ -234,10 +234,27 @@ impl Case {
         self.run_in_batches(1, &StateStorage::in_memory(), |_, engine| engine)
     }
 
-    /// Messages about the values of the reference table that cannot be read.
+    /// Messages about values of the reference table that cannot be read, and about a refusal with another text.
     #[must_use]
-    pub fn table_warnings(&self) -> Vec<String> {
-        self.prepare().ok().and_then(Result::ok).map(|it| it.table_warnings).unwrap_or_default()
+    pub fn warnings(&self) -> Vec<String> {
+        match self.prepare() {
+            Ok(Ok(prepared)) => prepared
+                .table_warnings
+                .iter()
+                .map(|it| format!("the reference table: {it}"))
+                .collect(),
+            Ok(Err(error)) if self.dialect == CaseDialect::Kinesis => {
+                self.other_refusal(&error).into_iter().collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// The difference, if the case expects a refusal whose text is not part of the error.
+    fn other_refusal(&self, error: &SqlError) -> Option<String> {
+        let expected = self.expected.refused.as_deref()?.trim();
+        (!error.to_string().contains(expected))
+            .then(|| format!("expected a refusal with {expected:?}, but found: {error}"))
     }
 
     /// Runs the application with batches of this number of records, which must not change the result. `between` can replace
@@ -250,7 +267,12 @@ impl Case {
     ) -> Result<Outcome, CaseError> {
         let prepared = match (self.prepare()?, &self.expected.refused) {
             (Ok(prepared), None) => prepared,
-            (Err(_), Some(_)) => return Ok(Outcome::Passed),
+            (Err(error), Some(_)) => {
+                // Existing cases of the other dialect describe the reason in their own words, and only get a warning.
+                let difference =
+                    self.other_refusal(&error).filter(|_| self.dialect == CaseDialect::Flink);
+                return Ok(difference.map_or(Outcome::Passed, |it| Outcome::Failed(it + "\n")));
+            }
             (Ok(_), Some(why)) => {
                 return Ok(Outcome::Failed(format!("expected the code to be refused: {why}\n")));
             }

@@ -59,6 +59,32 @@ fn cases_pass_when_each_batch_starts_from_a_checkpoint() {
 }
 
 #[test]
+fn refusals_have_the_expected_texts() {
+    let refused = cases().filter(|case| case.expected.refused.is_some());
+    let warnings: Vec<String> = refused
+        .flat_map(|case| case.warnings().into_iter().map(move |it| format!("{}: {it}", case.id)))
+        .collect();
+    assert!(warnings.is_empty(), "{}", warnings.join("\n"));
+}
+
+#[test]
+fn a_refusal_with_another_text_fails_or_warns() {
+    let input = "input: {name_prefix: S, format: CSV, columns: [{name: n, type: INTEGER}]}";
+    let case = |dialect: &str, text: &str| {
+        let yaml =
+            format!("id: a\ndialect: {dialect}\n{input}\nsql: x\nexpected: {{refused: {text}}}");
+        Case::parse(&yaml).unwrap()
+    };
+    assert_eq!(case("Flink", "found x").run().unwrap(), Outcome::Passed);
+    let Outcome::Failed(difference) = case("Flink", "found y").run().unwrap() else {
+        panic!("passed")
+    };
+    assert!(difference.contains("\"found y\"") && difference.contains("found x"), "{difference}");
+    assert_eq!(case("Kinesis", "found y").run().unwrap(), Outcome::Passed);
+    assert_eq!(case("Kinesis", "found y").warnings().len(), 1);
+}
+
+#[test]
 fn files_with_unknown_keys_are_refused() {
     let case = "id: a\ninput: {name_prefix: S, format: JSON, columns: []}\nsql: x\nexpected: {}\n";
     assert!(Case::parse(case).is_ok());
